@@ -105,7 +105,7 @@ afterEach(() => {
   rmSync(join(path, '..'), { recursive: true, force: true });
 });
 
-describe('a schedule that asks (K-26, K-27)', () => {
+describe('a schedule that asks (K-28, K-29)', () => {
   it('runs at its times, tells while there is something to tell, and holds it until a run ends well', async () => {
     const id = add('every hour tell me if any node is hot');
     await pass(3 * HOUR);
@@ -161,7 +161,7 @@ describe('a schedule that asks (K-26, K-27)', () => {
   });
 });
 
-describe('a schedule that orders (K-25)', () => {
+describe('a schedule that orders (K-27)', () => {
   const sentence = 'every night reboot shed and tell me if it failed';
 
   it('asks the mesh each time anew, for the steps that were seen', async () => {
@@ -211,7 +211,7 @@ describe('a schedule that orders (K-25)', () => {
   });
 });
 
-describe('what is kept (K-25)', () => {
+describe('what is kept (K-27)', () => {
   it('is there after a power cut, once, and gone when it is removed', async () => {
     const id = add('every hour show the temperature');
     expect(add('every hour show the temperature')).toBe(id);

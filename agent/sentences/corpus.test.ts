@@ -94,7 +94,7 @@ describe('a sentence', () => {
     expect(['unclear', 'unknown']).toContain(meaningOf(`every day ${said} show the load`));
   });
 
-  it('means the same with a schedule around it: what is refused, open or unknown stays so (K-24)', () => {
+  it('means the same with a schedule around it: what is refused, open or unknown stays so (K-26)', () => {
     const plain = corpus.filter(({ sentence }) => !/\b(every|each|daily|hourly|nightly|mondays|if|at 3)\b/i.test(sentence));
     expect(plain.length).toBeGreaterThan(400);
     for (const { sentence } of plain) {
@@ -106,7 +106,7 @@ describe('a sentence', () => {
     }
   });
 
-  it('with a schedule is a plan that every node can keep (K-24)', () => {
+  it('with a schedule is a plan that every node can keep (K-26)', () => {
     const plans = corpus.filter(({ meaning }) => meaning.includes(' | every ')).map(({ sentence }) => readSentence(sentence, corpusLexicon));
     expect(plans.length).toBeGreaterThan(60);
     for (const reading of plans) {

@@ -49,7 +49,7 @@ describe('promotion out of quarantine', () => {
 });
 
 describe('leaving and being forgotten', () => {
-  test('A-27: a member leaves by itself, or a member forgets it; nobody leaves for another', () => {
+  test('A-46: a member leaves by itself, or a member forgets it; nobody leaves for another', () => {
     const home = new TestMesh();
     home.join('bob');
     home.join('cy');
@@ -60,7 +60,7 @@ describe('leaving and being forgotten', () => {
     expect(home.commit({ kind: 'remove', aid: aidOf('bob'), how: 'leave', by: aidOf('cy') })).toMatchObject({ kind: 'void', why: 'nobody leaves for another' });
   });
 
-  test('A-27: a voter is forgotten by nobody; when the last one leaves that is said beforehand', () => {
+  test('A-46: a voter is forgotten by nobody; when the last one leaves that is said beforehand', () => {
     const home = new TestMesh();
     home.join('bob');
     expect(decideRemoval(home.registry, aidOf('ada'), aidOf('bob'))).toMatchObject({ kind: 'refuse', why: expect.stringContaining('voter') });

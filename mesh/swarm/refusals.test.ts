@@ -280,7 +280,7 @@ const PROVOKED: Readonly<Record<RefusalCode, () => Provoked>> = {
 };
 
 describe('every refusal code', () => {
-  test.each(refusalCodes)('W-17, W-27: %s is told to the other end and stands in the diary', (code) => {
+  test.each(refusalCodes)('W-17, W-31: %s is told to the other end and stands in the diary', (code) => {
     const { told, events } = PROVOKED[code]();
     expect(told).toBe(code);
     const event = events.find((each) => each.code === code);

@@ -29,7 +29,7 @@ describe('protocol rules', () => {
   const page = '# Wire\n\n- **W-1** frames have a header\n| W-2 | a table row |\n3. W-3: a list\n\nThis mentions X-9 in the middle.\n';
 
   test('rules are found where they are defined, not where they are mentioned', () => {
-    expect([...rulesOf(page)]).toEqual(['W-1', 'W-2', 'W-3']);
+    expect(rulesOf(page)).toEqual(['W-1', 'W-2', 'W-3']);
   });
 
   test('a rule that no test names is reported', () => {
@@ -54,6 +54,11 @@ describe('protocol rules', () => {
     const text =
       "test('a')\nit.each([['x (y)', f(g(1))]])(\"b\")\ndescribe.skipIf(a(b()))(`c ${d}`)\ntest.each(cases.map((one) => [one, two(one)]))('e')\nexpect('f')";
     expect(titlesOf(text)).toEqual(['a', 'b', 'c ${d}', 'e']);
+  });
+
+  test('a number that one page gives twice is reported', () => {
+    const files = tree({ 'docs/protocols/wire.md': '- W-1 x\n- W-1 y', 'a/b.test.ts': "test('W-1: x')" });
+    expect(checkRules(files).problems).toEqual(['docs/protocols/wire.md: W-1 is a rule of docs/protocols/wire.md already; give it a number of its own']);
   });
 
   test('a rule of no page, and one of two pages, are reported', () => {

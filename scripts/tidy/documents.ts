@@ -24,7 +24,7 @@ export function checkLinks(tree: SourceTree, exists: (path: string) => boolean):
 
 /**
  * Every rule, such as `E-7`, that a page in docs/protocols numbers and neither the title of a test nor a vector that a test reads names; every rule
- * that two pages number; and every rule that a title names and no page numbers. A mention in a comment proves nothing.
+ * that is numbered twice; and every rule that a title names and no page numbers. A mention in a comment proves nothing.
  */
 export function checkRules(tree: SourceTree): Finding {
   const written = [...tree].filter(([path]) => isTest(path) && path.endsWith('.test.ts'));
@@ -36,7 +36,7 @@ export function checkRules(tree: SourceTree): Finding {
   const pages = new Map([...tree].filter(([path]) => path.startsWith('docs/protocols/') && path.endsWith('.md')));
   const home = new Map<string, string>();
   const finding = look(pages, (path, text) =>
-    [...rulesOf(text)].flatMap((rule) => {
+    rulesOf(text).flatMap((rule) => {
       const other = home.get(rule);
       home.set(rule, path);
       return [
@@ -61,8 +61,8 @@ export function titlesOf(text: string): readonly string[] {
 }
 
 /** The rules that a page defines: a bold or plain number at the start of a line, a list item or a table row. */
-export function rulesOf(page: string): ReadonlySet<string> {
-  return new Set([...page.matchAll(/^\s*(?:[-*]\s+|\|\s*|\d+\.\s+)?(?:\*\*|`)?([A-Z]{1,4}-\d+[a-z]?)(?:\*\*|`)?[\s.:|–—-]/gm)].map((match) => match[1] ?? ''));
+export function rulesOf(page: string): readonly string[] {
+  return [...page.matchAll(/^\s*(?:[-*]\s+|\|\s*|\d+\.\s+)?(?:\*\*|`)?([A-Z]{1,4}-\d+[a-z]?)(?:\*\*|`)?[\s.:|–—-]/gm)].map((match) => match[1] ?? '');
 }
 
 /** Every constant exported by a `limits.ts` that docs/LIMITS.md does not name. */
