@@ -195,7 +195,8 @@ export function caughtUp(node: RaftNode): readonly ServerId[] {
 function maybeChangeByItself(node: RaftNode, leading: Leading): void {
   for (const progress of leading.progress.values()) {
     const isNear = node.log.lastIndex - progress.match <= CONFIG_LIMITS.promoteEntriesMax && node.now.mono - progress.heardAt < node.timing.electionMsMin;
-    if (!isNear) progress.caughtUpSince = null;
+    // In a short log even who has taken nothing of it, or turns its snapshot down, is few entries behind.
+    if (!isNear || progress.match === 0 || progress.pace === 'snapshot') progress.caughtUpSince = null;
     else progress.caughtUpSince ??= node.now.mono;
   }
   if (!isReady(node) || node.configs.newest.index > node.commit || leading.transfer !== null) return;

@@ -75,6 +75,21 @@ describe('changes of the configuration', () => {
     expect(leader.view.commit).toBe(commit);
   });
 
+  test('C-17: a learner that answers and has taken nothing gets no vote, however short the log is', () => {
+    const group = new Group(['ada']);
+    const leader = group.elect();
+    const bob = group.add('bob');
+    group.passes = () => false;
+    change(group, leader, { kind: 'add-learner', id: bob.id, promote: true });
+    const { term } = leader.view;
+    for (let span = 0; span < 15_000; span += 500) {
+      const message = { kind: 'append-reply', term, accepted: false, match: 1, hint: { index: 0, term: 0 }, round: 0, incarnation: 1, damaged: false } as const;
+      group.input(leader, { kind: 'receive', from: bob.id, message });
+      group.pass(500);
+    }
+    expect(leader.view.config.voters).toEqual([leader.id]);
+  });
+
   test('C-51: who alone has the entry that takes its vote stands all the same: nobody else can be elected', () => {
     const group = new Group(['ada', 'bob']);
     const leader = group.elect();
