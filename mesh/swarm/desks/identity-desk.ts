@@ -113,7 +113,6 @@ export class IdentityDesk implements IdentityDoor {
 
   /** The ledger has sealed rotations of a member. */
   onSealed(member: Member, events: readonly SignedObject[]): void {
-    this.#unsealed.delete(member.text);
     const peer = this.#core.peers.get(member.text);
     const first = events[0] === undefined ? undefined : decodeRotation(events[0].body);
     if (member.text === this.#core.self.text || peer === undefined || first === undefined) return;
