@@ -21,6 +21,8 @@ import type { SelfDoor } from '../doors/history.ts';
 export class SelfDesk implements SelfDoor {
   readonly #core: SwarmCore;
   readonly #told = new NewsIntake();
+  /** Voters that have turned this node away as one that was removed. */
+  readonly #saidRemoved = new Set<string>();
 
   constructor(core: SwarmCore) {
     this.#core = core;
@@ -35,13 +37,18 @@ export class SelfDesk implements SelfDoor {
     const { mesh, rooms } = this.#core;
     if (code === 'EQUIVOCATION') return rooms.evidence.onOwnContradiction(evidence);
     if (code === 'IDENTITY_CONTESTED' && rooms.settlements.onShown(peer, evidence)) return;
-    if (code === 'IDENTITY_BARRED' && mesh?.isVoter(peer.text) === true) {
-      this.#core.refused = `${this.#core.nameOf(peer.text)} says that this node has been removed from the mesh`;
-      return;
-    }
+    if (code === 'IDENTITY_BARRED' && mesh?.isVoter(peer.text) === true) return this.#onSaidRemoved(peer, mesh.log.config.voters);
     if (mesh?.member(peer.text) !== undefined) rooms.identities.onJudged(code, evidence);
     if (code === 'IDENTITY_CONTESTED') return this.#onKeptOut(peer, evidence);
     if (code === 'IDENTITY_STALE' || code === 'CHAIN_MISMATCH') this.#onShown(peer, code, evidence);
+  }
+
+  /** Nothing proves it, and one voter may lie: where there is a second one to ask, it has to say so, too (A-21). */
+  #onSaidRemoved(by: PeerIdentity, voters: readonly string[]): void {
+    this.#saidRemoved.add(by.text);
+    const others = voters.filter((voter) => voter !== this.#core.self.text);
+    if (this.#saidRemoved.size >= Math.min(2, others.length))
+      this.#core.refused = `${this.#core.nameOf(by.text)} says that this node has been removed from the mesh`;
   }
 
   /** Refused because another one is said to live. Not a matter of numbers: a person has to say which is the copy. */
