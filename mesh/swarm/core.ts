@@ -231,7 +231,11 @@ export class SwarmCore {
   }
 
   applyLevel(peer: Peer): void {
-    peer.session?.setLevel(this.rateOf(peer), payloadBytesMaxAt(this.levelOf(peer)), this.now.mono);
+    const { session } = peer;
+    if (session === null) return;
+    // The size that it was told holds as long as the link does: it cannot know that it has fallen in our eyes.
+    const told = this.contexts.get(session.id)?.payloadBytesMaxTold ?? 0;
+    session.setLevel(this.rateOf(peer), Math.max(told, payloadBytesMaxAt(this.levelOf(peer))), this.now.mono);
   }
 
   /** What a peer may send. A quorum may need a server that is trusted no more until the owner has settled it, which takes a quorum. */
