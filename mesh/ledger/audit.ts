@@ -89,7 +89,7 @@ function openSnapshot(
   if (birth.kind === 'bad') return birth.why;
   const { mesh } = birth;
   const lineage = (content: SnapshotContent): LogKeyPort | string => {
-    const found = lineageOf({ crypto, founded: foundedBy(mesh), keys: new VoterLog(crypto, mesh.founders), own: () => undefined }, content);
+    const found = lineageOf({ crypto, founded: foundedBy(mesh), keys: new VoterLog(crypto, mesh.founders), own: [] }, content);
     return typeof found === 'string' ? found : found.keys;
   };
   const judged = judgeSnapshot({ crypto, mesh: mesh.id, proofEntriesMax: RAFT_LIMITS.proofEntriesMax, lineage }, packed);

@@ -55,6 +55,11 @@ export function silence(voices: Voices, names: readonly AidText[], declined = fa
   };
 }
 
+/** Whose word can vouch for a snapshot (C-30). Who is yet to vote counts beside several voices; beside one it has signed nothing, and that one decides alone. */
+export function vouchersOf({ heard, granted }: Voices): readonly AidText[] {
+  return [...(heard.size > 1 ? granted : heard)];
+}
+
 function without(set: ReadonlySet<AidText>, names: readonly AidText[]): ReadonlySet<AidText> {
   return new Set([...set].filter((name) => !names.includes(name)));
 }

@@ -1,5 +1,11 @@
 import { describe, expect, test } from 'vitest';
+import { verifyGenesis } from '#mesh/admission/genesis.ts';
+import { VoterLog } from '#mesh/admission/voter-log.ts';
+import { openEntry } from '#mesh/consensus/entry-codec.ts';
+import { lineageOf, OTHER_HISTORY } from '#mesh/consensus/node/lineage.ts';
+import { snapshotIn } from '#mesh/consensus/node/stored-log.ts';
 import { auditLog } from '#mesh/ledger/audit.ts';
+import { foundedBy } from '#mesh/ledger/ledger-state.ts';
 import { meshOfNodes, valueOf } from '#test/kit/worlds.ts';
 import { World, type WorldNode } from '#test/kit/small-world.ts';
 import { KeyRegistry } from '#test/sim/crypto/sim-crypto.ts';
@@ -66,6 +72,40 @@ describe('C-49: snapshots on nodes', () => {
     for (const node of all) expect(openInvitations(world, node)).toBe(openInvitations(world, one!));
     decide(world, late, 1);
     for (const node of all) expect(openInvitations(world, node)).toBe(openInvitations(world, one!));
+  });
+
+  test('C-50: the founder, back on a card from when it voted alone, goes on from the snapshot of those who vote now', () => {
+    const world = new World(crypto);
+    const [one, two, three] = meshOfNodes(world, 3, 1, { snapshots: PACE });
+    const card = structuredClone(one!.disk);
+    for (const { name } of [two!, three!]) valueOf(one!, world.command(one!, { kind: 'add-voter', who: name, witness: false }), world);
+    world.runUntil(() => [two!, three!].every((node) => meshView(node).voters === 3), 60_000);
+    world.kill(one!);
+    world.run(20_000);
+    decide(world, two!, 30);
+    one!.disk = card;
+    world.start(one!);
+    world.run(60_000);
+    expect(meshView(one!)).toMatchObject({ voters: 3, commitIndex: meshView(two!).commitIndex });
+    expect(openInvitations(world, one!)).toBe(openInvitations(world, two!));
+  });
+
+  test('C-50: one that leaves out a change of voters that this node knows is of another history', () => {
+    const world = new World(crypto);
+    const [one] = meshOfNodes(world, 3, 3, { snapshots: PACE });
+    decide(world, one!, 20);
+    const content = snapshotIn(one!.disk.ledger)!;
+    const own = content.kept.map(({ bytes, signature }) => openEntry(crypto, bytes, signature)!);
+    const verdict = verifyGenesis(crypto, own[0]!.entry.body);
+    if (verdict.kind === 'bad') throw new Error(verdict.why);
+    const founded = foundedBy(verdict.mesh);
+    const judged = (known: typeof own, shown: typeof content) =>
+      lineageOf({ crypto, founded, keys: new VoterLog(crypto, verdict.mesh.founders), own: known }, shown);
+    // As if nobody but the founder had ever got a vote.
+    const cut = { ...content, config: founded, kept: content.kept.slice(0, 1) };
+    expect(judged(own, content)).toHaveProperty('kept');
+    expect(judged([], cut)).toHaveProperty('kept');
+    expect(judged(own, cut)).toBe(OTHER_HISTORY);
   });
 
   test('what a node exports begins with its snapshot, and holds for whoever reads it without a node', () => {

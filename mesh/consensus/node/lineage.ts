@@ -18,8 +18,8 @@ export interface LineageOptions {
   readonly founded: Configuration;
   /** The founders', told of no entry yet. */
   readonly keys: LogKeyPort;
-  /** What this node has at an index, where it has it. */
-  readonly own: (index: number) => SealedEntry | undefined;
+  /** The committed entries that this node has at hand. */
+  readonly own: readonly SealedEntry[];
 }
 
 /** Nobody is to be blamed for this one: the two are of different histories of one mesh (C-40). */
@@ -40,12 +40,20 @@ export function lineageOf(options: LineageOptions, content: SnapshotContent): { 
     const signer = aidText(entry.voter);
     if (!(isVoter(config, signer) || isVoter(before, signer)) || !verifyEntry(crypto, keys.keyFor(entry), sealed))
       return `entry ${entry.index}, which it kept, is not signed by a voter`;
-    const known = own(entry.index);
-    if (known !== undefined && !bytesEqual(known.digest, sealed.digest)) return OTHER_HISTORY;
     keys.took(entry);
     if (entry.kind === ENTRY_KINDS.config) [before, config] = [config, decodeConfiguration(entry.body) ?? config];
     kept.push(sealed);
   }
   if (kept.length === 0) return 'it kept not even the genesis';
+  if (!goesWith(own, kept, content.base.index)) return OTHER_HISTORY;
   return bytesEqual(encodeConfiguration(config), encodeConfiguration(content.config)) ? { keys, kept } : 'others vote by what it kept than it says';
+}
+
+/** Nothing kept is another entry than ours, and no change of voters that we know is left out: whoever lost its vote by one could go on from before it. */
+function goesWith(own: readonly SealedEntry[], kept: readonly SealedEntry[], upTo: number): boolean {
+  const digests = new Map(kept.map(({ entry, digest }) => [entry.index, digest]));
+  return own.every(({ entry, digest }) => {
+    const theirs = digests.get(entry.index);
+    return theirs === undefined ? entry.kind !== ENTRY_KINDS.config || entry.index > upTo : bytesEqual(theirs, digest);
+  });
 }

@@ -579,7 +579,7 @@ export class MeshLog {
   #lineageOf(content: SnapshotContent): LogKeyPort | string {
     const { crypto, founded, keys, understands } = this.#options;
     if (!understands(content)) return UNKNOWN_STATE;
-    const lineage = lineageOf({ crypto, founded, keys: keys(), own: (index) => this.#log.at(index) }, content);
+    const lineage = lineageOf({ crypto, founded, keys: keys(), own: this.#log.entries }, content);
     return typeof lineage === 'string' ? lineage : lineage.keys;
   }
 
@@ -606,11 +606,12 @@ export class MeshLog {
     this.#told = mark;
     const fresh = this.#out.committed.map(({ sealed }) => sealed);
     const isChange = fresh.some(({ entry }) => entry.kind === ENTRY_KINDS.config);
+    // As much as every member takes in one frame; who is told of more than it is sent fetches the rest.
+    const entries = fresh[0] !== undefined && this.decides ? this.entriesFrom(fresh[0].entry.index, this.#limits.appendBytesMax) : null;
     for (const peer of this.#linked.keys()) {
       // Who is made a server hears of it as an observer.
       const observes = !this.isServer(peer) || isChange;
-      if (observes && this.decides && fresh.length > 0 && fresh.length <= LIMITS.appendEntriesMax)
-        this.#out.send.push({ to: peer, message: { kind: 'append', entries: fresh, term: this.term, commit: this.commitIndex } });
+      if (observes && entries !== null) this.#out.send.push({ to: peer, message: { kind: 'append', entries, term: this.term, commit: this.commitIndex } });
       if (!this.#isOnlyVoter) this.#out.send.push({ to: peer, message: this.#notice });
     }
   }
@@ -824,9 +825,11 @@ export class MeshLog {
     if (this.#heardAt === null || linked >= this.quorum) this.#heardAt = mono;
   }
 
-  /** Whether nobody can tell this node who votes now whom it would believe: it is new, or has not heard enough of them for long. */
+  /** Whether nobody can tell this node who votes now whom it would believe: it is new, has not heard enough of them for long, or knows of none but itself. */
   #isAlone({ mono }: Instant): boolean {
-    return this.#isNew || mono - (this.#heardAt ?? mono) >= LIMITS.aloneMsMin;
+    // Several vote by a snapshot, which only our own signature can have led to: this card is from before that.
+    const hasForgotten = this.#isOnlyVoter && this.#ahead !== null && this.#ahead.content.config.voters.length > 1;
+    return this.#isNew || hasForgotten || mono - (this.#heardAt ?? mono) >= LIMITS.aloneMsMin;
   }
 
   /** What was believed goes to the disk; what stands there in the place of it was never committed. */

@@ -145,7 +145,7 @@ function leadingPieces(records: readonly Uint8Array[]): { readonly pieces: reado
 
 function openStored(crypto: CryptoPort, founded: Configuration, keys: LogKeyPort, bytes: Uint8Array): OpenSnapshot | null {
   const content = decodeSnapshot(bytes);
-  const lineage = content === undefined ? 'none' : lineageOf({ crypto, founded, keys, own: () => undefined }, content);
+  const lineage = content === undefined ? 'none' : lineageOf({ crypto, founded, keys, own: [] }, content);
   if (content === undefined || typeof lineage === 'string') return null;
   return { stored: { base: content.base, bytes, digest: snapshotDigest(crypto, bytes), proof: [] }, kept: lineage.kept };
 }

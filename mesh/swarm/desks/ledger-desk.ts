@@ -25,6 +25,7 @@ import { encodeLogMessage } from '#mesh/consensus/wire/log-message-codec.ts';
 import { encodeConsensusMessage } from '#mesh/consensus/wire/message-codec.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
 import { decodeLedger, encodeLedger, foundedBy, LEDGER_FORM, outlives } from '#mesh/ledger/ledger-state.ts';
+import { vouchersOf } from '#mesh/ledger/voices.ts';
 import { encodeMessage } from '#mesh/wire/codec.ts';
 import type { Welcome } from '#mesh/wire/message.ts';
 import type { SwarmCore } from '../core.ts';
@@ -125,6 +126,7 @@ export class LedgerDesk implements LedgerDoor {
     if (gone !== undefined && gone.how !== 'leave') this.#core.refused = `this node ${removalWords(gone)}`;
     for (const peer of this.#core.peers.values()) this.#core.applyLevel(peer);
     rooms.secrets.onVotersChanged();
+    rooms.settlements.onRestored(before, mesh);
     this.#core.event('LEDGER_RESTORED', 'notice', `this node was behind; it goes on from a snapshot of the mesh's log at entry ${state.index}`, null, null, {
       entry: state.index,
     });
@@ -292,10 +294,10 @@ export class LedgerDesk implements LedgerDoor {
       self: { text: self.text, aid: self.aid, incarnation: self.boot.incarnation, signKey: self.signKey },
       founded: foundedBy(mesh),
       keys: () => new VoterLog(crypto, mesh.founders),
-      voices: () => [...(this.#core.mesh?.ledger.voices.granted ?? [])],
+      voices: () => this.#vouchers,
       areTrusted: (signers) => {
-        const granted = this.#core.mesh?.ledger.voices.granted ?? new Set<string>();
-        return granted.size <= 1 || signers.filter((signer) => granted.has(signer) || this.#isTrusted(signer)).length > 1;
+        const vouchers = this.#vouchers;
+        return vouchers.length <= 1 || signers.filter((signer) => vouchers.includes(signer) || this.#isTrusted(signer)).length > 1;
       },
       isVoiceless: () => this.#core.mesh?.log.config.voters.every((voter) => this.#core.peers.get(voter)?.trust.standing === 'convicted') ?? false,
       isDoubtful: (server) => (server === self.text ? this.#core.contested !== null : this.#core.rooms.contests.isDisputed(server)),
@@ -320,6 +322,11 @@ export class LedgerDesk implements LedgerDoor {
       },
       chance: () => this.#rng.next(),
     });
+  }
+
+  get #vouchers(): readonly string[] {
+    const { mesh } = this.#core;
+    return mesh === null ? [] : vouchersOf(mesh.ledger.voices);
   }
 
   /** A member that could vote by now, as far as this node has come to know it. */

@@ -4,11 +4,11 @@
  */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import { decodeChange, type SettledMachines } from '#mesh/admission/entries.ts';
-import type { Member } from '#mesh/admission/registry.ts';
+import type { Member, Registry } from '#mesh/admission/registry.ts';
 import { type Boot, bootDigest } from '#mesh/hcth/boot-event.ts';
 import { openEntry } from '#mesh/consensus/entry-codec.ts';
 import { bootName } from '#mesh/hcth/contest.ts';
-import type { Aid } from '#mesh/hcth/identity-text.ts';
+import { type Aid, aidText } from '#mesh/hcth/identity-text.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import { changeOf } from '#mesh/ledger/governed.ts';
 import { decisionClaimed, decisionShown, entriesBehind } from '#mesh/ledger/shown.ts';
@@ -104,6 +104,16 @@ export class SettlementDesk implements SettlementDoor {
     }
     const peer = this.#core.peers.get(text);
     if (peer !== undefined) this.#goOnWithOriginal(peer);
+  }
+
+  onRestored(before: Registry, mesh: MeshState): void {
+    const missed = [...mesh.registry.settled].flatMap(([boot, { index }]) => (before.settled.get(boot)?.index === index ? [] : [index]));
+    for (const index of new Set(missed.toSorted((a, b) => a - b))) {
+      const change = decisionClaimed(this.#core.crypto, this.#shown(index));
+      if (change?.kind !== 'settle') continue;
+      const member = mesh.member(aidText(change.aid));
+      if (member !== undefined) this.onSettled(member, change.machines);
+    }
   }
 
   /** Nothing of the copy's side is held against the original; a link to the copy ends. */

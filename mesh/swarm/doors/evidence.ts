@@ -1,6 +1,6 @@
 /** What rooms may ask about proofs, doubts and how they end. Types only. */
 import type { SettledMachines } from '#mesh/admission/entries.ts';
-import type { Member } from '#mesh/admission/registry.ts';
+import type { Member, Registry } from '#mesh/admission/registry.ts';
 import type { Boot } from '#mesh/hcth/boot-event.ts';
 import type { BreakClass } from '#mesh/hcth/breaks.ts';
 import type { Established } from '#mesh/hcth/establishment.ts';
@@ -68,6 +68,8 @@ export interface ContestDoor {
 export interface SettlementDoor {
   settle(id: number, who: string, copy: string | null, mesh: MeshState): void;
   onSettled(member: Member, machines: SettledMachines | null): void;
+  /** A snapshot has come in the place of entries: what they have settled since `before` holds here, too. */
+  onRestored(before: Registry, mesh: MeshState): void;
   /** Whether this run is one of a machine that was settled to be a copy. */
   isCopy(boot: Boot, object: SignedObject): boolean;
   /** The refusal of such a machine. */
