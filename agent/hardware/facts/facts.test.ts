@@ -180,3 +180,8 @@ test('names that firmware gives are made fit to print, and their number and leng
   expect(record.model).toHaveLength(limits.nameCharactersMax);
   expect(record.interfaces).toHaveLength(limits.interfacesMax);
 });
+
+test('errors of a mounted image are not those of the card', () => {
+  const root = staged({ '/sys/fs/ext4/mmcblk0p2/errors_count': '2\n', '/sys/fs/ext4/loop0/errors_count': '9\n' });
+  expect(new Sensors(root).read().fileSystemErrors).toBe(2);
+});

@@ -28,7 +28,11 @@ export class Sensors {
       .list('/sys/block')
       .filter((name) => /^mmcblk\d+$/.test(name))
       .map((name) => `/sys/block/${name}/device`);
-    this.#errorCounts = root.list('/sys/fs/ext4').map((name) => `/sys/fs/ext4/${name}/errors_count`);
+    // A damaged image that somebody has mounted says nothing about this machine's card.
+    this.#errorCounts = root
+      .list('/sys/fs/ext4')
+      .filter((name) => !name.startsWith('loop'))
+      .map((name) => `/sys/fs/ext4/${name}/errors_count`);
   }
 
   read(): LiveFacts {
