@@ -2,10 +2,9 @@
  * A small ext4 of a host's own, in an image behind a loop device: it can be filled to the last block and freed, and turned
  * read-only by its own kernel, as a dying card is. It stays through power cuts, as a card does.
  */
-import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, rmSync, truncateSync, writeFileSync, writeSync } from 'node:fs';
+import { closeSync, copyFileSync, fsyncSync, mkdirSync, openSync, renameSync, rmSync, truncateSync, writeFileSync, writeSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { runChecked, runCommand } from '../command.ts';
-import { waitFor } from '../wait-for.ts';
 
 /** Where it is mounted, and how large it is. */
 export interface Ext4Place {
@@ -81,13 +80,13 @@ export class Ext4Disk {
   }
 
   /**
-   * What a boot does after that: checks and mounts it again. The host is off. A host that is just being set up holds every mount of the machine for a moment: until
-   * the kernel has let go of the file system, a mount of the same image is the same read-only one again.
+   * What a boot does after that: checks and mounts it again. The host is off. Every mount namespace that was made meanwhile, by whichever test, may
+   * keep the file system alive, and a mount of the same file would be that read-only one again: so its bytes go into a new file.
    */
   async repair(): Promise<void> {
-    const held = join('/sys/fs/ext4', basename(await this.#device()));
     await runChecked(['umount', this.#mountPoint]);
-    await waitFor(`the kernel lets go of ${held}`, { withinMs: 30_000, everyMs: 20 }, () => Promise.resolve(!existsSync(held)));
+    copyFileSync(this.#image, `${this.#image}.new`);
+    renameSync(`${this.#image}.new`, this.#image);
     const { code, stdout, stderr } = await runCommand(['e2fsck', '-f', '-y', this.#image]);
     // 1: errors were found and corrected.
     if (code !== 0 && code !== 1) throw new Error(`e2fsck ended with ${String(code)}: ${stdout}${stderr}`);
