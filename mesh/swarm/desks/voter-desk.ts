@@ -26,6 +26,7 @@ const OURS: ReadonlySet<string> = new Set(['voter-add', 'voter-remove', 'quorum-
 export class VoterDesk implements VoterDoor {
   readonly #core: SwarmCore;
   #wakeAt: Millis = NEVER;
+  #lastRefusal = '';
 
   constructor(core: SwarmCore) {
     this.#core = core;
@@ -169,16 +170,7 @@ export class VoterDesk implements VoterDoor {
           null,
         );
       case 'snapshot-refused':
-        return this.#core.event(
-          'SNAPSHOT_REFUSED',
-          'warning',
-          `a snapshot of the mesh's log at entry ${event.index} was not taken over: ${event.why}`,
-          null,
-          null,
-          {
-            entry: event.index,
-          },
-        );
+        return this.#onSnapshotRefused(event.index, event.why);
       case 'history-covered':
         return this.#core.event(
           'LEDGER_FORKED',
@@ -203,6 +195,13 @@ export class VoterDesk implements VoterDoor {
       case 'transfer-ended':
         return;
     }
+  }
+
+  /** A leader offers it again with every heartbeat; it is told once. */
+  #onSnapshotRefused(entry: number, why: string): void {
+    const text = `a snapshot of the mesh's log at entry ${entry} was not taken over: ${why}`;
+    if (text !== this.#lastRefusal) this.#core.event('SNAPSHOT_REFUSED', 'warning', text, null, null, { entry });
+    this.#lastRefusal = text;
   }
 
   /** Two votes of one life and one term are a contradiction like any other, and prove themselves (C-21, H-38). */
