@@ -187,6 +187,15 @@ export const MUTANTS: readonly Mutant[] = [
     seed: 33,
     checkers: ['linearizable', 'leader-completeness'],
   },
+  {
+    name: 'a learner is promoted to be the eighth voter',
+    rule: 'C-17',
+    file: 'config/configuration.ts',
+    changes: [change(' || voters.length > LIMITS.votersMax', ''), change(' || voterCount > LIMITS.votersMax', '')],
+    class: 'change',
+    seed: 65,
+    checkers: ['voter-cap'],
+  },
 ];
 
 /** The simulator over a broken machine. */

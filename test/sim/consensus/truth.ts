@@ -6,6 +6,7 @@
 import { hex } from '#core/bytes/bytes.ts';
 import type { Millis } from '#core/time/time.ts';
 import { quorumOf } from '#mesh/consensus/config/configuration.ts';
+import { CONFIG_LIMITS } from '#mesh/consensus/config/limits.ts';
 import type { SealedEntry } from '#mesh/consensus/log.ts';
 import { ENTRY_KINDS } from '#mesh/consensus/raft/config-history.ts';
 import type { ConsensusOutput, Write } from '#mesh/consensus/raft/inputs.ts';
@@ -164,6 +165,8 @@ export class Truth {
     const before = this.#commits.get(server) ?? 0;
     this.#commits.set(server, view.commit);
     if (view.role !== 'leader') return;
+    const voters = view.config.voters.length;
+    if (voters > CONFIG_LIMITS.votersMax) this.blame('voter-cap', `server ${server.persona.number} leads ${voters} voters`, now);
     const known = this.#leaders.get(view.term);
     if (known === undefined) {
       this.#leaders.set(view.term, server);
