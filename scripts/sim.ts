@@ -2,7 +2,7 @@
  * `npm run sim`: random traces of power cuts, restored and copied disks, forked memories and partitions, over real nodes in
  * one process, and a report by class. A trace follows from its seed; one that fails prints the command that repeats it.
  */
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { runConsensusWorld } from '#scripts/sim/consensus.ts';
@@ -12,6 +12,7 @@ import { runTrace, type TraceResult } from '#test/sim/run-trace.ts';
 import { NODES_MAX } from '#test/sim/founding.ts';
 import { FEDERATION_MESHES_MAX, runFederation } from '#scripts/sim/federation-world.ts';
 import { MEMBERSHIP_NODES_MAX, runMembershipWorld } from '#scripts/sim/membership-world.ts';
+import { type StoryWish, tellStory } from '#scripts/sim/story.ts';
 import { count, isWrong, readFlags, unknownWord } from '#scripts/words.ts';
 
 const HELP = `npm run sim -- [options]
@@ -28,6 +29,7 @@ are noticed and that contradictions are proven. docs/SIMULATION.md says what is 
   --twice           run every trace twice and compare them, byte by byte
   --checkpoint FILE keep the counts there every 100 traces, and go on from there when started again
   --sum FILES       run nothing: the report over these checkpoints together, with commas between them
+  --story FILE      play one story and tell it step by step, with --seed and --verbose; test/sim/stories has some
   --world NAME      another world, measured (docs/SCALE.md): membership, with --seed and --nodes to ${MEMBERSHIP_NODES_MAX},
                     federation, where --nodes are whole meshes, to ${FEDERATION_MESHES_MAX},
                     or consensus, whose options are its own: npm run sim -- --world consensus --help
@@ -37,10 +39,11 @@ are noticed and that contradictions are proven. docs/SIMULATION.md says what is 
 
   npm run sim -- --traces 100000
   npm run sim -- --seed 298 --profile restore --verbose
+  npm run sim -- --story test/sim/stories/leader-dies.txt
   npm run sim -- --seed 1 --traces 50000 --checkpoint a.json &
   npm run sim -- --seed 50001 --traces 50000 --checkpoint b.json & wait; npm run sim -- --sum a.json,b.json
 
-Exit: 0 all held · 1 something did not · 64 a wrong option.
+Exit: 0 all held · 1 something did not · 64 a wrong option, or a story that cannot be read.
 `;
 
 const FLAGS = {
@@ -48,6 +51,7 @@ const FLAGS = {
   traces: { type: 'string' },
   profile: { type: 'string' },
   nodes: { type: 'string' },
+  story: { type: 'string' },
   world: { type: 'string' },
   'real-crypto': { type: 'boolean', default: false },
   twice: { type: 'boolean', default: false },
@@ -101,7 +105,7 @@ const print = (text: string): void => void process.stdout.write(`${text}\n`);
 const say = (text: string): void => void process.stderr.write(`${text}\n`);
 
 /** What is wanted, or what is wrong with the words. */
-function readWish(words: readonly string[]): Wish | WorldWish | 'help' | { readonly wrong: string } {
+function readWish(words: readonly string[]): Wish | WorldWish | StoryWish | 'help' | { readonly wrong: string } {
   const values = readFlags(words, FLAGS);
   if (isWrong(values)) return values;
   if (values.help) return 'help';
@@ -110,6 +114,12 @@ function readWish(words: readonly string[]): Wish | WorldWish | 'help' | { reado
   const nodes = values.nodes === undefined ? undefined : count(values.nodes);
   const profile = PROFILES.find((name) => name === values.profile);
   if (from === undefined || traces === undefined) return { wrong: '--seed and --traces are whole numbers from 1' };
+  if (values.story !== undefined) {
+    const other = words.find((word) => /^--(?!story|seed|verbose)/.test(word));
+    if (other !== undefined) return { wrong: `${other} does not go with --story` };
+    if (statSync(values.story, { throwIfNoEntry: false })?.isFile() !== true) return { wrong: `there is no file ${values.story}` };
+    return { story: values.story, seed: String(from), verbose: values.verbose };
+  }
   if (values.world !== undefined) {
     const world = MEASURED_NAMES.find((name) => name === values.world);
     if (world === undefined) return unknownWord('world', values.world, [...MEASURED_NAMES, 'consensus']);
@@ -222,5 +232,6 @@ function main(given: readonly string[]): void {
     say(`sim: ${wish.wrong}; npm run sim -- --help lists the options`);
     process.exitCode = EXIT.usage;
   } else if ('world' in wish) process.exitCode = MEASURED[wish.world].run(wish, print);
+  else if ('story' in wish) process.exitCode = tellStory(wish, print, say);
   else process.exitCode = wish.sum.length > 0 ? sumUp(wish) : run(wish);
 }

@@ -58,6 +58,11 @@ export class Network {
     return this.#blocked.size > 0 && this.#blocked.has(from.index * 256 + to.index);
   }
 
+  /** Whether two machines hear each other. */
+  isOpen(a: Machine, b: Machine): boolean {
+    return !this.isBlocked(a, b) && !this.isBlocked(b, a);
+  }
+
   get isWhole(): boolean {
     return this.#blocked.size === 0;
   }

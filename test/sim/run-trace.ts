@@ -5,16 +5,15 @@
  */
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { MINUTE, type Millis, SECOND } from '#core/time/time.ts';
-import type { SwarmEffects } from '#mesh/swarm/step.ts';
 import { CHECKERS } from './checkers/all.ts';
 import { unsettled } from './checkers/all-is-settled.ts';
 import type { Checker, Scene } from './checkers/checker.ts';
 import { type CloneOutcome, clonePairs } from './checkers/clones-are-contested.ts';
 import { provableEquivocations } from './checkers/equivocations-are-proven.ts';
+import { type Violation, Watch } from './checkers/watch.ts';
 import { KeyRegistry } from './crypto/sim-crypto.ts';
 import { witnessed } from './crypto/witness.ts';
 import { found } from './founding.ts';
-import type { Machine } from './machine.ts';
 import { clockRate, type TraceOptions } from './options.ts';
 import { Owner } from './owner.ts';
 import { Truth } from './truth.ts';
@@ -26,13 +25,6 @@ const SETTLE_MS_MAX: Millis = 3 * MINUTE;
 const SETTLE_STEP_MS: Millis = 5 * SECOND;
 /** The same for what the owner has to put in order. */
 const OWNER_MS_MAX: Millis = 10 * MINUTE;
-
-/** Something that must not be. */
-export interface Violation {
-  readonly checker: string;
-  readonly text: string;
-  readonly at: Millis;
-}
 
 /** What became of a trace. */
 export interface TraceResult {
@@ -90,7 +82,7 @@ export function runTrace(options: TraceOptions, { crypto = new KeyRegistry().por
     timing: options.timing,
   });
   truth.watch(world);
-  const scene: Scene = { world, truth, options };
+  const scene: Scene = { world, truth };
   const checkers = CHECKERS.map((make) => make(scene));
   const violations: Violation[] = [];
   const watch = new Watch(world, checkers, violations);
@@ -136,7 +128,7 @@ export function runTrace(options: TraceOptions, { crypto = new KeyRegistry().por
 }
 
 /** Every event of every machine that is more than information, in the order of the story. */
-function teller(world: World, story: string[]): Onlooker {
+export function teller(world: World, story: string[]): Onlooker {
   return {
     onStep(machine, _input, effects) {
       for (const { severity, code, text } of effects.events)
@@ -175,42 +167,6 @@ function putInOrder(world: World, workload: Workload, owner: Owner, violations: 
     workload.lookAround();
   }
   return world.now - start;
-}
-
-/** Shows every change to the checkers. */
-class Watch {
-  readonly #world: World;
-  readonly #checkers: readonly Checker[];
-  readonly #violations: Violation[];
-
-  constructor(world: World, checkers: readonly Checker[], violations: Violation[]) {
-    this.#world = world;
-    this.#checkers = checkers;
-    this.#violations = violations;
-  }
-
-  onRun(machine: Machine, how: 'started' | 'remembered'): void {
-    for (const checker of this.#checkers) this.#note(checker, checker.onRun?.(machine, how));
-  }
-
-  /** Breaks, levels and standings are written down or told in the step in which they change. */
-  onStep(machine: Machine, _input: unknown, effects: SwarmEffects): void {
-    if (effects.events.some(({ severity }) => severity !== 'info') || effects.persist.some(({ kind }) => kind === 'peer')) this.#look(machine);
-  }
-
-  lookAtAll(): void {
-    for (const machine of this.#world.machines) this.#look(machine);
-  }
-
-  #look(machine: Machine): void {
-    const view = machine.run?.view;
-    if (view === undefined) return;
-    for (const checker of this.#checkers) this.#note(checker, checker.onView?.(machine, view));
-  }
-
-  #note(checker: Checker, text: string | undefined): void {
-    if (text !== undefined && this.#violations.length < 20) this.#violations.push({ checker: checker.name, text, at: this.#world.now });
-  }
 }
 
 function outcomesOf(scene: Scene): Outcomes {

@@ -410,7 +410,7 @@ export class Workload {
   #sightingsOf(machine: Machine): void {
     if (!this.#options.hints) return;
     for (const other of this.#world.machines) {
-      if (other === machine || other.run === null || !this.#sees(machine, other)) continue;
+      if (other === machine || other.run === null || !this.#world.network.isOpen(machine, other)) continue;
       this.#world.input(machine, { kind: 'hint', address: other.address, meshTag: this.#tag, origin: 'mdns' });
       this.#world.input(other, { kind: 'hint', address: machine.address, meshTag: this.#tag, origin: 'mdns' });
     }
@@ -418,14 +418,7 @@ export class Workload {
 
   /** Everybody sees everybody, as after a while on any LAN. */
   lookAround(): void {
-    for (const machine of this.#world.machines)
-      for (const other of this.#world.machines)
-        if (machine !== other && machine.run !== null && other.run !== null && this.#sees(machine, other))
-          this.#world.input(machine, { kind: 'hint', address: other.address, meshTag: this.#tag, origin: 'mdns' });
-  }
-
-  #sees(a: Machine, b: Machine): boolean {
-    return !this.#world.network.isBlocked(a, b) && !this.#world.network.isBlocked(b, a);
+    this.#world.lookAround(this.#tag);
   }
 
   #wait(most: Millis): void {

@@ -245,6 +245,14 @@ export class World {
     machine.wakeAt = machine.clock.worldTime(run.swarm.wakeAt);
   }
 
+  /** Every machine is told of those that it can reach, as by mDNS. */
+  lookAround(meshTag: string): void {
+    for (const machine of this.machines)
+      for (const other of this.machines)
+        if (machine !== other && other.run !== null && machine.run !== null && this.network.isOpen(machine, other))
+          this.input(machine, { kind: 'hint', address: other.address, meshTag, origin: 'mdns' });
+  }
+
   /** Ask something of a machine; the number under which its reply will be found. */
   command(machine: Machine, command: Command): number {
     this.#command += 1;

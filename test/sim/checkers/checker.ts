@@ -6,7 +6,6 @@ import { hex } from '#core/bytes/bytes.ts';
 import { unpackHardState } from '#mesh/consensus/node/stored-log.ts';
 import type { StatusView } from '#mesh/swarm/views.ts';
 import type { Machine } from '../machine.ts';
-import type { TraceOptions } from '../options.ts';
 import type { Truth } from '../truth.ts';
 import type { World } from '../world.ts';
 
@@ -14,7 +13,6 @@ import type { World } from '../world.ts';
 export interface Scene {
   readonly world: World;
   readonly truth: Truth;
-  readonly options: TraceOptions;
 }
 
 /** One invariant. Each hook answers with what is wrong. */
