@@ -29,6 +29,14 @@ export function judge(steps: Graph, gathered: Gathered): RunEnd {
   return ended('well', `${String(count)} node${count === 1 ? '' : 's'} answered${anomalies === null ? '' : ', nothing sets one apart'}${more}`, absent);
 }
 
+/** A node that was too hot and says nothing now has not cooled down. `concerned`: those that were told of last time. */
+export function unlessUnheard(end: RunEnd, concerned: readonly string[], gathered: Gathered): RunEnd {
+  const absent = [...gathered.values()].flat().flatMap((outcome) => (outcome.kind !== 'answered' && concerned.includes(outcome.name) ? [outcome] : []));
+  const unheard = [...new Map(absent.map((outcome) => [outcome.aid, outcome])).values()];
+  if (end.state !== 'well' || unheard.length === 0) return end;
+  return ended('failed', `nobody knows whether it is over: no answer from ${absentWords(unheard)}`, unheard);
+}
+
 /** What is to be told about holds of the nodes that are left, and of nobody else. */
 function withConditions(steps: Graph, { conditions }: Extract<Step, { readonly kind: 'tell' }>): Graph {
   if (conditions.length === 0) return steps;

@@ -19,7 +19,7 @@ export const SCHEDULE_LIMITS = {
   /** The clock is looked at so often at least, because it may be set, and machines sleep. */
   lookMs: 30 * SECOND,
   lookMsMin: 20,
-  /** Schedules that run at one time; the others of the same minute wait. */
+  /** Schedules that run at one time, without orders that are with the mesh; the others of the same minute wait. */
   runningMax: 4,
   /** How long an order of a schedule is followed; what has not ended by then counts as failed. */
   orderMsMax: 2 * HOUR,

@@ -123,6 +123,18 @@ describe('a schedule that asks (K-28, K-29)', () => {
     expect([codes().at(-1), keeper.show(id).schedule.told]).toEqual(['SCHEDULE_RAN', null]);
   });
 
+  it('does not call it well when the node that it told of falls silent', async () => {
+    const id = add('every hour tell me if any node is hot');
+    heat = 82;
+    await pass(HOUR);
+    isShedThere = false;
+    await pass(2 * HOUR);
+    expect([codes(), keeper.show(id).schedule.told?.text]).toEqual([['SCHEDULE_TELLS', 'SCHEDULE_FAILED'], expect.stringContaining('shed (offline)')]);
+    [isShedThere, heat] = [true, 50];
+    await pass(HOUR);
+    expect(keeper.show(id).schedule.told).toBeNull();
+  });
+
   it('is refused while a person is there, where two nodes are to be compared', () => {
     expect(() => add('every night run a security scan and tell me if anything is odd')).toThrow('of fewer than 3 nodes nobody can say which is odd');
   });
@@ -185,6 +197,37 @@ describe('a schedule that orders (K-27)', () => {
     phase = 'done';
     await pass(MINUTE);
     expect([ordered.length, keeper.show(id).schedule.last?.state]).toEqual([1, 'well']);
+  });
+
+  it('does not run again where the machine comes back from it with a clock that is behind', async () => {
+    phase = 'certified';
+    add(sentence);
+    await pass(14 * HOUR + 31 * MINUTE);
+    offset = -20 * MINUTE;
+    await away(MINUTE);
+    phase = 'done';
+    await pass(HOUR);
+    expect(ordered).toHaveLength(1);
+  });
+
+  it('orders nothing where it was removed while the nodes were asked', async () => {
+    heat = 82;
+    const id = add('every night reboot the hot nodes');
+    keeper.runNow(id);
+    await pass(MINUTE);
+    expect(ordered).toHaveLength(1);
+    keeper.runNow(id);
+    keeper.remove(id);
+    await pass(MINUTE);
+    expect([asked.length, ordered.length]).toEqual([2, 1]);
+  });
+
+  it('keeps no question from being asked while it waits for the mesh', async () => {
+    phase = 'open';
+    for (let at = 0; at < SCHEDULE_LIMITS.runningMax; at += 1) keeper.runNow(add(`every day at 3:0${String(at)} reboot shed`));
+    add('every hour show the temperature');
+    await pass(HOUR);
+    expect(asked).toHaveLength(1);
   });
 
   it('is left out where its time was missed by much', async () => {

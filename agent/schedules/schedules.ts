@@ -13,7 +13,7 @@ import type { Gathered } from '#agent/sentences/findings.ts';
 import { carryOut, followOrder, type Ways } from './carry-out.ts';
 import { draftOf } from './draft.ts';
 import { dueOf } from './due.ts';
-import { ended } from './judge.ts';
+import { ended, unlessUnheard } from './judge.ts';
 import { SCHEDULE_LIMITS as LIMITS } from './limits.ts';
 import { meaningLost, meantBy } from './meant.ts';
 import { ScheduleFile } from './schedule-file.ts';
@@ -145,7 +145,7 @@ export class Schedules {
     for (const one of this.#kept.values()) {
       if (this.#running.has(one.id)) continue;
       const due = dueOf(timingOf(one.steps), isOrder(one.steps), one.served, now);
-      if (due.kind === 'run' && this.#running.size < LIMITS.runningMax) this.#begin(one.id);
+      if (due.kind === 'run' && this.#busyCount() < LIMITS.runningMax) this.#begin(one.id);
       else if (due.kind === 'missed') this.#miss(one, now, due.at);
       else if (due.kind === 'wait') {
         if (due.served !== one.served) this.#change(one.id, { served: due.served }, false);
@@ -154,6 +154,11 @@ export class Schedules {
     }
     // A timer may be early by a little.
     this.#wake(Math.max(wait, LIMITS.lookMsMin));
+  }
+
+  /** An order that is with the mesh may wait there for hours, and costs this node nothing meanwhile. */
+  #busyCount(): number {
+    return [...this.#running].filter((id) => this.#kept.get(id)?.ordering?.request == null).length;
   }
 
   #miss(one: Kept, now: Millis, at: Millis): void {
@@ -173,12 +178,16 @@ export class Schedules {
       const lost = meaningLost(one.meant, this.#options.mesh.status());
       if (lost !== undefined) throw new Fault('RN-TASK-007', lost);
       const isOrdered = isOrder(one.steps);
-      this.#change(id, { served: at, ordering: isOrdered ? { at, request: null } : null }, isOrdered);
-      const { end, gathered } = await carryOut(one, this.#ways, (request) => {
+      this.#change(id, { served: Math.max(at, one.served), ordering: isOrdered ? { at, request: null } : null }, isOrdered);
+      const act: Ways['act'] = async (request) => {
+        if (!this.#kept.has(id)) throw new Fault('RN-TASK-011', 'it was removed while the nodes were asked');
+        return this.#ways.act(request);
+      };
+      const { end, gathered } = await carryOut(one, { ...this.#ways, act }, (request) => {
         this.#change(id, { ordering: { at, request } }, true);
       });
       if (this.#kept.has(id)) this.#answers.set(id, gathered);
-      return end;
+      return isOrdered || one.told === null ? end : unlessUnheard(end, one.last?.nodes ?? [], gathered);
     });
   }
 
@@ -217,11 +226,11 @@ export class Schedules {
     const isHeld = end.state === 'told' || (end.state === 'failed' && hasTell);
     const isSame = one.last?.state === end.state && one.last.nodes.join(' ') === end.nodes.join(' ') && (one.told !== null) === isHeld;
     const isNews = !isSame || isOrder(one.steps);
-    // Times that came while it ran are not made up for.
+    // Times that came while it ran are not made up for. A board without a battery comes back from its reboot with a clock that is behind.
     this.#change(
       id,
       {
-        served: now,
+        served: Math.max(now, one.served),
         ordering: null,
         last: { ...end, at, tookMs: Math.max(0, now - at) },
         told: isHeld ? { since: one.told?.since ?? now, text: end.text } : null,
