@@ -110,3 +110,14 @@ it('touches only folders that both have named', async () => {
   rmSync(from, { recursive: true });
   expect(await copying.look(['clips', 'shed'])).toMatchObject({ can: false, text: expect.stringMatching(/^shed: there is no folder/) });
 });
+
+it('does not call a file copied that was still being written when it was taken', async () => {
+  put('a', 'half');
+  await copying.act(['clips', 'shed'], 'rn1attic');
+  put('a', 'half, and the rest');
+  put('b', 'b');
+  await expect(copying.act(['clips', 'shed'], 'rn1attic')).rejects.toThrow(/^1 of 1 new files copied, 1 there already; a: it is shorter here than on shed/);
+  rmSync(join(to, 'a'));
+  await copying.act(['clips', 'shed'], 'rn1attic');
+  expect(readFileSync(join(to, 'a'), 'utf8')).toBe('half, and the rest');
+});

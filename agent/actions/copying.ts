@@ -2,7 +2,7 @@
  * What is new in a folder of another node, copied into the folder of the same name here. Both nodes have named theirs in their configuration: nothing else is read, and nothing else written. A file
  * that is there is never touched, so that a copy which was broken off goes on with the next one.
  */
-import { readdirSync, statfsSync } from 'node:fs';
+import { lstatSync, readdirSync, statfsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Arrivals } from '#agent/files/arrivals.ts';
 import { FILE_LIMITS as LIMITS } from '#agent/files/limits.ts';
@@ -38,7 +38,9 @@ export function copyFolder({ mesh, folders, transfers, arrivals, placer }: Copyi
     const to = placeOf(folder);
     const there = new Set(namesIn(to));
     const source = await transfers.list(from, folder);
-    return { to, source: source.path, all: source.files.length, fresh: source.files.filter(({ name }) => !there.has(name)) };
+    // A clip that was taken while it was being recorded: who is told that all is well deletes the only whole one.
+    const short = source.files.filter(({ name, size }) => there.has(name) && (lstatSync(`${to}/${name}`, { throwIfNoEntry: false })?.size ?? size) < size);
+    return { to, short, source: source.path, all: source.files.length, fresh: source.files.filter(({ name }) => !there.has(name)) };
   };
   const copyOne = async (from: string, path: string, to: string, { size }: Listed, deadline: number): Promise<void> => {
     const { bavail, blocks, bsize } = statfsSync(dirname(to));
@@ -72,7 +74,7 @@ export function copyFolder({ mesh, folders, transfers, arrivals, placer }: Copyi
     },
     act: async (words) => {
       const [, from = ''] = words;
-      const { to, source, all, fresh } = await compare(words);
+      const { to, source, all, fresh, short } = await compare(words);
       const deadline = performance.now() + LIMITS.copyMsMax;
       const copied: string[] = [];
       const failed: string[] = [];
@@ -87,6 +89,7 @@ export function copyFolder({ mesh, folders, transfers, arrivals, placer }: Copyi
         }
       }
       const left = fresh.length - copied.length - failed.length;
+      for (const { name } of short) failed.push(`${name}: it is shorter here than on ${from}; take it away here to have it copied again`);
       const already = `${String(all - fresh.length)} there already`;
       const counts = fresh.length === 0 ? `nothing new, ${already}` : `${String(copied.length)} of ${String(fresh.length)} new files copied, ${already}`;
       const isWell = failed.length === 0 && left === 0;
