@@ -190,7 +190,11 @@ describe('a security scan', () => {
     const records = Buffer.alloc(3 * 384);
     for (const [place, seconds] of [1_000, 200_000, 200_500].entries()) records.writeUInt32LE(seconds, place * 384 + 340);
     writeFileSync(join(at, 'btmp'), records);
-    expect(failedLogins(200_600_000, join(at, 'btmp'))).toEqual([{ finding: 'failed logins', what: 'last day', count: 2 }]);
+    expect(failedLogins(200_600_000, join(at, 'btmp'), 'x64')).toEqual([{ finding: 'failed logins', what: 'last day', count: 2 }]);
+    const wider = Buffer.alloc(3 * 400);
+    for (const [place, seconds] of [1_000n, 200_000n, 200_500n].entries()) wider.writeBigInt64LE(seconds, place * 400 + 344);
+    writeFileSync(join(at, 'btmp'), wider);
+    expect(failedLogins(200_600_000, join(at, 'btmp'), 'arm64')).toEqual([{ finding: 'failed logins', what: 'last day', count: 2 }]);
     expect(failedLogins(0, join(at, 'none'))).toEqual([]);
   });
 });

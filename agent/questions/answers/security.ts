@@ -45,13 +45,14 @@ export function sshSettings(facts: FactsRoot): readonly Row[] {
   return weak.map(([name = '', value = '']) => ({ finding: 'SSH setting', what: `${name} ${value}`, count: null }));
 }
 
-/** Records of `btmp`, as glibc lays them out on 64-bit Linux: 384 bytes, the time at 340. */
-const RECORD_BYTES = 384;
-const TIME_AT = 340;
+/** Records of `btmp`, as glibc lays them out on 64-bit Linux. x86-64 keeps the narrow fields of its 32-bit programs; ARM does not. */
+const RECORD_X64 = { recordBytes: 384, timeAt: 340 };
+const RECORD_ARM64 = { recordBytes: 400, timeAt: 344 };
 const RECORDS_MAX = 2_000;
 
 /** Failed logins of the last day. */
-export function failedLogins(now: number, path = '/var/log/btmp'): readonly Row[] {
+export function failedLogins(now: number, path = '/var/log/btmp', arch = process.arch): readonly Row[] {
+  const { recordBytes, timeAt } = arch === 'arm64' ? RECORD_ARM64 : RECORD_X64;
   let file: number;
   try {
     file = openSync(path, 'r');
@@ -61,10 +62,10 @@ export function failedLogins(now: number, path = '/var/log/btmp'): readonly Row[
   }
   try {
     const { size } = fstatSync(file);
-    const bytes = Buffer.alloc(Math.min(size - (size % RECORD_BYTES), RECORDS_MAX * RECORD_BYTES));
-    readSync(file, bytes, 0, bytes.length, size - (size % RECORD_BYTES) - bytes.length);
+    const bytes = Buffer.alloc(Math.min(size - (size % recordBytes), RECORDS_MAX * recordBytes));
+    readSync(file, bytes, 0, bytes.length, size - (size % recordBytes) - bytes.length);
     let count = 0;
-    for (let at = 0; at < bytes.length; at += RECORD_BYTES) if (bytes.readUInt32LE(at + TIME_AT) * SECOND > now - DAY) count += 1;
+    for (let at = 0; at < bytes.length; at += recordBytes) if (bytes.readUInt32LE(at + timeAt) * SECOND > now - DAY) count += 1;
     return count === 0 ? [] : [{ finding: 'failed logins', what: 'last day', count }];
   } finally {
     closeSync(file);
