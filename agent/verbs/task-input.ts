@@ -73,10 +73,22 @@ export async function sendInput(client: AgentClient, task: string, files: readon
       for (let at = 0; at < bytes.length; at += LIMITS.inputPieceBytes) await send(bytes.subarray(at, at + LIMITS.inputPieceBytes));
     }
   };
+  // What was added to a file meanwhile is not taken for the next one, nor the next one for what is missing of it.
+  const sendFiles = async (): Promise<boolean> => {
+    for (const { path, bytes } of files) {
+      const end = offset + bytes;
+      try {
+        if (bytes > 0) await sendAll(createReadStream(path, { end: bytes - 1 }));
+      } catch (error) {
+        if (!(error instanceof Error && 'syscall' in error)) throw error; // else it is gone, or cannot be read any more
+      }
+      if (offset < end) return false;
+    }
+    return true;
+  };
   try {
-    // What was added to a file meanwhile is not taken for the next one; where something is missing the command does not begin.
-    for (const { path, bytes } of files) if (bytes > 0) await sendAll(createReadStream(path, { end: bytes - 1 }));
-    if (rest !== null) await sendAll(rest);
+    // Input that ends within a file: the command does not begin, and names it.
+    if ((await sendFiles()) && rest !== null) await sendAll(rest);
     await send(null);
   } catch (error) {
     // The end of the command says what there is to say.
