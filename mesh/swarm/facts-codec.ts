@@ -101,7 +101,14 @@ function all<T>(values: readonly RmpValue[], read: (value: RmpValue) => T | unde
 }
 
 function capabilitiesInput(of: Capabilities): RmpInput {
-  return { ...of, cpu: { ...of.cpu }, storage: { ...of.storage }, labels: Object.fromEntries(Object.entries(of.labels ?? {}).slice(0, LIMITS.labelsMax)) };
+  // With a longer list than is read, nobody would hear anything of what this node has.
+  return {
+    ...of,
+    cpu: { ...of.cpu },
+    skills: of.skills.slice(0, LIST_MAX),
+    storage: { ...of.storage },
+    labels: Object.fromEntries(Object.entries(of.labels ?? {}).slice(0, LIMITS.labelsMax)),
+  };
 }
 
 function readCapabilities(map: RmpMap | undefined): Capabilities | undefined {
