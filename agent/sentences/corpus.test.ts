@@ -40,6 +40,50 @@ describe('a sentence', () => {
     for (const order of [`turn off ${part}`, `shut down ${part}`]) expect(meaningOf(order)).toBe('unclear');
   });
 
+  it.each([
+    ['reboot attic if its memory is at least 90 %', 'memory.used >= 90'],
+    ['reboot attic if its free memory is under 10 %', 'memory.used > 90'],
+    ['reboot nodes with memory free below 10 %', 'memory.used > 90'],
+    ['reboot nodes with at least 10 % free memory', 'memory.used <= 90'],
+    ['reboot nodes with less than 10 % disk free and memory over 80 %', 'memory.used > 80'],
+    ['reboot the node with the least memory free', 'bottom 1 memory.free'],
+    ['reboot the node with the least disk space left', 'bottom 1 disk.free'],
+    ['reboot the hottest node with more than 90 % memory', 'memory.used > 90 | top 1 temperature'],
+    ['reboot the most idle node', 'bottom 1 load.busy'],
+    ['top 3 nodes by free memory', 'top 3 memory.free'],
+  ])('compares in the direction that was said: %s', (sentence, part) => {
+    expect(meaningOf(sentence)).toContain(part);
+  });
+
+  it.each([
+    'reboot nodes with less than 4 cores',
+    'shut down nodes with under 2 GB of memory',
+    'reboot nodes with more than 4 cores',
+    'reboot most nodes in the attic',
+    'reboot one node in the attic',
+    'reboot one of the hot nodes',
+    'reboot at least 2 hot nodes',
+    'reboot the hottest node if its memory is over 90 %',
+    'reboot all free nodes',
+    'reboot a node in the attic',
+    'reboot nodes that are more than 90 % idle',
+    'reboot attic if its memory is over 9,5 %',
+    'reboot nodes with 10 GB free',
+    'reboot attic and the hottest node',
+    'reboot the hot nodes and attic',
+    'show the load of nodes with 10 GB of free disk',
+    'which nodes have a disk over 10 GB',
+  ])('for whose nodes there is no plan is asked back for, and means no others: %s (K-15)', (sentence) => {
+    expect(meaningOf(sentence)).toBe('unclear');
+  });
+
+  it.each(['reboot nodes with < 4 cores', 'reboot !attic', 'reboot $(attic)', 'reboot attic > shed', 'reboot `attic`'])(
+    'has no sign overheard: %s',
+    (sentence) => {
+      expect(readSentence(sentence, corpusLexicon)).toEqual({ kind: 'unclear', question: expect.stringContaining('Say it in words') });
+    },
+  );
+
   it('that holds a word without a meaning is not guessed at, and a slip brings a suggestion (K-14)', () => {
     for (const { sentence } of graphs) expect(meaningOf(`${sentence} xyzzy`)).toBe('unknown');
     expect(readSentence('show the temprature of attic', corpusLexicon)).toEqual({ kind: 'unknown', word: 'temprature', suggestion: 'temperature' });

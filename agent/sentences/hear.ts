@@ -13,14 +13,21 @@ export class Heard {
   readonly on = new Set<string>();
   rank: { readonly question: QuestionName; readonly column: string; readonly order: 'top' | 'bottom'; readonly count: number } | null = null;
   fallback: QuestionName | null = null;
+  /** How often "free" has turned a measure round. */
+  freeCount = 0;
 }
 
 const CONTENT = new Set<Meaning['kind']>(['question', 'adjective', 'unit', 'free', 'percent', 'gigabytes', 'cores', 'number']);
+const OPPOSITE = { '>': '<', '>=': '<=', '<': '>', top: 'bottom', bottom: 'top' } as const;
 
 /** What is asked about which nodes; a text where something is missing: the question to ask back. */
 export function hear(all: readonly Meaning[]): Heard | string {
   const said = all.filter(({ kind }) => kind !== 'filler');
   const has = (kind: Meaning['kind']): boolean => said.some((meaning) => meaning.kind === kind);
+  if (said.filter(({ kind }) => kind === 'extreme' || kind === 'most' || kind === 'least').length > 1)
+    return 'by which of them? One sentence ranks by one thing.';
+  const doubt = said.map((_, at) => quantityDoubt(said, at)).find((question) => question !== undefined);
+  if (doubt !== undefined) return doubt;
   const heard = new Heard();
   for (let at = 0; at < said.length; at += 1) {
     const [now, next] = [said[at], said[at + 1]];
@@ -90,7 +97,9 @@ function superlative(heard: Heard, said: readonly Meaning[], at: number, order: 
   const thing = said[at + (isFree ? 2 : 1)];
   if (thing?.kind !== 'question' && thing?.kind !== 'adjective') return at;
   const { free, measure } = SPEECH[thing.question];
-  rankBy(heard, thing.question, order, 1, isFree ? free : measure);
+  const column = isFree || said[at + 2]?.kind === 'free' ? free : undefined;
+  if (column !== undefined) heard.freeCount += 1;
+  rankBy(heard, thing.question, isLowEnd(thing) ? OPPOSITE[order] : order, 1, column ?? measure);
   return at + (isFree ? 2 : 1);
 }
 
@@ -103,9 +112,12 @@ function comparison(heard: Heard, said: readonly Meaning[], at: number): number 
   if (unit === 'cores' || unit === 'gigabytes') return quantity(heard, said, at + 1);
   let end = at + 1;
   let question = compare.question;
-  let isFree = false;
+  // "At least 2 hot nodes" counts nodes, not degrees.
+  if (unit === 'adjective' && said[at + 3]?.kind === 'nodes') return null;
+  let isFree = isFreeBefore(said, at);
   while (CONTENT.has(said[end + 1]?.kind ?? 'filler')) {
     const word = said[end + 1];
+    if (isLowEnd(word)) return null;
     if (word?.kind === 'free') isFree = true;
     else if (word?.kind === 'question' || word?.kind === 'adjective' || word?.kind === 'unit') {
       if (question !== null && question !== word.question) break;
@@ -117,9 +129,35 @@ function comparison(heard: Heard, said: readonly Meaning[], at: number): number 
   const column = question === null ? undefined : SPEECH[question].measure;
   if (question === null || column === undefined) return null;
   heard.questions.add(question);
-  const opposite = compare.is === '>' ? '<' : '>';
-  heard.conditions.push(isFree ? { question, column, is: opposite, value: 100 - number.value } : { question, column, is: compare.is, value: number.value });
+  if (isFree) heard.freeCount += 1;
+  heard.conditions.push(
+    isFree ? { question, column, is: OPPOSITE[compare.is], value: 100 - number.value } : { question, column, is: compare.is, value: number.value },
+  );
   return end;
+}
+
+/** "Idle", "cool": more of that is less of what is measured. */
+function isLowEnd(word: Meaning | undefined): boolean {
+  return word?.kind === 'adjective' && word.adjective.is.startsWith('<');
+}
+
+/** "Free memory under …", "memory left is under …"; not where that word ends a comparison before this one ("10 % free and disk over …"). */
+function isFreeBefore(said: readonly Meaning[], at: number): boolean {
+  const pair = [said[at - 2]?.kind, said[at - 1]?.kind];
+  if (!pair.includes('free') || !pair.includes('question')) return false;
+  const before = said[at - 3]?.kind;
+  return before !== 'percent' && before !== 'number' && before !== 'question' && before !== 'most' && before !== 'least';
+}
+
+/** A need is the least that a node has of cores, of all its memory or of free disk. Whatever else is said in these units would choose other nodes than were meant. */
+function quantityDoubt(said: readonly Meaning[], at: number): string | undefined {
+  const [compare, number, unit] = [said[at - 1], said[at], said[at + 1]?.kind];
+  if (number?.kind !== 'number' || (unit !== 'cores' && unit !== 'gigabytes')) return undefined;
+  if (compare?.kind === 'compare' && compare.is !== '>=')
+    return 'how much at least? Cores and gigabytes go with "at least"; for what is short, say for example "less than 10 % disk space left".';
+  const thing = said[at + 2];
+  const isPlain = thing?.kind === 'question' && (thing.question === 'disk' || (thing.question === 'memory' && said[at + 3]?.kind !== 'free'));
+  return unit === 'cores' || isPlain ? undefined : 'gigabytes of what? Say "8 GB of memory" (all of it) or "10 GB of disk" (what is free).';
 }
 
 /** "4 cores", "8 GB of memory": what a node must have. Other numbers belong to what comes next. */
@@ -140,5 +178,7 @@ function quantity(heard: Heard, said: readonly Meaning[], at: number): number {
 function topOf(heard: Heard, said: readonly Meaning[], otherwise: number): void {
   const number = said.find((meaning) => meaning.kind === 'number');
   const [question] = heard.questions;
-  if (question !== undefined && heard.rank === null) rankBy(heard, question, 'top', number?.kind === 'number' ? number.value : otherwise);
+  if (question === undefined || heard.rank !== null) return;
+  const isFree = heard.conditions.length === 0 && said.some(({ kind }) => kind === 'free');
+  rankBy(heard, question, 'top', number?.kind === 'number' ? number.value : otherwise, isFree ? SPEECH[question].free : undefined);
 }

@@ -14,7 +14,7 @@ export type Meaning =
   | { readonly kind: 'question' | 'default'; readonly question: QuestionName }
   | { readonly kind: 'adjective'; readonly question: QuestionName; readonly adjective: Adjective }
   | { readonly kind: 'extreme'; readonly question: QuestionName; readonly order: 'top' | 'bottom' }
-  | { readonly kind: 'compare'; readonly is: '>' | '<'; readonly question: QuestionName | null }
+  | { readonly kind: 'compare'; readonly is: '>' | '>=' | '<'; readonly question: QuestionName | null }
   | { readonly kind: 'unit'; readonly question: QuestionName }
   | { readonly kind: 'number'; readonly value: number }
   | { readonly kind: 'name'; readonly name: string }
@@ -86,7 +86,8 @@ export class Lexicon {
     this.#add({ kind: 'filler' }, 'how much', ...FILLERS);
     for (const [kind, phrases] of Object.entries(WORDS)) this.#add({ kind: kind as Plain }, ...phrases); // the keys of WORDS
     for (const [place, word] of NUMBERS.entries()) if (place > 0) this.#add({ kind: 'number', value: place + 1 }, word);
-    this.#add({ kind: 'compare', is: '>', question: null }, 'more than', 'over', 'above', 'greater than', 'at least');
+    this.#add({ kind: 'compare', is: '>', question: null }, 'more than', 'over', 'above', 'greater than');
+    this.#add({ kind: 'compare', is: '>=', question: null }, 'at least');
     this.#add({ kind: 'compare', is: '<', question: null }, 'less than', 'under', 'below', 'fewer than');
     this.#add({ kind: 'compare', is: '>', question: 'temperature' }, 'hotter than', 'warmer than');
     this.#add({ kind: 'compare', is: '<', question: 'temperature' }, 'cooler than', 'colder than');
@@ -138,7 +139,8 @@ export class Lexicon {
       if (key === 'folder' && value !== undefined) {
         const spoken = value.replaceAll('-', ' ');
         add({ kind: 'folder', folder: value }, value, spoken, `${spoken} folder`, `folder ${spoken}`);
-      } else if (value !== undefined) add({ kind: 'need', term: skill }, `in the ${value}`, `in ${value}`, `${key} ${value}`, skill.toLowerCase());
+      } else if (key === 'skill' && value !== undefined) add({ kind: 'need', term: skill }, `skill ${value}`, `skill ${value.replaceAll('-', ' ')}`);
+      else if (value !== undefined) add({ kind: 'need', term: skill }, `in the ${value}`, `in ${value}`, `${key} ${value}`, skill.toLowerCase());
       else {
         const spoken = key.replaceAll('-', ' ');
         const short = spoken.split(' ')[0] ?? spoken;

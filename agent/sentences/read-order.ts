@@ -60,11 +60,19 @@ function understand({ name }: { readonly name: ActionName }, named: readonly str
   const [nodes, when] = [main, condition].map((phrases) => hear(meaningsOf(phrases)));
   if (nodes === undefined || typeof nodes === 'string') return unclear(nodes ?? '');
   if (when === undefined || typeof when === 'string') return unclear(when ?? '');
-  if (at >= 0 && (when.conditions.length === 0 || !isUsed(when))) return unclear('if what? Say for example "if it is hotter than 80 degrees".');
+  if (at >= 0 && (when.conditions.length === 0 || !isUsed(when) || !areCounted(meaningsOf(condition))))
+    return unclear('if what? Say for example "if it is hotter than 80 degrees".');
   const isAll = main.some(({ meaning }) => meaning?.kind === 'all');
   const isSaid = isAll || nodes.on.size > 0 || nodes.needs.size > 0 || nodes.conditions.length > 0 || nodes.rank !== null;
   if (!isSaid || isPartMeant(main, nodes) || (isAll && nodes.on.size > 0) || !isUsed(nodes) || !areCounted(meaningsOf(main)))
     return unclear('which nodes? Name them, or say "all nodes", "the hottest node", "nodes with a camera".');
+  if (isSomeMeant(main, nodes)) return unclear('which of them? Name them, or say "the hottest node", "the 2 busiest nodes".');
+  if (isSumMeant(main)) return unclear('both, or only who is both? Names and other ways to choose do not add up: say one sentence for each.');
+  // Conditions come before the ranking: where the first one does not meet them, another node would take its place.
+  if (nodes.rank !== null && at >= 0)
+    return unclear('that node only, or the first of those that are so? Name it, or say "the hottest node with more than 90 % memory".');
+  const frees = [...main, ...condition].filter(({ meaning }) => meaning?.kind === 'free').length;
+  if (frees !== nodes.freeCount + when.freeCount) return unclear('how much is free, and of what? Say for example "less than 10 % free memory".');
   for (const question of when.questions) nodes.questions.add(question);
   const foreign = [...nodes.questions].find((question) => SPEECH[question].isForeign === true);
   if (foreign !== undefined) return unclear(`which nodes? What strangers can bring about (${foreign}) chooses none: ask for it first, then name them.`);
@@ -83,6 +91,23 @@ function isPartMeant(main: readonly Phrase[], { needs, on }: Heard): boolean {
   if (needs.size === 0) return false;
   const isBeside = main.some(({ meaning }) => meaning?.kind === 'nodes' || meaning?.kind === 'one');
   return on.size > 0 || !isBeside || main.some(({ meaning }, at) => meaning?.kind === 'need' && /^(on|of|in|at)$/.test(main[at + 1]?.text ?? ''));
+}
+
+/** "Most nodes in the attic", "one of the hot nodes": not all that fit, and nothing says which. */
+function isSomeMeant(main: readonly Phrase[], { rank }: Heard): boolean {
+  return (
+    rank === null &&
+    main.some(
+      ({ text, meaning }, at) =>
+        meaning?.kind === 'most' || meaning?.kind === 'least' || (/^(?:one|an?)$/.test(text) && main.slice(0, at).every((word) => word.text === 'on')),
+    )
+  );
+}
+
+/** "Attic and the hot nodes": steps only ever narrow down. */
+function isSumMeant(main: readonly Phrase[]): boolean {
+  const said = main.filter(({ text, meaning }) => text === 'and' || (meaning?.kind !== 'filler' && meaning?.kind !== 'one'));
+  return said.some(({ text }, at) => text === 'and' && (said[at - 1]?.meaning?.kind === 'name') !== (said[at + 1]?.meaning?.kind === 'name'));
 }
 
 /** Every number belongs to something, and "the hottest nodes" says how many. */

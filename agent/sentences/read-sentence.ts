@@ -11,10 +11,15 @@ import { readSchedule } from './read-schedule.ts';
 import { type Reading, unclear } from './reading.ts';
 import { wordsOf } from './words.ts';
 
+/** Marks that are no words, and say something all the same ("< 4 cores", "!attic"), or were meant for a shell. */
+const SIGN = /[<>&|$`]|!(?=\w)/;
+
 /** See the header. */
 export function readSentence(sentence: string, lexicon: Lexicon): Reading {
   const words = wordsOf(sentence);
   if (words.length > LIMITS.wordsMax) return unclear(`these are ${String(words.length)} words; can you say it with ${String(LIMITS.wordsMax)}?`);
   const once = (part: readonly string[]): Reading => readOrder(part, lexicon) ?? readCopy(part, lexicon) ?? readQuestion(part, lexicon);
-  return readSchedule(words, lexicon, once) ?? once(words);
+  const reading = readSchedule(words, lexicon, once) ?? once(words);
+  const sign = SIGN.exec(sentence)?.[0];
+  return reading.kind === 'graph' && sign !== undefined ? unclear(`what does "${sign}" mean here? Say it in words.`) : reading;
 }
