@@ -83,6 +83,7 @@ const handlers: ApiHandlers = {
   ping: () => new Promise(() => undefined),
   run: refuse,
   'run-all': refuse,
+  'place-set': refuse,
   ask: refuse,
   'task-read': refuse,
   'task-write': refuse,

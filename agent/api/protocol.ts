@@ -9,6 +9,7 @@ import type { DrainAccount } from '#agent/drain/account.ts';
 import type { AskRequest, Outcome } from '#agent/questions/questions.ts';
 import type { Answers, Draft, ScheduleView } from '#agent/schedules/schedule.ts';
 import type { Graph } from '#agent/sentences/graph.ts';
+import type { PlacementView, SetWish } from '#agent/tasks/placement.ts';
 import type { Cancelled, TaskView } from '#agent/tasks/task.ts';
 import type { RunAllAnswer, RunAllRequest, RunAnswer, RunRequest, TaskReading } from '#agent/tasks/tasks.ts';
 import type { OfferBy } from '#agent/update/offer.ts';
@@ -202,6 +203,8 @@ export interface ApiMethods {
   run: { readonly request: RunRequest; readonly response: RunAnswer };
   /** Run the same command on all nodes that are meant. Answers when it has begun everywhere, or not. */
   'run-all': { readonly request: RunAllRequest; readonly response: RunAllAnswer };
+  /** The best so many nodes for a command; nothing runs. */
+  'place-set': { readonly request: SetWish; readonly response: PlacementView };
   /** Ask all nodes that are meant about themselves (agent/questions/registry.ts). */
   ask: { readonly request: AskRequest; readonly response: readonly Outcome[] };
   /** What it would mean to keep a schedule; no node is asked. */

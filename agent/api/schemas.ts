@@ -125,6 +125,13 @@ export const requestSchemas = {
     repeatable: z.boolean(),
     dryRun: z.boolean(),
   }),
+  'place-set': z.strictObject({
+    command: orderFields.command,
+    needs: z.string().max(1_000),
+    prefers: z.string().max(1_000),
+    size: z.strictObject({ count: z.int().min(0), isPercent: z.boolean() }),
+    spread: z.string().max(63).nullable(),
+  }),
   'run-all': z.strictObject({
     ...orderFields,
     needs: z.string().max(1_000),

@@ -60,6 +60,7 @@ function defaults(): Settings {
     peers: [],
     labels: {},
     folders: {},
+    skills: {},
     tasks: true,
     tasks_per_user: QUEUE_LIMITS.runningPerOwnerMax,
     hardware_binding: 'auto',

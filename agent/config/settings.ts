@@ -21,7 +21,7 @@ const label = z
 
 /** All members hear their names. */
 const FOLDERS_MAX = 16;
-const folderName = z
+const shortName = z
   .string()
   .regex(/^[a-z0-9][a-z0-9-]{0,39}$/)
   .describe('small letters, digits and -, at most 40');
@@ -30,6 +30,13 @@ const folderPath = z
   .regex(/^(?:\/(?!\.{1,2}(?:\/|$))[^/\\\p{Cc}]+)+$/u)
   .max(200)
   .describe('a whole path without . and .., for example /srv/camera');
+
+/** All members hear their names, and nobody what they run. */
+const SKILLS_MAX = 16;
+const skillCommand = z
+  .array(z.string().regex(/^\P{Cc}{1,1000}$/u))
+  .min(1)
+  .max(64);
 
 /** The shape of /etc/robonet/config.yaml. Unknown keys are errors, not silence. */
 export const settingsSchema = z.strictObject({
@@ -48,10 +55,15 @@ export const settingsSchema = z.strictObject({
     .describe('addresses to try besides those found: a list of HOST or HOST:PORT'),
   labels: z.record(label, label).default({}).describe('words about this node for people and rules: KEY: VALUE pairs'),
   folders: z
-    .record(folderName, folderPath)
+    .record(shortName, folderPath)
     .refine((folders) => Object.keys(folders).length <= FOLDERS_MAX)
     .default({})
     .describe('folders whose files members may copy from here, and into which they may be copied: at most 16 NAME: /WHOLE/PATH pairs'),
+  skills: z
+    .record(shortName, skillCommand)
+    .refine((skills) => Object.keys(skills).length <= SKILLS_MAX)
+    .default({})
+    .describe('what members may have run here by a name of small letters, digits and -: at most 16 NAME: [PROGRAM, WORD, …] pairs'),
   tasks: z.boolean().default(true).describe('true: run commands of other members, without rights and within limits; false: only those asked for at this node'),
   tasks_per_user: z
     .int()

@@ -113,7 +113,16 @@ async function startParts(options: AgentOptions, stops: Stop[]): Promise<Omit<Ag
   node.handle('turn.drill', () => new Uint8Array(0));
   const drains = new Drains({ node, stateDirectory, handOver: () => work.handOver(), onChange: () => hardware.announce(), log });
   const isDraining = (): boolean => drains.stage !== null;
-  const work = new Work({ node, stateDirectory, facts, isOpen: settings.tasks, runningPerOwnerMax: settings.tasks_per_user, isDraining, log });
+  const work = new Work({
+    node,
+    stateDirectory,
+    facts,
+    isOpen: settings.tasks,
+    skills: settings.skills,
+    runningPerOwnerMax: settings.tasks_per_user,
+    isDraining,
+    log,
+  });
   const acting = offerActions(node, { stateDirectory, runDirectory: options.runDirectory, folders: settings.folders });
   offerJobs(node, work);
   const schedules = new ScheduleKeeper({
@@ -141,11 +150,12 @@ async function startParts(options: AgentOptions, stops: Stop[]): Promise<Omit<Ag
       const labels = Object.entries(settings.labels).map(([key, value]) => `${key}=${value}`);
       // Others hear the names of folders, not where they are.
       const folders = Object.keys(settings.folders).map((name) => `folder=${name}`);
+      const registered = Object.keys(settings.skills).map((name) => `skill=${name}`);
       node.announceSelf({
         name: settings.name,
         capabilities: {
           ...capabilities,
-          skills: [...capabilities.skills, ...labels, ...folders],
+          skills: [...capabilities.skills, ...registered, ...folders, ...labels],
           labels: settings.labels,
           ...(drains.stage === null ? {} : { drain: drains.stage }),
         },

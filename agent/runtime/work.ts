@@ -10,6 +10,7 @@ import type { Questions, QuestionVerb } from '#agent/questions/questions.ts';
 import type { HandOver } from '#agent/tasks/hand-over.ts';
 import type { TaskVerb } from '#agent/tasks/messages.ts';
 import type { SiteOutcome, SiteRequest } from '#agent/tasks/site-command.ts';
+import type { Skills } from '#agent/tasks/skills.ts';
 import type { Tasks } from '#agent/tasks/tasks.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -25,6 +26,7 @@ export interface WorkOptions {
   readonly facts: FactsRoot;
   /** The owner lets others run commands here. */
   readonly isOpen: boolean;
+  readonly skills: Skills;
   /** Tasks of one person that run at one time. */
   readonly runningPerOwnerMax: number;
   /** This node is taken out of service. */
@@ -33,7 +35,7 @@ export interface WorkOptions {
 }
 
 /** The methods of the local API that are about tasks. */
-export type WorkHandlers = Pick<ApiHandlers, 'run' | 'run-all' | 'ask' | 'task-read' | 'task-write' | 'task-cancel' | 'tasks'>;
+export type WorkHandlers = Pick<ApiHandlers, 'run' | 'run-all' | 'place-set' | 'ask' | 'task-read' | 'task-write' | 'task-cancel' | 'tasks'>;
 
 /** See the header. */
 export class Work {
@@ -52,6 +54,7 @@ export class Work {
     this.handlers = {
       run: async (request) => (await this.#load()).run(request),
       'run-all': async (request) => (await this.#load()).runAll(request),
+      'place-set': async (wish) => (await this.#load()).placeSet(wish),
       ask: async (request) => (await this.#loadQuestions()).ask(request),
       'task-read': async ({ task, offset, waitMs }) => (await this.#load()).read(task, offset, waitMs),
       'task-write': async ({ task, offset, data }) => ({
@@ -101,8 +104,8 @@ export class Work {
   }
 
   async #open(): Promise<Tasks> {
-    const { node, isOpen, runningPerOwnerMax, isDraining, log } = this.#options;
+    const { node, skills, isOpen, runningPerOwnerMax, isDraining, log } = this.#options;
     const [{ Tasks }, { wallOfThisMachine }] = await Promise.all([import('#agent/tasks/tasks.ts'), import('#agent/tasks/walls/this-machine.ts')]);
-    return new Tasks({ mesh: node, folder: this.#folder, wall: wallOfThisMachine, isOpen, runningPerOwnerMax, isDraining, log });
+    return new Tasks({ mesh: node, folder: this.#folder, wall: wallOfThisMachine, skills, isOpen, runningPerOwnerMax, isDraining, log });
   }
 }

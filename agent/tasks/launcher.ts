@@ -5,7 +5,7 @@ import type { NodeFacts } from '#mesh/routing/node-facts.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import type { MemberDesk } from './member-desk.ts';
 import { isUnanswered, mostTrusted, notAnswered, type Peers } from './peers.ts';
-import { place, type Wish } from './placement.ts';
+import { type AskBusy, place, placeSet, type SetWish, type Wish } from './placement.ts';
 import type { Runner } from './runner.ts';
 import type { Party, Task, TaskOrder } from './task.ts';
 
@@ -33,10 +33,19 @@ export class Launcher {
 
   /** The best nodes for it, with how busy they are. */
   place(wish: Wish, command: readonly string[], mayBeHere = true): Promise<Choice> {
-    return place(this.#peers.mesh.status(), wish, command.join('\0'), async ({ aid, self }) => {
+    return place(this.#peers.mesh.status(), wish, command.join('\0'), this.#askBusy(mayBeHere));
+  }
+
+  /** The same for several nodes at one time. */
+  placeSet(wish: SetWish): Promise<Choice> {
+    return placeSet(this.#peers.mesh.status(), wish, this.#askBusy(true));
+  }
+
+  #askBusy(mayBeHere: boolean): AskBusy {
+    return async ({ aid, self }) => {
       if (self) return mayBeHere && !this.#isDraining() ? this.#runner.busyPercent : null;
       return this.#peers.ask(aid, 'task.busy?', {}, LIMITS.askedMsMax).then(({ percent }) => percent, notAnswered);
-    });
+    };
   }
 
   /** True when it has begun there, or may have; false where there is no room; a fault where it surely has not begun for another reason. */

@@ -17,6 +17,7 @@ export const commandWords = z
 /** An order without its number. */
 export const orderFields = {
   command: commandWords,
+  isSkill: z.boolean().optional(),
   environment: z
     .record(z.string().regex(/^[A-Za-z_][A-Za-z0-9_]{0,63}$/), plainText.max(LIMITS.variableCharactersMax))
     .refine((variables) => Object.keys(variables).length <= LIMITS.variablesMax, { error: 'holds too many variables' }),

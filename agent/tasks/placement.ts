@@ -1,10 +1,11 @@
 /** Where a command goes: the nodes of a status as the routing engine sees them, then the best of them asked how busy they are. */
 import { factsOf, findMember, membersOf, nobodyFits, termsOf } from '#agent/peers/selection.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { type Choice, choose, missesOf, type Request } from '#mesh/routing/choose.ts';
+import { type Choice, choose, chooseSet, missesOf, type Request } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
 import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
+import { atLeastOne, type Share } from './waves.ts';
 
 /** Whom a person wants for the work. */
 export interface Wish {
@@ -12,6 +13,15 @@ export interface Wish {
   readonly prefers: string;
   /** A node by name, fingerprint or identity, chosen by the person; null leaves it to the mesh. */
   readonly on: string | null;
+}
+
+/** Several nodes that a person wants for the same work. */
+export interface SetWish extends Omit<Wish, 'on'> {
+  readonly command: readonly string[];
+  /** A share is one of those that fit. */
+  readonly size: Share;
+  /** The key of a label over whose values they are spread. */
+  readonly spread: string | null;
 }
 
 /** The choice as people and programs see it. */
@@ -54,7 +64,32 @@ export async function place(status: StatusView, wish: Wish, seed: string, askBus
   return { ...choose(willing, requestOf(wish, membersOf(status).map(factsOf), seed)), fitting: first.fitting };
 }
 
-function requestOf({ needs, prefers }: Wish, nodes: readonly NodeFacts[], seed: string): Request {
+/** As many as were wished for, or a fault. All that fit are asked how busy they are: the best of each place may be anywhere in the ranking. */
+export async function placeSet(status: StatusView, { command, size, spread, ...wish }: SetWish, askBusy: AskBusy): Promise<Choice> {
+  const nodes = membersOf(status).map(factsOf);
+  const request = requestOf(wish, nodes, command.join('\0'));
+  if (size.count === 0) throw new Fault('RN-TASK-003', 'on no node nothing can run: ask for one at least');
+  if (spread !== null && !nodes.some(({ skills }) => skills.some((skill) => skill.startsWith(`${spread}=`))))
+    throw new Fault('RN-TASK-001', `no node has a label '${spread}' to spread by`);
+  const able = nodes.filter((node) => missesOf(node, request.needs).length === 0);
+  if (able.length === 0) throw nobodyFits(choose(nodes, request), nodes.length);
+  const count = atLeastOne(size, able.length);
+  if (able.length < count) {
+    const { misses } = choose(
+      nodes.filter((node) => !able.includes(node)),
+      request,
+    );
+    const lacks = misses.slice(0, LIMITS.askedMax).map(({ node, misses: all }) => `${node.name}: ${all.join(', ')}`);
+    throw new Fault('RN-TASK-001', [`${String(count)} nodes are wanted, and only ${String(able.length)} can do it`, ...lacks].join('; '));
+  }
+  const asked = await Promise.all(able.map(async (node) => ({ ...node, busyPercent: await askBusy(node) })));
+  const willing = asked.filter(({ busyPercent }) => busyPercent !== null && busyPercent < LIMITS.fullPercent);
+  if (willing.length < count)
+    throw new Fault('RN-TASK-002', `${String(count)} nodes are wanted, and only ${String(willing.length)} can take work from this node now`);
+  return { ...chooseSet(willing, request, { count, spread }), fitting: able.length };
+}
+
+function requestOf({ needs, prefers }: Omit<Wish, 'on'>, nodes: readonly NodeFacts[], seed: string): Request {
   return { needs: termsOf(needs, nodes), preferences: termsOf(prefers, nodes), seed };
 }
 

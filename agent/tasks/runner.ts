@@ -6,6 +6,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
+import { commandFor, type Skills } from './skills.ts';
 import type { Task, TaskEnd, TaskOrder } from './task.ts';
 import type { Confined, Wall } from './walls/wall.ts';
 
@@ -21,12 +22,14 @@ interface Running {
 /** See the header. */
 export class Runner {
   readonly #findWall: () => Promise<Wall>;
+  readonly #skills: Skills;
   #wall: Promise<Wall> | null = null;
   readonly #running = new Map<string, Running>();
   readonly slots = Math.max(2, LIMITS.tasksPerCore * availableParallelism());
 
   /** The wall is looked for when it is first needed; its fault is the answer to whoever asked. */
-  constructor(findWall: () => Promise<Wall>) {
+  constructor(findWall: () => Promise<Wall>, skills: Skills = {}) {
+    this.#skills = skills;
     this.#findWall = findWall;
   }
 
@@ -51,7 +54,7 @@ export class Runner {
     const wall = await this.ready();
     if (this.#running.has(order.id)) throw new Fault('RN-TASK-003', `task ${order.id} runs here already`);
     if (this.#running.size >= this.slots) throw new Fault('RN-TASK-005', `${String(this.slots)} commands run here already`);
-    const confined = wall(order);
+    const confined = wall({ ...order, command: commandFor(order, this.#skills) });
     const [program = '', ...words] = confined.argv;
     let child: ChildProcessWithoutNullStreams;
     try {

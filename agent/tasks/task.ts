@@ -14,6 +14,8 @@ export interface TaskOrder {
   /** 16 hexadecimal digits that nobody can guess: who has them may read the result. */
   readonly id: string;
   readonly command: readonly string[];
+  /** The first word is no program, but the name of a skill that the node has registered. */
+  readonly isSkill?: boolean | undefined;
   readonly environment: Readonly<Record<string, string>>;
   readonly timeoutMs: Millis;
   /** Null for the node's own measure. */

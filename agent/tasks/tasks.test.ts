@@ -103,6 +103,7 @@ function open(name: Name, isOpen = true): void {
       mesh: meshOf(name),
       folder: join(folder, name),
       wall: () => Promise.resolve(bare),
+      skills: { greet: ['echo', `${name} greets`] },
       isOpen,
       isDraining: () => draining.has(name),
       runningPerOwnerMax: 64,
@@ -430,5 +431,35 @@ describe('a command of another mesh', () => {
     const followed = await runForSite(at('cellar'), { ...request, mayHaveBegun: true });
     expect(followed).toEqual(await first);
     expect(typeof followed === 'string' ? followed : text(followed.stdout)).toBe('once\n');
+  });
+});
+
+describe('a registered skill (K-31)', () => {
+  it('is run by the program that its node has for it, with the words of the asker as they are', async () => {
+    const { task } = await at('attic').run({ ...order, on: 'shed', isSkill: true, command: ['greet', '$(id)'] });
+    expect(await outcome(at('cellar'), task!.id)).toMatchObject({ exitCode: 0, out: 'shed greets $(id)\n' });
+  });
+
+  it.each(['true', 'constructor'])('that nobody has registered runs nothing: %s', async (name) => {
+    await expect(at('attic').run({ ...order, on: 'shed', isSkill: true, command: [name] })).rejects.toThrow(`has registered no skill '${name}'`);
+  });
+});
+
+describe('several nodes for one command (K-30)', () => {
+  const wish = { command: ['true'], needs: '', prefers: '', size: { count: 3, isPercent: false }, spread: null };
+
+  it('are a share of those that fit, without those that take no work', async () => {
+    await at('cellar').close();
+    open('cellar', false);
+    const { candidates } = await at('attic').placeSet({ ...wish, prefers: 'room=shed,cores=8', size: { count: 50, isPercent: true } });
+    expect(candidates.map(({ name }) => name)).toEqual(['shed', 'attic']);
+    await expect(at('attic').placeSet(wish)).rejects.toThrow('only 2 can take work');
+  });
+
+  it('are as many as were wanted, or none', async () => {
+    away.add('shed');
+    await expect(at('attic').placeSet(wish)).rejects.toThrow('3 nodes are wanted, and only 2 can do it; shed: offline');
+    await expect(at('attic').placeSet({ ...wish, spread: 'rack' })).rejects.toThrow("no node has a label 'rack'");
+    await expect(at('attic').placeSet({ ...wish, size: { count: 0, isPercent: true } })).rejects.toThrow('one at least');
   });
 });

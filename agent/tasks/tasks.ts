@@ -17,10 +17,11 @@ import { Launcher } from './launcher.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { MemberDesk } from './member-desk.ts';
 import { isUnanswered, notAnswered, Peers, type TaskMesh } from './peers.ts';
-import { type PlacementView, placementView, type Wish } from './placement.ts';
+import { type PlacementView, placementView, type SetWish, type Wish } from './placement.ts';
 import { queuePath } from './queue-file.ts';
 import { Runner } from './runner.ts';
 import { Shelf } from './shelf.ts';
+import type { Skills } from './skills.ts';
 import { type Cancelled, copyOf, newTask, type Party, type Task, type TaskOrder, type TaskView } from './task.ts';
 import type { Wall } from './walls/wall.ts';
 
@@ -28,6 +29,7 @@ export interface TasksOptions {
   readonly mesh: TaskMesh;
   readonly folder: string;
   readonly wall: () => Promise<Wall>;
+  readonly skills?: Skills;
   /** The owner lets others run commands here. */
   readonly isOpen: boolean;
   /** Tasks of one person that run at one time. */
@@ -80,9 +82,9 @@ export class Tasks {
   readonly #isOpen: boolean;
   readonly #sweeping: NodeJS.Timeout;
 
-  constructor({ mesh, folder, wall, isOpen, isDraining, runningPerOwnerMax, log }: TasksOptions) {
+  constructor({ mesh, folder, wall, skills, isOpen, isDraining, runningPerOwnerMax, log }: TasksOptions) {
     this.#peers = new Peers(mesh);
-    this.#runner = new Runner(wall);
+    this.#runner = new Runner(wall, skills);
     this.#shelf = new Shelf(folder, log);
     this.#log = log;
     this.#isOpen = isOpen;
@@ -111,6 +113,11 @@ export class Tasks {
     if (repeatable && order.input) throw new Fault('RN-TASK-003', 'what may be repeated cannot read standard input: nobody could give it again');
     const { choice, task } = await this.#dispatcher.submit({ order: { ...order, id: newId(), attempt: 1 }, wish }, { owner, priority, repeatable });
     return { placement: placementView(choice), task: task.view };
+  }
+
+  /** The best so many nodes for a command; nothing runs. */
+  async placeSet(wish: SetWish): Promise<PlacementView> {
+    return placementView(await this.#launcher.placeSet(wish));
   }
 
   /** At every node that has what is needed; who is not trusted with work gets it only where the request says so, or names the node. */

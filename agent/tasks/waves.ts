@@ -46,6 +46,7 @@ function nodesOf({ count, isPercent }: Share, total: number): number {
   return isPercent ? (count * total) / 100 : count;
 }
 
-function atLeastOne(share: Share, total: number): number {
+/** How many of so many nodes that is. */
+export function atLeastOne(share: Share, total: number): number {
   return Math.max(1, Math.ceil(nodesOf(share, total)));
 }

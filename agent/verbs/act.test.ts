@@ -37,7 +37,9 @@ async function robonet(...words: readonly string[]): Promise<Printed> {
     ...one,
     self: one.name === 'attic',
     liveness: one.name === 'shed' ? 'up' : 'down',
-    capabilities: { skills: ['camera'] },
+    fingerprint: one.name,
+    conditions: [],
+    capabilities: { cpu: {}, storage: {}, skills: ['camera'] },
   }));
   agent = await startFakeAgent({
     status: () => ({ nodes, self: nodes[0] }) as unknown as StatusAnswer, // as much as is looked at

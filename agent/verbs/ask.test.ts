@@ -105,6 +105,20 @@ describe('robonet run --all', () => {
     expect(JSON.parse((await agent.robonet(['run', '--all', '--json', '--', 'x'])).out)).toMatchObject({ type: 'task-results', silent: [{ name: 'd' }] });
   });
 
+  it('with --follow shows each result once, in the order in which they come (K-21)', async () => {
+    const tasks = [task('a', 0), task('b', 0)];
+    agent = await startFakeAgent({
+      'run-all': () => ({ tasks, refused: [] }),
+      'task-read': ({ task: id, offset }) => {
+        const isSlow = id.startsWith('a') && agent.calls.length < 50;
+        return { task: { ...tasks.find((one) => one.id === id)!, state: isSlow ? 'running' : 'done' }, output: text.subarray(offset).toString('base64') };
+      },
+    });
+    expect((await agent.robonet(['run', '--all', '--follow', '--', 'x'])).out).toBe('--- b: exit code 0, 5 ms\n6.1\n--- a: exit code 0, 5 ms\n6.1\n');
+    const { out } = await agent.robonet(['run', '--all', '--follow', '--json', '--', 'x']);
+    expect(out.match(/(?<="type":")[\w-]+/g)).toEqual(['task', 'task', 'task-results']);
+  });
+
   it('goes in waves where that is asked for, those that are there first, and no further where too many have failed (K-21)', async () => {
     const names = ['d', 'a', 'b', 'c', 'e'];
     const node = (name: string): object => ({

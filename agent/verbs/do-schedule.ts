@@ -2,6 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import type { Draft } from '#agent/schedules/schedule.ts';
 import { type Graph, stepOf, stepWords } from '#agent/sentences/graph.ts';
+import { costWords, outlookOf } from '#agent/sentences/outlook.ts';
 import { confirmed } from '#agent/verbs/do-act.ts';
 import { someNames } from '#agent/verbs/gathered.ts';
 import { localTime, planWords } from '#agent/verbs/schedule.ts';
@@ -56,6 +57,7 @@ function draftLines(id: string, steps: Graph, { nextAt, targets, risk, needed, v
   return [
     `plan ${id}: ${isOrder ? 'has machines do something, again and again' : 'reads only, changes nothing'}`,
     ...steps.map((step) => `  ${stepWords(step)}`),
+    `  cost        each time ${costWords(outlookOf(steps, targets))}`,
     `  next        ${localTime(nextAt)}`,
     `  targets     ${someNames(targets)}${stepOf(steps, 'filter') === undefined && stepOf(steps, 'rank') === undefined ? '' : ', of these those that fit then'}`,
     `  risk        ${risk}${isOrder ? `; ${approval}` : ': it only asks'}`,

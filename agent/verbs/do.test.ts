@@ -17,7 +17,16 @@ afterEach(() => agent.stop());
 
 async function said(...words: readonly string[]): Promise<{ readonly code: number; readonly out: string; readonly err: string }> {
   agent = await startFakeAgent({
-    status: () => ({ nodes: NAMES.map((name) => ({ name, capabilities: { skills: ['ai-inference'] } })) }) as unknown as StatusAnswer, // as much as sentences look at
+    status: () =>
+      ({
+        nodes: NAMES.map((name) => ({
+          name,
+          aid: `rn1${name}`,
+          fingerprint: name,
+          conditions: [],
+          capabilities: { cpu: {}, storage: {}, skills: ['ai-inference', `skill=${name}-work`] },
+        })),
+      }) as unknown as StatusAnswer, // as much as sentences look at
     ask: ({ question }) => NAMES.map((name, at): Outcome => ({ kind: 'answered', aid: `rn1${name}`, name, left: 0, rows: values[question as 'disk'][at]! })),
   });
   return agent.robonet(['do', ...words]);
@@ -35,6 +44,20 @@ describe('robonet do', () => {
     const { out } = await said('--plan', 'the', '2', 'hottest', 'nodes');
     expect(out).toContain('rank        top 2 by temperature: temperature');
     expect(agent.calls.map(([method]) => method)).toEqual(['status']);
+  });
+
+  it.each([
+    [
+      'which nodes are hot and low on disk?',
+      /targets +attic, cellar, shed, of these those that fit\n +cost +6 questions, which take up to 2.*s\n +risk +none\n/,
+      { questionCount: 6 },
+    ],
+    ['reboot the hottest node', /cost +3 questions.*; work for up to 1 machine\n +risk +service\n/, { turnCountMax: 1, risk: 'service' }],
+    ['show the load of nodes with skill shed-work', /targets +shed\n/, { targets: ['shed'] }],
+  ])('shows targets, cost and risk, and asks nobody for them: %s (K-14)', async (sentence, shown, outlook) => {
+    expect((await said('--plan', sentence)).out).toMatch(shown);
+    expect(JSON.parse((await agent.robonet(['do', '--plan', sentence, '--json'])).out)).toMatchObject({ outlook });
+    expect(agent.calls.map(([method]) => method)).toEqual(['status', 'status']);
   });
 
   it.each([

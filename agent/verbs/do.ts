@@ -1,14 +1,17 @@
 /** `robonet do "a sentence"`: read, shown as a plan, carried out. */
+import { select } from '#agent/peers/selection.ts';
 import { concludeFrom } from '#agent/sentences/conclusion.ts';
 import type { Gathered } from '#agent/sentences/findings.ts';
 import { type Graph, graphId, stepOf, stepWords } from '#agent/sentences/graph.ts';
 import { Lexicon } from '#agent/sentences/lexicon.ts';
+import { costWords, outlookOf } from '#agent/sentences/outlook.ts';
 import { type Reading, unclear } from '#agent/sentences/reading.ts';
 import { readSentence } from '#agent/sentences/read-sentence.ts';
 import type { AgentClient } from '#agent/api/client.ts';
 import { askAll } from '#agent/verbs/ask.ts';
 import { conclusionDocument, tellConclusion } from '#agent/verbs/conclusion.ts';
 import { clientFor } from '#agent/verbs/connection.ts';
+import { someNames } from '#agent/verbs/gathered.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -30,12 +33,19 @@ export async function doSentence(invocation: Invocation, context: VerbContext): 
   const plan = { sentence, id: graphId(graph), steps: graph };
   if (stepOf(graph, 'schedule') !== undefined) return (await import('#agent/verbs/do-schedule.ts')).keepSchedule({ client, ...plan }, invocation, context);
   const act = stepOf(graph, 'act');
+  const { needs = [], on = [] } = stepOf(graph, 'query') ?? {};
+  const targets = select({ nodes, self }, { needs: needs.join(','), on }).map(({ name }) => name);
+  const outlook = outlookOf(graph, targets);
+  const isNarrowed = graph.some(({ kind }) => kind === 'filter' || kind === 'rank');
   const lines = [
     `plan ${plan.id}: ${act === undefined ? 'reads only, changes nothing' : 'has machines do something'}`,
     ...graph.map((step) => `  ${stepWords(step)}`),
+    `  targets     ${someNames(targets)}${isNarrowed ? ', of these those that fit' : ''}`,
+    `  cost        ${costWords(outlook)}`,
+    `  risk        ${outlook.risk}`,
   ].map(printable);
   if (invocation.flag('plan')) {
-    output.document('sentence', plan);
+    output.document('sentence', { ...plan, outlook });
     output.line(...lines);
     return EXIT.ok;
   }

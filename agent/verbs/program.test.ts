@@ -256,6 +256,7 @@ const handlers: ApiHandlers = {
   'file-bring': elsewhere,
   run: elsewhere,
   'run-all': elsewhere,
+  'place-set': elsewhere,
   ask: elsewhere,
   'task-read': elsewhere,
   'task-write': elsewhere,

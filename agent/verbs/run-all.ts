@@ -24,6 +24,8 @@ interface Manner {
   readonly care: Care;
   readonly files: readonly LocalFile[];
   readonly dryRun: boolean;
+  /** Each result is shown when it is there, instead of equal ones together at the end. */
+  readonly live: boolean;
 }
 
 /** What came of it so far. */
@@ -41,16 +43,21 @@ export function careOf(invocation: Invocation): Care {
 }
 
 /** Waits for all of them, at most as long as the command may take anyway; Ctrl-C ends it everywhere. */
-export async function runEverywhere(client: AgentClient, request: RunAllRequest, context: VerbContext, { care, files, dryRun }: Manner): Promise<ExitCode> {
+export async function runEverywhere(
+  client: AgentClient,
+  request: RunAllRequest,
+  context: VerbContext,
+  { care, files, dryRun, live }: Manner,
+): Promise<ExitCode> {
   const { signal } = context;
   const isCareful = care.canary !== null || care.batch !== null;
   if (!isCareful && care.failedMax !== null) throw new Fault('RN-TASK-003', '--max-failed needs --canary or --batch: all at once cannot be stopped half-way');
-  if (!isCareful && !dryRun) return report(await runWave(client, request, files, signal), context);
+  if (!isCareful && !dryRun) return report(await runWave(client, request, context, { files, live }), context, live);
   const nodes = select(await client.call('status', {}, { signal }), request);
   // Who is away vouches for nobody: it comes last.
   const isThere = ({ self, liveness }: NodeView): boolean => self || liveness === 'up';
   const waves = wavesOf([...nodes.filter(isThere), ...nodes.filter((node) => !isThere(node))], care);
-  if (!dryRun) return report(await runWaves(client, request, context, { waves, care, files }), context);
+  if (!dryRun) return report(await runWaves(client, request, context, { waves, care, files, live }), context, live);
   const names = waves.map((wave) => wave.map(({ name }) => printable(name)).join(', '));
   sayWould(context, `run ${printable(request.command.join(' '))} on ${names.join('; then on ')}`);
   return EXIT.ok;
@@ -59,13 +66,14 @@ export async function runEverywhere(client: AgentClient, request: RunAllRequest,
 async function runWaves(
   client: AgentClient,
   request: RunAllRequest,
-  { output, signal }: VerbContext,
-  { waves, care, files }: Pick<Manner, 'care' | 'files'> & { readonly waves: readonly (readonly Party[])[] },
+  context: VerbContext,
+  { waves, care, ...manner }: Omit<Manner, 'dryRun'> & { readonly waves: readonly (readonly Party[])[] },
 ): Promise<Progress> {
+  const { output, signal } = context;
   let progress: Progress = { results: [], refused: [], held: [] };
   const total = waves.flat().length;
   for (const [at, wave] of waves.entries()) {
-    const { results, refused } = await runWave(client, { ...request, among: wave.map(({ aid }) => aid) }, files, signal);
+    const { results, refused } = await runWave(client, { ...request, among: wave.map(({ aid }) => aid) }, context, manner);
     progress = { results: [...progress.results, ...results], refused: [...progress.refused, ...refused], held: [] };
     const failed = progress.results.filter(({ task }) => !isWell(task)).length + progress.refused.filter(({ isSilent }) => !isSilent).length;
     output.note(
@@ -81,17 +89,30 @@ async function runWaves(
   return progress;
 }
 
-async function runWave(client: AgentClient, request: RunAllRequest, files: readonly LocalFile[], signal: AbortSignal): Promise<Progress> {
+async function runWave(
+  client: AgentClient,
+  request: RunAllRequest,
+  { output, signal }: VerbContext,
+  { files, live }: Pick<Manner, 'files' | 'live'>,
+): Promise<Progress> {
   const { tasks, refused } = await client.call('run-all', request, { signal, timeoutMs: START_MS_MAX });
   if (files.length > 0) for (const { id } of tasks) void sendInput(client, id, files, null);
-  return { results: await Promise.all(tasks.map((task) => collectOrEnd(client, task, signal))), refused, held: [] };
+  const results = tasks.map(async (task) => {
+    const result = await collectOrEnd(client, task, signal);
+    if (live) {
+      output.document('task', { ...result.task, stdout: result.stdout, stderr: result.stderr });
+      show([result.task.node.name], result, output);
+    }
+    return result;
+  });
+  return { results: await Promise.all(results), refused, held: [] };
 }
 
 function isWell({ state, exitCode }: TaskView): boolean {
   return state === 'done' && exitCode === 0;
 }
 
-function report({ results, refused, held }: Progress, { output }: VerbContext): ExitCode {
+function report({ results, refused, held }: Progress, { output }: VerbContext, areShown: boolean): ExitCode {
   const groups = new Map<string, { readonly names: string[]; readonly result: Collected }>();
   for (const result of results) {
     const key = JSON.stringify([result.task.state, result.task.exitCode, result.stdout, result.stderr]);
@@ -102,13 +123,7 @@ function report({ results, refused, held }: Progress, { output }: VerbContext): 
   const missing = refused.filter(({ isSilent }) => !isSilent).map(({ aid, name, why }) => ({ aid, name, why }));
   const silent = refused.filter(({ isSilent }) => isSilent).map(({ aid, name, why }) => ({ aid, name, why }));
   output.document('task-results', { results: results.map(({ task, stdout, stderr }) => ({ ...task, stdout, stderr })), refused: missing, silent, held });
-  for (const { names, result } of [...groups.values()].sort((a, b) => b.names.length - a.names.length)) {
-    const { state, exitCode, reason, tookMs } = result.task;
-    const end = state === 'done' ? `exit code ${String(exitCode ?? '?')}` : `${state}: ${printable(reason ?? '')}`;
-    output.line(output.palette.dim(`--- ${someNames(names)}: ${end}${names.length === 1 && tookMs !== null ? `, ${formatDuration(tookMs)}` : ''}`));
-    output.passOn('stdout', Buffer.from(result.stdout));
-    output.passOn('stderr', Buffer.from(result.stderr));
-  }
+  if (!areShown) for (const { names, result } of [...groups.values()].sort((a, b) => b.names.length - a.names.length)) show(names, result, output);
   const bad = results.filter(({ task }) => task.state !== 'unknown' && !isWell(task));
   const failed: Missing[] = bad.map(({ task }) => ({ name: task.node.name, why: task.reason ?? `exit code ${String(task.exitCode ?? '?')}` }));
   const lost: Missing[] = results.flatMap(({ task }) =>
@@ -116,6 +131,14 @@ function report({ results, refused, held }: Progress, { output }: VerbContext): 
   );
   if (held.length > 0) output.complain(`it goes no further: ${someNames(held.map(({ name }) => name))} did not get it`);
   return reportMissing(output, results.filter(({ task }) => isWell(task)).length, [...failed, ...missing], [...silent, ...lost]);
+}
+
+function show(names: readonly string[], result: Collected, output: VerbContext['output']): void {
+  const { state, exitCode, reason, tookMs } = result.task;
+  const end = state === 'done' ? `exit code ${String(exitCode ?? '?')}` : `${state}: ${printable(reason ?? '')}`;
+  output.line(output.palette.dim(`--- ${someNames(names)}: ${end}${names.length === 1 && tookMs !== null ? `, ${formatDuration(tookMs)}` : ''}`));
+  output.passOn('stdout', Buffer.from(result.stdout));
+  output.passOn('stderr', Buffer.from(result.stderr));
 }
 
 async function collectOrEnd(client: AgentClient, task: TaskView, signal: AbortSignal): Promise<Collected> {

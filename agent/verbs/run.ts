@@ -5,6 +5,7 @@ import type { RunAnswer } from '#agent/tasks/tasks.ts';
 import type { PlacementView } from '#agent/tasks/placement.ts';
 import { isOver, type TaskView } from '#agent/tasks/task.ts';
 import { TASK_LIMITS as LIMITS } from '#agent/tasks/limits.ts';
+import type { Share } from '#agent/tasks/waves.ts';
 import { clientFor } from '#agent/verbs/connection.ts';
 import { endNow, exitOf, replay, waitWords } from '#agent/verbs/replay.ts';
 import { filesAt, given, interpreterOf, sendInput } from '#agent/verbs/task-input.ts';
@@ -25,24 +26,36 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
   const { output, signal } = context;
   const client = clientFor(invocation);
   const repeatable = invocation.flag('repeatable');
-  const isAlone = !invocation.flag('all') && !invocation.flag('detach') && !repeatable;
+  const size = invocation.value('nodes') as Share | undefined; // made by parseShare
+  const spread = invocation.text('spread') ?? null;
+  if (spread !== null && size === undefined) throw new Fault('RN-TASK-003', '--spread goes with --nodes: say how many are to be spread');
+  const isMany = invocation.flag('all') || size !== undefined;
+  const isAlone = !isMany && !invocation.flag('detach') && !repeatable;
   const reads = isAlone && invocation.flag('input');
   const script = invocation.text('script');
-  if (script === undefined && invocation.arguments.length === 0) throw new Fault('RN-CLI-001', 'run what? Say `robonet run -- COMMAND`, or --script FILE');
+  const skill = invocation.text('skill');
+  if (script === undefined && skill === undefined && invocation.arguments.length === 0)
+    throw new Fault('RN-CLI-001', 'run what? Say `robonet run -- COMMAND`, or --script FILE');
   const files = await filesAt([...invocation.texts('file'), ...(script === undefined ? [] : [script])]);
   const order = {
     command: [...(script === undefined ? [] : interpreterOf(script)), ...invocation.arguments],
+    ...(skill === undefined ? {} : { command: [skill, ...invocation.arguments], isSkill: true }),
     environment: environmentOf(invocation.texts('env')),
     timeoutMs: invocation.number('timeout') ?? LIMITS.timeoutMsDefault,
     memoryBytes: invocation.number('memory') ?? null,
     input: reads || files.length > 0,
     ...given(files),
-    needs: invocation.texts('needs').join(','),
+    needs: [...invocation.texts('needs'), ...(skill === undefined ? [] : [`skill=${skill}`])].join(','),
   };
   const on = invocation.texts('on');
-  if (invocation.flag('all')) {
+  const prefers = invocation.texts('prefer').join(',');
+  if (isMany) {
+    const wish = { command: order.command, needs: order.needs, prefers, spread };
+    const set = size === undefined ? null : await client.call('place-set', { ...wish, size }, { signal, timeoutMs: START_MS_MAX });
+    if (set !== null && invocation.flag('why')) output.note(...whyLines(set, output.notePalette.dim, set.candidates.length));
+    const manner = { files, dryRun: invocation.flag('dryRun'), live: invocation.flag('follow') };
     const { careOf, runEverywhere } = await import('#agent/verbs/run-all.ts');
-    return runEverywhere(client, { ...order, on, among: null }, context, { care: careOf(invocation), files, dryRun: invocation.flag('dryRun') });
+    return runEverywhere(client, { ...order, on: set?.candidates.map(({ aid }) => aid) ?? on, among: null }, context, { ...manner, care: careOf(invocation) });
   }
   const [careful] = Object.entries({ '--canary': 'canary', '--batch': 'batch', '--max-failed': 'maxFailed' }).filter(
     ([, name]) => invocation.value(name) !== undefined,
@@ -51,7 +64,7 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
   if (on.length > 1) throw new Fault('RN-TASK-003', `${String(on.length)} nodes are named; add --all to run it on each of them`);
   const request = {
     ...order,
-    prefers: invocation.texts('prefer').join(','),
+    prefers,
     on: on[0] ?? null,
     owner: process.env['SUDO_USER'] ?? userInfo().username,
     priority: PRIORITIES.find((priority) => priority === invocation.text('priority')) ?? 'normal',
@@ -99,7 +112,8 @@ function environmentOf(texts: readonly string[]): Readonly<Record<string, string
 }
 
 /** Candidates with their points, the best first. */
-export function whyLines({ candidates, fitting, deciding }: PlacementView, dim: (text: string) => string): readonly string[] {
+export function whyLines({ candidates, fitting, deciding }: PlacementView, dim: (text: string) => string, chosenCount = 1): readonly string[] {
+  const chosen = chosenCount === 1 ? `${printable(candidates[0]?.name ?? '-')} is` : `these ${String(chosenCount)} are`;
   const merits = Object.keys(candidates[0]?.merits ?? {});
   const rows = candidates.map(({ name, score, merits: points, busyPercent }) => [
     printable(name),
@@ -108,10 +122,7 @@ export function whyLines({ candidates, fitting, deciding }: PlacementView, dim: 
     busyPercent === null ? '-' : `${String(busyPercent)} %`,
   ]);
   const headings = ['NODE', 'SCORE', ...merits.map((merit) => merit.toUpperCase()), 'BUSY'].map((heading) => ({ heading }));
-  return [
-    ...renderTable(headings, rows, dim),
-    `${String(fitting)} node${fitting === 1 ? ' fits' : 's fit'}; ${printable(candidates[0]?.name ?? '-')} is chosen: ${printable(deciding)}`,
-  ];
+  return [...renderTable(headings, rows, dim), `${String(fitting)} node${fitting === 1 ? ' fits' : 's fit'}; ${chosen} chosen: ${printable(deciding)}`];
 }
 
 /** `robonet task ID`. */

@@ -21,7 +21,9 @@ export const workVerbs: readonly VerbSpec[] = [
     summary: 'run a command on the node that fits best',
     description:
       'Standard input goes in; output, errors and exit code come back as if it had run here. It runs without rights, within limits, in a folder of its own, and everything that it starts ends with it. Needs: cores=4, memory=2G, disk=10G, trust=0.6 (at least), arch=arm64, gpu, a skill such as ai-inference, or a label such as room=attic. Nodes that are not trusted yet get work only where --on names them or the needs say how much trust is enough.',
-    arguments: [{ form: '[command...]', text: 'after --, the program first; no shell reads it. With --script: what the script is given', isForeign: true }],
+    arguments: [
+      { form: '[command...]', text: 'after --, the program first; no shell reads it. With --script or --skill: what that is given', isForeign: true },
+    ],
     options: [
       ...under('Where', [
         { flags: '--needs <list>', text: 'what the node must have (repeatable, or separated by commas)', repeatable: true },
@@ -33,8 +35,15 @@ export const workVerbs: readonly VerbSpec[] = [
         {
           flags: '--all',
           text: 'on every node that has what is needed, equal results together',
-          conflicts: ['prefer', 'why', 'detach', 'follow', 'repeatable', 'priority'],
+          conflicts: ['prefer', 'why', 'detach', 'repeatable', 'priority'],
         },
+        {
+          flags: '--nodes <nodes>',
+          text: 'like --all, on the best so many of them (3, or 25%)',
+          parse: parseShare,
+          conflicts: ['all', 'on', 'detach', 'repeatable', 'priority'],
+        },
+        { flags: '--spread <label>', text: '--nodes: evenly over the values of this label, such as room' },
         { flags: '--canary <nodes>', text: '--all: on so many first (3, or 10%), and on the others only where all of these did well', parse: parseShare },
         { flags: '--batch <nodes>', text: '--all: on so many at one time (3, or 25%)', parse: parseShare },
         {
@@ -46,6 +55,7 @@ export const workVerbs: readonly VerbSpec[] = [
       ...under('What it gets', [
         { flags: '--file <path>', text: 'a file of this machine that it finds in its folder (repeatable)', repeatable: true },
         { flags: '--script <path>', text: 'run this file of this machine, by the interpreter that its first line names (default: sh)' },
+        { flags: '--skill <name>', text: 'run what a node has registered under this name (`skills` in its configuration)', conflicts: ['script'] },
         { flags: '--env <name=value>', text: 'a variable for it (repeatable)', repeatable: true },
         { flags: '--no-input', text: 'leave standard input alone, for example in a loop that reads it' },
         { flags: '--memory <size>', text: "the most that it may take (default: half of the node's)", parse: parseBytes },
@@ -56,7 +66,7 @@ export const workVerbs: readonly VerbSpec[] = [
         { flags: '--repeatable', text: 'begin it again on another node where its own is lost; it gets neither files nor standard input' },
         { flags: '--detach', text: 'print the number of the task and leave it running' },
       ]),
-      followOption,
+      { ...followOption, text: `${followOption.text}; on many nodes: each result as it comes` },
       dryRunOption,
     ],
     examples: [

@@ -12,7 +12,7 @@ export function summaryOf(nodes: readonly NodeView[]): SiteSummary {
     memoryBytes: sum(({ memoryBytes }) => memoryBytes),
     storageBytes: sum(({ storage }) => storage.bytes),
     gpus: sum(({ gpu }) => (gpu === null ? 0 : 1)),
-    // What a machine calls its folders is for members.
-    skills: [...new Set(known.flatMap(({ skills }) => skills.filter((skill) => !skill.startsWith('folder='))))].toSorted().slice(0, LIMITS.skillsMax),
+    // What a machine calls its folders and registered skills is for members.
+    skills: [...new Set(known.flatMap(({ skills }) => skills.filter((skill) => !/^(?:folder|skill)=/.test(skill))))].toSorted().slice(0, LIMITS.skillsMax),
   };
 }

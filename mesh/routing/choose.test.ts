@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { choose, missesOf } from './choose.ts';
+import { choose, chooseSet, missesOf } from './choose.ts';
 import { ROUTING_LIMITS } from './limits.ts';
 import type { NodeFacts } from './node-facts.ts';
 import { parseTerms, type Term } from './terms.ts';
@@ -106,5 +106,28 @@ describe('needs as people write them', () => {
   ])('refuses %s', (text, words) => {
     const read = parseTerms(text);
     expect(read.kind === 'problem' ? read.problem : read).toContain(words);
+  });
+});
+
+describe('choosing several nodes (K-30)', () => {
+  const nodes = [
+    like('a', { busyPercent: 0 }),
+    like('b', { busyPercent: 25 }),
+    like('c', { busyPercent: 50, skills: ['room=shed'] }),
+    like('d', { busyPercent: 75, skills: ['room=shed'] }),
+    like('e', { busyPercent: 100, skills: [] }),
+    like('f', { online: false, skills: ['room=barn'] }),
+  ];
+
+  it.each([
+    [2, null, 'ab', 'less busy'],
+    [2, 'room', 'ac', 'spread by room'],
+    [4, 'room', 'aceb', 'spread by room'],
+    [9, 'room', 'acebd', 'no other node has all that is needed'],
+  ])('%i, spread by %s: %s', (count, spread, names, why) => {
+    for (const known of [nodes, nodes.toReversed()]) {
+      const { ranked, deciding } = chooseSet(known, { needs: [], preferences: [], seed: 'x' }, { count, spread });
+      expect([ranked.map(({ node }) => node.name).join(''), deciding]).toEqual([names, why]);
+    }
   });
 });

@@ -66,9 +66,43 @@ export function choose(nodes: readonly NodeFacts[], request: Request): Choice {
   const best = candidates.reduce((most, { score }) => Math.max(most, score), -Infinity);
   // Of many equals only those that can come first need an order among each other.
   const top = candidates.length <= ROUTING_LIMITS.rankedMax ? candidates : contenders(candidates, best);
-  const places = new Map(top.map((candidate) => [candidate, placeOf(request.seed, candidate.node.aid)]));
-  const ranked = top.sort((a, b) => b.score - a.score || (places.get(a) ?? 0) - (places.get(b) ?? 0) || (a.node.aid < b.node.aid ? -1 : 1));
+  const ranked = inOrder(top, request.seed);
   return { ranked: ranked.slice(0, ROUTING_LIMITS.rankedMax), fitting: fitting.length, deciding: decidingOf(ranked[0], ranked[1]), misses: [] };
+}
+
+/**
+ * The best `count` nodes, or all that fit where they are fewer. `spread` is the key of a label: no value of it gets a further node while another one that has fewer can still give one. Nodes without that
+ * label may stand anywhere, and count as one place.
+ */
+export function chooseSet(
+  nodes: readonly NodeFacts[],
+  request: Request,
+  { count, spread }: { readonly count: number; readonly spread: string | null },
+): Choice {
+  const candidates = nodes.filter((node) => fits(node, request.needs)).map((node) => candidateOf(node, request.preferences));
+  if (candidates.length === 0) return choose(nodes, request);
+  const best = inOrder(candidates, request.seed);
+  const taken = new Map<string | undefined, number>();
+  const turns = best.map((candidate) => {
+    const label = spread === null ? undefined : candidate.node.skills.find((skill) => skill.startsWith(`${spread}=`));
+    const turn = taken.get(label) ?? 0;
+    taken.set(label, turn + 1);
+    return { candidate, turn };
+  });
+  const ranked = turns
+    .sort((a, b) => a.turn - b.turn)
+    .slice(0, count)
+    .map(({ candidate }) => candidate);
+  const byPoints = new Set(best.slice(0, count));
+  const deciding = ranked.every((candidate) => byPoints.has(candidate))
+    ? decidingOf(best[ranked.length - 1], best[ranked.length])
+    : `spread by ${spread ?? ''}`;
+  return { ranked, fitting: best.length, deciding, misses: [] };
+}
+
+function inOrder(candidates: Candidate[], seed: string): readonly Candidate[] {
+  const places = new Map(candidates.map((candidate) => [candidate, placeOf(seed, candidate.node.aid)]));
+  return candidates.sort((a, b) => b.score - a.score || (places.get(a) ?? 0) - (places.get(b) ?? 0) || (a.node.aid < b.node.aid ? -1 : 1));
 }
 
 function fits(node: NodeFacts, needs: readonly Term[]): boolean {

@@ -44,7 +44,10 @@ const lan = useLan(
       // Boards with an accelerator: the skill "ai-inference".
       stageBoard(host.path(FACTS), 'raspberry-pi-5');
       stageFacts(host.path(FACTS), { '/sys/class/hailo_chardev/hailo0': '' });
-      await host.writeFile('/etc/robonet/config.yaml', `labels: { room: ${host.name} }\nfacts: ${FACTS}\nhardware_binding: none\n`);
+      await host.writeFile(
+        '/etc/robonet/config.yaml',
+        `labels: { room: ${host.name} }\nskills: { greet: [echo, ${host.name.toUpperCase()}]${host.name === 'cellar' ? ', who: [id]' : ''} }\nfacts: ${FACTS}\nhardware_binding: none\n`,
+      );
     }
     // As a service, the agent has given up the rights that it would need to confine anything by itself.
     await lan.host('cellar').check(['robonet', 'agent', 'install']);
@@ -116,6 +119,16 @@ describe('a command', () => {
     expect(tookMs).toBeLessThan(3_000);
     const { document } = await robonet<TaskDocument>(attic, ['task', id]);
     expect([document.state, document.stdout, document.reason]).toEqual(['cancelled', 'began\n', `cancelled by ${other.name}`]);
+  });
+
+  test('TASK-01 a registered skill runs where it is registered, without rights; also on the best two, each result as it comes', async () => {
+    const attic = lan.host('attic');
+    const { node, stdout } = await run(attic, ['--needs', 'trust=0', '--skill', 'who'], ['-u']);
+    expect([node.name, stdout]).toEqual(['cellar', expect.stringMatching(/^6\d{4}\n$/)]);
+    expect((await robonetRefused(attic, ['run', '--skill', 'gret'])).message).toContain('did you mean skill=greet?');
+    const where = ['--nodes', '2', '--spread', 'room', '--needs', 'trust=0', '--prefer', 'room=shed,room=cellar'];
+    const both = await attic.check(['robonet', 'run', ...where, '--follow', '--skill', 'greet', '--', 'is here']);
+    expect(both.match(/^\w+ is here$/gm)?.sort()).toEqual(['CELLAR is here', 'SHED is here']);
   });
 
   test('TASK-05 on all nodes that are meant: equal results together, what sets one apart by name', async () => {

@@ -71,7 +71,7 @@ export const workDocuments = {
     stdout: text.optional().describe('without `--follow`'),
     stderr: text.optional(),
     unreached: z.array(party).optional().describe('`task cancel`: who could not be told, and ends it when it is back'),
-  }).describe('`run`, `task`, `task cancel`'),
+  }).describe('`run`, `task`, `task cancel`; `run --all --follow`: one for each node as it ends, then `task-results`'),
   'task-output': documentOf('task-output', { task: text, stream: z.enum(['stdout', 'stderr']), text }).describe(
     '`run --follow`, `task --follow`: one a line, then `task`',
   ),
@@ -80,7 +80,7 @@ export const workDocuments = {
     refused: z.array(z.strictObject({ ...party.shape, why: text })).describe('where it did not begin'),
     silent: z.array(z.strictObject({ ...party.shape, why: text })).describe('offline, or without an answer'),
     held: z.array(party).describe('did not get it, because it had failed on too many others'),
-  }).describe('`run --all`'),
+  }).describe('`run --all`, `run --nodes`'),
   answers: documentOf('answers', {
     question: text,
     answers: z.array(z.strictObject({ ...party.shape, rows: answerRows, left: count.describe('rows left out') })),
@@ -91,7 +91,17 @@ export const workDocuments = {
   sentence: documentOf('sentence', {
     sentence: text,
     id: text.describe('of the plan: the same sentence has the same one on every node'),
-    steps: steps.describe('the plan; with `--plan` there is nothing else'),
+    steps: steps.describe('the plan'),
+    outlook: z
+      .strictObject({
+        targets: z.array(name).describe('nodes that are meant now, before any condition'),
+        questionCount: count.describe('questions to all of them together'),
+        tookMsMax: millis.describe('what the slowest question may take'),
+        turnCountMax: count.describe('machines that may have to do something'),
+        risk: text.describe('class of that; `none` where it only asks'),
+      })
+      .optional()
+      .describe('`--plan` without a schedule'),
     draft: z
       .strictObject({
         nextAt: wall.describe('when it would run first'),

@@ -1,0 +1,38 @@
+/** Whom a plan means now, what it costs and what it risks: from what its verbs declare, without asking anybody. No part of the plan, whose number is the same everywhere. Pure. */
+import { actionOf } from '#agent/actions/registry.ts';
+import { questionOf } from '#agent/questions/registry.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import type { Millis } from '#core/time/time.ts';
+import { operationOf } from '#mesh/approvals/catalogue.ts';
+import { type Graph, stepOf } from './graph.ts';
+
+/** See the header. */
+export interface Outlook {
+  /** Before any condition is looked at. */
+  readonly targets: readonly string[];
+  readonly questionCount: number;
+  readonly tookMsMax: Millis;
+  /** Machines that may have to do something. */
+  readonly turnCountMax: number;
+  readonly risk: string;
+}
+
+/** `targets`: the nodes that its query finds. */
+export function outlookOf(graph: Graph, targets: readonly string[]): Outlook {
+  const questions = stepOf(graph, 'scatter')?.questions ?? [];
+  const action = actionOf(stepOf(graph, 'act')?.action ?? '');
+  return {
+    targets,
+    questionCount: questions.length * targets.length,
+    tookMsMax: Math.max(0, ...questions.map((name) => questionOf(name)?.tookMsMax ?? 0)),
+    turnCountMax: action === undefined ? 0 : Math.min(targets.length, stepOf(graph, 'rank')?.count ?? Infinity),
+    risk: action === undefined ? 'none' : (operationOf(action.operation)?.risk ?? 'none'),
+  };
+}
+
+/** "6 questions, which take up to 2 s; work for up to 3 machines". */
+export function costWords({ questionCount, tookMsMax, turnCountMax }: Outlook): string {
+  const asked = `${String(questionCount)} ${questionCount === 1 ? 'question, which takes' : 'questions, which take'} up to ${formatDuration(tookMsMax)}`;
+  const done = `work for up to ${String(turnCountMax)} machine${turnCountMax === 1 ? '' : 's'}`;
+  return [...(questionCount > 0 ? [asked] : []), ...(turnCountMax > 0 ? [done] : [])].join('; ');
+}
