@@ -88,6 +88,8 @@ type Notice = Extract<LogMessage, { kind: 'committed' }>;
 
 /** A server without a leader for so many of the longest election timeouts asks whether it still is one. */
 const FORSAKEN_ELECTIONS = 3;
+/** For so many of the longest election timeouts after its start a server leaves elections to whoever has more committed. */
+const WARY_ELECTIONS = 5;
 /** Nobody is to be blamed for this one. */
 const UNKNOWN_STATE = 'this version does not understand its state';
 /** What the machine sends fits into the smallest frame that a member accepts. */
@@ -400,9 +402,21 @@ export class MeshLog {
         if (from === this.leader) this.#out.answers.push({ kind: 'refused', key: message.key, refusal: { code: 'busy', why: message.why, leader: from } });
         return;
       default:
+        if (this.#electsTooShort(message, now)) return;
         // Nobody leads the only voter.
         if (this.#machine !== null && !(this.#isOnlyVoter && message.kind === 'snapshot-request')) this.#run({ kind: 'receive', from, message }, now);
     }
+  }
+
+  /**
+   * Whether this would help to elect a log that ends before what another voter holds for committed (C-52). Such a one can win only with
+   * the vote of a card that was put back, which looks like a power cut. For a while after a start only, because that voter may lie.
+   */
+  #electsTooShort(message: ConsensusMessage, { mono }: Instant): boolean {
+    if (mono - this.#servesSince >= WARY_ELECTIONS * this.#options.timing.electionMsMax) return false;
+    const isShort = (index: number): boolean => [...this.#words].some(([server, { commit }]) => commit > index && this.isVoter(server));
+    if (message.kind === 'pre-vote-reply') return message.granted && isShort(this.#journal.lastIndex);
+    return (message.kind === 'pre-vote-request' || message.kind === 'vote-request') && isShort(message.end.index);
   }
 
   /** A server hands something over. It belongs to the term in which it was asked for: in another one it would come as a surprise. */
