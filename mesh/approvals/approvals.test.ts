@@ -333,7 +333,7 @@ describe('an executor', () => {
     expect(good.log.tell(good.entry, 'cy')).toEqual(['outcome', 'done']);
   });
 
-  test('Q-13: it acts once, on nothing older than it has acted on, and on nothing old', () => {
+  test('Q-13, C-25: it acts once, on nothing older than it has acted on, and on nothing old', () => {
     const { log } = certified();
     const turn = (more: Partial<ExecutorKnowledge>) => turnOf(log.approvals, knows(log, 'bob', more));
     expect(turn({ fence: { term: 1, index: 2 } }).kind).toBe('acted');

@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest';
 import { crypto, identityOf } from '#test/kit/identities.ts';
 import { Group, LONG, type Seat, TIMING } from '#test/kit/consensus-group.ts';
 import { sealEntry } from '../entry-codec.ts';
-import { FenceGuard } from './fence-guard.ts';
 import type { ConsensusMessage } from './messages.ts';
 
 const instant = (group: Group, ahead = 0) => ({ mono: group.now, wall: 1_700_000_000_000 + group.now + ahead });
@@ -239,13 +238,6 @@ describe('replication', () => {
     group.propose(next, 'twice', unknown);
     for (const seat of group.seats) expect(bodies(seat).filter((body) => body === 'twice')).toHaveLength(1);
     expect(bodies(next).filter((body) => body === 'once')).toHaveLength(1);
-  });
-
-  test('C-25: executors refuse a pair of term and index that is lower than the highest they have seen', () => {
-    const guard = new FenceGuard();
-    expect([guard.admit({ term: 2, index: 7 }), guard.admit({ term: 2, index: 7 }), guard.admit({ term: 2, index: 6 })]).toEqual([true, true, false]);
-    expect([guard.admit({ term: 3, index: 1 }), guard.admit({ term: 2, index: 99 })]).toEqual([true, false]);
-    expect(new FenceGuard(guard.highest).admit({ term: 2, index: 99 })).toBe(false);
   });
 
   test('C-28: a read is answered after a quorum has confirmed that nobody else leads, at once under a lease', () => {
