@@ -245,6 +245,17 @@ describe('bad answers', () => {
 });
 
 describe('SECU-12: a log that was cut at one node', () => {
+  test('is said of no voter that restarts in good order, right after a decision', () => {
+    const world = new World(crypto);
+    const nodes = meshOfNodes(world, 3, 3, { snapshots: RAFT_LIMITS });
+    world.input(nodes[1]!, { kind: 'stop' });
+    world.run(100);
+    world.kill(nodes[1]!);
+    world.start(nodes[1]!);
+    world.run(10_000);
+    expect(nodes.flatMap(({ events }) => events.filter(({ code }) => code === 'LEDGER_CUT'))).toEqual([]);
+  });
+
   test('is pointed out by the others, and comes back', () => {
     const world = new World(crypto);
     const nodes = meshOfNodes(world, 3, 3, { snapshots: RAFT_LIMITS });

@@ -160,6 +160,11 @@ export class MeshLog {
     return this.#log.lastIndex;
   }
 
+  /** The last entry on the disk, committed or not. */
+  get storedIndex(): number {
+    return this.#journal.lastIndex;
+  }
+
   /** What it takes on the disk, a little more at most. */
   get bytes(): number {
     return this.#log.bytes;

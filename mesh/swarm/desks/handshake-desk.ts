@@ -39,7 +39,11 @@ export class HandshakeDesk implements HandshakeDoor {
   }
 
   ledgerPosition(): { readonly term: number; readonly commit: number } {
-    return { term: this.#core.mesh?.log.term ?? 0, commit: this.#core.mesh?.log.commitIndex ?? 0 };
+    const log = this.#core.mesh?.log;
+    if (log === undefined) return { term: 0, commit: 0 };
+    // A server writes down how far things are committed with its next entry only: what it has signed for, and still holds, it has not lost.
+    const signedFor = log.storedIndex > log.commitIndex ? Math.min(log.storedIndex, this.#core.rooms.statements.ledgerExpected()) : 0;
+    return { term: log.term, commit: Math.max(log.commitIndex, signedFor) };
   }
 
   hostName(): string {
