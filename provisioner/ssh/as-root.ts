@@ -5,6 +5,7 @@
  */
 import { PassThrough, Readable } from 'node:stream';
 import { Fault } from '#core/errors/fault.ts';
+import { sudoPasswordSecondsMax } from './limits.ts';
 import type { Command, CommandResult, Session } from './session.ts';
 
 /** How this user becomes root on a host; found out by the inspection. */
@@ -13,6 +14,8 @@ export type RootAccess = { readonly kind: 'is-root' } | { readonly kind: 'sudo-f
 const opening = 'robonet-gate-open';
 /** Reads byte by byte from a pipe (POSIX `read`), so that what follows the opening word reaches the program untouched. */
 const gate = `while IFS= read -r line; do [ "$line" = "$1" ] && break; done; shift; exec "$@"`;
+/** sudo would wait five minutes for a password behind a pulled cable, so it starts only when the empty line before the password has come. */
+const porch = `timeout ${sudoPasswordSecondsMax} sh -c 'read -r line' && exec "$@"`;
 
 /** The same place, as root. */
 export function asRoot(session: Session, access: RootAccess): Session {
@@ -39,10 +42,10 @@ export async function checkRoot(session: Session, access: RootAccess): Promise<v
 function throughSudo(command: Command, access: Exclude<RootAccess, { kind: 'is-root' }>): Command {
   const program = onPath(command.argv);
   if (access.kind === 'sudo-free') return { ...command, argv: ['env', 'LC_ALL=C', 'sudo', '-n', '--', ...program] };
-  const head = `${access.password}\n${opening}\n`;
+  const head = `\n${access.password}\n${opening}\n`;
   return {
     ...command,
-    argv: ['env', 'LC_ALL=C', 'sudo', '-S', '-p', '', '--', 'sh', '-c', gate, 'sh', opening, ...program],
+    argv: ['sh', '-c', porch, 'sh', 'env', 'LC_ALL=C', 'sudo', '-S', '-p', '', '--', 'sh', '-c', gate, 'sh', opening, ...program],
     stdin: withHead(head, command.stdin),
   };
 }

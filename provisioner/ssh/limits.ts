@@ -9,6 +9,8 @@ export const keepaliveIntervalMs = 5_000;
 export const keepaliveCountMax = 3;
 /** A command that says nothing about its time gets this. */
 export const commandTimeoutMsDefault = 60_000;
+/** A host waits so long for the password of sudo; then the command ends there by itself, and sudo was never started. */
+export const sudoPasswordSecondsMax = 25;
 /** Output kept per stream; the rest is dropped. */
 export const outputBytesMaxDefault = 1_048_576;
 /** Jumps of a ProxyJump chain. */

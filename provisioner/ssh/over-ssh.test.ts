@@ -3,11 +3,12 @@ import { createHash, randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { Readable } from 'node:stream';
+import { PassThrough, Readable } from 'node:stream';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { findRootAccess } from '#provisioner/inspect/inspect.ts';
 import { asRoot, checkRoot } from './as-root.ts';
+import type { Session } from './session.ts';
 import type { Route } from './client-config.ts';
 import type { NewHostKey } from './host-keys.ts';
 import { openSsh, type SshOptions } from './over-ssh.ts';
@@ -183,6 +184,14 @@ describe.skipIf(problem !== null)(`a session over SSH against a real sshd${probl
       await session.close();
     }
   });
+
+  it('where the sudo password never arrives, the command ends on the host by itself', async () => {
+    const session = await openSsh(route('pi'), options({ password: () => 'raspberry' }));
+    const cut: Session = { where: session.where, close: () => session.close(), run: (command) => session.run({ ...command, stdin: new PassThrough() }) };
+    const result = await asRoot(cut, { kind: 'sudo-password', password: 'raspberry' }).run({ argv: ['id', '-u'], timeoutMs: 40_000 });
+    expect(result).toMatchObject({ exitCode: 124, stdout: '' });
+    await session.close();
+  }, 50_000);
 
   it('tells a wrong sudo password from a user who may not use sudo', async () => {
     const pi = await openSsh(route('pi'), options({ password: () => 'raspberry' }));
