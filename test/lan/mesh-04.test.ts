@@ -1,16 +1,18 @@
 /**
- * MESH-04: the leader loses power: a new leader with a higher term serves writes within 3 s; commands in flight either took
- * effect exactly once or are told as not known; the old leader rejoins as follower. MESH-05: the same for one that is frozen for
- * 10 s (its clock is set by an hour in simulation only), and where its disk stands still or is full. MESH-07: a line that
+ * MESH-04: the leader loses power: a new leader with a higher term serves writes within 3 s; the old leader rejoins as
+ * follower (commands in flight: mesh/swarm/voters.test.ts). MESH-05: the same for one that is frozen for 10 s, and where its
+ * disk stands still or is full, or its wall clock jumps by an hour. MESH-07: a line that
  * flaps. And MESH-06 for three voters: without a quorum every write fails fast and says what is missing.
  */
 import { expect, test } from 'vitest';
 import { createNodeCrypto } from '#core/node/crypto.ts';
+import { HOUR, MINUTE } from '#core/time/time.ts';
 import { unpackEntry } from '#mesh/consensus/entry-codec.ts';
 import type { Host } from './lab/host/host.ts';
 import { record } from './lab/report.ts';
 import { waitFor } from './lab/wait-for.ts';
-import { robonet, robonetOk, robonetRefused, statusOf } from './stage/documents.ts';
+import { restartWithOwnClock, setClock } from './stage/clocks.ts';
+import { eventsOf, robonet, robonetOk, robonetRefused, statusOf } from './stage/documents.ts';
 import { useLan } from './stage/lan.ts';
 import { agentPid, adopt, found, waitForMembers } from './stage/mesh.ts';
 import { recordsOf } from './stage/journals.ts';
@@ -51,6 +53,17 @@ async function oneHistory(what: string): Promise<NonNullable<Awaited<ReturnType<
   return value;
 }
 
+/** All are in a later term, and nobody has an entry of this one behind what was committed then. */
+async function expectTermOver(before: { readonly term: number; readonly commitIndex: number }): Promise<void> {
+  const after = await oneHistory('it follows');
+  expect(after.term).toBeGreaterThan(before.term);
+  for (const host of NAMES.map((name) => lan.host(name))) {
+    const records = await recordsOf(host, `${STATE}/ledger.journal`);
+    const entries = records.flatMap((bytes) => unpackEntry(crypto, bytes) ?? []);
+    expect(entries.slice(before.commitIndex).filter(({ entry }) => entry.term <= before.term)).toEqual([]);
+  }
+}
+
 test('MESH-04 the leader loses power: another one serves writes within 3 s, and the old one follows', async () => {
   const [one, two] = NAMES.map((name) => lan.host(name));
   const before = (await statusOf(two!)).mesh!;
@@ -89,13 +102,7 @@ test('MESH-05 the leader stands still for 10 s: another one leads, and awake aga
   const asked = robonet(frozen, ['invite']);
   process.kill(pid!, 'SIGCONT');
   await asked;
-  const after = await oneHistory('it follows');
-  expect(after.term).toBeGreaterThan(before.term);
-  for (const host of hosts) {
-    const records = await recordsOf(host, `${STATE}/ledger.journal`);
-    const entries = records.flatMap((bytes) => unpackEntry(crypto, bytes) ?? []);
-    expect(entries.slice(before.commitIndex).filter(({ entry }) => entry.term <= before.term)).toEqual([]);
-  }
+  await expectTermOver(before);
 });
 
 test.each([
@@ -131,6 +138,25 @@ test('MESH-07 a line that comes and goes changes nothing for the others', async 
     await new Promise((resolve) => setTimeout(resolve, 300));
   }
   expect(await oneHistory('it is back')).toMatchObject({ leader: before.leader, term: before.term });
+});
+
+test('MESH-05 the wall clock of the leader jumps by an hour, forth and back: it gives up its term, and has written nothing in it', async () => {
+  const hosts = NAMES.map((name) => lan.host(name));
+  // Whoever leads after these restarts has a clock that can be set.
+  for (const host of hosts) await restartWithOwnClock(host);
+  const ahead = new Map<Host, number>();
+  for (const jumpMs of [HOUR, -HOUR]) {
+    await waitFor('an invitation is made', { withinMs: 20_000, evidence: lan.evidence }, async () => robonetOk(lan.host('one'), ['invite']));
+    const before = await oneHistory('somebody leads');
+    const leader = lan.host(before.leader!);
+    ahead.set(leader, (ahead.get(leader) ?? 0) + jumpMs);
+    await setClock(leader, ahead.get(leader)!);
+    await waitFor('it has noticed', { withinMs: 10_000, evidence: lan.evidence }, async () =>
+      (await eventsOf(leader)).some(({ code, data }) => code === 'CLOCK_JUMP' && Math.abs(Number(data['jumpMs']) - jumpMs) < MINUTE),
+    );
+    await waitFor('an invitation is made there again', { withinMs: 20_000, evidence: lan.evidence }, async () => robonetOk(leader, ['invite']));
+    await expectTermOver(before);
+  }
 });
 
 test('MESH-06 without a quorum a write fails fast and says what is missing', async () => {

@@ -1,0 +1,32 @@
+/** A wall clock of an agent's own: the hosts of the LAN share one kernel, so libfaketime stands between. The monotonic clock is left alone. */
+import { copyFile, rename, writeFile } from 'node:fs/promises';
+import { machine } from 'node:os';
+import { type Millis, SECOND } from '#core/time/time.ts';
+import type { Host } from '../lab/host/host.ts';
+
+const LIBRARY = '/srv/libfaketimeMT.so.1';
+const OFFSET = '/srv/clock-offset';
+/** The library looks at the offset again when more than so many whole seconds have passed. */
+const CACHE_SECONDS = 0;
+
+/** The agent starts again, with a clock that {@link setClock} sets. It ends with its host. */
+export async function restartWithOwnClock(host: Host): Promise<void> {
+  await copyFile(`/usr/lib/${machine()}-linux-gnu/faketime/libfaketimeMT.so.1`, host.path(LIBRARY));
+  await writeFile(host.path(OFFSET), '+0\n');
+  await host.check(['robonet', 'agent', 'stop']);
+  const settings = [`FAKETIME_TIMESTAMP_FILE=${OFFSET}`, `FAKETIME_CACHE_DURATION=${CACHE_SECONDS}`, 'FAKETIME_DONT_FAKE_MONOTONIC=1'];
+  await host.check([
+    'sh',
+    '-c',
+    'setsid -f env "$@" robonet agent </dev/null >>/var/lib/robonet/agent.log 2>&1',
+    'start',
+    `LD_PRELOAD=${LIBRARY}`,
+    ...settings,
+  ]);
+}
+
+/** Within a second the agent's wall clock is so far ahead of the real one. */
+export async function setClock(host: Host, aheadMs: Millis): Promise<void> {
+  await writeFile(host.path(`${OFFSET}.new`), `${aheadMs < 0 ? '' : '+'}${aheadMs / SECOND}\n`);
+  await rename(host.path(`${OFFSET}.new`), host.path(OFFSET));
+}
