@@ -30,7 +30,7 @@ export function runMembershipWorld(
     for (const { event, firstMs, allMs } of measured.spreads)
       print(`  ${event}: the first knows after ${firstMs.toFixed(0)} ms, all ${allMs === null ? 'did not in time' : `after ${allMs.toFixed(0)} ms`}`);
     print(`  members suspected that were there: ${measured.falseSuspicions}`);
-    print(`  heap per member: ${(measured.heapBytesPerNode / 1_024).toFixed(1)} KiB; ${measured.speed.toFixed(0)} times real time while idle`);
+    print(`  heap per member: ${(measured.heapBytesPerNode / 1_024).toFixed(1)} KiB; ${measured.speed.toFixed(1)} times real time while idle`);
   }
   return holds ? EXIT.ok : EXIT.failed;
 }
