@@ -71,10 +71,77 @@ describe('a sentence', () => {
     'reboot nodes with 10 GB free',
     'reboot attic and the hottest node',
     'reboot the hot nodes and attic',
+    'reboot the hot nodes and the busy nodes',
+    'reboot hot and busy nodes',
+    'reboot the hot nodes, the busy nodes',
+    'reboot nodes with a camera and nodes with gpio',
+    'reboot attic, the hottest node',
+    'reboot attic, cellar, hot nodes',
+    'reboot the hottest node and the busy nodes',
+    'reboot the hot node',
+    'reboot nodes in the attic and in the cellar',
+    'reboot the nodes with the most load',
+    'reboot the node with the most memory',
+    'reboot the node with the most uptime',
+    'reboot the node with the least disk space',
+    'reboot the 0 hottest nodes',
+    'reboot the 1.5 hottest nodes',
+    'reboot the hottest camera nodes',
+    'reboot over 50 % of the busy nodes',
+    'reboot less than 3 hot camera nodes',
+    'reboot nodes with less than 10 % disk space',
+    'reboot attic if its memory is under 10 %',
+    'shut down nodes with 2 GB of memory',
+    'reboot nodes with load over 2',
+    'reboot nodes with load over .5 %',
+    'reboot attic at one',
+    'reboot now a node in the attic',
+    'reboot the attic nodes',
+    'shut down the devices on attic',
+    'shut down everything on the hottest node',
+    'turn off the fullest disk',
+    'turn off 2 cores on all nodes',
+    'turn off every camera device',
+    'turn on attic and cellar off',
+    'switch off attic and on cellar',
+    'power attic down and cellar on',
+    'restart only attic',
+    'restart both attic and cellar',
+    'restart atic, cellar',
+    'restart slow nodes in the attic',
+    'restart half of all nodes',
+    'restart 2 of the hot nodes',
+    'restart something on attic',
+    'reboot all nodes with',
+    'reboot all nodes that are',
     'show the load of nodes with 10 GB of free disk',
     'which nodes have a disk over 10 GB',
   ])('for whose nodes there is no plan is asked back for, and means no others: %s (K-15)', (sentence) => {
     expect(meaningOf(sentence)).toBe('unclear');
+  });
+
+  it.each([
+    ['reboot nodes that are hot and busy', 'temperature.temperature >= 70, load.busy >= 75 | do reboot'],
+    ['reboot nodes with at least 2 GB of memory', '{memory=2G}'],
+    ['reboot nodes with load over 80 %', 'load.busy > 80'],
+    ['reboot the node with the most memory usage', 'top 1 memory.used'],
+    ['reboot the node with the most free disk space', 'top 1 disk.free'],
+    ['reboot all hot nodes in the attic', '{room=attic} | temperature'],
+    ['restart nginx on attic and on cellar', 'attic,cellar |  | - | do restart-service nginx'],
+    ['every hour tell me if any of attic and cellar is hot', 'tell any'],
+  ])('is understood once the doubt is answered: %s', (sentence, part) => {
+    expect(meaningOf(sentence)).toContain(part);
+  });
+
+  it.each([
+    'tell me if all nodes are hot',
+    'tell me if every disk is full',
+    'tell me if most nodes are hot',
+    'tell me if 2 nodes are hot',
+    'tell me if attic and cellar are hot',
+    'show the load and tell me if they are all hot',
+  ])('that is about several nodes at one time is not taken for "any": %s (K-26)', (said) => {
+    expect(readSentence(`every hour ${said}`, corpusLexicon)).toEqual({ kind: 'unclear', question: expect.stringContaining('as soon as one is?') });
   });
 
   it.each(['reboot nodes with < 4 cores', 'reboot !attic', 'reboot $(attic)', 'reboot attic > shed', 'reboot `attic`'])(

@@ -9,6 +9,7 @@ import { choosing } from './choosing.ts';
 import { hear, type Heard, isUsed } from './hear.ts';
 import type { Lexicon, Meaning } from './lexicon.ts';
 import { matchForm } from './match-form.ts';
+import { measureDoubt, shapeDoubt } from './order-shape.ts';
 import { meaningsOf, type Phrase, phrasesOf } from './phrases.ts';
 import { type Reading, unclear } from './reading.ts';
 import { wordFault } from './word-fault.ts';
@@ -23,11 +24,13 @@ export const THEY = new Set('it its they their the that'.split(' '));
 const MEASURES = new Set<Meaning['kind']>(['question', 'adjective', 'compare', 'number', 'unit', 'percent', 'free']);
 /** Of what nodes are chosen by. */
 const CHOOSES = new Set<Meaning['kind']>([...MEASURES, 'all', 'nodes', 'one', 'name', 'need', 'extreme', 'most', 'least', 'cores', 'gigabytes']);
+/** Words that are no service and no package. */
+const NO_NAME = /^(not|no|nothing|none|never|it|them|services?|some|something|this|these|those|other|another|only|just|both|either|neither|half|again|\d+)$/i;
 
 /** An order as a graph, or what is wrong with it; `undefined` where the sentence is none. */
 export function readOrder(all: readonly string[], lexicon: Lexicon): Reading | undefined {
   const words = all.slice(all.findIndex((word) => !POLITE.has(word.toLowerCase())));
-  const isName = (word: string): boolean => lexicon.get(word.toLowerCase()) === undefined && !/^(not|no|nothing|none|never|it|them|services?)$/i.test(word);
+  const isName = (word: string): boolean => lexicon.get(word.toLowerCase()) === undefined && !NO_NAME.test(word);
   for (const action of ACTIONS)
     for (const form of ACTION_SPEECH[action.name].forms) {
       const match = matchForm(form, words, (word) => isName(word) && takes(action, word));
@@ -45,7 +48,7 @@ function takes({ input }: Action, word: string): boolean {
   return input?.pattern.test(word) === true;
 }
 
-function understand({ name }: { readonly name: ActionName }, named: readonly string[], rest: readonly string[], lexicon: Lexicon): Reading {
+function understand({ name, input }: Action & { readonly name: ActionName }, named: readonly string[], rest: readonly string[], lexicon: Lexicon): Reading {
   const at = rest.findIndex((word) => word.toLowerCase() === 'if');
   const main = phrasesOf(at < 0 ? rest : rest.slice(0, at), lexicon);
   const condition =
@@ -76,6 +79,8 @@ function understand({ name }: { readonly name: ActionName }, named: readonly str
   for (const question of when.questions) nodes.questions.add(question);
   const foreign = [...nodes.questions].find((question) => SPEECH[question].isForeign === true);
   if (foreign !== undefined) return unclear(`which nodes? What strangers can bring about (${foreign}) chooses none: ask for it first, then name them.`);
+  const doubt = shapeDoubt(main, input !== null) ?? measureDoubt(main) ?? measureDoubt(condition);
+  if (doubt !== undefined) return unclear(doubt);
   nodes.conditions.push(...when.conditions);
   return { kind: 'graph', graph: [...choosing(nodes), { kind: 'act', action: name, words: named }] };
 }

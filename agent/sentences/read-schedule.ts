@@ -36,9 +36,23 @@ export function readSchedule(words: readonly string[], lexicon: Lexicon, once: (
   if (reading.kind === 'refused' || reading.kind === 'unknown') return reading;
   if (typeof timing === 'string') return unclear(timing);
   if (timings.length > 1) return unclear(`how often? It says "${timingWords(timing)}", and something else, too.`);
+  if (reading.kind === 'graph' && isSeveralMeant(clause?.words ?? [], lexicon))
+    return unclear('only if several are so at one time, or as soon as one is? A schedule tells of each one: say "tell me if any node is hot".');
   if (!main.isAtEdge || clause?.isAtEdge === false)
     return unclear(`say "${timingWords(timing)}" at the beginning or at the end, so that it is clear what happens then.`);
   return reading.kind === 'graph' ? { kind: 'graph', graph: [{ kind: 'schedule', timing }, ...reading.graph] } : reading;
+}
+
+/** "If all nodes are hot", "if 2 nodes are", "if attic and cellar are": that is not "if any is". */
+function isSeveralMeant(clause: readonly string[], lexicon: Lexicon): boolean {
+  const kinds = meaningsOf(phrasesOf(clause, lexicon))
+    .flatMap(({ kind }) => (kind === 'filler' ? [] : [kind]))
+    .join(' ');
+  const isAny = /^any(thing)?$/i.test(clause[0] ?? '');
+  const isCount = /(?<!compare )number (?!extreme|cores|gigabytes)|(number|percent|most) (need )*(nodes|one)|^(compare number|most) question adjective/.test(
+    kinds,
+  );
+  return isCount || (!isAny && /\ball\b|name.* name/.test(kinds));
 }
 
 /** Every place is looked at, so that no schedule is overheard. */

@@ -12,7 +12,7 @@ import { type Reading, unclear } from './reading.ts';
 import { wordsOf } from './words.ts';
 
 /** Marks that are no words, and say something all the same ("< 4 cores", "!attic"), or were meant for a shell. */
-const SIGN = /[<>&|$`]|!(?=\w)/;
+const SIGN = /[<>&|$`]|!(?=\w)|(?<=\s)\.(?=\d)/;
 
 /** See the header. */
 export function readSentence(sentence: string, lexicon: Lexicon): Reading {
@@ -21,5 +21,5 @@ export function readSentence(sentence: string, lexicon: Lexicon): Reading {
   const once = (part: readonly string[]): Reading => readOrder(part, lexicon) ?? readCopy(part, lexicon) ?? readQuestion(part, lexicon);
   const reading = readSchedule(words, lexicon, once) ?? once(words);
   const sign = SIGN.exec(sentence)?.[0];
-  return reading.kind === 'graph' && sign !== undefined ? unclear(`what does "${sign}" mean here? Say it in words.`) : reading;
+  return (reading.kind === 'graph' || reading.kind === 'unclear') && sign !== undefined ? unclear(`what does "${sign}" mean here? Say it in words.`) : reading;
 }
