@@ -144,6 +144,13 @@ describe('a sentence', () => {
     expect(readSentence(`every hour ${said}`, corpusLexicon)).toEqual({ kind: 'unclear', question: expect.stringContaining('as soon as one is?') });
   });
 
+  it('that would destroy something asks which nodes, unless it says so (TASK-07)', () => {
+    const refused = { kind: 'refused', word: 'wipe', risk: 'irreversible' };
+    for (const nodes of ['the old ones', 'all old nodes', 'the nodes', 'them', ''])
+      expect(readSentence(`please wipe ${nodes}`, corpusLexicon)).toEqual({ ...refused, question: 'Which nodes do you mean?' });
+    for (const nodes of ['attic', 'all nodes', 'the disk on the hottest node']) expect(readSentence(`wipe ${nodes}`, corpusLexicon)).toEqual(refused);
+  });
+
   it.each(['reboot nodes with < 4 cores', 'reboot !attic', 'reboot $(attic)', 'reboot attic > shed', 'reboot `attic`'])(
     'has no sign overheard: %s',
     (sentence) => {

@@ -39,9 +39,21 @@ export function readOrder(all: readonly string[], lexicon: Lexicon): Reading | u
   const [first = ''] = words;
   const { otherwise } = Object.values(ACTION_SPEECH).find((speech) => speech.otherwise?.word === first.toLowerCase()) ?? {};
   if (otherwise !== undefined) return unclear(otherwise.question);
+  const change = lexicon.get(first.toLowerCase());
+  if (change?.kind === 'change' && change.risk === 'irreversible' && isOpenWhere(words.slice(1), lexicon))
+    return { kind: 'refused', word: change.word, risk: change.risk, question: 'Which nodes do you mean?' };
   return first.toLowerCase() === 'if' && phrasesOf(words, lexicon).some(({ meaning }) => meaning?.kind === 'change')
     ? unclear('what is to be done, and where? Say it the other way round: "reboot attic if it is hot".')
     : undefined;
+}
+
+/** "The old ones": no name, and nothing else that is wholly understood. */
+function isOpenWhere(words: readonly string[], lexicon: Lexicon): boolean {
+  const place = words.slice(words.findLastIndex((word) => word.toLowerCase() === 'on') + 1);
+  const isNamed = phrasesOf(words, lexicon).some(({ text, meaning }) => meaning?.kind === 'name' || text === 'everywhere');
+  const phrases = phrasesOf(place, lexicon);
+  const isChosen = meaningsOf(phrases).some(({ kind }) => kind !== 'filler' && kind !== 'nodes');
+  return !isNamed && (!isChosen || shapeDoubt(phrases, false) !== undefined);
 }
 
 function takes({ input }: Action, word: string): boolean {

@@ -6,7 +6,7 @@ export type Reading =
   | { readonly kind: 'graph'; readonly graph: Graph }
   | { readonly kind: 'unknown'; readonly word: string; readonly suggestion: string | null }
   | { readonly kind: 'unclear'; readonly question: string }
-  | { readonly kind: 'refused'; readonly word: string; readonly risk: string };
+  | { readonly kind: 'refused'; readonly word: string; readonly risk: string; readonly question?: string };
 
 /** Something is missing: one question back. */
 export function unclear(question: string): Reading {

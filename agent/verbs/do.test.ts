@@ -72,6 +72,7 @@ describe('robonet do', () => {
 
   it.each([
     ['wipe the old ones', 77, '"wipe" changes something (class: irreversible), and no sentence does that'],
+    ['wipe the old ones', 77, 'Which nodes do you mean? None was chosen, and nothing was done'],
     ['show the temprature', 65, 'did you mean "temperature"?'],
     ['attic', 65, 'what do you want to know of attic?'],
   ])('%s: nothing is asked and nothing is done (K-15)', async (sentence, exit, words) => {

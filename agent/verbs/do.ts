@@ -87,8 +87,13 @@ function graphOf(reading: Reading): Graph {
   switch (reading.kind) {
     case 'graph':
       return reading.graph;
-    case 'refused':
-      throw new Fault('RN-TASK-008', `"${reading.word}" changes something (class: ${reading.risk}), and no sentence does that`);
+    case 'refused': {
+      const text = `"${reading.word}" changes something (class: ${reading.risk}), and no sentence does that`;
+      if (reading.question === undefined) throw new Fault('RN-TASK-008', text);
+      throw new Fault('RN-TASK-008', `${text}. ${reading.question} None was chosen, and nothing was done`, {
+        next: '`robonet status` lists the nodes. Name those that you mean to a command: `robonet --help` lists them, each with --dry-run.',
+      });
+    }
     case 'unknown':
       throw new Fault('RN-TASK-007', `"${reading.word}" has no meaning here${reading.suggestion === null ? '' : `; did you mean "${reading.suggestion}"?`}`);
     case 'unclear':
