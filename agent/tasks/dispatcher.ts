@@ -52,6 +52,8 @@ export class Dispatcher {
   readonly #askers = new Map<string, Asker>();
   /** Why nothing more is heard of a task. */
   readonly #lost = new Map<string, string>();
+  /** What somebody has cancelled, and how it ends where its node is lost before it has told the end. */
+  readonly #recalled = new WeakMap<Task, Parameters<Task['end']>[0]>();
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
@@ -110,28 +112,37 @@ export class Dispatcher {
     const { id, by, node, attempt, state, command } = task.view;
     if (by.aid !== this.#self.aid) return [];
     const isElsewhere = node.aid !== by.aid && (state === 'running' || state === 'unknown');
+    const untold = {
+      state: 'cancelled',
+      exitCode: null,
+      reason: `${reason}; ${node.name} cannot be told now and ends it when it is back`,
+      tookMs: null,
+    } as const;
+    if (isElsewhere) this.#recalled.set(task, untold);
     if (isElsewhere && !(await this.#endsAt(node, task))) {
       const order = { id, attempt, command, environment: {}, timeoutMs: LIMITS.timeoutMsDefault, memoryBytes: null, input: false };
       if (!this.#asked.has(id)) this.#asked.set(id, { order, wish: { needs: '', prefers: '', on: node.aid }, task });
       const job: Job = { id, owner: '', priority: 'normal', wish: '', repeatable: false, bytes: 0 };
       this.#step({ kind: 'abandon', job, node: node.aid, attempt });
       await this.#file.confirmed();
-      task.end({ state: 'cancelled', exitCode: null, reason: `${reason}; ${node.name} cannot be told now and ends it when it is back`, tookMs: null });
+      task.end(untold);
     }
     const left = this.#queue.entries.find(({ job }) => job.id === id)?.dismissals ?? [];
     return left.slice(0, LIMITS.unreachedMax).map(({ node: aid }) => ({ aid, name: peers.nameOf(aid) }));
   }
 
-  /** Whether that node has confirmed that it does not run it any more; its end is heard by whoever follows it. */
+  /** Whether that node has confirmed that it does not run it any more, and has told its end or is still telling it. */
   async #endsAt(node: Party, task: Task): Promise<boolean> {
     const { peers } = this.#parts;
-    if (!peers.online().some(({ aid }) => aid === node.aid)) return false;
+    const isThere = (): boolean => peers.online().some(({ aid }) => aid === node.aid);
+    if (!isThere()) return false;
     const answer = await peers.ask(node.aid, 'task.cancel', { id: task.view.id }, LIMITS.cancelMsMax).catch(notAnswered);
     if (answer === null || (answer.task !== null && !isOver(answer.task))) return false;
     // Its last output comes before its end.
+    const heard = task.transcript.length;
     for (const until = performance.now() + LIMITS.cancelMsMax; !task.isOver && performance.now() < until;)
       await task.beyond(Infinity, until - performance.now());
-    return true;
+    return task.isOver || (task.transcript.length > heard && isThere());
   }
 
   close(): void {
@@ -283,6 +294,8 @@ export class Dispatcher {
     const task = this.#asked.get(event.id)?.task;
     if (event.kind === 'refused' || task === undefined) return;
     const node = this.#parts.peers.nameOf(event.node);
+    const untold = this.#recalled.get(task);
+    if (untold !== undefined) return task.end(untold);
     if (event.kind === 'unknown') return giveUp(task, this.#lost.get(event.id) ?? `${node} is gone, and so are all that had it before`);
     task.move({ state: 'waiting', node: this.#self, attempt: event.attempt });
     const text = `${node} is gone: '${printable(task.view.command.join(' ')).slice(0, 100)}' begins again elsewhere`;

@@ -46,6 +46,8 @@ let tasks: Map<string, Tasks>;
 let events: string[];
 /** Nodes whose link is lost together with the next order. */
 let losing: Set<string>;
+/** When cellar dies: as it is told to end a task, or when it has just confirmed that. */
+let death: 'before' | 'after' | null;
 let draining: Set<string>;
 
 /** What tasks see of a node, for a node of this name. */
@@ -85,6 +87,12 @@ function meshOf(observer: Name): Pick<MeshNode, 'status' | 'request' | 'record'>
         setTimeout(() => away.delete(to), 700);
         throw new Fault('RN-MESH-021', `${to} does not answer`);
       }
+      if (verb === 'task.cancel' && to === 'cellar' && death !== null) {
+        away.add(to);
+        if (death === 'after') return tasks.get(to)!.desk.answer(verb, body, `rn1${observer}`);
+        await new Promise((resolve) => setTimeout(resolve, TASK_LIMITS.cancelMsMax));
+        throw new Fault('RN-MESH-021', `${to} does not answer`);
+      }
       try {
         const answer = await tasks.get(to)!.desk.answer(verb as TaskVerb, body, `rn1${observer}`);
         if (away.has(to)) throw new Fault('RN-MESH-021', `${to} does not answer`);
@@ -116,6 +124,7 @@ beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'tasks-'));
   away = new Set();
   losing = new Set();
+  death = null;
   draining = new Set();
   tasks = new Map();
   events = [];
@@ -390,6 +399,27 @@ describe('a node that is lost while it runs something', () => {
       await expect.poll(() => existsSync(marker)).toBe(true);
       expect(await at(name).cancel(task!.id)).toMatchObject({ task: { state: 'cancelled' }, unreached: [] });
     },
+  );
+
+  it.each([
+    ['before', 'attic', false],
+    ['before', 'attic', true],
+    ['before', 'shed', true],
+    ['after', 'attic', false],
+    ['after', 'attic', true],
+  ] as const)(
+    'dies %s it confirms the end to %s (repeatable: %s): it is cancelled, keeps its output, and begins nowhere again (K-23)',
+    async (when, name, repeatable) => {
+      const { task } = await at('attic').run({ ...order, repeatable, prefers: 'room=cellar', command: ['sh', '-c', 'echo began; sleep 20'] });
+      await expect.poll(async () => (await at('attic').read(task!.id, 0, 0)).task.outputBytes).toBeGreaterThan(0);
+      death = when;
+      expect(await at(name).cancel(task!.id)).toMatchObject({ task: { state: 'cancelled', attempt: 1 }, unreached: [{ name: 'cellar' }] });
+      expect(await outcome(at('attic'), task!.id)).toMatchObject({ state: 'cancelled', node: 'cellar', out: 'began\n' });
+      expect(events).not.toContain('attic TASK_AGAIN');
+      away.delete('cellar');
+      await expect.poll(() => events, { timeout: 8_000 }).toContain('cellar TASK_REFUSED');
+    },
+    20_000,
   );
 
   it('what may be repeated takes no input, for nobody could give it again', async () => {

@@ -184,8 +184,10 @@ export class Tasks {
       const { task, unreached } = await this.desk.cancel(id, name);
       if (task !== null) return { task, unreached };
     }
-    const there = await this.#cancelAt(node, id);
-    const asker = by.aid === node.aid ? there : await this.#cancelAt(by, id);
+    const told = this.#cancelAt(node, id);
+    // Where that node dies just now, who asked must hear of it before it has the task begin again elsewhere.
+    await Promise.race([told, new Promise((resolve) => setTimeout(resolve, SECOND / 2))]);
+    const [there, asker] = await Promise.all([told, by.aid === node.aid ? told : this.#cancelAt(by, id)]);
     const task = asker?.task ?? there?.task ?? null;
     if (task !== null) return { task, unreached: asker?.unreached ?? [] };
     if (there !== null) throw new Fault('RN-TASK-006', `${node.name} does not know task ${id} any more`);
