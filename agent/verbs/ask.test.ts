@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
+import type { StatusAnswer } from '#agent/api/protocol.ts';
 import type { Outcome } from '#agent/questions/questions.ts';
 import type { TaskView } from '#agent/tasks/task.ts';
 import { type FakeAgent, startFakeAgent } from '#test/kit/fake-agent.ts';
@@ -44,6 +45,29 @@ describe('robonet ask', () => {
   it('shows only what sets a node apart, where that is asked for', async () => {
     expect((await asked(three, ['--anomalies'])).out).toBe('cellar: /, used 97 %: usual is 20 %\n');
     expect((await agent.robonet(['ask', 'disk', '--json'])).out).toContain('"anomalies":[{"name":"cellar"');
+  });
+});
+
+describe('robonet ask --follow (K-12)', () => {
+  const outcomes = [answered('attic', 20), answered('cellar', 97), answered('shed', 20), missing('silent', 'stairs', 'offline')];
+  const status = (): StatusAnswer =>
+    ({ nodes: outcomes.map(({ aid, name }) => ({ aid, name, fingerprint: name, conditions: [] })) }) as unknown as StatusAnswer; // as much as choosing looks at
+  const answersOf = (on: readonly string[]): readonly Outcome[] => outcomes.filter(({ aid }) => on.includes(aid));
+
+  it('shows an answer while another node has not answered', async () => {
+    agent = await startFakeAgent({ status, ask: ({ on }) => (on.includes('rn1attic') ? new Promise<never>(() => undefined) : answersOf(on)) });
+    const { out } = await agent.robonet(['ask', 'disk', '--follow', '--on', 'attic', '--on', 'cellar'], AbortSignal.timeout(2_000));
+    expect(out).toMatch(/^NODES.*\ncellar .* 97 %\n$/);
+  });
+
+  it('shows each answer once, and ends as it does without', async () => {
+    agent = await startFakeAgent({ status, ask: ({ on }) => answersOf(on) });
+    const { code, out, err } = await agent.robonet(['ask', 'disk', '--follow']);
+    expect([code, out.match(/attic|cellar|shed/g)?.sort(), err]).toEqual([75, ['attic', 'cellar', 'shed'], expect.stringContaining('silent stairs: offline')]);
+    expect((await agent.robonet(['ask', 'disk', '--follow', '--anomalies'])).out).toMatch(/usual is 20 %\n$/);
+    const lines = (await agent.robonet(['ask', 'disk', '--follow', '--json'])).out.trim().split('\n');
+    const one = { type: 'node-answer', question: 'disk' };
+    expect(lines.map((line): unknown => JSON.parse(line))).toMatchObject([one, one, one, { type: 'answers', silent: [{ name: 'stairs' }] }]);
   });
 });
 

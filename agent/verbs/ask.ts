@@ -1,5 +1,6 @@
 /** `robonet ask QUESTION`: what nodes say of themselves, equal answers together, or only what sets one apart. */
 import type { AgentClient } from '#agent/api/client.ts';
+import { select } from '#agent/peers/selection.ts';
 import { anomaliesOf, type Anomaly, type Answered, COMPARED_MIN, groupsOf } from '#agent/questions/compare.ts';
 import type { Question } from '#agent/questions/question.ts';
 import type { Outcome } from '#agent/questions/questions.ts';
@@ -20,6 +21,7 @@ export async function askNodes(invocation: Invocation, context: VerbContext): Pr
   const { output, signal } = context;
   const name = invocation.argument(0) ?? '';
   const question = questionOf(name);
+  if (question !== undefined && invocation.flag('follow')) return followAnswers(question, invocation, context);
   const outcomes = await askAll(
     clientFor(invocation),
     name,
@@ -27,7 +29,27 @@ export async function askNodes(invocation: Invocation, context: VerbContext): Pr
     signal,
     invocation.number('timeout'),
   );
-  return question === undefined ? reportMissing(output, 0, [], []) : tellOutcomes(question, outcomes, context, invocation.flag('anomalies'));
+  return question === undefined
+    ? reportMissing(output, 0, [], [])
+    : tellOutcomes(question, outcomes, context, invocation.flag('anomalies') ? 'anomalies' : 'answers');
+}
+
+/** Each node is asked by itself, all at once, and its answer shown when it is there; what needs all answers comes at the end. */
+async function followAnswers(question: Question, invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const nodes = select(await client.call('status', {}, { signal }), { needs: invocation.texts('needs').join(','), on: invocation.texts('on') });
+  const asked = nodes
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1))
+    .map(async ({ aid }) => {
+      const outcomes = await askAll(client, question.name, { needs: [], on: [aid] }, signal, invocation.number('timeout'));
+      for (const answer of outcomes.filter((outcome) => outcome.kind === 'answered')) {
+        output.document('node-answer', { question: question.name, aid, name: answer.name, rows: answer.rows, left: answer.left });
+        output.line(...answerLines(question, [answer], output.palette.dim));
+      }
+      return outcomes;
+    });
+  return tellOutcomes(question, (await Promise.all(asked)).flat(), context, invocation.flag('anomalies') ? 'anomalies' : 'missing');
 }
 
 /** Ask all that are meant, and wait as long as the question may take where nobody says how long. */
@@ -42,7 +64,7 @@ export async function askAll(
 }
 
 /** Answers as a table or a comparison; the failed and the silent by name, and in the exit code. */
-export function tellOutcomes(question: Question, outcomes: readonly Outcome[], { output }: VerbContext, onlyAnomalies: boolean): ExitCode {
+export function tellOutcomes(question: Question, outcomes: readonly Outcome[], { output }: VerbContext, shown: 'answers' | 'anomalies' | 'missing'): ExitCode {
   const answers = outcomes.filter((outcome) => outcome.kind === 'answered');
   const [failed, silent] = (['failed', 'silent'] as const).map((kind) => outcomes.filter((outcome) => outcome.kind === kind));
   const anomalies = anomaliesOf(question, answers);
@@ -53,8 +75,8 @@ export function tellOutcomes(question: Question, outcomes: readonly Outcome[], {
     silent: (silent ?? []).map(missing),
     anomalies,
   });
-  if (onlyAnomalies) output.line(...anomalyLines(anomalies, answers.length, output.palette.warn));
-  else output.line(...answerLines(question, answers, output.palette.dim));
+  if (shown === 'anomalies') output.line(...anomalyLines(anomalies, answers.length, output.palette.warn));
+  if (shown === 'answers') output.line(...answerLines(question, answers, output.palette.dim));
   const cut = answers.filter(({ left }) => left > 0).map(({ name, left }) => `${name} (${String(left)})`);
   if (cut.length > 0) output.note(`rows left out, because these nodes may not say so much yet: ${printable(cut.join(', '))}`);
   return reportMissing(output, answers.length, (failed ?? []).map(missing), (silent ?? []).map(missing));

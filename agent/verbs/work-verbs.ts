@@ -102,6 +102,7 @@ export const workVerbs: readonly VerbSpec[] = [
       { flags: '--on <node>', text: 'only this node (repeatable)', repeatable: true, complete: nodeNames },
       { flags: '--timeout <duration>', text: 'who has not answered by then is named as silent (default: by question)', parse: parseDuration },
       { flags: '--anomalies', text: 'only what sets a node apart from the others' },
+      { ...followOption, text: 'each answer as it comes, instead of equal ones together; anomalies and who is missing at the end' },
     ],
     examples: [
       ['robonet ask disk', 'equal answers stand together'],

@@ -81,6 +81,9 @@ export const workDocuments = {
     silent: z.array(z.strictObject({ ...party.shape, why: text })).describe('offline, or without an answer'),
     held: z.array(party).describe('did not get it, because it had failed on too many others'),
   }).describe('`run --all`, `run --nodes`'),
+  'node-answer': documentOf('node-answer', { question: text, ...party.shape, rows: answerRows, left: count.describe('rows left out') }).describe(
+    '`ask --follow`: one for each node that answers, then `answers`',
+  ),
   answers: documentOf('answers', {
     question: text,
     answers: z.array(z.strictObject({ ...party.shape, rows: answerRows, left: count.describe('rows left out') })),
