@@ -68,13 +68,15 @@ export function runConsensusTrace(options: ConsensusTrace): ConsensusResult {
 function settle(world: ConsensusWorld, clients: Clients, faults: Faults): boolean {
   faults.heal();
   world.tell('all is healed');
-  const bound = world.mesh.timing.electionMsMax * SETTLE_ELECTIONS + SETTLE_MS;
-  if (!world.waitFor(() => isWhole(world), bound)) return isBeyondQuorum(world);
+  // What a hanging disk was given takes as long as was drawn then: until it is done, not all is healed.
+  const healedAt = Math.max(...world.servers.map(({ diskBusyUntil }) => diskBusyUntil));
+  const bound = (): number => Math.max(0, healedAt - world.now) + world.mesh.timing.electionMsMax * SETTLE_ELECTIONS + SETTLE_MS;
+  if (!world.waitFor(() => isWhole(world), bound())) return isBeyondQuorum(world);
   clients.stop();
   const last = clients.call(99, { kind: 'set', key: 'last', value: 1 });
   const read = clients.call(98, { kind: 'get', key: 'last' });
   const isDone = (): boolean => last.to !== Number.POSITIVE_INFINITY && read.to !== Number.POSITIVE_INFINITY && isLevel(world);
-  return world.waitFor(isDone, bound);
+  return world.waitFor(isDone, bound());
 }
 
 /** One leader; everybody in its configuration runs, follows it, may vote if it is a voter, and nobody waits to be promoted. */
