@@ -366,3 +366,22 @@ describe('a mesh of several voters', () => {
     world.runUntil(() => late.swarm!.status().nodes.length === 3 && meshView(late).voters === 2, 30_000);
   });
 });
+
+describe('C-52: the card of the leader is put back while another voter is behind', () => {
+  test.each(['a', 'b', 'c'])('the third one is elected, and what was decided stays (seed %s)', (seed) => {
+    const world = new World(crypto, seed);
+    const [one, two, three] = meshOfNodes(world, 3, 3);
+    const card = structuredClone(one!.disk);
+    world.kill(three!);
+    valueOf(one!, world.command(one!, invite), world);
+    world.run(5_000);
+    world.kill(one!);
+    one!.disk = card;
+    for (const node of [three!, one!]) world.start(node);
+    world.run(20_000);
+    for (const node of [one!, two!, three!]) {
+      expect(node.swarm!.status().mesh?.leader).toBe(two!.name);
+      expect(node.events.map(({ code }) => code)).not.toContain('LEDGER_REPLACED');
+    }
+  });
+});

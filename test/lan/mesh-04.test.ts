@@ -145,7 +145,7 @@ test('MESH-05 the wall clock of the leader jumps by an hour, forth and back: it 
   // Whoever leads after these restarts has a clock that can be set.
   for (const host of hosts) await restartWithOwnClock(host);
   const ahead = new Map<Host, number>();
-  for (const jumpMs of [HOUR, -HOUR]) {
+  for (const jumpMs of [1, -1].map((hours) => hours * HOUR)) {
     await waitFor('an invitation is made', { withinMs: 20_000, evidence: lan.evidence }, async () => robonetOk(lan.host('one'), ['invite']));
     const before = await oneHistory('somebody leads');
     const leader = lan.host(before.leader!);
