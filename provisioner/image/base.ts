@@ -15,7 +15,7 @@ import { STAND_INS, standIns } from './stand-ins.ts';
 import { useTool } from './tools.ts';
 
 /** Bump when the code below changes what ends up in the system. */
-const REVISION = 2;
+const REVISION = 3;
 const BUILD_MS_MAX = 3 * 3_600_000;
 /** The unpacked system is looked through twice; memory gives its files back in the same order on every machine. */
 const MEMORY = '/dev/shm';

@@ -81,7 +81,7 @@ export async function layOutDisk({ disk, root, fat, date, fatMebibytes = FAT_MEB
   const words = ['-q', '-t', 'ext4', '-L', 'robonet-root', '-U', ROOT_ID, '-O', features, '-E', details, '-d', root, disk, `${rootMebibytes}M`];
   await setTimes(root, date);
   await useTool(['mke2fs', ...words], { env });
-  await settleChangeTimes(rootOf(disk, rootAt), root, date);
+  await settleTimes(rootOf(disk, rootAt), root, date);
   await startFromBios(disk, join(root, 'boot/bios'));
 }
 
@@ -97,13 +97,13 @@ async function setTimes(folder: string, date: string): Promise<void> {
   await useTool(['find', folder, '-newermt', seconds, '-exec', 'touch', '--no-dereference', `--date=${seconds}`, '{}', '+']);
 }
 
-/** mke2fs copies when each file was last touched here, which nobody can set beforehand: it is set afterwards. */
-async function settleChangeTimes(partition: string, root: string, date: string): Promise<void> {
+/** mke2fs copies when each file was last touched and read here, which nobody can set beforehand: it is set afterwards. */
+async function settleTimes(partition: string, root: string, date: string): Promise<void> {
   const paths = await useTool(['find', root, '-mindepth', '1', '-printf', '/%P\\n'], { outputBytesMax: PATHS_BYTES_MAX });
   const orders = paths
     .trimEnd()
     .split('\n')
-    .map((path) => `sif "${path}" ctime @${String(secondsOf(date))}`);
+    .flatMap((path) => ['ctime', 'atime'].map((time) => `sif "${path}" ${time} @${String(secondsOf(date))}`));
   await changeFiles(partition, orders, date);
 }
 

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -21,6 +21,7 @@ const recipes = findRecipes(resolve(import.meta.dirname, '../../images'));
 const pi = recipes.find(({ id }) => id === 'raspberry-pi')!;
 const signal = new AbortController().signal;
 let folder = '';
+let readAt = Date.now() / 1_000;
 const at = (name: string): string => join(folder, name);
 /** A file of the root file system inside a disk file. */
 const ofRoot = async (disk: string, question: string): Promise<string> => useTool(['debugfs', '-R', question, rootOf(disk, (await partitionsOf(disk)).rootAt)]);
@@ -31,6 +32,8 @@ async function smallDisk(name: string, fat: Readonly<Record<string, string>>): P
   const [root, boot] = [at(`${name}-root`), at(`${name}-fat`)];
   for (const path of [join(root, 'etc/systemd/system'), join(root, 'boot/firmware'), boot]) mkdirSync(path, { recursive: true });
   writeFileSync(join(root, 'etc/os-release'), 'ID=debian\n');
+  // As files of packages are: older than the image, and read at another time in each build.
+  utimesSync(join(root, 'etc/os-release'), (readAt += 60), 1_700_000_000);
   for (const [file, text] of Object.entries(fat)) writeFileSync(join(boot, file), text);
   await layOutDisk({ disk: at(`${name}.img`), root, fat: boot, date: pi.date, fatMebibytes: 36, roomMebibytes: 8 });
   return at(`${name}.img`);
