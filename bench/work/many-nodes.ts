@@ -10,16 +10,22 @@ import { LAB_DIRECTORY } from '#test/lan/lab/outer-namespace.ts';
 import type { ScatterRow } from './scatter.ts';
 
 const JOINED_MS_MAX = 120_000;
+const CALM_LOOK_MS = 250;
+const CALM_MS_MAX = 5_000;
 const REST_MS = 2_000;
-const [, , count = '50', rounds = '5'] = process.argv;
+const [, , count = '30', rounds = '5'] = process.argv;
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 await makeSwitch();
 const ports = await Promise.all(Array.from({ length: Number(count) }, (_, index) => plug(index)));
 const cluster = robonetCluster(`${LAB_DIRECTORY}/scatter`);
 try {
-  for (const port of ports) await cluster.start(port);
-  for (const port of ports.slice(1)) await cluster.join(port);
+  for (const [index, port] of ports.entries()) {
+    await cluster.start(port);
+    if (index > 0) await cluster.join(port);
+    await calm();
+    if ((index + 1) % 5 === 0) process.stderr.write(`scatter: ${String(index + 1)} have joined\n`);
+  }
   const [first] = ports;
   if (first === undefined) throw new Error('there is nobody to ask');
   const client = cluster.clientOf(first);
@@ -32,6 +38,16 @@ try {
   process.stdout.write(`${JSON.stringify(rows)}\n`);
 } finally {
   await cluster.stop();
+}
+
+/** A newcomer shakes hands with everybody, all on this machine's processors: the next one comes when they take less than one of them again. */
+async function calm(): Promise<void> {
+  const pids = pidsOf('robonet-linux-x64 agent');
+  for (let waited = 0; waited < CALM_MS_MAX; waited += CALM_LOOK_MS) {
+    const before = processorMs(pids);
+    await pause(CALM_LOOK_MS);
+    if (processorMs(pids) - before < CALM_LOOK_MS) return;
+  }
 }
 
 async function allUp(client: AgentClient, nodes: number): Promise<void> {
