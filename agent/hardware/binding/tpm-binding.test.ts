@@ -1,6 +1,6 @@
 /** HB3 against a software TPM (Debian package swtpm) that speaks the real protocol. Needs the package; nothing else. */
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -42,8 +42,15 @@ async function softwareTpm(name: string): Promise<{ path: string; process: Child
     },
   );
   started.push(child);
-  await expect.poll(() => existsSync(path), { timeout: 10_000, interval: 20 }).toBe(true);
+  await expect.poll(() => isListenedAt(path), { timeout: 10_000, interval: 20 }).toBe(true);
   return { path, process: child };
+}
+
+/** The file is there from `bind` on, a moment before anybody can connect: the kernel's flag tells of `listen`. */
+function isListenedAt(path: string): boolean {
+  return readFileSync('/proc/net/unix', 'utf8')
+    .split('\n')
+    .some((line) => line.endsWith(` ${path}`) && line.includes(' 00010000 '));
 }
 
 async function stop(child: ChildProcess): Promise<void> {
