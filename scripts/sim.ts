@@ -25,6 +25,8 @@ are noticed and that contradictions are proven. docs/SIMULATION.md says what is 
   --profile CLASS   ${PROFILES.join(', ')};
                     without it each seed draws one
   --nodes N         size of the meshes, 2 to ${NODES_MAX}; without it each seed draws one
+  --steps N         heal after so many steps: cheaper, and finds the step that a failure needs; without it 20 to 60
+  --jitter          until the healing all that is sent is late by a time of its own, up to 200 ms
   --real-crypto     Ed25519, X25519 and ChaCha20-Poly1305 in the place of the simulated ones: ten times slower
   --twice           run every trace twice and compare them, byte by byte
   --checkpoint FILE keep the counts there every 100 traces, and go on from there when started again
@@ -51,6 +53,8 @@ const FLAGS = {
   traces: { type: 'string' },
   profile: { type: 'string' },
   nodes: { type: 'string' },
+  steps: { type: 'string' },
+  jitter: { type: 'boolean', default: false },
   story: { type: 'string' },
   world: { type: 'string' },
   'real-crypto': { type: 'boolean', default: false },
@@ -71,6 +75,8 @@ interface Wish {
   readonly traces: number;
   readonly profile: Profile | undefined;
   readonly nodes: number | undefined;
+  readonly steps: number | undefined;
+  readonly jitter: boolean;
   readonly realCrypto: boolean;
   readonly twice: boolean;
   readonly checkpoint: string | undefined;
@@ -130,11 +136,13 @@ function readWish(words: readonly string[]): Wish | WorldWish | StoryWish | 'hel
   }
   if (values.nodes !== undefined && (nodes === undefined || nodes < 2 || nodes > NODES_MAX)) return { wrong: `--nodes is a number from 2 to ${NODES_MAX}` };
   if (values.profile !== undefined && profile === undefined) return unknownWord('class', values.profile, PROFILES);
-  const { checkpoint, verbose, json, twice } = values;
+  const steps = values.steps === undefined ? undefined : count(values.steps);
+  if (values.steps !== undefined && steps === undefined) return { wrong: '--steps is a whole number from 1' };
+  const { checkpoint, verbose, json, twice, jitter } = values;
   const sum = values.sum?.split(',') ?? [];
   const absent = sum.find((path) => !existsSync(path));
   if (absent !== undefined) return { wrong: `there is no file ${absent}` };
-  return { from, traces, profile, nodes, realCrypto: values['real-crypto'], twice, checkpoint, sum, verbose, json };
+  return { from, traces, profile, nodes, steps, jitter, realCrypto: values['real-crypto'], twice, checkpoint, sum, verbose, json };
 }
 
 /** What several runs amount to together. */
@@ -144,7 +152,7 @@ function sumUp(wish: Wish): number {
   if (wish.json) print(JSON.stringify({ traces: report.traces, violating: report.violating, classes: report.classes, failures: report.failures }, null, 2));
   else {
     for (const line of report.lines()) print(line);
-    for (const failure of report.failures) print(`seed ${failure.seed}, ${failure.checker}: ${failure.text}\n  ${commandFor(failure, wish.nodes)}`);
+    for (const failure of report.failures) print(`seed ${failure.seed}, ${failure.checker}: ${failure.text}\n  ${commandFor(failure, wish)}`);
     print(`\n${report.traces} traces, ${report.violating} in which something did not hold`);
   }
   return report.violating === 0 ? EXIT.ok : EXIT.failed;
@@ -159,7 +167,7 @@ function run(wish: Wish): number {
   for (let index = done; index < wish.traces; index += 1) {
     const seed = String(wish.from + index);
     const trace = (): TraceResult =>
-      runTrace(drawOptions(seed, { profile: wish.profile, nodes: wish.nodes }), {
+      runTrace(drawOptions(seed, wish), {
         crypto: wish.realCrypto ? createNodeCrypto() : undefined,
         events: wish.verbose && wish.traces === 1,
       });
@@ -203,7 +211,7 @@ function tell({ options, story, hash, settleMs, outcomes }: TraceResult): void {
 
 function complain({ options, violations }: TraceResult, wish: Wish): void {
   for (const { checker, text, at } of violations.slice(0, 5)) print(`seed ${options.seed}, ${(at / 1_000).toFixed(3)} s, ${checker}: ${text}`);
-  print(`  ${commandFor(options, wish.nodes)}${wish.realCrypto ? ' --real-crypto' : ''}`);
+  print(`  ${commandFor(options, wish)}${wish.realCrypto ? ' --real-crypto' : ''}`);
 }
 
 function readCheckpoint(path: string): { readonly next: number; readonly report: ConstructorParameters<typeof Report>[0] } {

@@ -4,6 +4,7 @@
  * arrives when the path is back; a machine that lost its power says nothing, and whoever still holds a connection to it
  * learns so only when it writes to the machine after that has come back.
  */
+import type { Rng } from '#core/random/random.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { type Address, addressText } from '#mesh/membership/address-policy.ts';
 import type { SwarmInput } from '#mesh/swarm/step.ts';
@@ -21,6 +22,9 @@ export interface NetworkHost {
 /** Nothing answers within this time: the dial is given up (mesh/driver/limits.ts). */
 const DIAL_MS: Millis = 4_000;
 
+/** Most that jitter adds; the power makes it rare: half of all that is sent is under 7 ms late. */
+const JITTER = { msMax: 200, power: 5 };
+
 /** What happened in the network, so that a test can tell that it did. */
 export interface NetworkCounts {
   frames: number;
@@ -33,6 +37,8 @@ export interface NetworkCounts {
 
 export class Network {
   latencyMs: Millis = 1;
+  /** With these dice everything is late by a time of its own, as between busy machines: one connection overtakes another. */
+  jitter: Rng | null = null;
   readonly counts: NetworkCounts = { frames: 0, bytes: 0, dials: 0, dialsFailed: 0, held: 0, resets: 0 };
   readonly #host: NetworkHost;
   /** Directed: `from > to` by machine numbers. */
@@ -73,7 +79,7 @@ export class Network {
     this.#blocked.clear();
     for (const end of [...this.#parked]) {
       this.#parked.delete(end);
-      this.#schedule(end, this.#host.now + this.latencyMs);
+      this.#schedule(end, this.#host.now + this.#delayMs());
     }
   }
 
@@ -83,18 +89,18 @@ export class Network {
     this.counts.dials += 1;
     const { run } = machine;
     machine.dials.add(connection);
-    this.#later(this.latencyMs, () => {
+    this.#later(this.#delayMs(), () => {
       const target = this.#host.machineAt(addressText(address));
       if (target === undefined || !target.powered || this.isBlocked(machine, target) || this.isBlocked(target, machine))
         return this.#later(DIAL_MS, () => this.#dialFailed(machine, run, connection, 'ETIMEDOUT'));
-      if (target.run === null && target.hand === null) return this.#later(this.latencyMs, () => this.#dialFailed(machine, run, connection, 'ECONNREFUSED'));
+      if (target.run === null && target.hand === null) return this.#later(this.#delayMs(), () => this.#dialFailed(machine, run, connection, 'ECONNREFUSED'));
       const mine: End = { machine, connection, other: null, open: false, paused: false, inbox: [], scheduled: false };
       const theirs: End = { machine: target, connection: target.nextAccepted, other: mine, open: true, paused: false, inbox: [], scheduled: false };
       target.nextAccepted += 1;
       mine.other = theirs;
       target.ends.set(theirs.connection, theirs);
       this.#host.input(target, { kind: 'accepted', connection: theirs.connection, remote: { host: machine.address.host, port: 40_000 + theirs.connection } });
-      this.#later(this.latencyMs, () => {
+      this.#later(this.#delayMs(), () => {
         if (machine.run !== run || !machine.dials.delete(connection)) return this.#put(theirs, 'rst');
         mine.open = true;
         machine.ends.set(connection, mine);
@@ -168,7 +174,7 @@ export class Network {
   }
 
   #put(end: End, item: Arrival): void {
-    const at = Math.max(this.#host.now + this.latencyMs, end.inbox.at(-1)?.at ?? 0);
+    const at = Math.max(this.#host.now + this.#delayMs(), end.inbox.at(-1)?.at ?? 0);
     end.inbox.push({ at, item });
     if (!end.scheduled) this.#schedule(end, at);
   }
@@ -215,6 +221,10 @@ export class Network {
     const spoken = end.inbox.some(({ item }) => item instanceof Uint8Array);
     end.inbox.length = 0;
     if (spoken && end.machine.powered && end.other?.open === true) this.#put(end.other, 'rst');
+  }
+
+  #delayMs(): Millis {
+    return this.latencyMs + (this.jitter === null ? 0 : Math.floor(this.jitter.next() ** JITTER.power * JITTER.msMax));
   }
 
   #later(delay: Millis, run: () => void): void {

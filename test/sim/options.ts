@@ -28,6 +28,8 @@ export interface TraceOptions {
   readonly nodes: number;
   readonly steps: number;
   readonly latencyMs: Millis;
+  /** Everything that is sent is late by a time of its own. */
+  readonly jitter: boolean;
   /** A machine that is switched on hears at once where the others are, as with mDNS; or it has to remember. */
   readonly hints: boolean;
   /** How many of the machines vote, the first ones; one is the founder alone. */
@@ -38,8 +40,17 @@ export interface TraceOptions {
   readonly victims: readonly number[];
 }
 
+/** What a caller may choose in the place of the seed. */
+export interface Chosen {
+  readonly profile?: Profile | undefined;
+  readonly nodes?: number | undefined;
+  /** Fewer steps are the beginning of the same trace, healed sooner. */
+  readonly steps?: number | undefined;
+  readonly jitter?: boolean;
+}
+
 /** Draw the options of a seed. What the caller has chosen is not drawn, and changes nothing else. */
-export function drawOptions(seed: string, chosen: { readonly profile?: Profile | undefined; readonly nodes?: number | undefined } = {}): TraceOptions {
+export function drawOptions(seed: string, chosen: Chosen = {}): TraceOptions {
   const rng = createRng(`options/${seed}`);
   const first = FIRST[Math.floor(rng.next() * FIRST.length)] ?? 'mixed';
   const nodes = drawNodes(rng);
@@ -54,8 +65,9 @@ export function drawOptions(seed: string, chosen: { readonly profile?: Profile |
     seed,
     profile,
     nodes: count,
-    steps,
+    steps: chosen.steps ?? steps,
     latencyMs,
+    jitter: chosen.jitter ?? false,
     hints,
     voters,
     timing: createRng(`timing/${seed}`).next() < FAST_SHARE ? 'lan' : 'sdcard',

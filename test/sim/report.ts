@@ -3,7 +3,7 @@
  * table for people.
  */
 import { renderTable } from '#core/terminal/table.ts';
-import { PROFILES, type Profile } from './options.ts';
+import { type Chosen, PROFILES, type Profile } from './options.ts';
 import type { Outcomes, TraceResult } from './run-trace.ts';
 
 type Counts = Record<string, number>;
@@ -129,8 +129,9 @@ export class Report {
 }
 
 /** The line that repeats one trace. */
-export function commandFor(failure: Pick<Failure, 'seed' | 'profile'>, nodes: number | undefined): string {
-  return `npm run sim -- --seed ${failure.seed} --profile ${failure.profile}${nodes === undefined ? '' : ` --nodes ${nodes}`} --verbose`;
+export function commandFor(failure: Pick<Failure, 'seed' | 'profile'>, { nodes, steps, jitter = false }: Chosen): string {
+  const chosen = Object.entries({ nodes, steps }).map(([flag, value]) => (value === undefined ? '' : ` --${flag} ${value}`));
+  return `npm run sim -- --seed ${failure.seed} --profile ${failure.profile}${chosen.join('')}${jitter ? ' --jitter' : ''} --verbose`;
 }
 
 function emptyClass(): ClassReport {

@@ -4,6 +4,7 @@
  * trace, to the byte.
  */
 import type { CryptoPort } from '#core/crypto/crypto.ts';
+import { createRng } from '#core/random/random.ts';
 import { MINUTE, type Millis, SECOND } from '#core/time/time.ts';
 import { CHECKERS } from './checkers/all.ts';
 import { unsettled } from './checkers/all-is-settled.ts';
@@ -95,6 +96,7 @@ export function runTrace(options: TraceOptions, { crypto = new KeyRegistry().por
     world.onlookers.push(watch);
     const founded = found(world, options.nodes, options.voters);
     world.network.latencyMs = options.latencyMs;
+    if (options.jitter) world.network.jitter = createRng(`jitter/${options.seed}`);
     workload = new Workload(world, founded, options);
     if (events) world.onlookers.push(teller(world, workload.story));
     for (let step = 0; step < options.steps && violations.length === 0; step += 1) {

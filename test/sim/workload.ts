@@ -173,6 +173,7 @@ export class Workload {
     this.story.push(`${(world.now / 1_000).toFixed(3)} s  all is healed`);
     world.network.heal();
     world.network.latencyMs = 1;
+    world.network.jitter = null;
     for (const machine of world.machines) if (machine.run === null && machine.hand === null) this.#start(machine);
     this.lookAround();
   }

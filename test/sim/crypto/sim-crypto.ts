@@ -48,7 +48,7 @@ function simulatedPort(signing: Map<string, Uint8Array>, agreement: Map<string, 
     },
     seal(key, nonce, aad, plaintext, headroom = 0) {
       const raw = rawKey(key);
-      const out = new Uint8Array(headroom + plaintext.length + TAG_BYTES);
+      const out = fresh(headroom + plaintext.length + TAG_BYTES);
       const body = out.subarray(headroom, headroom + plaintext.length);
       mask(raw, nonce, plaintext, body);
       mixInto(out, PURPOSE.tag, [raw, nonce, aad.length, aad, body], headroom + plaintext.length);
@@ -60,7 +60,7 @@ function simulatedPort(signing: Map<string, Uint8Array>, agreement: Map<string, 
       const body = sealed.subarray(0, sealed.length - TAG_BYTES);
       mixInto(scratch, PURPOSE.tag, [raw, nonce, aad.length, aad, body]);
       for (let index = 0; index < TAG_BYTES; index += 1) if (scratch[index] !== sealed[body.length + index]) return undefined;
-      const plaintext = new Uint8Array(body.length);
+      const plaintext = fresh(body.length);
       mask(raw, nonce, body, plaintext);
       return plaintext;
     },
@@ -102,6 +102,18 @@ function simulatedPort(signing: Map<string, Uint8Array>, agreement: Map<string, 
       return true;
     },
   };
+}
+
+const SLAB_BYTES = 16_384;
+let slab = new ArrayBuffer(SLAB_BYTES);
+let slabUsed = 0;
+
+/** Zeros that nobody else has, cut from a slab: a buffer of its own costs a frame more than sealing it. */
+function fresh(byteCount: number): Uint8Array {
+  if (byteCount > SLAB_BYTES) return new Uint8Array(byteCount);
+  if (slabUsed + byteCount > SLAB_BYTES) [slab, slabUsed] = [new ArrayBuffer(SLAB_BYTES), 0];
+  slabUsed += byteCount;
+  return new Uint8Array(slab, slabUsed - byteCount, byteCount);
 }
 
 /** A key stream that depends on key and nonce; the same call takes it off again. */
