@@ -99,10 +99,13 @@ export class AdmissionDesk implements AdmissionDoor {
     let isLate = false;
     this.#core.rooms.decisions.commit(change, (failed) => {
       const { mesh } = this.#core;
-      if (failed !== undefined || mesh === null)
+      // To judge a connection that is gone would take the place of the one over which it has come since.
+      if (session.state === 'closed') return;
+      // Another voter may have been faster: it is in all the same.
+      if (mesh?.registry.members.has(peer.text) !== true)
         verdict = turned(failed === undefined || failed.code === 'RN-MESH-030' ? 'NOT_PERMITTED' : 'QUORUM_UNREACHABLE', failed?.text ?? 'this node has left');
       else verdict = this.#core.rooms.history.resume(context, peer, payload.resume, mesh.welcomeFor(peer.text), null);
-      if (!isLate || session.state === 'closed') return;
+      if (!isLate) return;
       session.decide(verdict, this.#core.now.mono);
       this.#core.touched.add(session);
     });

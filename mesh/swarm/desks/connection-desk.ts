@@ -144,15 +144,20 @@ export class ConnectionDesk implements ConnectionDoor {
   onConnected(id: ConnectionId, remote: Address, local: Address | null): void {
     const dial = this.#pendingDials.get(id);
     this.#pendingDials.delete(id);
-    if (dial === undefined || (dial.mode !== 0) === (this.#core.mesh !== null)) {
+    if (dial === undefined || dial.mode !== this.#mode) {
       this.#core.fx.close(id);
       return;
     }
     this.onConnection(id, { remote: { host: remote.host, port: dial.address.port }, local, mac: null }, { target: dial.target, mode: dial.mode });
   }
 
+  /** As what this node dials now; null where it has no reason to. */
+  get #mode(): HelloMode | null {
+    return this.#core.mesh !== null ? 0 : (this.#core.joiner?.mode ?? null);
+  }
+
   dial(target: DialTarget, address: Address): void {
-    const mode: HelloMode | null = this.#core.mesh !== null ? 0 : (this.#core.joiner?.mode ?? null);
+    const mode = this.#mode;
     const lobbied = this.#core.joiner?.lobby ?? null;
     if (mode === null || (lobbied !== null && target.kind === 'hint')) {
       this.#core.dials.failed(target, this.#core.now.mono);

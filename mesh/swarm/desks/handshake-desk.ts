@@ -25,6 +25,8 @@ const ZERO_TAG = new Uint8Array(8);
 /** Two connections of one pair opened within so short a time were dialled at once. */
 const SIMULTANEOUS_MS: Millis = 5_000;
 
+const OVERTAKEN = turned('DUP_CONN', 'this node has become a member meanwhile');
+
 /** See the header. */
 export class HandshakeDesk implements HandshakeDoor {
   readonly #core: SwarmCore;
@@ -123,15 +125,26 @@ export class HandshakeDesk implements HandshakeDoor {
 
   onHelloAnswer(session: Session, hello: Hello): Turned | undefined {
     const expected = this.#core.mesh?.tag;
-    if (expected !== undefined && session.mode !== 0) return turned('DUP_CONN', 'this node has become a member meanwhile');
+    if (this.#isOvertaken(session)) return OVERTAKEN;
     if (expected !== undefined)
       return bytesEqual(hello.meshTag, expected) ? undefined : turned('MESH_MISMATCH', `mesh ${hex(hello.meshTag)} answers, ${hex(expected)} was expected`);
     if (this.#core.joiner === null) return turned('MESH_MISMATCH', 'this node no longer looks for a mesh');
     return this.#core.joiner.acceptsTag(hello.meshTag) ? undefined : turned('MESH_MISMATCH', tagText(hello.meshTag));
   }
 
+  /** It was dialled in order to join, and another connection has brought that about (A-47). */
+  #isOvertaken(session: Session): boolean {
+    return session.mode !== 0 && this.#core.mesh !== null;
+  }
+
+  /** Some voter has been shown who asks, and has not answered yet. */
+  #isApplying(): boolean {
+    return [...this.#core.contexts.values()].some(({ session, ourBlock }) => session.initiator && session.state === 'opening' && ourBlock !== null);
+  }
+
   onResponder(session: Session, peer: PeerIdentity, payload: HandshakePayload): { readonly kind: 'go'; readonly resume: ResumeBlock | null } | Turned {
     const context = this.#core.contextOf(session);
+    if (this.#isOvertaken(session)) return OVERTAKEN;
     context.payload = payload;
     // Refused only once the other end has heard our side of it, so that both can tell their people.
     context.relayed = this.#noteRelay(context, peer, payload);
@@ -144,6 +157,8 @@ export class HandshakeDesk implements HandshakeDoor {
         return turned('IDENTITY_BAD', 'the member there is not among those the invitation names');
       const duplicate = this.#checkDuplicate(session, peer);
       if (duplicate !== undefined) return duplicate;
+      // Only who knows the invitation's secret gets this far, so that no stranger can hold the others up.
+      if (session.mode === 1 && this.#isApplying()) return turned('DUP_CONN', 'another voter is deciding about this node');
       // A stranger's history with us begins at nothing, unless we have met before.
       context.ourBlock = this.#core.rooms.history.blockFor(this.#core.peers.get(peer.text));
       return { kind: 'go', resume: context.ourBlock };
@@ -201,6 +216,7 @@ export class HandshakeDesk implements HandshakeDoor {
   onAccepted(session: Session, peer: PeerIdentity, accept: Accept): PeerVerdict {
     const context = this.#core.contextOf(session);
     if (context.relayed !== null) return turned('HS_FAIL', context.relayed);
+    if (this.#isOvertaken(session)) return OVERTAKEN;
     if (this.#core.mesh === null) {
       const joiner = this.#core.joiner;
       if (joiner === null) return turned('MESH_MISMATCH', 'this node no longer looks for a mesh');

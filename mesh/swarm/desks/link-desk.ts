@@ -252,7 +252,7 @@ export class LinkDesk implements LinkDoor {
       if (ending.code !== null && !isFarewellCode(ending.code))
         this.#core.incident(
           ending.code,
-          'warning',
+          ending.code === 'DUP_CONN' ? 'info' : 'warning',
           `the link to ${this.#core.nameOf(peer.text)} was closed ${ending.by === 'us' ? 'here' : 'there'}: ${ending.why}`,
           session.source,
           peer.text,
@@ -278,7 +278,9 @@ export class LinkDesk implements LinkDoor {
     if (ending.reject !== undefined && session.peer !== null && ending.reject.sealed)
       this.#core.rooms.selves.onRefused(session.peer, ending.reject.code, ending.reject.evidence);
     if (code === 'DUP_CONN') {
-      if (target !== null) this.#core.rooms.connections.clearTarget(context, false);
+      // Who is not in yet may need this address, should the other connection come to nothing.
+      if (this.#core.joiner !== null && session.mode === 1) this.#core.rooms.connections.attemptFailed(target, false);
+      else this.#core.rooms.connections.clearTarget(context, false);
       return;
     }
     if (context.lobby === 'guest' && this.#core.joiner !== null) this.#core.joiner.lobby = null;
