@@ -36,6 +36,8 @@ export class Presence {
   #interfacesText: string | null = null;
   #unsubscribe: () => void = () => undefined;
   #timer: ReturnType<typeof setInterval> | undefined;
+  /** One for all events of a turn. */
+  #refresh: NodeJS.Immediate | undefined;
   #seekRounds = 0;
 
   constructor(options: PresenceOptions) {
@@ -60,7 +62,8 @@ export class Presence {
     this.#hintConfigured();
     // What is advertised changes only when something has happened in the mesh.
     this.#unsubscribe = this.#options.node.onEvent(() => {
-      setImmediate(() => {
+      this.#refresh ??= setImmediate(() => {
+        this.#refresh = undefined;
         this.refreshAdvertisement();
       });
     });
@@ -71,6 +74,7 @@ export class Presence {
 
   async stop(): Promise<void> {
     clearInterval(this.#timer);
+    clearImmediate(this.#refresh);
     this.#unsubscribe();
     await this.discovery.stop();
   }
