@@ -20,6 +20,8 @@ export interface DiscoveryOptions {
   readonly chosen: readonly string[];
   /** False: interfaces are watched, but nothing is sent or heard by multicast. */
   readonly multicast: boolean;
+  /** This node looks for no mesh, and for no member of its own. */
+  readonly missesNobody: () => boolean;
   readonly onHint: (hint: AddressHint) => void;
   /** Usable interfaces or their addresses have changed. */
   readonly onInterfaces: (verdicts: readonly InterfaceVerdict[]) => void;
@@ -61,6 +63,7 @@ export class Discovery {
     this.#options = options;
     this.#browser = new MdnsBrowser({
       types: [ROBONET_SERVICE],
+      missesNobody: options.missesNobody,
       onSeen: (service) => {
         this.#onSeen(service);
       },
@@ -112,6 +115,11 @@ export class Discovery {
   /** Ask the LAN at once. */
   refresh(): void {
     this.#browser.refresh();
+  }
+
+  /** Ask once, unless somebody has within so long: all members miss the same one, and all hear the answers. */
+  askUnlessAsked(withinMs: Millis): void {
+    this.#browser.askUnlessAsked(withinMs);
   }
 
   /** Hand on once more where every agent in sight is: links may have been lost since. */

@@ -10,6 +10,7 @@ import { RUN_DIRECTORY, STATE_DIRECTORY } from '#agent/paths.ts';
 export async function doctorWithoutAgent(peers: readonly string[]): Promise<DoctorReport> {
   const settings = await loadConfig(undefined, {});
   const discovery = new Discovery({
+    missesNobody: () => false,
     chosen: settings.interfaces,
     multicast: settings.discovery,
     onHint: () => undefined,

@@ -15,9 +15,8 @@ import type { InterfaceVerdict } from '#provisioner/discover/interfaces.ts';
 import type { AdvertisedState, PendingProperties } from '#provisioner/discover/mdns/txt.ts';
 
 const PROTOCOL_VERSION = 1;
-/** While somebody is missing, what is known of addresses is handed on this often, and the LAN asked every third time. */
+/** While somebody is missing, what is known of addresses is handed on this often, and the LAN is asked by one of all who miss it. */
 const SEEK_MS = 5 * SECOND;
-const SEEK_ROUNDS_PER_QUESTION = 3;
 
 export interface PresenceOptions {
   readonly node: MeshNode;
@@ -38,7 +37,6 @@ export class Presence {
   #timer: ReturnType<typeof setInterval> | undefined;
   /** One for all events of a turn. */
   #refresh: NodeJS.Immediate | undefined;
-  #seekRounds = 0;
 
   constructor(options: PresenceOptions) {
     const { settings, node, log } = options;
@@ -46,6 +44,7 @@ export class Presence {
     this.discovery = new Discovery({
       chosen: settings.interfaces,
       multicast: settings.discovery,
+      missesNobody: () => this.#missesNobody(),
       onHint: (hint) => {
         node.hint(hint);
       },
@@ -116,12 +115,15 @@ export class Presence {
 
   // Multicast answers come when they come; a link that is lost afterwards would have to wait for the next one.
   #seek(): void {
-    const { state, nodes } = this.#options.node.status();
-    if (state !== 'joining' && nodes.every((node) => node.self || node.liveness === 'up')) return;
+    if (this.#missesNobody()) return;
     this.#hintConfigured();
     this.discovery.hintAgain();
-    this.#seekRounds += 1;
-    if (this.#options.settings.discovery && this.#seekRounds % SEEK_ROUNDS_PER_QUESTION === 0) this.discovery.refresh();
+    this.discovery.askUnlessAsked(SEEK_MS);
+  }
+
+  #missesNobody(): boolean {
+    const { state, nodes } = this.#options.node.status();
+    return state !== 'joining' && nodes.every((node) => node.self || node.liveness === 'up');
   }
 
   #hintConfigured(): void {

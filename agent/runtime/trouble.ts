@@ -36,7 +36,7 @@ export async function tellTrouble({ error, runDirectory, facts, log, signal }: T
   const name = nodeNameOf(hostname());
   const { model, memoryBytes, macs } = await readCapabilities(openFacts(facts), buildIdentity.version);
   const pending = { reason, model, memoryMebibytes: Math.round(memoryBytes / 1024 ** 2), mac: macs[0] ?? null };
-  const discovery = new Discovery({ chosen: [], multicast: true, onHint: () => undefined, onInterfaces: () => face.refresh(), log });
+  const discovery = new Discovery({ chosen: [], multicast: true, missesNobody: () => true, onHint: () => undefined, onInterfaces: () => face.refresh(), log });
   const face = new Face({
     runDirectory,
     isAppliance: true,

@@ -13,6 +13,11 @@ import { ServiceCache, type ServiceSighting } from '#provisioner/discover/mdns/s
 export interface BrowserOptions {
   /** `_robonet._tcp`, `_ssh._tcp`, … */
   readonly types: readonly string[];
+  /**
+   * For one of many that browse for the same all day. Every question is answered by every machine to every machine, so who misses nobody repeats it rarely, and
+   * another one's question counts as its own (RFC 6762 §7.3).
+   */
+  readonly missesNobody?: () => boolean;
   readonly onSeen: (service: ServiceSighting) => void;
   readonly onGone?: (service: ServiceSighting) => void;
   /** Every record heard, for those who want host names too. */
@@ -29,6 +34,8 @@ export class MdnsBrowser {
   #advertisement: Advertisement | undefined;
   #requeryMs: Millis = REQUERY_MS_MIN;
   #timer: ReturnType<typeof setTimeout> | undefined;
+  /** When anybody last asked for our types, on the monotonic clock, by interface. */
+  readonly #askedAt = new Map<string, Millis>();
   #closed = false;
 
   constructor(options: BrowserOptions) {
@@ -64,7 +71,13 @@ export class MdnsBrowser {
   /** Ask at once and start the back-off anew. */
   refresh(): void {
     this.#requeryMs = REQUERY_MS_MIN;
-    this.#ask();
+    this.#ask(0);
+  }
+
+  /** Ask once, on the links where nobody has within so long. */
+  askUnlessAsked(withinMs: Millis): void {
+    const questions = this.#options.types.map((type): MdnsQuestion => ({ name: `${type}.local`, type: 'PTR' }));
+    for (const link of this.#links.values()) if (performance.now() - (this.#askedAt.get(link.interface) ?? -Infinity) >= withinMs) link.query(questions);
   }
 
   /** Ask further questions on every link (host names, reverse lookups); answers come through `onRecords`. */
@@ -100,7 +113,11 @@ export class MdnsBrowser {
         onProblem: (problem) => {
           onProblem(problem, verdict.name);
         },
-        onQuestions: (questions, from) => onQuestions?.(questions, from, verdict.name),
+        onQuestions: (questions, from) => {
+          const isOurs = this.#options.types.every((ours) => questions.some(({ name, type }) => type === 'PTR' && name.toLowerCase() === `${ours}.local`));
+          if (isOurs && isOnInterface(from, verdict.ipv4)) this.#askedAt.set(verdict.name, performance.now());
+          onQuestions?.(questions, from, verdict.name);
+        },
         onRecords: (records, from) => {
           if (this.#closed) return;
           // Every socket of the group hears every interface: attribute by subnet, and take each packet only once.
@@ -116,15 +133,16 @@ export class MdnsBrowser {
     );
   }
 
-  #ask(): void {
+  #ask(unlessAskedMs: Millis): void {
     if (this.#closed) return;
     clearTimeout(this.#timer);
     for (const service of this.#cache.expire(Date.now())) this.#options.onGone?.(service);
-    this.query(this.#options.types.map((type) => ({ name: `${type}.local`, type: 'PTR' })));
+    this.askUnlessAsked(unlessAskedMs);
     const jittered = this.#requeryMs * (0.8 + Math.random() * 0.4);
     this.#requeryMs = Math.min(REQUERY_MS_MAX, this.#requeryMs * 2);
     this.#timer = setTimeout(() => {
-      this.#ask();
+      const { missesNobody } = this.#options;
+      this.#ask(missesNobody === undefined ? 0 : (missesNobody() ? REQUERY_MS_MAX : jittered) / 2);
     }, jittered).unref();
   }
 }

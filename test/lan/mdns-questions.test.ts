@@ -1,0 +1,39 @@
+/** Many agents on one link do not all ask what one has asked: real multicast, on the loopback of the lab's namespace. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect, onTestFinished, test } from 'vitest';
+import { readInterfaceFacts } from '#provisioner/discover/interface-facts.ts';
+import { judgeInterfaces } from '#provisioner/discover/interfaces.ts';
+import { MdnsBrowser } from '#provisioner/discover/mdns/browser.ts';
+import { REQUERY_MS_MIN } from '#provisioner/discover/mdns/limits.ts';
+
+const SOON = { timeout: 10_000 };
+
+/** A browser that has heard its own first question, and counts all that are asked for its type. */
+async function browse(type: string, missesNobody: boolean): Promise<{ readonly browser: MdnsBrowser; heard(): number }> {
+  let heard = 0;
+  const browser = new MdnsBrowser({
+    types: [type],
+    missesNobody: () => missesNobody,
+    onSeen: () => undefined,
+    onProblem: () => undefined,
+    onQuestions: (questions) => (heard += questions.filter(({ name }) => name === `${type}.local`).length),
+  });
+  onTestFinished(() => browser.close());
+  const loopback = readInterfaceFacts().filter(({ name }) => name === 'lo');
+  await browser.useInterfaces(judgeInterfaces(loopback, []).map((verdict) => ({ ...verdict, used: true })));
+  await expect.poll(() => heard, SOON).toBeGreaterThan(0);
+  return { browser, heard: () => heard };
+}
+
+test('who misses somebody asks again; who misses nobody does not, and takes the question of another for its own', async () => {
+  const [seeking, content] = await Promise.all([browse('_seeking._tcp', false), browse('_content._tcp', true)]);
+  await expect.poll(() => seeking.heard(), SOON).toBeGreaterThan(2);
+  expect(content.heard()).toBe(1);
+  const since = performance.now();
+  await browse('_content._tcp', true);
+  await expect.poll(() => content.heard(), SOON).toBe(2);
+  // Its own question is older than this, the other one's is not.
+  content.browser.askUnlessAsked(performance.now() - since + REQUERY_MS_MIN);
+  await sleep(200);
+  expect(content.heard()).toBe(2);
+});
