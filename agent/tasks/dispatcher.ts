@@ -68,7 +68,7 @@ export class Dispatcher {
     );
     for (const { order, wish } of kept) {
       // Nobody is there any more who could write to it.
-      const task = newTask({ ...order, input: false }, this.#self);
+      const task = newTask({ ...order, input: false }, this.#parts.peers.self);
       this.#asked.set(order.id, { order: { ...order, input: false }, wish, task });
     }
     for (const { job, phase, node, attempt } of this.#queue.entries) {
@@ -81,7 +81,7 @@ export class Dispatcher {
   async submit(asked: Asked, { owner, priority, repeatable }: Manner): Promise<{ readonly choice: Choice; readonly task: Task }> {
     const { order, wish } = asked;
     const choice = fitting(this.#parts.peers.mesh.status(), wish, order.command.join('\0'));
-    const task = newTask(order, this.#self);
+    const task = newTask(order, this.#parts.peers.self);
     this.#asked.set(order.id, { ...asked, task });
     const job = { id: order.id, owner, priority, wish: JSON.stringify(wish), repeatable, bytes: JSON.stringify(asked).length };
     const begun = new Promise<Choice>((resolve, reject) => this.#askers.set(order.id, { resolve, reject }));
@@ -110,7 +110,7 @@ export class Dispatcher {
   async recall(task: Task, reason: string): Promise<readonly Party[]> {
     const { peers } = this.#parts;
     const { id, by, node, attempt, state, command } = task.view;
-    if (by.aid !== this.#self.aid) return [];
+    if (by.aid !== this.#parts.peers.self.aid) return [];
     const isElsewhere = node.aid !== by.aid && (state === 'running' || state === 'unknown');
     const untold = {
       state: 'cancelled',
@@ -151,11 +151,6 @@ export class Dispatcher {
     this.#file.close();
   }
 
-  get #self(): Party {
-    const { aid, name } = this.#parts.peers.mesh.status().self;
-    return { aid, name };
-  }
-
   #step(input: QueueInput): { readonly begin: readonly string[]; readonly events: readonly QueueEvent[] } {
     if (this.#isClosed) return { begin: [], events: [] };
     const output = this.#queue.step(input, performance.now());
@@ -183,7 +178,7 @@ export class Dispatcher {
     this.#timer = setTimeout(
       () => {
         const { peers } = this.#parts;
-        this.#step({ kind: 'look', online: new Set([this.#self.aid, ...peers.online().map(({ aid }) => aid)]) });
+        this.#step({ kind: 'look', online: new Set([this.#parts.peers.self.aid, ...peers.online().map(({ aid }) => aid)]) });
       },
       Math.max(0, at - performance.now()),
     ).unref();
@@ -269,7 +264,7 @@ export class Dispatcher {
     task.move({ attempt });
     if (node !== null) task.move({ state: 'running', node: { aid: node, name: peers.nameOf(node) } });
     this.#watch(task);
-    if (node === this.#self.aid) setImmediate(() => this.#lose(id, 'this node was restarted while it ran it'));
+    if (node === this.#parts.peers.self.aid) setImmediate(() => this.#lose(id, 'this node was restarted while it ran it'));
     else if (node !== null) this.#follow(node, task);
   }
 
@@ -297,7 +292,7 @@ export class Dispatcher {
     const untold = this.#recalled.get(task);
     if (untold !== undefined) return task.end(untold);
     if (event.kind === 'unknown') return giveUp(task, this.#lost.get(event.id) ?? `${node} is gone, and so are all that had it before`);
-    task.move({ state: 'waiting', node: this.#self, attempt: event.attempt });
+    task.move({ state: 'waiting', node: this.#parts.peers.self, attempt: event.attempt });
     const text = `${node} is gone: '${printable(task.view.command.join(' ')).slice(0, 100)}' begins again elsewhere`;
     this.#parts.peers.mesh.record({ code: 'TASK_AGAIN', severity: 'notice', text, data: { task: event.id, node: event.node, attempt: event.attempt } });
   }

@@ -104,10 +104,9 @@ export class MemberDesk {
     const { runner, shelf, peers } = this.#parts;
     const { id, command } = order;
     if (task === undefined) await this.#makeRoom(order, by);
-    const { aid, name } = peers.mesh.status().self;
     const own = task ?? newTask(order, by);
     await runner.start(order, own);
-    own.move({ state: 'running', node: { aid, name }, startedAt: Date.now(), position: null });
+    own.move({ state: 'running', node: peers.self, startedAt: Date.now(), position: null });
     if (task === undefined) {
       shelf.add(own);
       void own.over.then(() => shelf.keep(own));

@@ -3,9 +3,12 @@ import { decodeMessage, encodeMessage } from '#agent/peers/messages.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
-import type { NodeView } from '#mesh/swarm/views.ts';
+import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { type AnswerOf, MESSAGES, type QuestionOf, type TaskVerb } from './messages.ts';
+import type { Party } from './task.ts';
+
+const LATELY_MS: Millis = 250;
 
 /** What tasks need of the mesh. */
 export type TaskMesh = Pick<MeshNode, 'status' | 'request' | 'record'>;
@@ -13,9 +16,23 @@ export type TaskMesh = Pick<MeshNode, 'status' | 'request' | 'record'>;
 /** See the header. */
 export class Peers {
   readonly mesh: TaskMesh;
+  #seen: { readonly status: StatusView; readonly at: Millis } | null = null;
 
   constructor(mesh: TaskMesh) {
     this.mesh = mesh;
+  }
+
+  /** For what hardly changes. A view of the mesh costs as much as it has nodes, and a command for all would make some for each of them. */
+  get #lately(): StatusView {
+    const at = performance.now();
+    if (this.#seen === null || at - this.#seen.at > LATELY_MS) this.#seen = { status: this.mesh.status(), at };
+    return this.#seen.status;
+  }
+
+  /** This node. */
+  get self(): Party {
+    const { aid, name } = this.#lately.self;
+    return { aid, name };
   }
 
   /** All others that answer now. */
@@ -25,7 +42,7 @@ export class Peers {
 
   /** As people call it; a piece of its identity where it is no member any more. */
   nameOf(aid: string): string {
-    return this.mesh.status().nodes.find((node) => node.aid === aid)?.name ?? aid.slice(0, 15);
+    return this.#lately.nodes.find((node) => node.aid === aid)?.name ?? aid.slice(0, 15);
   }
 
   async ask<Name extends TaskVerb>(aid: string, verb: Name, question: QuestionOf<Name>, timeoutMs: Millis = LIMITS.answerMsMax): Promise<AnswerOf<Name>> {
@@ -42,7 +59,7 @@ export class Peers {
 
   /** How much a peer may send us in one message, by its trust here. */
   pieceBytes(aid: string): number {
-    const peer = this.mesh.status().nodes.find((node) => node.aid === aid);
+    const peer = this.#lately.nodes.find((node) => node.aid === aid);
     return peer?.trust?.may.includes('call-read-only') === true ? LIMITS.pieceBytes : LIMITS.pieceBytesNewcomer;
   }
 }

@@ -172,14 +172,14 @@ export class Tasks {
     if (task.view.state === 'waiting') await task.beyond(Infinity, SECOND);
     const { node, state } = task.view;
     if (state === 'waiting') return false;
-    if (node.aid === this.#self.aid) return this.#runner.write(id, offset, data);
+    if (node.aid === this.#peers.self.aid) return this.#runner.write(id, offset, data);
     return (await this.#peers.ask(node.aid, 'task.write', { id, offset, data })).taken;
   }
 
   /** End it wherever it runs; answers when it has ended there. Where that cannot be told now, who asked for the task sees to it that it will be. */
   async cancel(number: string): Promise<Cancelled> {
     const { id, node, by } = (await this.#find(number)).view;
-    const { aid, name } = this.#self;
+    const { aid, name } = this.#peers.self;
     if (by.aid === aid || node.aid === aid) {
       const { task, unreached } = await this.desk.cancel(id, name);
       if (task !== null) return { task, unreached };
@@ -216,14 +216,9 @@ export class Tasks {
     await this.#shelf.written();
   }
 
-  get #self(): Party {
-    const { aid, name } = this.#peers.mesh.status().self;
-    return { aid, name };
-  }
-
   async #startOn(node: NodeFacts, order: TaskOrder): Promise<Task> {
     if (this.#shelf.has(order.id)) throw new Fault('RN-TASK-003', `there was a task ${order.id} before`);
-    const task = newTask(order, this.#self);
+    const task = newTask(order, this.#peers.self);
     if (!(await this.#launcher.start(node, order, task))) throw new Fault('RN-TASK-005', `${node.name} has no room for a further command`);
     if (node.self) {
       this.#shelf.add(task);

@@ -1,5 +1,5 @@
 /** The wall where there is no systemd: each command at one time has a user of its own, with limits on its processes. What that user runs is what the command has started. */
-import { chownSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
+import { chownSync, mkdtempSync, readdirSync, readFileSync, rmdir } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { TASK_LIMITS as LIMITS } from '../limits.ts';
@@ -90,7 +90,11 @@ export function ownUserWall(first = USER_FIRST): Wall {
         endAll(
           () => true,
           () => {
-            carryOut([...become, '/bin/sh', '-c', CLEAR, 'sh', folder], free);
+            // Most commands leave nothing, and that takes no further process.
+            rmdir(folder, (error) => {
+              if (error === null) free();
+              else carryOut([...become, '/bin/sh', '-c', CLEAR, 'sh', folder], free);
+            });
           },
         );
       },

@@ -113,7 +113,7 @@ export class ViewDesk implements ViewDoor {
     const address = this.#addressOf(peer);
     return {
       aid: peer.text,
-      fingerprint: fingerprintOf(peer.aid),
+      fingerprint: member?.fingerprint ?? fingerprintOf(peer.aid),
       name: this.#core.nameOf(peer.text),
       self: false,
       role: member === undefined ? 'none' : effectiveRole(member),
