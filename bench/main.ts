@@ -27,7 +27,7 @@ const { values, positionals } = parseArgs({
     rounds: { type: 'string', default: '5' },
     hosts: { type: 'string', default: '1,5,10' },
     agents: { type: 'string', default: '5,30' },
-    nodes: { type: 'string', default: '30' },
+    nodes: { type: 'string', default: '50' },
     'idle-seconds': { type: 'string', default: '60' },
   },
 });

@@ -39,6 +39,20 @@ export async function plug(index: number): Promise<Port> {
   return { name, address, card, inside: ['ip', 'netns', 'exec', name] };
 }
 
+/** With processes of its own, as a machine has: what an agent ends there, by user, is not the commands of its neighbours. */
+export function apart(port: Port): Port {
+  return { ...port, inside: [...port.inside, 'unshare', '--pid', '--mount-proc', '--kill-child'] };
+}
+
+/** All namespaces share the kernel's one table of learnt neighbours, 1 024 as a rule, which 33 machines fill. Fixed entries do not count. */
+export async function introduce(ports: readonly Port[]): Promise<void> {
+  for (const port of ports) {
+    const others = ports.filter((other) => other !== port);
+    const lines = others.map(({ address, card }) => `neigh replace ${address} lladdr ${card.mac} dev ${port.card.name} nud permanent\n`);
+    await runChecked(['ip', '-netns', port.name, '-batch', '-'], { stdin: lines.join('') });
+  }
+}
+
 /** The cable is pulled: nothing is said any more, and nothing refused. */
 export async function unplug({ card }: Port): Promise<void> {
   await setCable(card, false);

@@ -2,22 +2,24 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { isOver } from '#agent/tasks/task.ts';
 import type { RunAllRequest } from '#agent/tasks/tasks.ts';
-import { makeSwitch, plug } from '#bench/membership/lan.ts';
+import { apart, introduce, makeSwitch, plug } from '#bench/membership/lan.ts';
 import { robonetCluster } from '#bench/membership/robonet.ts';
 import { pidsOf, processorMs } from '#bench/processor-time.ts';
 import { median } from '#bench/statistics.ts';
 import { LAB_DIRECTORY } from '#test/lan/lab/outer-namespace.ts';
 import type { ScatterRow } from './scatter.ts';
 
+const AGENTS = `robonet-linux-x64 agent --state-dir ${LAB_DIRECTORY}/scatter`;
 const JOINED_MS_MAX = 120_000;
 const CALM_LOOK_MS = 250;
 const CALM_MS_MAX = 5_000;
 const REST_MS = 2_000;
-const [, , count = '30', rounds = '5'] = process.argv;
+const [, , count = '50', rounds = '5'] = process.argv;
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 await makeSwitch();
-const ports = await Promise.all(Array.from({ length: Number(count) }, (_, index) => plug(index)));
+const ports = await Promise.all(Array.from({ length: Number(count) }, (_, index) => plug(index).then(apart)));
+await introduce(ports);
 const cluster = robonetCluster(`${LAB_DIRECTORY}/scatter`);
 try {
   for (const [index, port] of ports.entries()) {
@@ -42,7 +44,7 @@ try {
 
 /** A newcomer shakes hands with everybody, all on this machine's processors: the next one comes when they take less than one of them again. */
 async function calm(): Promise<void> {
-  const pids = pidsOf('robonet-linux-x64 agent');
+  const pids = pidsOf(AGENTS);
   for (let waited = 0; waited < CALM_MS_MAX; waited += CALM_LOOK_MS) {
     const before = processorMs(pids);
     await pause(CALM_LOOK_MS);
@@ -61,7 +63,7 @@ async function allUp(client: AgentClient, nodes: number): Promise<void> {
 }
 
 async function measure(what: string, once: () => Promise<number>): Promise<ScatterRow> {
-  const pids = pidsOf('robonet-linux-x64 agent');
+  const pids = pidsOf(AGENTS);
   const took: number[] = [];
   const cpu: number[] = [];
   let answered = Infinity;
