@@ -3,9 +3,11 @@ import { closeSync, existsSync, fsyncSync, openSync, rmSync, statfsSync, writeSy
 import { join } from 'node:path';
 import type { LastEnd } from '#agent/api/last-end.ts';
 import type { Discovery } from '#agent/discovery/discovery.ts';
+import { commandsFinding } from '#agent/doctor/commands.ts';
 import { type Attempt, type DiskFacts, examine } from '#agent/doctor/examine.ts';
 import { reach } from '#agent/doctor/reach.ts';
 import type { DoctorReport } from '#agent/doctor/report.ts';
+import { confinementHere } from '#agent/tasks/walls/this-machine.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { parseHostPort } from '#core/terminal/address.ts';
 import type { StatusView } from '#mesh/swarm/views.ts';
@@ -45,7 +47,9 @@ export async function runDoctor(inputs: DoctorInputs): Promise<DoctorReport> {
     binding: inputs.binding,
     wallYear: new Date().getUTCFullYear(),
   });
-  return { findings, tookMs: Math.round(performance.now() - began) };
+  // Only the agent knows what the agent may do.
+  const commands = inputs.status === null ? [] : [commandsFinding(confinementHere())];
+  return { findings: [...findings, ...commands], tookMs: Math.round(performance.now() - began) };
 }
 
 function attemptAll(inputs: DoctorInputs): Promise<readonly Attempt[]> {

@@ -1,5 +1,6 @@
 import { createServer } from 'node:net';
 import { describe, expect, it } from 'vitest';
+import { commandsFinding } from '#agent/doctor/commands.ts';
 import { type Attempt, type Examination, examine } from '#agent/doctor/examine.ts';
 import { reach } from '#agent/doctor/reach.ts';
 import type { AgentSighting } from '#agent/discovery/discovery.ts';
@@ -43,6 +44,15 @@ function texts(change: Partial<Examination>, check: string): readonly string[] {
 }
 
 describe('doctor', () => {
+  it.each([
+    [[], 'notice', 'no control group can be made: memory is limited for each process'],
+    [['pids'], 'notice', 'without the memory controller'],
+    [['pids', 'memory'], 'ok', 'of its own (memory, pids)'],
+  ])('says what commands are confined with, where there are hierarchies for %j', (names, level, words) => {
+    const places = names.map((name) => ({ folder: `/sys/fs/cgroup/${name}`, controllers: [name] }));
+    expect(commandsFinding({ kind: 'own-user', places })).toMatchObject({ level, text: expect.stringContaining(words) });
+  });
+
   it('names each interface and why it was passed over', () => {
     expect(texts({}, 'interface')).toEqual(['ok: used, with 10.0.0.1/24', 'ok: passed over: a bridge']);
   });

@@ -1,18 +1,32 @@
-/** Which wall this machine offers: with systemd a transient service, without it a user of its own. One that offers neither runs nothing, and says so. */
+/** Which wall this machine offers: with systemd a transient service, without it a user of its own, in a control group where one can be made. One that offers neither runs nothing, and says so. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
+import { type GroupPlace, groupPlaces } from './group-places.ts';
 import { PATH, type Wall } from './wall.ts';
 
 const CAP_SETUID = 1n << 7n;
 
+/** What commands can be confined with here. */
+export type Confinement =
+  { readonly kind: 'systemd' } | { readonly kind: 'own-user'; readonly places: readonly GroupPlace[] } | { readonly kind: 'none'; readonly why: string };
+
+/** Looks, and leaves everything as it is. */
+export function confinementHere(): Confinement {
+  if (existsSync('/run/systemd/system') && existsSync('/run/dbus/system_bus_socket')) return { kind: 'systemd' };
+  const missing = ['setpriv', 'prlimit'].filter((program) => !PATH.split(':').some((folder) => existsSync(join(folder, program))));
+  if (mayBecomeOthers() && missing.length === 0) return { kind: 'own-user', places: groupPlaces() };
+  const why = missing.length === 0 ? 'the agent is not root' : `${missing.join(' and ')} of util-linux ${missing.length === 1 ? 'is' : 'are'} missing`;
+  return { kind: 'none', why: `there is no systemd with D-Bus, and ${why}` };
+}
+
 /** The wall of this machine; a fault where there is none. */
 export async function wallOfThisMachine(): Promise<Wall> {
-  if (existsSync('/run/systemd/system') && existsSync('/run/dbus/system_bus_socket')) return (await import('./systemd-wall.ts')).openSystemdWall();
-  const missing = ['setpriv', 'prlimit'].filter((program) => !PATH.split(':').some((folder) => existsSync(join(folder, program))));
-  if (mayBecomeOthers() && missing.length === 0) return (await import('./own-user-wall.ts')).openOwnUserWall();
-  const why = missing.length === 0 ? 'the agent is not root' : `${missing.join(' and ')} of util-linux ${missing.length === 1 ? 'is' : 'are'} missing`;
-  throw new Fault('RN-TASK-004', `this node cannot confine commands: there is no systemd with D-Bus, and ${why}`);
+  const here = confinementHere();
+  if (here.kind === 'none') throw new Fault('RN-TASK-004', `this node cannot confine commands: ${here.why}`);
+  if (here.kind === 'systemd') return (await import('./systemd-wall.ts')).openSystemdWall();
+  const [{ groupWall }, { openOwnUserWall }] = await Promise.all([import('./group-wall.ts'), import('./own-user-wall.ts')]);
+  return groupWall(openOwnUserWall(), here.places);
 }
 
 function mayBecomeOthers(): boolean {

@@ -1,0 +1,69 @@
+/**
+ * Where this agent can make control groups without systemd: in the one hierarchy of version 2, and in those of version 1 that limit something. No process of anybody is moved for it, and no limit
+ * that the agent is under is left (ADR 0043).
+ */
+import { existsSync, mkdtempSync, readFileSync, rmdirSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
+
+const CONTROLLERS = ['memory', 'pids', 'cpu'];
+
+/** A group below which others can be made. */
+export interface GroupPlace {
+  readonly folder: string;
+  /** What can be limited there. */
+  readonly controllers: readonly string[];
+}
+
+/** One for each hierarchy that can be written; `self` is this process in /proc. */
+export function groupPlaces(self = '/proc/self'): readonly GroupPlace[] {
+  const mounts = [...textOf(self, 'mountinfo').matchAll(/^\S+ \S+ \S+ (\S+) (\S+) .*- (cgroup2?) \S+ (\S+)$/gm)];
+  return [...textOf(self, 'cgroup').matchAll(/^\d+:([^:]*):(.*)$/gm)].flatMap(([, names = '', path = '']) => {
+    const controllers = CONTROLLERS.filter((name) => names.split(',').includes(name));
+    const [, root, top] =
+      mounts.findLast(([, , , type, options = '']) => (names === '' ? type === 'cgroup2' : controllers.some((name) => options.split(',').includes(name)))) ??
+      [];
+    if (root === undefined || top === undefined || [root, path, relative(root, path)].some((part) => part.includes('..'))) return [];
+    const own = { folder: join(top, relative(root, path)), controllers };
+    const place = names === '' ? (handingDown(own.folder, top) ?? own) : own;
+    return isWritable(place.folder) ? [place] : [];
+  });
+}
+
+/** In version 2 only the root, and a group without processes, hands controllers down: the nearest of these, with that for memory if possible. */
+function handingDown(folder: string, top: string): GroupPlace | undefined {
+  const mayHandDown = !existsSync(join(folder, 'cgroup.type')) || textOf(folder, 'cgroup.procs') === '';
+  const offered = textOf(folder, 'cgroup.controllers').split(' ');
+  const here = { folder, controllers: mayHandDown ? CONTROLLERS.filter((name) => offered.includes(name)) : [] };
+  if (here.controllers.includes('memory')) return here;
+  const isLimited = ['memory.max', 'memory.high', 'pids.max', 'cpu.max', 'cpuset.cpus', 'io.max'].some((file) => /^\d/.test(textOf(folder, file)));
+  const above = folder === top || isLimited ? undefined : handingDown(dirname(folder), top);
+  return above ?? (here.controllers.length > 0 ? here : undefined);
+}
+
+function isWritable(folder: string): boolean {
+  return (
+    refusalOf(() => {
+      rmdirSync(mkdtempSync(join(folder, 'robonet-probe-')));
+    }) === undefined
+  );
+}
+
+/** Empty where the kernel has no such file, or does not show it. */
+function textOf(folder: string, file: string): string {
+  let text = '';
+  refusalOf(() => {
+    text = readFileSync(join(folder, file), 'utf8').trim();
+  });
+  return text;
+}
+
+/** The kernel's word where it refuses this: `EROFS`, `EBUSY`. */
+export function refusalOf(call: () => void): string | undefined {
+  try {
+    call();
+    return undefined;
+  } catch (error) {
+    if (error instanceof Error && 'syscall' in error && 'code' in error) return String(error.code);
+    throw error;
+  }
+}
