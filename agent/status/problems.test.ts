@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { problemsOf, quorumMargin } from '#agent/status/problems.ts';
 import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
+import { SOME_CAPABILITIES } from '#test/kit/small-world.ts';
 
 const node: NodeView = {
   aid: 'rn1a',
@@ -94,4 +95,13 @@ describe('problems', () => {
   ] as const)('a node that is %s says what to do', (state, expected) => {
     expect(codes({ state, mesh: null, nodes: [node] })).toEqual([expected]);
   });
+});
+
+it('names the skills and labels that others do not hear of', () => {
+  const problemsWith = (length: number): readonly object[] => {
+    const skills = Array.from({ length }, (_, at) => `shelf${String(at + 1)}=yes`);
+    return problemsOf({ ...healthy, self: { ...node, capabilities: { ...SOME_CAPABILITIES, skills } } }, 1, 0);
+  };
+  expect(problemsWith(64)).toEqual([]);
+  expect(problemsWith(66)).toMatchObject([{ code: 'SKILLS_UNTOLD', text: expect.stringMatching(/by shelf65=yes, shelf66=yes$/) }]);
 });

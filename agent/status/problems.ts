@@ -5,6 +5,7 @@
 import type { Problem } from '#agent/api/protocol.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
 import type { Millis } from '#core/time/time.ts';
+import { skillsTold } from '#mesh/swarm/facts-codec.ts';
 import type { DrainStage, NodeView, StatusView } from '#mesh/swarm/views.ts';
 
 const ORDER = ['critical', 'warning', 'notice'] as const;
@@ -20,6 +21,7 @@ export function quorumMargin(status: StatusView): number | null {
 export function problemsOf(status: StatusView, interfacesUsed: number | null, now: Millis, others: readonly Problem[] = []): readonly Problem[] {
   const problems = [
     ...ownProblems(status, interfacesUsed),
+    ...untold(status.self),
     ...meshProblems(status),
     ...status.nodes.flatMap((node) => nodeProblems(node, now)),
     ...commands(status),
@@ -86,6 +88,13 @@ function ownProblems(status: StatusView, interfacesUsed: number | null): readonl
       break;
   }
   return problems;
+}
+
+function untold({ capabilities }: NodeView): readonly Problem[] {
+  const left = capabilities?.skills.slice(skillsTold(capabilities).length) ?? [];
+  if (left.length === 0) return [];
+  const text = `this node has more skills, folders and labels than it can tell; others do not find it by ${left.join(', ')}`;
+  return [problem('SKILLS_UNTOLD', 'warning', text, 'Have fewer or shorter ones in /etc/robonet/config.yaml, and restart the agent.')];
 }
 
 function meshProblems(status: StatusView): readonly Problem[] {

@@ -127,6 +127,7 @@ export const eventCodes: ReadonlyMap<string, string> = new Map([
   ['CONDITION_ENDED', 'it is over; the event holds start, end and worst value'],
   ['CONDITION_WORSENED', 'something that was wrong already got worse'],
   ['INTERFACE_CHANGED', 'the network interfaces in use have changed'],
+  ['SKILLS_UNTOLD', 'this node has more skills, folders and labels than it can tell the others; `robonet status` names those that are left out'],
   ['NO_INTERFACE', 'no network interface that faces a LAN is left; `robonet doctor` says why each was passed over'],
   ['NODE_DOWN', 'a member does not answer any more'],
   ['NODE_UNSTABLE', 'a member comes and goes: a bad cable, poor reception, too little power'],

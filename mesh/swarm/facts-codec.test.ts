@@ -1,8 +1,11 @@
 import { expect, it } from 'vitest';
 import { decodeCapabilities, encodeCapabilities } from './facts-codec.ts';
 
-it('a node with more skills and labels than are read is heard with the first of them', () => {
-  const skills = Array.from({ length: 70 }, (_, at) => `shelf${String(at)}=yes`);
+it.each([
+  ['are read', 'yes', 64],
+  ['a frame holds', 'y'.repeat(63), 39],
+])('a node with more skills and labels than %s is heard with the first of them', (_, value, count) => {
+  const skills = Array.from({ length: 70 }, (_, at) => `shelf${String(at)}=${value}`);
   const body = encodeCapabilities('attic', {
     agentVersion: '1',
     arch: 'arm64',
@@ -17,5 +20,5 @@ it('a node with more skills and labels than are read is heard with the first of 
     skills,
     macs: [],
   });
-  expect(decodeCapabilities(body)?.capabilities.skills).toEqual(skills.slice(0, 64));
+  expect(decodeCapabilities(body)?.capabilities.skills).toEqual(skills.slice(0, count));
 });

@@ -100,12 +100,18 @@ function all<T>(values: readonly RmpValue[], read: (value: RmpValue) => T | unde
   return out;
 }
 
-function capabilitiesInput(of: Capabilities): RmpInput {
-  // With a longer list than is read, nobody would hear anything of what this node has.
+/** The first so many skills as others read and a newcomer's frame holds: with more, nobody would hear anything of what this node has. */
+export function skillsTold(of: Capabilities): readonly string[] {
+  const skills = of.skills.slice(0, LIST_MAX);
+  while (skills.length > 0 && encodeRmp(capabilitiesInput(of, skills)).length > LIMITS.factsBytesMax) skills.pop();
+  return skills;
+}
+
+function capabilitiesInput(of: Capabilities, skills = skillsTold(of)): RmpInput {
   return {
     ...of,
     cpu: { ...of.cpu },
-    skills: of.skills.slice(0, LIST_MAX),
+    skills,
     storage: { ...of.storage },
     labels: Object.fromEntries(Object.entries(of.labels ?? {}).slice(0, LIMITS.labelsMax)),
   };

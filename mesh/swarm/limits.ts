@@ -22,7 +22,7 @@ export const SWARM_LIMITS = {
   factsRepeatMs: 5 * MINUTE,
   /** Labels of one node that the others are told. */
   labelsMax: 16,
-  /** Facts of one node as gossip. */
+  /** Capabilities of one node as gossip; skills and labels beyond that are left out, and its status names them. */
   factsBytesMax: 3_072,
   /** The voter writes a new name of one member into the log at most this often. */
   renameMsMin: 10 * MINUTE,
