@@ -14,7 +14,8 @@ import { placeFile } from './placing.ts';
 import { updatePackages } from './packages.ts';
 import type { Performer, Ready } from './performer.ts';
 import { reboot, shutdown } from './power.ts';
-import { type Action, type ActionName, actionOf, ACTIONS } from './registry.ts';
+import { wordsFault } from './orderable.ts';
+import { type ActionName, actionOf, ACTIONS } from './registry.ts';
 import { restartService } from './services.ts';
 
 /** What an action would mean there: asked by members from T2 on, because it says something about weak points. */
@@ -81,12 +82,3 @@ export const lookMessage = {
   question: (name: string, words: readonly string[]): Uint8Array => encodeMessage({ name, words }),
   answer: (bytes: Uint8Array): Ready => decodeMessage(ready, bytes),
 };
-
-/** What is wrong with the words of an action; checked where it is asked for, and again by every machine that is to act. */
-export function wordsFault({ name, input }: Action, words: readonly string[]): string | undefined {
-  if (input === null) return words.length === 0 ? undefined : `${name} takes nothing but nodes`;
-  if (words.length < input.wordsMin) return `${name} takes ${input.form}`;
-  if (words.length > input.wordsMax) return `${name} takes ${input.wordsMax === 1 ? 'one ' : ''}${input.form}, not ${String(words.length)} words`;
-  const odd = words.find((word) => !input.pattern.test(word));
-  return odd === undefined ? undefined : `'${odd}' is not ${input.text}`;
-}

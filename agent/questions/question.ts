@@ -24,10 +24,46 @@ export type Value = string | number | null;
 /** A row of an answer, by column. */
 export type Row = Readonly<Record<string, Value>>;
 
-/** The declaration of a question. */
+/** `exists`: there is any row. */
+export type Comparison = '>=' | '<=' | '>' | '<' | 'exists';
+
+/** A word that stands for a condition: "hot". */
+export interface Adjective {
+  readonly says: readonly string[];
+  readonly column: string;
+  readonly is: Comparison;
+  readonly value: number;
+}
+
+/** How people speak of a question, besides by its name. */
+export interface Speech {
+  /** Names of the thing itself: "temperature". */
+  readonly nouns?: readonly string[];
+  readonly adjectives?: readonly Adjective[];
+  /** "hottest", and its opposite. */
+  readonly most?: readonly string[];
+  readonly least?: readonly string[];
+  /** "hotter than", and its opposite. */
+  readonly above?: readonly string[];
+  readonly below?: readonly string[];
+  /** Words that mean it where no other question is named: "scan". */
+  readonly implied?: readonly string[];
+  /** The column that is meant by "more than", "most" and "top 3"; `free` is its opposite, where there is one. */
+  readonly measure?: string;
+  readonly free?: string;
+  /** Units that only this is counted in. */
+  readonly units?: readonly string[];
+  /** Strangers can bring it about, with a failed login for one: it never chooses the nodes that something is done to. */
+  readonly isForeign?: true;
+}
+
+/** The declaration of a question. It is told nothing but the nodes and only reads: its class of risk is `none`. */
 export interface Question {
   readonly name: string;
   readonly summary: string;
+  /** What a machine must have to answer it. */
+  readonly needs: string;
+  readonly speech?: Speech;
   readonly columns: readonly Column[];
   /** Answers of several nodes are best read as a matrix: a column for each value of `by`, and this value in it. */
   readonly matrix?: { readonly by: string; readonly value: string };

@@ -1,5 +1,5 @@
 /** What a schedule would mean, by what is known now: nobody is asked. A person sees it before he confirms it, and what cannot run at all is refused then. */
-import { wordsFault } from '#agent/actions/actions.ts';
+import { wordsFault } from '#agent/actions/orderable.ts';
 import { actionOf } from '#agent/actions/registry.ts';
 import { select } from '#agent/peers/selection.ts';
 import { COMPARED_MIN } from '#agent/questions/compare.ts';

@@ -1,6 +1,5 @@
 /** A schedule as it is kept, and as it is told of. */
 import type { Outcome } from '#agent/questions/questions.ts';
-import type { QuestionName } from '#agent/questions/registry.ts';
 import { type Graph, stepOf } from '#agent/sentences/graph.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { Meant } from './meant.ts';
@@ -73,7 +72,7 @@ export interface Draft {
 }
 
 /** What nodes have said in the last run. */
-export type Answers = readonly (readonly [QuestionName, readonly Outcome[]])[];
+export type Answers = readonly (readonly [string, readonly Outcome[]])[];
 
 /** When it runs. */
 export function timingOf(steps: Graph): Timing {

@@ -1,7 +1,7 @@
 /** What a graph has found out, from what nodes have answered: for whoever reads it now, and for the schedule that is to tell of it. Pure. */
 import { anomaliesOf, type Anomaly } from '#agent/questions/compare.ts';
 import type { Outcome } from '#agent/questions/questions.ts';
-import { type QuestionName, questionOf } from '#agent/questions/registry.ts';
+import { questionOf } from '#agent/questions/registry.ts';
 import { cell } from '#agent/questions/values.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { findingsOf, type Found, type Gathered, type Reason } from './findings.ts';
@@ -18,7 +18,7 @@ export interface Absent {
 
 /** See the header. */
 export interface Conclusion {
-  readonly answered: readonly { readonly question: QuestionName; readonly answers: readonly Answered[] }[];
+  readonly answered: readonly { readonly question: string; readonly answers: readonly Answered[] }[];
   /** Nodes that fit; null where the graph does not ask which. */
   readonly found: readonly Found[] | null;
   /** What sets a node apart; null where the graph does not compare. */
@@ -53,7 +53,7 @@ export function reasonWords({ question, column, row }: Reason): string {
   return [question, ...subjects, ...(column === question ? [] : [column]), value].join(' ');
 }
 
-function declared(name: QuestionName): NonNullable<ReturnType<typeof questionOf>> {
+function declared(name: string): NonNullable<ReturnType<typeof questionOf>> {
   const question = questionOf(name);
   if (question === undefined) throw new Fault('RN-AGENT-009', `there is no question ${name}`);
   return question;

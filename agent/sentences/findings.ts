@@ -1,12 +1,11 @@
 /** Carries a graph out on what nodes have answered: who meets all conditions, who comes first, each with the values that speak for it. Pure. */
 import type { Row } from '#agent/questions/question.ts';
 import type { Outcome } from '#agent/questions/questions.ts';
-import type { QuestionName } from '#agent/questions/registry.ts';
 import { type Condition, type Graph, stepOf } from './graph.ts';
 
 /** A value that speaks for a node. */
 export interface Reason {
-  readonly question: QuestionName;
+  readonly question: string;
   readonly column: string;
   readonly row: Row;
 }
@@ -19,7 +18,7 @@ export interface Found {
 }
 
 /** Answers by question. */
-export type Gathered = ReadonlyMap<QuestionName, readonly Outcome[]>;
+export type Gathered = ReadonlyMap<string, readonly Outcome[]>;
 
 type Answered = Extract<Outcome, { readonly kind: 'answered' }>;
 
@@ -27,7 +26,7 @@ type Answered = Extract<Outcome, { readonly kind: 'answered' }>;
 export function findingsOf(graph: Graph, gathered: Gathered): readonly Found[] {
   const conditions = stepOf(graph, 'filter')?.conditions ?? [];
   const rank = stepOf(graph, 'rank');
-  const answers = (question: QuestionName): readonly Answered[] => (gathered.get(question) ?? []).filter((outcome) => outcome.kind === 'answered');
+  const answers = (question: string): readonly Answered[] => (gathered.get(question) ?? []).filter((outcome) => outcome.kind === 'answered');
   const [first] = stepOf(graph, 'scatter')?.questions ?? [];
   const everybody = first === undefined ? [] : answers(first);
   const fitting = everybody.flatMap(({ aid, name }): readonly Found[] => {

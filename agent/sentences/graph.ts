@@ -3,14 +3,13 @@
  * graph, with the same number, on every node. Pure but for the hash.
  */
 import { createHash } from 'node:crypto';
-import type { QuestionName } from '#agent/questions/registry.ts';
-import type { ActionName } from '#agent/actions/registry.ts';
-import type { Comparison } from '#agent/questions/speech.ts';
+import type { Comparison } from '#agent/questions/question.ts';
 import { type Timing, timingWords } from '#agent/schedules/timing.ts';
+import { BUILT_IN, named } from './verbs.ts';
 
 /** A value that nodes are chosen by. */
 export interface Condition {
-  readonly question: QuestionName;
+  readonly question: string;
   readonly column: string;
   readonly is: Comparison;
   readonly value: number;
@@ -21,13 +20,13 @@ export type Step =
   /** All that follows happens at these times. */
   | { readonly kind: 'schedule'; readonly timing: Timing }
   | { readonly kind: 'query'; readonly needs: readonly string[]; readonly on: readonly string[] }
-  | { readonly kind: 'scatter'; readonly questions: readonly QuestionName[] }
+  | { readonly kind: 'scatter'; readonly questions: readonly string[] }
   | { readonly kind: 'gather' }
   | { readonly kind: 'filter'; readonly conditions: readonly Condition[] }
-  | { readonly kind: 'rank'; readonly question: QuestionName; readonly column: string; readonly order: 'top' | 'bottom'; readonly count: number }
+  | { readonly kind: 'rank'; readonly question: string; readonly column: string; readonly order: 'top' | 'bottom'; readonly count: number }
   | { readonly kind: 'synthesize'; readonly as: 'table' | 'count' | 'anomalies' }
-  /** On the nodes that are left; it takes the approval of the mesh. */
-  | { readonly kind: 'act'; readonly action: ActionName; readonly words: readonly string[] }
+  /** On the nodes that are left; a person confirms it, and where its verb says so the mesh approves it. */
+  | { readonly kind: 'act'; readonly action: string; readonly words: readonly string[] }
   /** A person is told where a node failed or was silent, where something is odd, or where any node that is left meets the conditions. */
   | { readonly kind: 'tell'; readonly if: 'failed' | 'odd' | 'any'; readonly conditions: readonly Condition[] };
 
@@ -61,7 +60,7 @@ export function stepWords(step: Step): string {
     case 'synthesize':
       return `synthesize  ${step.as}`;
     case 'act':
-      return `act         ${[step.action, ...step.words].join(' ')} on these, one after the other (with the approval of the mesh)`;
+      return `act         ${[step.action, ...step.words].join(' ')} on these${named(BUILT_IN.orders, step.action)?.operation === null ? ' (without rights there)' : ', one after the other (with the approval of the mesh)'}`;
     case 'tell':
       return `tell        ${TOLD[step.if]}${step.conditions.length > 0 ? `: ${conditionWords(step.conditions)}` : ''}`;
   }

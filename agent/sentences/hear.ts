@@ -1,34 +1,38 @@
 /** Which nodes a sentence speaks of, by name, need, condition or rank, and what it wants to know of them. Pure. */
-import type { QuestionName } from '#agent/questions/registry.ts';
-import { SPEECH } from '#agent/questions/speech.ts';
 import type { Condition } from './graph.ts';
-import type { Meaning } from './lexicon.ts';
+import type { Lexicon, Meaning } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 
 /** What has been said so far. */
 export class Heard {
-  readonly questions = new Set<QuestionName>();
+  readonly questions = new Set<string>();
   readonly conditions: Condition[] = [];
   readonly needs = new Set<string>();
   readonly on = new Set<string>();
-  rank: { readonly question: QuestionName; readonly column: string; readonly order: 'top' | 'bottom'; readonly count: number } | null = null;
-  fallback: QuestionName | null = null;
+  rank: { readonly question: string; readonly column: string; readonly order: 'top' | 'bottom'; readonly count: number } | null = null;
+  fallback: string | null = null;
   /** How often "free" has turned a measure round. */
   freeCount = 0;
+  readonly lexicon: Lexicon;
+
+  constructor(lexicon: Lexicon) {
+    this.lexicon = lexicon;
+  }
 }
 
 const CONTENT = new Set<Meaning['kind']>(['question', 'adjective', 'unit', 'free', 'percent', 'gigabytes', 'cores', 'number']);
+const UNITS = new Set<Meaning['kind']>(['unit', 'percent', 'gigabytes', 'cores']);
 const OPPOSITE = { '>': '<', '>=': '<=', '<': '>', top: 'bottom', bottom: 'top' } as const;
 
 /** What is asked about which nodes; a text where something is missing: the question to ask back. */
-export function hear(all: readonly Meaning[]): Heard | string {
+export function hear(all: readonly Meaning[], lexicon: Lexicon): Heard | string {
   const said = all.filter(({ kind }) => kind !== 'filler');
   const has = (kind: Meaning['kind']): boolean => said.some((meaning) => meaning.kind === kind);
   if (said.filter(({ kind }) => kind === 'extreme' || kind === 'most' || kind === 'least').length > 1)
     return 'by which of them? One sentence ranks by one thing.';
   const doubt = said.map((_, at) => quantityDoubt(said, at)).find((question) => question !== undefined);
   if (doubt !== undefined) return doubt;
-  const heard = new Heard();
+  const heard = new Heard(lexicon);
   for (let at = 0; at < said.length; at += 1) {
     const [now, next] = [said[at], said[at + 1]];
     switch (now?.kind) {
@@ -50,7 +54,7 @@ export function hear(all: readonly Meaning[]): Heard | string {
         heard.needs.add(now.term);
         break;
       case 'extreme':
-        rankBy(heard, now.question, now.order, countBefore(said, at) ?? (next?.kind === 'nodes' ? LIMITS.severalMax : 1));
+        rankBy(heard, now.question, now.order, countOf(said) ?? (next?.kind === 'nodes' ? LIMITS.severalMax : 1));
         break;
       case 'most':
       case 'least':
@@ -80,15 +84,15 @@ export function isUsed({ questions, conditions, rank }: Heard): boolean {
   return [...questions].every((question) => rank?.question === question || conditions.some((condition) => condition.question === question));
 }
 
-function rankBy(heard: Heard, question: QuestionName, order: 'top' | 'bottom', count: number, column = SPEECH[question].measure): void {
+function rankBy(heard: Heard, question: string, order: 'top' | 'bottom', count: number, column = heard.lexicon.speechOf(question).measure): void {
   heard.questions.add(question);
   if (column !== undefined) heard.rank = { question, column, order, count };
 }
 
-/** "The 3 hottest". */
-function countBefore(said: readonly Meaning[], at: number): number | undefined {
-  const before = said[at - 1];
-  return before?.kind === 'number' ? before.value : undefined;
+/** "The 3 hottest", "which 2 nodes", "top 3": the number that measures nothing. */
+function countOf(said: readonly Meaning[]): number | undefined {
+  const number = said.find(({ kind }, at) => kind === 'number' && said[at - 1]?.kind !== 'compare' && !UNITS.has(said[at + 1]?.kind ?? 'filler'));
+  return number?.kind === 'number' ? number.value : undefined;
 }
 
 /** "The most free memory", "the least busy": the question that comes next, by its measure or by what is free. */
@@ -96,10 +100,10 @@ function superlative(heard: Heard, said: readonly Meaning[], at: number, order: 
   const isFree = said[at + 1]?.kind === 'free';
   const thing = said[at + (isFree ? 2 : 1)];
   if (thing?.kind !== 'question' && thing?.kind !== 'adjective') return at;
-  const { free, measure } = SPEECH[thing.question];
+  const { free, measure } = heard.lexicon.speechOf(thing.question);
   const column = isFree || said[at + 2]?.kind === 'free' ? free : undefined;
   if (column !== undefined) heard.freeCount += 1;
-  rankBy(heard, thing.question, isLowEnd(thing) ? OPPOSITE[order] : order, 1, column ?? measure);
+  rankBy(heard, thing.question, isLowEnd(thing) ? OPPOSITE[order] : order, countOf(said) ?? 1, column ?? measure);
   return at + (isFree ? 2 : 1);
 }
 
@@ -126,7 +130,7 @@ function comparison(heard: Heard, said: readonly Meaning[], at: number): number 
     end += 1;
   }
   question ??= [...heard.questions].at(-1) ?? null;
-  const column = question === null ? undefined : SPEECH[question].measure;
+  const column = question === null ? undefined : heard.lexicon.speechOf(question).measure;
   if (question === null || column === undefined) return null;
   heard.questions.add(question);
   if (isFree) heard.freeCount += 1;
@@ -176,9 +180,10 @@ function quantity(heard: Heard, said: readonly Meaning[], at: number): number {
 
 /** "Top 3 nodes by temperature". */
 function topOf(heard: Heard, said: readonly Meaning[], otherwise: number): void {
-  const number = said.find((meaning) => meaning.kind === 'number');
-  const [question] = heard.questions;
-  if (question === undefined || heard.rank !== null) return;
-  const isFree = heard.conditions.length === 0 && said.some(({ kind }) => kind === 'free');
-  rankBy(heard, question, 'top', number?.kind === 'number' ? number.value : otherwise, isFree ? SPEECH[question].free : undefined);
+  const behind = said.slice(said.findIndex(({ kind }) => kind === 'top' || kind === 'sort'));
+  const by = behind.find((meaning) => meaning.kind === 'question') ?? behind.find((meaning) => meaning.kind === 'adjective');
+  const [question] = by !== undefined && 'question' in by ? [by.question] : heard.questions;
+  if (typeof question !== 'string' || heard.rank !== null) return;
+  const isFree = said.filter(({ kind }) => kind === 'free').length > heard.freeCount;
+  rankBy(heard, question, isLowEnd(by) ? 'bottom' : 'top', countOf(said) ?? otherwise, isFree ? heard.lexicon.speechOf(question).free : undefined);
 }

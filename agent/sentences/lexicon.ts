@@ -1,21 +1,21 @@
 /**
- * Every phrase that has a meaning, made from the questions that nodes answer, from the names, skills and labels of the mesh, and from a few words of English. What is not in it is not guessed.
+ * Every phrase that has a meaning, made from the declarations of verbs, from the names, skills and labels of the mesh, and from a few words of English. What is not in it is not guessed.
  */
-import type { QuestionName } from '#agent/questions/registry.ts';
-import { type Adjective, SPEECH, type Speech } from '#agent/questions/speech.ts';
+import type { Adjective, Speech, Unit } from '#agent/questions/question.ts';
 import { operationOf, type OperationName } from '#mesh/approvals/catalogue.ts';
 import { WHEN_WORDS } from './read-when.ts';
+import { BUILT_IN, named, type Verbs } from './verbs.ts';
 
 type Plain = 'all' | 'nodes' | 'one' | 'count' | 'anomalies' | 'most' | 'least' | 'free' | 'top' | 'sort' | 'percent' | 'gigabytes' | 'cores';
 
 /** What a phrase says. */
 export type Meaning =
   | { readonly kind: 'filler' | Plain }
-  | { readonly kind: 'question' | 'default'; readonly question: QuestionName }
-  | { readonly kind: 'adjective'; readonly question: QuestionName; readonly adjective: Adjective }
-  | { readonly kind: 'extreme'; readonly question: QuestionName; readonly order: 'top' | 'bottom' }
-  | { readonly kind: 'compare'; readonly is: '>' | '>=' | '<'; readonly question: QuestionName | null }
-  | { readonly kind: 'unit'; readonly question: QuestionName }
+  | { readonly kind: 'question' | 'default'; readonly question: string }
+  | { readonly kind: 'adjective'; readonly question: string; readonly adjective: Adjective }
+  | { readonly kind: 'extreme'; readonly question: string; readonly order: 'top' | 'bottom' }
+  | { readonly kind: 'compare'; readonly is: '>' | '>=' | '<'; readonly question: string | null }
+  | { readonly kind: 'unit'; readonly question: string }
   | { readonly kind: 'number'; readonly value: number }
   | { readonly kind: 'name'; readonly name: string }
   | { readonly kind: 'need'; readonly term: string }
@@ -80,20 +80,18 @@ const CHANGES: readonly (readonly [nearest: OperationName, words: string])[] = [
 
 /** See the header. */
 export class Lexicon {
+  readonly verbs: Verbs;
   readonly #meanings = new Map<string, Meaning>();
 
-  constructor({ names, skills }: Surroundings) {
+  constructor({ names, skills }: Surroundings, verbs = BUILT_IN) {
+    this.verbs = verbs;
     this.#add({ kind: 'filler' }, 'how much', ...FILLERS);
     for (const [kind, phrases] of Object.entries(WORDS)) this.#add({ kind: kind as Plain }, ...phrases); // the keys of WORDS
     for (const [place, word] of NUMBERS.entries()) if (place > 0) this.#add({ kind: 'number', value: place + 1 }, word);
     this.#add({ kind: 'compare', is: '>', question: null }, 'more than', 'over', 'above', 'greater than');
     this.#add({ kind: 'compare', is: '>=', question: null }, 'at least');
     this.#add({ kind: 'compare', is: '<', question: null }, 'less than', 'under', 'below', 'fewer than');
-    this.#add({ kind: 'compare', is: '>', question: 'temperature' }, 'hotter than', 'warmer than');
-    this.#add({ kind: 'compare', is: '<', question: 'temperature' }, 'cooler than', 'colder than');
-    this.#add({ kind: 'default', question: 'health' }, 'check', 'how is', 'how are', 'ok', 'okay', 'healthy', 'fine', 'problems');
-    this.#add({ kind: 'default', question: 'security' }, 'scan', 'audit');
-    for (const [question, speech] of Object.entries(SPEECH)) this.#addQuestion(question as QuestionName, speech); // the keys of SPEECH
+    for (const { name, speech = {} } of verbs.questions) this.#addQuestion(name, speech);
     this.#addMesh(names, skills);
     for (const [operation, words] of CHANGES)
       for (const word of words.split(' ')) this.#add({ kind: 'change', word, risk: operationOf(operation)?.risk ?? 'policy' }, word);
@@ -101,6 +99,16 @@ export class Lexicon {
 
   get(phrase: string): Meaning | undefined {
     return this.#meanings.get(phrase);
+  }
+
+  /** How people speak of a question. */
+  speechOf(question: string): Speech {
+    return named(this.verbs.questions, question)?.speech ?? {};
+  }
+
+  /** What "more than" and "most" count of a question, if anything. */
+  unitOf(question: string): Unit | undefined {
+    return named(named(this.verbs.questions, question)?.columns ?? [], this.speechOf(question).measure)?.unit;
   }
 
   /** Single words, for suggestions. */
@@ -114,8 +122,11 @@ export class Lexicon {
     for (const phrase of phrases) this.#meanings.set(phrase, meaning);
   }
 
-  #addQuestion(question: QuestionName, { nouns, adjectives = [], most = [], least = [], units = [] }: Speech): void {
-    this.#add({ kind: 'question', question }, question, ...nouns);
+  #addQuestion(question: string, { nouns = [], adjectives = [], most = [], least = [], above = [], below = [], implied = [], units = [] }: Speech): void {
+    this.#add({ kind: 'question', question }, question, question.replaceAll('-', ' '), ...nouns);
+    this.#add({ kind: 'default', question }, ...implied);
+    this.#add({ kind: 'compare', is: '>', question }, ...above);
+    this.#add({ kind: 'compare', is: '<', question }, ...below);
     for (const adjective of adjectives) {
       this.#add({ kind: 'adjective', question, adjective }, ...adjective.says);
       // "How hot is …" asks for the value, whatever it is.

@@ -13,6 +13,6 @@ export const SENTENCE_LIMITS = {
   /** How long a language model may think, and what it may answer; more is no answer. */
   modelMsMax: 30 * SECOND,
   modelBytesMax: 64 * 1024,
-  /** Characters of the sentence that it proposes. */
-  proposalCharactersMax: 300,
+  /** Tokens that it is given for a graph. */
+  modelTokensMax: 1_000,
 } as const;

@@ -1,6 +1,6 @@
-/** Whether words have the form of an order (agent/actions/speech.ts), and what stands in its open places. Pure. */
+/** Whether words have the form of an order (agent/actions/orderable.ts), and what stands in its open places. Pure. */
 
-/** The words of one's own (`*`), and those that say which nodes (`…`). */
+/** The words of one's own (`*`, `**`), and those that say which nodes (`…`). */
 export interface Match {
   readonly named: readonly string[];
   readonly rest: readonly string[];
@@ -18,9 +18,9 @@ function match(form: readonly string[], words: readonly string[], isName: (word:
   if (part === '…') return matchNodes(others, words);
   const optional = /^\((.*)\)$/.exec(part)?.[1];
   const choices = (optional ?? part).split('|');
-  const isHere = word !== undefined && (part === '*' ? isName(word) : choices.includes(word.toLowerCase()));
+  const isHere = word !== undefined && (part === '*' ? isName(word) : part === '**' || choices.includes(word.toLowerCase()));
   const found = isHere ? match(others, following, isName) : undefined;
-  if (found !== undefined) return part === '*' && word !== undefined ? { ...found, named: [word, ...found.named] } : found;
+  if (found !== undefined) return part.startsWith('*') && word !== undefined ? { ...found, named: [word, ...found.named] } : found;
   return optional === undefined ? undefined : match(others, words, isName);
 }
 

@@ -37,7 +37,7 @@ export function shapeDoubt(main: readonly Phrase[], hasObject: boolean): string 
 }
 
 /** Small words as they are, all others by their kind; a blank behind each. */
-function shapeOf(said: readonly Phrase[]): string {
+export function shapeOf(said: readonly Phrase[]): string {
   return said.map(({ text, meaning }) => `${meaning === undefined || meaning.kind === 'filler' ? text : meaning.kind} `).join('');
 }
 
@@ -57,26 +57,4 @@ function isCounted(shape: string, said: readonly Phrase[]): boolean {
   if (!/extreme|most|least/.test(shape)) return !isOne;
   const count = said.find((_, at) => said[at + 1]?.meaning?.kind === 'extreme')?.meaning;
   return count?.kind === 'number' ? Number.isInteger(count.value) && count.value > 0 : isOne;
-}
-
-/** "The least disk space" is what is free to people, and "a load over 2" no percentage: the question to ask back, if any. */
-export function measureDoubt(phrases: readonly Phrase[]): string | undefined {
-  const said = phrases.filter(({ meaning }) => meaning?.kind !== 'filler');
-  for (const [at, { text, meaning }] of said.entries()) {
-    if (meaning?.kind !== 'question' || meaning.question === 'temperature') continue;
-    if (/^up(times?)?$/.test(text)) return 'which nodes? How long they are up chooses none: ask for it first, then name them.';
-    const [before, behind] = [shapeOf(said.slice(0, at)), shapeOf(said.slice(at + 1))];
-    if (/compare number (free )?$/.test(before) || /^(free )?compare number (?!percent|cores|gigabytes)/.test(behind))
-      return `how many percent of ${text}? Say it with "%".`;
-    if (meaning.question === 'load' || text.endsWith('usage') || /(free|gigabytes) $/.test(before)) continue;
-    if (!/^(compare number percent )?(free|adjective) /.test(behind) && isEitherWay(said, at))
-      return `${text} that is used, or that is free? Say for example "memory usage" or "free disk space".`;
-  }
-  return undefined;
-}
-
-/** Only "more than 90 % memory" is what is used to everybody. */
-function isEitherWay(said: readonly Phrase[], at: number): boolean {
-  const compare = said[said[at - 1]?.meaning?.kind === 'percent' && said[at + 1]?.meaning?.kind !== 'compare' ? at - 3 : at + 1]?.meaning;
-  return compare?.kind !== 'compare' || compare.is === '<' || said[at]?.text.endsWith('space') === true;
 }

@@ -1,10 +1,9 @@
 /** Whom a plan means now, what it costs and what it risks: from what its verbs declare, without asking anybody. No part of the plan, whose number is the same everywhere. Pure. */
-import { actionOf } from '#agent/actions/registry.ts';
-import { questionOf } from '#agent/questions/registry.ts';
+import { riskOf } from '#agent/actions/orderable.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import type { Millis } from '#core/time/time.ts';
-import { operationOf } from '#mesh/approvals/catalogue.ts';
 import { type Graph, stepOf } from './graph.ts';
+import { BUILT_IN, named } from './verbs.ts';
 
 /** See the header. */
 export interface Outlook {
@@ -18,15 +17,15 @@ export interface Outlook {
 }
 
 /** `targets`: the nodes that its query finds. */
-export function outlookOf(graph: Graph, targets: readonly string[]): Outlook {
+export function outlookOf(graph: Graph, targets: readonly string[], verbs = BUILT_IN): Outlook {
   const questions = stepOf(graph, 'scatter')?.questions ?? [];
-  const action = actionOf(stepOf(graph, 'act')?.action ?? '');
+  const action = named(verbs.orders, stepOf(graph, 'act')?.action);
   return {
     targets,
     questionCount: questions.length * targets.length,
-    tookMsMax: Math.max(0, ...questions.map((name) => questionOf(name)?.tookMsMax ?? 0)),
+    tookMsMax: Math.max(0, ...questions.map((name) => named(verbs.questions, name)?.tookMsMax ?? 0)),
     turnCountMax: action === undefined ? 0 : Math.min(targets.length, stepOf(graph, 'rank')?.count ?? Infinity),
-    risk: action === undefined ? 'none' : (operationOf(action.operation)?.risk ?? 'none'),
+    risk: action === undefined ? 'none' : riskOf(action),
   };
 }
 

@@ -2,14 +2,13 @@
  * Sentences that have machines do something: `reboot the hottest node`, `restart nginx on attic if its memory is over 90 %`. Stricter than questions: the action stands first, every word behind
  * it must help to say which nodes, and which must be said. What is not wholly understood is never an action. Pure.
  */
-import { ACTION_SPEECH } from '#agent/actions/speech.ts';
-import { SPEECH } from '#agent/questions/speech.ts';
-import { type Action, type ActionName, ACTIONS } from '#agent/actions/registry.ts';
+import { formsOf, type Orderable, termsFor, wordsFault } from '#agent/actions/orderable.ts';
 import { choosing } from './choosing.ts';
 import { hear, type Heard, isUsed } from './hear.ts';
 import type { Lexicon, Meaning } from './lexicon.ts';
-import { matchForm } from './match-form.ts';
-import { measureDoubt, shapeDoubt } from './order-shape.ts';
+import { type Match, matchForm } from './match-form.ts';
+import { measureDoubt } from './measure-doubt.ts';
+import { shapeDoubt } from './order-shape.ts';
 import { meaningsOf, type Phrase, phrasesOf } from './phrases.ts';
 import { type Reading, unclear } from './reading.ts';
 import { wordFault } from './word-fault.ts';
@@ -31,13 +30,13 @@ const NO_NAME = /^(not|no|nothing|none|never|it|them|services?|some|something|th
 export function readOrder(all: readonly string[], lexicon: Lexicon): Reading | undefined {
   const words = all.slice(all.findIndex((word) => !POLITE.has(word.toLowerCase())));
   const isName = (word: string): boolean => lexicon.get(word.toLowerCase()) === undefined && !NO_NAME.test(word);
-  for (const action of ACTIONS)
-    for (const form of ACTION_SPEECH[action.name].forms) {
-      const match = matchForm(form, words, (word) => isName(word) && takes(action, word));
-      if (match !== undefined) return understand(action, match.named, match.rest, lexicon);
+  for (const order of lexicon.verbs.orders)
+    for (const form of formsOf(order)) {
+      const match = matchForm(form, words, isName);
+      if (match !== undefined && wordsFault(order, match.named) === undefined) return understand(order, form, match, lexicon);
     }
   const [first = ''] = words;
-  const { otherwise } = Object.values(ACTION_SPEECH).find((speech) => speech.otherwise?.word === first.toLowerCase()) ?? {};
+  const { otherwise } = lexicon.verbs.orders.find((order) => order.otherwise?.word === first.toLowerCase()) ?? {};
   if (otherwise !== undefined) return unclear(otherwise.question);
   const change = lexicon.get(first.toLowerCase());
   if (change?.kind === 'change' && change.risk === 'irreversible' && isOpenWhere(words.slice(1), lexicon))
@@ -56,11 +55,7 @@ function isOpenWhere(words: readonly string[], lexicon: Lexicon): boolean {
   return !isNamed && (!isChosen || shapeDoubt(phrases, false) !== undefined);
 }
 
-function takes({ input }: Action, word: string): boolean {
-  return input?.pattern.test(word) === true;
-}
-
-function understand({ name, input }: Action & { readonly name: ActionName }, named: readonly string[], rest: readonly string[], lexicon: Lexicon): Reading {
+function understand(order: Orderable, form: string, { named, rest }: Match, lexicon: Lexicon): Reading {
   const at = rest.findIndex((word) => word.toLowerCase() === 'if');
   const main = phrasesOf(at < 0 ? rest : rest.slice(0, at), lexicon);
   const condition =
@@ -72,7 +67,7 @@ function understand({ name, input }: Action & { readonly name: ActionName }, nam
         );
   const fault = wordFault([...main, ...condition], lexicon) ?? oddWord(main, CHOOSES) ?? oddWord(condition, MEASURES);
   if (fault !== undefined) return fault;
-  const [nodes, when] = [main, condition].map((phrases) => hear(meaningsOf(phrases)));
+  const [nodes, when] = [main, condition].map((phrases) => hear(meaningsOf(phrases), lexicon));
   if (nodes === undefined || typeof nodes === 'string') return unclear(nodes ?? '');
   if (when === undefined || typeof when === 'string') return unclear(when ?? '');
   if (at >= 0 && (when.conditions.length === 0 || !isUsed(when) || !areCounted(meaningsOf(condition))))
@@ -89,12 +84,15 @@ function understand({ name, input }: Action & { readonly name: ActionName }, nam
   const frees = [...main, ...condition].filter(({ meaning }) => meaning?.kind === 'free').length;
   if (frees !== nodes.freeCount + when.freeCount) return unclear('how much is free, and of what? Say for example "less than 10 % free memory".');
   for (const question of when.questions) nodes.questions.add(question);
-  const foreign = [...nodes.questions].find((question) => SPEECH[question].isForeign === true);
+  const foreign = [...nodes.questions].find((question) => lexicon.speechOf(question).isForeign === true);
   if (foreign !== undefined) return unclear(`which nodes? What strangers can bring about (${foreign}) chooses none: ask for it first, then name them.`);
-  const doubt = shapeDoubt(main, input !== null) ?? measureDoubt(main) ?? measureDoubt(condition);
+  // "Flush the cache" is done to something on the nodes, too, and a form may have the word that leads to them itself.
+  const hasObject = (order.input !== null || form.includes('(the)')) && !/ (from|to|on) \u2026/.test(form);
+  const doubt = shapeDoubt(main, hasObject) ?? measureDoubt(main, lexicon) ?? measureDoubt(condition, lexicon);
   if (doubt !== undefined) return unclear(doubt);
   nodes.conditions.push(...when.conditions);
-  return { kind: 'graph', graph: [...choosing(nodes), { kind: 'act', action: name, words: named }] };
+  for (const term of termsFor(order, named)) nodes.needs.add(term);
+  return { kind: 'graph', graph: [...choosing(nodes), { kind: 'act', action: order.name, words: named }] };
 }
 
 /** A word that has a meaning, but none here. */

@@ -2,6 +2,7 @@
 import { choosing } from './choosing.ts';
 import { hear, type Heard } from './hear.ts';
 import type { Lexicon, Meaning } from './lexicon.ts';
+import { questionDoubt } from './measure-doubt.ts';
 import { meaningsOf, phrasesOf } from './phrases.ts';
 import { type Reading, unclear } from './reading.ts';
 import { wordFault } from './word-fault.ts';
@@ -12,8 +13,10 @@ export function readQuestion(words: readonly string[], lexicon: Lexicon): Readin
   const fault = wordFault(phrases, lexicon);
   if (fault !== undefined) return fault;
   const meanings = meaningsOf(phrases);
-  const heard = hear(meanings);
+  const heard = hear(meanings, lexicon);
   if (typeof heard === 'string') return unclear(heard);
+  const doubt = questionDoubt(phrases, heard);
+  if (doubt !== undefined) return unclear(doubt);
   const has = (kind: Meaning['kind']): boolean => meanings.some((meaning) => meaning.kind === kind);
   return conclude(heard, has('anomalies'), has('count'));
 }

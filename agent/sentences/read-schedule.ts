@@ -146,7 +146,7 @@ function withTell(graph: Graph, clause: readonly string[], lexicon: Lexicon): Re
     return about === undefined ? unclear(TELL_WHAT) : done(about);
   }
   const meanings = meaningsOf(phrasesOf(clause.filter(isNoPronoun), lexicon));
-  const heard = hear(meanings);
+  const heard = hear(meanings, lexicon);
   if (typeof heard === 'string') return unclear(heard);
   const { questions, conditions, on, needs, rank } = heard;
   if (on.size > 0 || needs.size > 0 || rank !== null) return unclear('tell you of other nodes than those? Make that a schedule of its own.');

@@ -10,7 +10,8 @@ export function wordsOf(sentence: string): readonly string[] {
       .replaceAll(/(\d)(gb|gib|°c)\b/gi, '$1 $2')
       // The colon of a time of day stays: 8:30.
       .split(/(?:[\s,;!?"`()[\]{}<>&|$]|(?<!\b\d{1,2}):|:(?!\d{2}\b))+/)
-      .map((word) => word.replace(/^['.]+|['.]+$/g, ''))
+      // So do the dots that a path begins with: without them it is another file.
+      .map((word) => word.replace(/\/|^'*\.[a-z_]/i.test(word) ? /^'+|['.]+$/g : /^['.]+|['.]+$/g, ''))
       .filter((word) => word !== '')
   );
 }

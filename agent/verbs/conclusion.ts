@@ -25,10 +25,12 @@ export function tellConclusion(graph: Graph, { answered, found, anomalies, faile
   const count = Math.max(0, ...answered.map(({ answers }) => answers.length));
   if (anomalies !== null) output.line(...anomalyLines(anomalies, count, output.palette.warn));
   else if (found !== null) output.line(...foundLines(found, count, stepOf(graph, 'synthesize')?.as === 'count', output.palette.dim));
-  else
+  if (anomalies === null)
     for (const { question: name, answers } of answered) {
       const question = questionOf(name);
-      if (question !== undefined) output.line(...answerLines(question, answers, output.palette.dim));
+      // "The memory of the hottest node": of those that were found, what has not chosen them.
+      const shown = answers.filter(({ aid }) => found?.some((node) => node.aid === aid && node.reasons.every((reason) => reason.question !== name)) ?? true);
+      if (question !== undefined && shown.length > 0) output.line(...answerLines(question, shown, output.palette.dim));
     }
   return reportMissing(output, count, failed, silent);
 }

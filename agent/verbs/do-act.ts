@@ -1,8 +1,11 @@
 /** What a sentence orders: the nodes that it has chosen are shown, a person types the order again, and the mesh is asked. */
 import { createInterface } from 'node:readline/promises';
+import { ERRANDS } from '#agent/actions/errands.ts';
 import type { AgentClient } from '#agent/api/client.ts';
 import type { Found, Gathered } from '#agent/sentences/findings.ts';
 import { type Graph, stepOf } from '#agent/sentences/graph.ts';
+import { named } from '#agent/sentences/verbs.ts';
+import type { Party } from '#agent/tasks/task.ts';
 import { carryOut, preview, sayPlan, showPlan } from '#agent/verbs/act.ts';
 import { missing } from '#agent/verbs/ask.ts';
 import { reportMissing } from '#agent/verbs/gathered.ts';
@@ -17,6 +20,8 @@ export interface OrderedPlan {
   readonly sentence: string;
   readonly id: string;
   readonly steps: Graph;
+  /** Whom its query finds. */
+  readonly meant: readonly Party[];
   readonly gathered: Gathered;
   /** Null where nobody had to be asked. */
   readonly found: readonly Found[] | null;
@@ -24,7 +29,7 @@ export interface OrderedPlan {
 
 /** See the header. */
 export async function actBySentence(
-  { client, sentence, id, steps, gathered, found }: OrderedPlan,
+  { client, sentence, id, steps, meant, gathered, found }: OrderedPlan,
   invocation: Invocation,
   context: VerbContext,
 ): Promise<ExitCode> {
@@ -46,6 +51,16 @@ export async function actBySentence(
     on: found === null ? query.on : found.map(({ aid }) => aid),
     reason: sentence.slice(0, 160),
   };
+  const errand = named(ERRANDS, act.action);
+  if (errand !== undefined) {
+    const { CARRIERS } = await import('#agent/verbs/do-errand.ts');
+    const confirm = (): Promise<void> => confirmed(act.action, id, invocation, context);
+    const ended = await CARRIERS[errand.name](
+      { client, query, nodes: found ?? meant, words: act.words, reason: request.reason, dryRun: invocation.flag('dryRun'), confirm },
+      context,
+    );
+    return ended === EXIT.ok ? exit : ended;
+  }
   const plan = await preview(client, request, context);
   if (invocation.flag('dryRun')) return sayPlan(plan, context);
   showPlan(plan, context);

@@ -3,10 +3,10 @@ import { select } from '#agent/peers/selection.ts';
 import { concludeFrom } from '#agent/sentences/conclusion.ts';
 import type { Gathered } from '#agent/sentences/findings.ts';
 import { type Graph, graphId, stepOf, stepWords } from '#agent/sentences/graph.ts';
-import { Lexicon } from '#agent/sentences/lexicon.ts';
+import { Lexicon, type Surroundings } from '#agent/sentences/lexicon.ts';
 import { costWords, outlookOf } from '#agent/sentences/outlook.ts';
-import { type Reading, unclear } from '#agent/sentences/reading.ts';
-import { readSentence } from '#agent/sentences/read-sentence.ts';
+import type { Reading } from '#agent/sentences/reading.ts';
+import { mayBeProposed, readSentence } from '#agent/sentences/read-sentence.ts';
 import type { AgentClient } from '#agent/api/client.ts';
 import { askAll } from '#agent/verbs/ask.ts';
 import { conclusionDocument, tellConclusion } from '#agent/verbs/conclusion.ts';
@@ -25,16 +25,19 @@ export async function doSentence(invocation: Invocation, context: VerbContext): 
   const sentence = invocation.arguments.join(' ');
   const { nodes, self } = await client.call('status', {}, { signal });
   const members = nodes.length === 0 ? [self] : nodes;
-  const lexicon = new Lexicon({ names: members.map(({ name }) => name), skills: members.flatMap(({ capabilities }) => capabilities?.skills ?? []) });
-  const reading = readSentence(sentence, lexicon);
+  const around = { names: members.map(({ name }) => name), skills: members.flatMap(({ capabilities }) => capabilities?.skills ?? []) };
+  const lexicon = new Lexicon(around);
   const model = invocation.text('model');
-  const isOpen = reading.kind === 'unknown' || reading.kind === 'unclear';
-  const graph = graphOf(isOpen && model !== undefined ? await proposed(model, sentence, reading, lexicon, context) : reading);
+  const proposal = model !== undefined && mayBeProposed(sentence, lexicon) ? await proposed(model, sentence, around, context) : undefined;
+  const graph = proposal ?? graphOf(readSentence(sentence, lexicon));
   const plan = { sentence, id: graphId(graph), steps: graph };
   if (stepOf(graph, 'schedule') !== undefined) return (await import('#agent/verbs/do-schedule.ts')).keepSchedule({ client, ...plan }, invocation, context);
   const act = stepOf(graph, 'act');
   const { needs = [], on = [] } = stepOf(graph, 'query') ?? {};
-  const targets = select({ nodes, self }, { needs: needs.join(','), on }).map(({ name }) => name);
+  // Who is named in an order is meant: one that lacks what it needs is not quietly left out.
+  if (act !== undefined) for (const name of on) select({ nodes, self }, { needs: needs.join(','), on: [name] });
+  const meant = select({ nodes, self }, { needs: needs.join(','), on });
+  const targets = meant.map(({ name }) => name);
   const outlook = outlookOf(graph, targets);
   const isNarrowed = graph.some(({ kind }) => kind === 'filter' || kind === 'rank');
   const lines = [
@@ -53,34 +56,20 @@ export async function doSentence(invocation: Invocation, context: VerbContext): 
   const gathered = await gather(client, graph, signal);
   const conclusion = concludeFrom(graph, gathered);
   if (act !== undefined)
-    return (await import('#agent/verbs/do-act.ts')).actBySentence({ client, ...plan, gathered, found: conclusion.found }, invocation, context);
+    return (await import('#agent/verbs/do-act.ts')).actBySentence({ client, ...plan, meant, gathered, found: conclusion.found }, invocation, context);
   output.document('sentence', { ...plan, ...conclusionDocument(conclusion) });
   return tellConclusion(graph, conclusion, context);
 }
 
-const EXAMPLES = [
-  'which nodes are hot and low on disk?',
-  'the 3 busiest nodes',
-  'show the memory usage of attic',
-  'run a security scan on all nodes and report anomalies',
-  'which nodes are hotter than 60 degrees?',
-];
-
-/** What a language model makes of a sentence that nobody understood; the sentence itself where that is of no help. */
-async function proposed(model: string, sentence: string, reading: Reading, lexicon: Lexicon, { output, signal }: VerbContext): Promise<Reading> {
-  const { otherWords } = await import('#agent/sentences/other-words.ts');
-  const proposal = await otherWords(model, sentence, EXAMPLES, signal);
+/** What a language model makes of a sentence that nobody understood, where that is of any help. From here on its graph is one like any other. */
+async function proposed(model: string, sentence: string, around: Surroundings, { output, signal }: VerbContext): Promise<Graph | undefined> {
+  const proposal = await (await import('#agent/sentences/model.ts')).askModel(model, sentence, around, signal);
   if (proposal.kind === 'none') {
     output.note(printable(`the language model is of no help: ${proposal.why}`));
-    return reading;
+    return undefined;
   }
-  const again = readSentence(proposal.sentence, lexicon);
-  if (again.kind !== 'graph') return reading;
-  // What machines are to do, and what happens again and again, nobody guesses.
-  if (stepOf(again.graph, 'act') !== undefined || stepOf(again.graph, 'schedule') !== undefined)
-    return unclear(`did you mean "${proposal.sentence}"? A language model says so: order it yourself.`);
-  output.note(printable(`understood by a language model as "${proposal.sentence}"`));
-  return again;
+  output.complain('this plan is the proposal of a language model: see whether it is what you mean');
+  return proposal.graph;
 }
 
 function graphOf(reading: Reading): Graph {

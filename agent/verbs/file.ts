@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { type FileHandle, open, rename, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import type { ActRequest } from '#agent/actions/order.ts';
 import type { AgentClient } from '#agent/api/client.ts';
 import { FILE_LIMITS as LIMITS } from '#agent/files/limits.ts';
 import { carryOut, preview, sayPlan, showPlan } from '#agent/verbs/act.ts';
@@ -38,7 +39,15 @@ export async function getFile(invocation: Invocation, context: VerbContext): Pro
     sayWould(context, `fetch ${path} from ${node} into ${to}`);
     return EXIT.ok;
   }
-  const client = clientFor(invocation);
+  return fetchFile(clientFor(invocation), { node, path, to }, context);
+}
+
+/** Into the file `to`; `-` is standard output. */
+export async function fetchFile(
+  client: AgentClient,
+  { node, path, to }: Readonly<Record<'node' | 'path' | 'to', string>>,
+  context: VerbContext,
+): Promise<ExitCode> {
   const hash = createHash('sha256');
   const compared = async (): Promise<string> => {
     const { digest } = await client.call('file-digest', { node, path }, { signal: context.signal, timeoutMs: LIMITS.digestMsMax });
@@ -102,18 +111,31 @@ export async function putFile(invocation: Invocation, context: VerbContext): Pro
   const needs = invocation.texts('needs').join(',');
   if (on.length === 0 && needs === '' && !invocation.flag('all'))
     throw new Fault('RN-CLI-001', 'on which nodes? Say NODE:/WHOLE/PATH, --on NODE, --needs LIST or --all');
-  const from = invocation.argument(0) ?? '';
+  const push = { from: invocation.argument(0) ?? '', path, needs, on, reason: invocation.text('reason') ?? '', dryRun: invocation.flag('dryRun') };
+  return pushFile(clientFor(invocation), push, context);
+}
+
+/** A file here, and its place on nodes. */
+interface Push extends Omit<ActRequest, 'action' | 'words'> {
+  readonly from: string;
+  readonly path: string;
+  /** Between showing it and doing it; rejects where it is to be left. */
+  readonly confirm?: () => Promise<void>;
+}
+
+/** Shown, brought, and put in its place when the mesh has approved it. */
+export async function pushFile(client: AgentClient, { from, path, needs, on, reason, dryRun, confirm }: Push, context: VerbContext): Promise<ExitCode> {
   const file = await open(from, 'r').catch(unusable);
   try {
     const { size, mode, isFile } = await statsOf(file);
     if (!isFile) throw new Fault('RN-FILE-004', `${from} is no file`);
     if (size > LIMITS.fileBytesMax) throw new Fault('RN-FILE-004', `${from} has ${formatBytes(size)}; ${formatBytes(LIMITS.fileBytesMax)} are the most`);
     const digest = await digestOf(file);
-    const request = { action: 'put-file', words: [path, digest, mode], needs, on, reason: invocation.text('reason') ?? '' };
-    const client = clientFor(invocation);
+    const request = { action: 'put-file', words: [path, digest, mode], needs, on, reason };
     const plan = await preview(client, request, context);
-    if (invocation.flag('dryRun')) return sayPlan(plan, context);
+    if (dryRun) return sayPlan(plan, context);
     showPlan(plan, context);
+    await confirm?.();
     for (const target of plan.targets) await bring(client, target, { file, digest, size }, context);
     return await carryOut(client, request, plan, context);
   } finally {

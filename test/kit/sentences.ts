@@ -35,8 +35,8 @@ export const corpus: readonly Example[] = readFileSync(join(import.meta.dirname,
   });
 
 /** What a sentence is taken for, in the corpus's short form. */
-export function meaningOf(sentence: string): string {
-  const reading = readSentence(sentence, corpusLexicon);
+export function meaningOf(sentence: string, lexicon = corpusLexicon): string {
+  const reading = readSentence(sentence, lexicon);
   return reading.kind === 'graph' ? shortOf(reading.graph) : reading.kind;
 }
 

@@ -68,6 +68,11 @@ async function run(host: Host, options: readonly string[], command: readonly str
   return { ...document, code: result.code ?? -1 };
 }
 
+/** The words with which a script has a sentence done. */
+async function confirmed(host: Host, sentence: string): Promise<readonly string[]> {
+  return ['do', sentence, '--confirm', (await robonetOk<SentenceDocument>(host, ['do', '--plan', sentence])).id];
+}
+
 /** A package in version 1, and a repository that has version 2 of it, on the machine itself. */
 async function offerUpdate(host: Host): Promise<void> {
   const build = `set -e; cd /srv; mkdir -p lamp/DEBIAN repo; rm -f /etc/apt/sources.list /etc/apt/sources.list.d/*
@@ -129,6 +134,16 @@ describe('a command', () => {
     const where = ['--nodes', '2', '--spread', 'room', '--needs', 'trust=0', '--prefer', 'room=shed,room=cellar'];
     const both = await attic.check(['robonet', 'run', ...where, '--follow', '--skill', 'greet', '--', 'is here']);
     expect(both.match(/^\w+ is here$/gm)?.sort()).toEqual(['CELLAR is here', 'SHED is here']);
+  });
+
+  test('TASK-07 a confirmed sentence runs a skill that only a configuration knows, runs a script, and fetches files', async () => {
+    const attic = lan.host('attic');
+    const say = async (sentence: string): Promise<string> => attic.check(['env', '-C', '/srv', 'robonet', ...(await confirmed(attic, sentence))]);
+    expect(await say('run the skill greet on shed')).toMatch(/^--- shed: exit code 0.*\nSHED\n$/);
+    await attic.writeFile('/srv/check.sh', 'grep -q robonet-task- /proc/self/cgroup && echo in a group of its own\n');
+    expect(await say('run the script ./check.sh on cellar')).toMatch(/^--- cellar: exit code 0.*\nin a group of its own\n$/);
+    await say('fetch /etc/robonet/config.yaml from cellar and shed');
+    for (const name of ['cellar', 'shed']) expect(await attic.readFile(`/srv/${name}-config.yaml`)).toContain(`room: ${name}`);
   });
 
   test('TASK-05 on all nodes that are meant: equal results together, what sets one apart by name', async () => {
@@ -225,6 +240,8 @@ table inet wall {\n chain in {\n type filter hook input priority 0\n tcp dport 2
     await withApproval(attic, ['file', 'put', '/etc/hostname', 'cellar:/srv/name'], [lan.host('shed')]);
     await robonetOk(attic, ['file', 'get', 'cellar:/srv/name', '/tmp/back']);
     expect(await attic.readFile('/tmp/back')).toBe(await attic.readFile('/etc/hostname'));
+    await withApproval(attic, await confirmed(attic, 'push /etc/hostname to /srv/said on cellar'), [lan.host('shed')]);
+    expect(await cellar.readFile('/srv/said')).toBe(await attic.readFile('/etc/hostname'));
     const askedAt = performance.now();
     const [rebooted, how] = await Promise.all([act(['reboot', '--on', 'cellar']), cellar.followDown(60_000)]);
     record({
@@ -260,6 +277,13 @@ table inet wall {\n chain in {\n type filter hook input priority 0\n tcp dport 2
       measuredMs: Math.round(performance.now() - askedAt),
       promisedMs: 4_000,
     });
+    const followed = await lan.host('attic').run(['robonet', 'ask', 'load', '--timeout', '3s', '--follow', '--json']);
+    const lines = followed.stdout.trim().split('\n');
+    const one = { type: 'node-answer', rows: [{ busy: expect.any(Number) }] };
+    expect([followed.code, lines.map((line): unknown => JSON.parse(line))]).toMatchObject([
+      75,
+      [one, one, { type: 'answers', answers: [{ name: 'attic' }, { name: 'shed' }], silent: [{ name: 'cellar' }] }],
+    ]);
     expect([document.exitCode, document.stdout, document.node, document.tookMs]).toEqual([7, cellar.stdout, cellar.node, cellar.tookMs]);
   });
 });

@@ -118,5 +118,19 @@ export const workDocuments = {
       .describe('`--plan` with a schedule'),
     ...found,
   }).describe('`do`'),
+  verbs: documentOf('verbs', {
+    verbs: z.array(
+      z.strictObject({
+        name: text,
+        kind: z.enum(['question', 'order']),
+        summary: text,
+        input: text.nullable().describe('what it is told besides the nodes'),
+        output: text,
+        needs: text.describe('what a machine must have'),
+        risk: text.describe('its class'),
+        approval: text.nullable().describe('its command in `robonet policy`; null where the mesh is not asked'),
+      }),
+    ),
+  }).describe('`verbs`'),
   tasks: documentOf('tasks', { tasks: z.array(z.strictObject(taskFields)) }).describe('`tasks`'),
 } as const;

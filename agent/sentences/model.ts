@@ -1,30 +1,23 @@
-/**
- * A language model nearby may put a sentence that was not understood into other words. It proposes a sentence and nothing else: the same grammar reads it, the same plan is shown, and what would have
- * machines do something is only told, for a person to say himself. Whatever else it answers, or does not, changes nothing.
- */
+/** A language model nearby is asked for the graph of a sentence that the grammar does not know (ADR 0043). Whatever else it answers, or does not, changes nothing. */
 import * as z from 'zod';
 import { messageOf } from '#core/node/command-line/report.ts';
+import type { Surroundings } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
+import { briefingOf, type Proposal, proposalOf } from './proposal.ts';
 
 const PATH = '/chat/completions';
 const answered = z.object({ choices: z.array(z.object({ message: z.object({ content: z.string() }) })).min(1) });
 
-/** What the model was asked, and what came of it. */
-export type Proposal = { readonly kind: 'words'; readonly sentence: string } | { readonly kind: 'none'; readonly why: string };
-
-/** `endpoint`: `http://localhost:11434/v1#NAME`, compatible with OpenAI's; `examples` are sentences that would be understood. */
-export async function otherWords(endpoint: string, sentence: string, examples: readonly string[], signal: AbortSignal): Promise<Proposal> {
+/** `endpoint`: `http://localhost:11434/v1#NAME`, compatible with OpenAI's. */
+export async function askModel(endpoint: string, sentence: string, around: Surroundings, signal: AbortSignal): Promise<Proposal> {
   try {
     const { hash, origin, pathname } = new URL(endpoint);
     const request = {
       model: decodeURIComponent(hash.slice(1)) || 'default',
       temperature: 0,
-      max_tokens: LIMITS.proposalCharactersMax,
+      max_tokens: LIMITS.modelTokensMax,
       messages: [
-        {
-          role: 'system',
-          content: `Say the user's question about a group of computers again in the form of one of these. Answer with that one sentence only.\n${examples.join('\n')}`,
-        },
+        { role: 'system', content: briefingOf(around) },
         { role: 'user', content: sentence },
       ],
     };
@@ -38,9 +31,7 @@ export async function otherWords(endpoint: string, sentence: string, examples: r
     });
     if (!response.ok) throw new Error(`it answers with ${String(response.status)}`);
     const read = answered.safeParse(JSON.parse(await textOf(response)));
-    const said = read.data?.choices[0]?.message.content.trim().replaceAll(/^["'`]+|["'`]+$/g, '') ?? '';
-    if (said === '' || said.length > LIMITS.proposalCharactersMax || /\p{Cc}/u.test(said)) throw new Error('its answer is not one sentence');
-    return { kind: 'words', sentence: said };
+    return proposalOf(read.data?.choices[0]?.message.content ?? '', sentence);
   } catch (error) {
     signal.throwIfAborted();
     return { kind: 'none', why: messageOf(error) };
