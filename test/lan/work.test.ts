@@ -277,9 +277,9 @@ table inet wall {\n chain in {\n type filter hook input priority 0\n tcp dport 2
       measuredMs: Math.round(performance.now() - askedAt),
       promisedMs: 4_000,
     });
-    const followed = await lan.host('attic').run(['robonet', 'ask', 'load', '--timeout', '3s', '--follow', '--json']);
+    const followed = await lan.host('attic').run(['robonet', 'ask', 'inventory', '--timeout', '3s', '--follow', '--json']);
     const lines = followed.stdout.trim().split('\n');
-    const one = { type: 'node-answer', rows: [{ busy: expect.any(Number) }] };
+    const one = { type: 'node-answer', rows: [{ agent: expect.any(String) }] };
     expect([followed.code, lines.map((line): unknown => JSON.parse(line))]).toMatchObject([
       75,
       [one, one, { type: 'answers', answers: [{ name: 'attic' }, { name: 'shed' }], silent: [{ name: 'cellar' }] }],
