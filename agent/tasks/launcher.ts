@@ -42,9 +42,9 @@ export class Launcher {
   }
 
   #askBusy(mayBeHere: boolean): AskBusy {
-    return async ({ aid, self }) => {
+    return async ({ aid, self }, withinMs = LIMITS.askedMsMax) => {
       if (self) return mayBeHere && !this.#isDraining() ? this.#runner.busyPercent : null;
-      return this.#peers.ask(aid, 'task.busy?', {}, LIMITS.askedMsMax).then(({ percent }) => percent, notAnswered);
+      return this.#peers.ask(aid, 'task.busy?', {}, withinMs).then(({ percent }) => percent, notAnswered);
     };
   }
 

@@ -33,6 +33,8 @@ export const TASK_LIMITS = {
   /** Nodes that are asked how busy they are before one is chosen, the best, and how long that may take. */
   askedMax: 8,
   askedMsMax: 500,
+  /** The same time for a node that leads by what was preferred. */
+  preferredMsMax: 3 * SECOND,
   /** How often a node that did not answer an order is asked whether it has it, as long after each other, before it counts as begun. */
   askAgainMax: 8,
   /** How long a question to a node may take, on top of the wait that it asks for. */

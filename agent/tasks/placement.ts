@@ -40,7 +40,7 @@ export interface PlacementView {
 }
 
 /** How busy a node is, percent; null where it does not say, and then it gets nothing. */
-export type AskBusy = (node: NodeFacts) => Promise<number | null>;
+export type AskBusy = (node: NodeFacts, withinMs?: number) => Promise<number | null>;
 
 /** The nodes that could take a command, busy or not, or a fault that says what each lacks. `seed` tells requests apart. */
 export function fitting(status: StatusView, wish: Wish, seed: string): Choice {
@@ -58,10 +58,16 @@ export async function place(status: StatusView, wish: Wish, seed: string, askBus
   const first = fitting(status, wish, seed);
   if (wish.on !== null) return first;
   const best = first.ranked.slice(0, LIMITS.askedMax).map(({ node }) => node);
-  const asked = await Promise.all(best.map(async (node) => ({ ...node, busyPercent: await askBusy(node) })));
+  // No load outweighs a preference, and so a slow moment must not either.
+  const patience = (at: number): number => (at === 0 && first.deciding === 'what was preferred' ? LIMITS.preferredMsMax : LIMITS.askedMsMax);
+  const asked = await Promise.all(best.map(async (node, at) => ({ ...node, busyPercent: await askBusy(node, patience(at)) })));
   const willing = asked.filter(({ busyPercent }) => busyPercent !== null);
   if (willing.length === 0) throw new Fault('RN-TASK-002', `${asked.map(({ name }) => name).join(', ')}: none of them takes work from this node now`);
-  return { ...choose(willing, requestOf(wish, membersOf(status).map(factsOf), seed)), fitting: first.fitting };
+  const choice = { ...choose(willing, requestOf(wish, membersOf(status).map(factsOf), seed)), fitting: first.fitting };
+  const [favourite] = asked;
+  return favourite?.busyPercent === null
+    ? { ...choice, deciding: `${favourite.name} is silent or takes no work; of the others: ${choice.deciding ?? ''}` }
+    : choice;
 }
 
 /** As many as were wished for, or a fault. All that fit are asked how busy they are: the best of each place may be anywhere in the ranking. */

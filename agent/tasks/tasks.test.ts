@@ -7,6 +7,7 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
 import { TASK_LIMITS } from './limits.ts';
+import { place } from './placement.ts';
 import type { TaskVerb } from './messages.ts';
 import { busyPercentOf } from './runner.ts';
 import { runForSite } from './site-command.ts';
@@ -287,6 +288,30 @@ it('a program that is not there ends with 127, and a signal with 128 and its num
     expect(await outcome(at('attic'), task!.id)).toMatchObject({ state: 'done', exitCode });
   }
 });
+
+it('a preferred node that is slow for a moment still gets it; one that is silent is named as the reason (K-5, K-6)', async () => {
+  const placed = async (tookMs: number): Promise<readonly unknown[]> => {
+    const wish = { needs: '', prefers: 'room=shed', on: null };
+    const { ranked, deciding } = await place(meshOf('attic').status(), wish, '', async ({ name }, withinMs = 0) =>
+      name === 'shed' && withinMs < tookMs ? null : 0,
+    );
+    return [ranked[0]?.node.name === 'shed', deciding];
+  };
+  expect(await placed(1_000)).toEqual([true, 'what was preferred']);
+  expect(await placed(Infinity)).toEqual([false, expect.stringContaining('shed is silent')]);
+});
+
+it('a command is ended at its deadline', async () => {
+  const { task } = await at('attic').run({ ...order, on: 'cellar', command: ['sleep', '600'], timeoutMs: 1_000 });
+  expect((await outcome(at('attic'), task!.id)).state).toBe('timeout');
+}, 60_000);
+
+it('one that writes too much is ended, says so, and keeps what fits', async () => {
+  const { task } = await at('attic').run({ ...order, on: 'cellar', command: ['yes'], timeoutMs: 60_000 });
+  const { state, out } = await outcome(at('attic'), task!.id);
+  expect([state, (await at('attic').read(task!.id, 0, 0)).task.reason]).toEqual(['overflow', expect.stringContaining('it wrote more than 8')]);
+  expect(out.length / TASK_LIMITS.outputBytesMax).toBeCloseTo(1, 1);
+}, 60_000);
 
 describe('where there is no room', () => {
   const onCellar: RunRequest = { ...order, needs: 'cores=4' };
