@@ -17,8 +17,14 @@ const order: TaskOrder = {
   attempt: 1,
 };
 
-/** One that agents on this machine take last: to end all that a user runs also ends what runs in containers. */
-const USER = 62_200;
+/** That of the latest wall. No agent on this machine takes these: to end all that a user runs also ends what runs in containers. */
+let user = 62_220;
+
+/** Each with another user: the clean-up behind one command must not end the next. */
+function freshWall(): ReturnType<typeof ownUserWall> {
+  user += 2;
+  return ownUserWall(user);
+}
 
 /** Empty where it has ended meanwhile. */
 function statusOf(process: string): string {
@@ -62,7 +68,7 @@ describe.runIf(process.getuid?.() === 0)('a command behind the wall of a user of
     input = '',
     files: TaskOrder['files'] = [],
   ): { readonly status: number | null; readonly out: string; readonly err: string; readonly cwd: string } => {
-    const confined = ownUserWall(USER)({ ...order, command, files });
+    const confined = freshWall()({ ...order, command, files });
     const [program = '', ...words] = confined.argv;
     const { status, stdout, stderr } = spawnSync(program, words, { cwd: confined.cwd, env: confined.environment, encoding: 'utf8', input });
     confined.cleanUp();
@@ -71,7 +77,7 @@ describe.runIf(process.getuid?.() === 0)('a command behind the wall of a user of
 
   it('is nobody, can read nothing of others, and leaves nothing', async () => {
     const { out, status, err, cwd } = run(['sh', '-c', 'id -u; pwd; touch mine; grep -E "Cap(Eff|Bnd)|NoNew" /proc/self/status; cat /etc/shadow']);
-    expect(out.split('\n')).toEqual([String(USER), cwd, 'CapEff:\t0000000000000000', 'CapBnd:\t0000000000000000', 'NoNewPrivs:\t1', '']);
+    expect(out.split('\n')).toEqual([String(user), cwd, 'CapEff:\t0000000000000000', 'CapBnd:\t0000000000000000', 'NoNewPrivs:\t1', '']);
     expect([status, err]).toEqual([1, expect.stringContaining('Permission denied')]);
     await expect.poll(() => existsSync(cwd), CLEANED).toBe(false);
   });
@@ -93,7 +99,7 @@ describe.runIf(process.getuid?.() === 0)('a command behind the wall of a user of
   it('is over when it is over, also where it ends whoever is sent to end it', async () => {
     const theirs = (): readonly number[] =>
       readdirSync('/proc')
-        .filter((name) => /^\d+$/.test(name) && new RegExp(`^Uid:\\s+${String(USER)}\\s`, 'm').test(statusOf(name)))
+        .filter((name) => /^\d+$/.test(name) && new RegExp(`^Uid:\\s+${String(user)}\\s`, 'm').test(statusOf(name)))
         .map(Number);
     try {
       run(['sh', '-c', '(while :; do kill -9 -1; done) </dev/null >/dev/null 2>&1 & sleep 10']);
@@ -104,7 +110,7 @@ describe.runIf(process.getuid?.() === 0)('a command behind the wall of a user of
   });
 
   it('is not ended in the place of one before it that was cancelled', async () => {
-    const wall = ownUserWall(USER);
+    const wall = freshWall();
     const first = wall(order);
     first.stop(0);
     first.cleanUp();
@@ -113,7 +119,7 @@ describe.runIf(process.getuid?.() === 0)('a command behind the wall of a user of
     const next = wall({ ...order, environment: {}, command: ['sleep', '1.2'] });
     const [program = '', ...words] = next.argv;
     const code = await new Promise((resolve) => spawn(program, words, { cwd: next.cwd, env: next.environment }).on('close', resolve));
-    expect([next.argv.includes(`--reuid=${String(USER)}`), code]).toEqual([true, 0]);
+    expect([next.argv.includes(`--reuid=${String(user)}`), code]).toEqual([true, 0]);
     next.cleanUp();
   });
 
