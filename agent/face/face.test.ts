@@ -33,6 +33,7 @@ describe('the face of a board', () => {
         mesh: null,
         reason: 'seed error, line 7: \\o/ \u001b[2J',
         addresses: ['10.0.0.5'],
+        conditions: ['the clock is not synchronised'],
         mood,
       }),
     });
@@ -41,6 +42,7 @@ describe('the face of a board', () => {
     faceOf(null).refresh();
     const text = readFileSync(join(folder, 'issue'), 'utf8');
     expect(text).toContain('roboNet  attic  AAAA-BBBB-CCCC-DDDD\nPENDING  seed error, line 7: /o/');
+    expect(text).toContain('network  10.0.0.5\nnote     the clock is not synchronised\n');
     expect(text).not.toMatch(/[\\\u001b]/);
   });
 

@@ -11,18 +11,21 @@ export interface ScreenFacts {
   /** What stands between it and its mesh. */
   readonly reason: string | null;
   readonly addresses: readonly string[];
+  /** What is wrong with the machine itself: its clock, its power, its card. */
+  readonly conditions: readonly string[];
   /** Somebody looks for this very machine. */
   readonly isSought: boolean;
 }
 
 /** The text of the screen. */
-export function screenText({ name, fingerprint, mesh, reason, addresses, isSought }: ScreenFacts): string {
+export function screenText({ name, fingerprint, mesh, reason, addresses, conditions, isSought }: ScreenFacts): string {
   const where = addresses.length === 0 ? 'no network address: is the cable in, or the Wi-Fi right?' : addresses.join(', ');
   const lines = [
     ...(isSought ? ['*** HERE I AM ***', ''] : []),
     `roboNet  ${name}  ${fingerprint}`.trimEnd(),
     mesh === null ? `PENDING  ${reason ?? 'belongs to no mesh'}` : `member of ${mesh}`,
     `network  ${where}`,
+    ...conditions.map((text) => `note     ${text}`),
     ...(mesh === null && fingerprint !== ''
       ? [`compare the phrase above with \`robonet requests\` on a member, then there: robonet approve ${fingerprint}`]
       : []),

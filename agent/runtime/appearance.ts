@@ -14,7 +14,7 @@ const MEBIBYTE = 1024 ** 2;
 /** The parts of the agent that know how the machine is. */
 export interface Appearance {
   readonly newcomer: Pick<Newcomer, 'hasSeed' | 'reason'>;
-  readonly hardware: Pick<HardwareWatch, 'capabilities'>;
+  readonly hardware: Pick<HardwareWatch, 'capabilities' | 'conditions'>;
   readonly status: () => StatusView;
   readonly interfaces: () => readonly InterfaceVerdict[];
 }
@@ -28,12 +28,13 @@ export function pendingProperties({ newcomer, hardware, interfaces }: Appearance
 }
 
 /** What screen and light show. */
-export function faceFacts({ newcomer, status, interfaces }: Appearance): Omit<ScreenFacts, 'isSought'> & { readonly mood: Mood } {
+export function faceFacts({ newcomer, hardware, status, interfaces }: Appearance): Omit<ScreenFacts, 'isSought'> & { readonly mood: Mood } {
   const { self, mesh, state } = status();
   const addresses = addressesOf(interfaces());
   const reason = reasonOf(newcomer.reason(), addresses);
   const mood = mesh !== null ? 'fine' : state === 'joining' ? 'looking' : state === 'lobby' ? 'waiting' : 'trouble';
-  return { name: self.name, fingerprint: self.fingerprint, mesh: mesh?.name ?? null, reason, addresses, mood };
+  const conditions = hardware.conditions.filter(({ until }) => until === null).map(({ text }) => text);
+  return { name: self.name, fingerprint: self.fingerprint, mesh: mesh?.name ?? null, reason, addresses, conditions, mood };
 }
 
 /** Boards in sight that are in no mesh and do not stand in our lobby. */

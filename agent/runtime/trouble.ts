@@ -42,7 +42,7 @@ export async function tellTrouble({ error, runDirectory, facts, log, signal }: T
     isAppliance: true,
     light: Light.find(),
     log,
-    facts: () => ({ name, fingerprint: '', mesh: null, reason, addresses: addressesOf(discovery.verdicts()), mood: 'trouble' }),
+    facts: () => ({ name, fingerprint: '', mesh: null, reason, addresses: addressesOf(discovery.verdicts()), conditions: [], mood: 'trouble' }),
   });
   // Nobody has an identity here: the card's address stands in for it in the name of the announcement.
   const instance = `rn1${(macs[0] ?? name).replaceAll(':', '')}`;

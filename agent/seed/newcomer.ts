@@ -71,6 +71,12 @@ export class Newcomer {
           next = requestInstead(next);
           continue;
         }
+        if (error.code === 'RN-MESH-010' && next.peers.length > 0) {
+          // Addresses change hands while a card lies on a shelf. Those of the seed stay hints, by the configuration; those of an invitation, by itself.
+          this.#say(`another mesh answers where its own was expected (${error.message.split(': ')[0] ?? ''})`);
+          next = { ...next, peers: [] };
+          continue;
+        }
         if (FINAL.has(error.code)) return;
         // The node goes on looking by itself; what it finds, a refusal included, ends the wait.
         await this.#while(() => ['joining', 'lobby'].includes(node.status().state));

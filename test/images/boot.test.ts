@@ -1,5 +1,5 @@
 /**
- * The very image that was built starts in a virtual computer on the virtual LAN, beside a mesh and a foreign mesh that was there first:
+ * The very image that was built starts in a virtual computer on the virtual LAN, beside a mesh and a foreign mesh that answers first:
  * its card was made by `provision image --personalise` with an invitation for it. The plug is pulled in the middle of its first start, and of an update.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -10,6 +10,7 @@ import { record } from '../lan/lab/report.ts';
 import { waitFor } from '../lan/lab/wait-for.ts';
 import { cardsFrom } from '../lan/stage/card.ts';
 import { nodesOf, robonetOk, statusOf } from '../lan/stage/documents.ts';
+import { FOREIGN_ANSWERED, giveAddressAway } from '../lan/stage/foreign.ts';
 import { useLan } from '../lan/stage/lan.ts';
 import { found, waitForMembers } from '../lan/stage/mesh.ts';
 import { laptopPrograms, robonetProgram } from '../lan/stage/programs.ts';
@@ -62,24 +63,27 @@ async function machineWith(name: string, kind: MachineKind, mac: string, options
 }
 
 describe.each([
-  ['arm64', 'attic-pi', 'dc:a6:32:00:00:01'],
-  ['bios', 'old-pc', '3c:d9:2b:00:00:02'],
-  ['uefi', 'mini-pc', 'a4:bf:01:00:00:03'],
-] as const)('the image on a computer of kind %s', (kind, name, mac) => {
+  ['arm64', 'attic-pi', 'dc:a6:32:00:00:01', '10.77.0.241'],
+  ['bios', 'old-pc', '3c:d9:2b:00:00:02', '10.77.0.242'],
+  ['uefi', 'mini-pc', 'a4:bf:01:00:00:03', '10.77.0.243'],
+] as const)('the image on a computer of kind %s', (kind, name, mac, laptopAddress) => {
   test(
     `joins by itself, without a clock, after its plug was pulled during the first start${hasKvm(kind) ? '' : ' (emulated: no KVM)'}`,
     { timeout: 4 * STARTED_WITHIN_MS },
     async () => {
-      // A release can be made here for this machine's own processor; one PC is enough.
-      const isUpdated = kind === (process.arch === 'arm64' ? 'arm64' : 'bios');
+      // Each image is updated once; the third computer shows that SSH is off without a key.
+      const isUpdated = kind !== 'uefi';
       const key = isUpdated ? ['--ssh-key', lan.host('laptop').path('/root/.ssh/id_ed25519.pub')] : [];
       const machine = await machineWith(name, kind, mac, key, '2001-01-01T00:00:00');
+      await giveAddressAway(lan.host('laptop'), lan.host('neighbour'), laptopAddress);
       machine.powerOn();
       // The root file system has just taken the whole card; nothing of the first start is finished.
       await machine.shows(/resized filesystem to/, STARTED_WITHIN_MS);
       await machine.powerCut();
       const [cut, startedAt] = [machine.console.length, performance.now()];
       machine.powerOn();
+      await machine.shows(FOREIGN_ANSWERED, STARTED_WITHIN_MS, cut);
+      await lan.host('laptop').replug();
       members.push(name);
       await waitForMembers(lan.host('laptop'), members, async () => machine.evidence(), STARTED_WITHIN_MS);
       const joinedMs = Math.round(performance.now() - startedAt);
@@ -97,6 +101,10 @@ describe.each([
       expect(row).toMatchObject({ standing: 'member', ...(isUpdated ? {} : { os: null }) });
       expect((await statusOf(lan.host('neighbour'))).nodes).toHaveLength(1);
       expect((await robonetOk<{ readonly signs: string }>(lan.host('laptop'), ['blink', name])).signs).toContain('its screen says so');
+      await machine.shows(/note {5}the clock is not synchronised/, STARTED_WITHIN_MS, cut);
+      await waitFor('the mesh knows of its clock', { withinMs: STARTED_WITHIN_MS }, async () =>
+        (await nodesOf(lan.host('laptop'))).some((each) => each.name === name && each.conditions.some((one) => one.kind === 'clock-unsynchronised')),
+      );
       if (isUpdated) {
         const address = row?.address ?? '';
         const { runs, either } = await cutWhileUpdating(machine, address, lan.host('laptop'), STARTED_WITHIN_MS);

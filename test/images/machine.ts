@@ -84,6 +84,11 @@ export class Machine {
     return existsSync(path) ? readFileSync(path, 'utf8') : '';
   }
 
+  /** Its processor, as executables are named. */
+  get arch(): 'arm64' | 'x64' {
+    return this.#options.kind === 'arm64' ? 'arm64' : 'x64';
+  }
+
   powerOn(): void {
     const { kind, mac, clock } = this.#options;
     const isArm = kind === 'arm64';

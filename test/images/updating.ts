@@ -2,7 +2,6 @@
 import type { StatusAnswer } from '#agent/api/protocol.ts';
 import type { Host } from '../lan/lab/host/host.ts';
 import { waitFor } from '../lan/lab/wait-for.ts';
-import { robonetOk } from '../lan/stage/documents.ts';
 import { Publisher } from '../lan/stage/releases.ts';
 import type { Machine } from './machine.ts';
 
@@ -17,19 +16,20 @@ export function onBoard(address: string, script: string): readonly string[] {
 
 /** Returns when the board is a member again; with the release that it runs then, and the two that it may be. */
 export async function cutWhileUpdating(
-  machine: Pick<Machine, 'powerCut' | 'powerOn' | 'evidence'>,
+  machine: Pick<Machine, 'arch' | 'powerCut' | 'powerOn' | 'evidence'>,
   address: string,
   laptop: Host,
   withinMs: number,
 ): Promise<{ readonly runs: string; readonly either: readonly string[] }> {
-  const { agent } = await robonetOk<StatusAnswer>(laptop, ['status']);
-  const publisher = await Publisher.at(() => laptop.path(FOLDER));
+  const agent: { readonly build: string } = JSON.parse(await laptop.check(onBoard(address, 'robonet version --json'), { timeoutMs: withinMs }));
+  const publisher = await Publisher.at(() => laptop.path(`${FOLDER}/${machine.arch}`), machine.arch);
   await publisher.publish('next.gz', [[agent.build, NEXT]]);
-  const files = ['next.gz', 'next.gz.minisig', 'release.pub'].map((name) => `${FOLDER}/${name}`);
+  const files = ['next.gz', 'next.gz.minisig', 'release.pub'].map((name) => `${FOLDER}/${machine.arch}/${name}`);
   await laptop.check(['scp', '-q', ...OPTIONS, ...files, `root@${address}:/root/`], { timeoutMs: withinMs });
-  const script = 'robonet update --file next.gz --key release.pub & until [ -e /var/lib/robonet/trial ]; do sleep 0.1; done; echo on trial; wait';
+  const script = 'robonet update --file next.gz --key release.pub & until [ -e /var/lib/robonet/trial ]; do kill -0 $! || exit; sleep 0.5; done; echo on trial; wait';
   const updating = await laptop.start(onBoard(address, script), { timeoutMs: withinMs });
-  await waitFor('the release is on trial', { withinMs, evidence: () => updating.stderr() + machine.evidence() }, () => updating.stdout().includes('on trial'));
+  await waitFor('the release is on trial', { withinMs, evidence: () => updating.stderr() + machine.evidence() }, () => updating.stdout().includes('on trial') || updating.child.exitCode !== null);
+  if (!updating.stdout().includes('on trial')) throw new Error(`the update ended before its trial: ${updating.stderr()}`);
   await machine.powerCut();
   updating.child.kill('SIGKILL');
   await updating.ended;

@@ -17,6 +17,7 @@ import { record } from './lab/report.ts';
 import { waitFor } from './lab/wait-for.ts';
 import { cardsFrom, SEED_PATH, seedOn, smallImage, startingFromCard } from './stage/card.ts';
 import { eventsOf, robonet, robonetOk, statusOf } from './stage/documents.ts';
+import { FOREIGN_ANSWERED, giveAddressAway } from './stage/foreign.ts';
 import { useLan } from './stage/lan.ts';
 import { expectHealthy, found, invite, waitForMembers } from './stage/mesh.ts';
 import { laptopPrograms, robonetProgram } from './stage/programs.ts';
@@ -32,7 +33,7 @@ const lan = useLan(
     { name: 'laptop', maker: 'dell', programs: laptopPrograms() },
   ],
   async () => {
-    // A foreign mesh is up first, and answers first.
+    // A foreign mesh is up first.
     await found(lan.host('neighbour'), { name: 'next-door', admission: 'open' });
     await found(lan.host('laptop'));
   },
@@ -167,4 +168,16 @@ test('PHYS-07 a card copied before its first start makes a second machine, not a
   expect(await twin.readFile('/run/robonet/issue')).toContain('PENDING  its invitation is of no use');
   const reused = (await eventsOf(lan.host('laptop'))).find(({ code }) => code === 'TOKEN_REUSED');
   expect(reused?.text).toContain(told.value.fingerprint);
+});
+
+test('PHYS-01 a foreign mesh answers first, at the address in the invitation: the board says so, and finds its own by multicast', async () => {
+  const [own, foreign] = [lan.host('neighbour'), lan.host('laptop')];
+  const seed = seedText({ name: 'late-pi', invitation: await invite(own), ssh_key });
+  await giveAddressAway(own, foreign, '10.77.0.241');
+  const board = await plugIn('late', seed);
+  await waitFor('its screen says so', { withinMs: WITHIN_MS, evidence: lan.evidence }, async () => FOREIGN_ANSWERED.test(await board.readFile('/run/robonet/issue')));
+  await own.replug();
+  await waitForMembers(own, ['neighbour', 'late-pi'], lan.evidence, WITHIN_MS);
+  const { nodes, requests } = await statusOf(foreign);
+  expect([...nodes, ...requests].map(({ name }) => name)).not.toContain('late-pi');
 });

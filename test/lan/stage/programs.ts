@@ -8,9 +8,9 @@ import { join } from 'node:path';
 /** `ROBONET_DIST` lets a developer test executables built elsewhere (`npm run build -- --out DIR`). */
 export const DIST = process.env['ROBONET_DIST'] ?? join(import.meta.dirname, '../../../dist');
 
-/** Path of the agent executable for this machine's architecture. */
-export function robonetProgram(): string {
-  return built(`robonet-linux-${process.arch}`);
+/** Path of the agent executable for this machine's architecture, or another. */
+export function robonetProgram(arch: string = process.arch): string {
+  return built(`robonet-linux-${arch}`);
 }
 
 /** Path of the provisioner executable for this machine's architecture. */

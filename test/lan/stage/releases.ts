@@ -10,8 +10,10 @@ export type Change = readonly [from: string, to: string];
 
 export class Publisher {
   readonly #place: () => string;
+  readonly #arch: string;
 
-  private constructor(place: () => string) {
+  private constructor(place: () => string, arch: string) {
+    this.#arch = arch;
     this.#place = place;
   }
 
@@ -21,17 +23,17 @@ export class Publisher {
   }
 
   /** Make a folder with a key, `release.pub`, and the key of a stranger, `stranger.pub`. */
-  static async at(place: () => string): Promise<Publisher> {
+  static async at(place: () => string, arch: string = process.arch): Promise<Publisher> {
     const folder = place();
     await mkdir(folder, { recursive: true });
     for (const name of ['release', 'stranger'])
       await runChecked(['minisign', '-G', '-W', '-p', join(folder, `${name}.pub`), '-s', join(folder, `${name}.key`)]);
-    return new Publisher(place);
+    return new Publisher(place, arch);
   }
 
   /** Sign a release under this name, packed where the name says so. `comment` is what the signer says of it. */
   async publish(name: string, changes: readonly Change[], alter: (bytes: Buffer) => void = () => undefined, comment = `robonet ${name}`): Promise<void> {
-    const bytes = await readFile(robonetProgram());
+    const bytes = await readFile(robonetProgram(this.#arch));
     for (const [from, to] of changes) {
       if (from.length !== to.length) throw new Error(`${from} and ${to} are not equally long`);
       let count = 0;
