@@ -87,7 +87,7 @@ describe('the documents of real nodes', () => {
     world.run(2_000);
     const { requests, approvals } = founder.swarm!.status();
     expect(requests).toHaveLength(1);
-    expect(documentFault({ v: 1, type: 'requests', requests, approvals, pending: [] })).toBeUndefined();
+    expect(documentFault({ v: 1, type: 'requests', requests, approvals, pending: [], cards: [] })).toBeUndefined();
     expect(documentFault(JSON.parse(statusDocument(guest)))).toBeUndefined();
     const denied = answerTo(founder, world.command(founder, { kind: 'deny', fingerprint: requests[0]!.fingerprint, reason: 'no' }));
     expect(documentFault({ v: 1, type: 'denied', request: denied })).toBeUndefined();

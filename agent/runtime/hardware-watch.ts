@@ -38,6 +38,8 @@ export interface HardwareWatchOptions {
   readonly agentVersion: string;
   readonly onChange: (capabilities: Capabilities, conditions: readonly Condition[]) => void;
   readonly onEvent: (event: OwnEvent) => void;
+  /** With every look at the conditions: for who would otherwise wake the agent by a timer of its own. */
+  readonly onLook?: () => void;
   readonly log: Log;
 }
 
@@ -93,6 +95,7 @@ export class HardwareWatch {
     this.#timers.push(
       setInterval(
         guarded(() => {
+          this.#options.onLook?.();
           this.#poll();
         }),
         CONDITIONS_MS,

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { Face } from '#agent/face/face.ts';
 import { Light } from '#agent/face/light.ts';
 import { serveApi } from '#agent/api/server.ts';
+import { ColonizeRole } from '#agent/colonize/role.ts';
 import type { EffectiveSettings } from '#agent/config/load-config.ts';
 import { chooseBinding } from '#agent/hardware/binding/choose-binding.ts';
 import { openFacts } from '#agent/hardware/facts/facts-root.ts';
@@ -141,6 +142,7 @@ async function startParts(options: AgentOptions, stops: Stop[]): Promise<Omit<Ag
   const record = (event: OwnEvent): void => {
     node.record(event);
   };
+  const role = new ColonizeRole(options.runDirectory);
   const hardware = await HardwareWatch.open({
     facts,
     stateDirectory,
@@ -155,7 +157,7 @@ async function startParts(options: AgentOptions, stops: Stop[]): Promise<Omit<Ag
         name: settings.name,
         capabilities: {
           ...capabilities,
-          skills: [...capabilities.skills, ...registered, ...folders, ...labels],
+          skills: [...capabilities.skills, ...role.skills, ...registered, ...folders, ...labels],
           labels: settings.labels,
           ...(drains.stage === null ? {} : { drain: drains.stage }),
         },
@@ -163,6 +165,12 @@ async function startParts(options: AgentOptions, stops: Stop[]): Promise<Omit<Ag
       });
     },
     onEvent: record,
+    onLook: () => {
+      const change = role.look();
+      if (change === null) return;
+      record(change);
+      hardware.announce();
+    },
     log,
   });
   hardware.start();

@@ -67,7 +67,8 @@ export function planUninstall(
   return [...steps, ...target.purge.map((path): ServiceStep => ({ kind: 'remove-directory', path }))];
 }
 
-function systemctl(...words: readonly string[]): ServiceStep & { readonly kind: 'systemctl' } {
+/** A step that must succeed. */
+export function systemctl(...words: readonly string[]): ServiceStep & { readonly kind: 'systemctl' } {
   return { kind: 'systemctl', arguments: words, optional: false };
 }
 

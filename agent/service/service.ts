@@ -149,7 +149,8 @@ function cleanEnvironment(): NodeJS.ProcessEnv {
   return { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', HOME: '/root', LANG: 'C.UTF-8' };
 }
 
-function requireRoot(): void {
+/** A fault for everybody else. */
+export function requireRoot(): void {
   const uid = process.getuid?.();
   if (uid !== 0) throw new Fault('RN-AGENT-010', `user ${String(uid)} may not change the agent's service`);
 }

@@ -14,6 +14,7 @@ import { formatBytes } from '#core/terminal/size.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import type { InviteOptions } from '#mesh/swarm/views.ts';
+import { silentCards } from '#provisioner/seed/silent-cards.ts';
 
 export const inviteRoles = ['member', 'voter', 'observer'] as const satisfies readonly InviteOptions['role'][];
 
@@ -79,12 +80,15 @@ export async function revokeInvitation(invocation: Invocation, context: VerbCont
 
 /** `robonet requests`. */
 export async function listRequests(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
-  const { requests, approvals, pending } = await clientFor(invocation).call('status', {}, { signal });
-  output.document('requests', { requests, approvals, pending });
+  const client = clientFor(invocation);
+  const { state, nodes, requests, approvals, pending } = await client.call('status', {}, { signal });
+  const heard = [...nodes.filter(({ liveness }) => liveness === 'up'), ...requests, ...pending].map(({ name }) => name);
+  const cards = state === 'member' ? silentCards(await client.call('invitations', {}, { signal }), heard) : [];
+  output.document('requests', { requests, approvals, pending, cards });
   if (approvals.length > 0) {
     output.line(...commandTable(approvals, output.palette.dim));
     output.note('a voter answers with `robonet approve REQUEST` or `robonet deny REQUEST`');
-    if (requests.length + pending.length === 0) return undefined;
+    if (requests.length + pending.length + cards.length === 0) return undefined;
     output.line('');
   }
   const now = Date.now();
@@ -104,6 +108,8 @@ export async function listRequests(invocation: Invocation, { output, signal }: V
     ),
   );
   if (pending.length > 0) output.line('', 'in sight, and not asking:', ...pending.map(pendingLine));
+  if (cards.length > 0)
+    output.line('', 'cards that were made, and not heard of:', ...cards.map(({ tokenId, name, text }) => printable(`  ${tokenId}  ${name ?? '-'}  ${text}`)));
   if (rows.length === 0) output.note('nobody and nothing waits for approval');
   else output.note("compare each fingerprint with the machine's own screen (`robonet identity show` there), then `robonet approve FINGERPRINT`");
   return undefined;

@@ -45,6 +45,8 @@ export const eventCodes: ReadonlyMap<string, string> = new Map([
   ['TASK_STARTED', 'this node runs a command for somebody; the event names who asked'],
   ['TASK_AGAIN', 'a node is gone that ran a repeatable task; it begins again on another one'],
   ['TASK_REFUSED', 'this node was cut off while it ran a command; the result came too late and is not heard'],
+  ['COLONIZE_BEGAN', 'this node watches the LAN and takes in new machines, as far as its policy goes'],
+  ['COLONIZE_ENDED', 'this node takes in no machines any more: the role was switched off, or its service has ended'],
   ['DRAIN_BEGAN', 'this node is taken out of service: it begins nothing new and gives away what it alone holds'],
   ['DRAIN_DONE', 'this node holds nothing any more that others need: it is safe to unplug'],
   ['DRAIN_AGAIN', 'this node was safe to unplug and is so no more, because a node that keeps something for it is away'],

@@ -1,6 +1,7 @@
 /** Every verb of `robonet` as one table, by topic; what a verb does is loaded only when it runs, so that the program starts fast. */
 import { actionVerbs } from '#agent/verbs/action-verbs.ts';
 import { approvalVerbs } from '#agent/verbs/approval-verbs.ts';
+import { colonizeVerb } from '#agent/verbs/colonize-verbs.ts';
 import { socketOption } from '#agent/verbs/connection.ts';
 import { federationVerb } from '#agent/verbs/federation-verbs.ts';
 import { fileVerb } from '#agent/verbs/file-verbs.ts';
@@ -28,7 +29,7 @@ export const robonetProgram: ProgramSpec = {
   cleanUpMsMax: 15_000,
   verbs: [
     ...under('See what is there', lookVerbs),
-    ...under('Members and other meshes', [...memberVerbs, federationVerb]),
+    ...under('Members and other meshes', [...memberVerbs, colonizeVerb, federationVerb]),
     ...under('Work', [...workVerbs, scheduleVerb]),
     ...under('Look after machines', [...actionVerbs, fileVerb]),
     ...under('Decide together', approvalVerbs),

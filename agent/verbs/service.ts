@@ -1,5 +1,7 @@
 /** `agent install`, `uninstall`, `start`, `stop`, `supervise`: the agent as a service of this machine. */
 import { createClient, SOCKET_PATH } from '#agent/api/client.ts';
+import { applianceFacts } from '#agent/colonize/appliance.ts';
+import { planOff } from '#agent/colonize/plan.ts';
 import { describeStep, type ServiceStep } from '#agent/service/plan.ts';
 import { hasSystemd, installPlan, perform, startService, stopService, uninstallPlan } from '#agent/service/service.ts';
 import { answering } from '#agent/verbs/connection.ts';
@@ -24,7 +26,7 @@ export async function installAgent(invocation: Invocation, context: VerbContext)
 /** `robonet agent uninstall`. */
 export async function uninstallAgent(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const purge = invocation.flag('purge');
-  const steps = await uninstallPlan(purge);
+  const steps = [...(purge ? planOff(applianceFacts()) : []), ...(await uninstallPlan(purge))];
   if (await changed(steps, invocation, context, 'uninstall', 'the agent is not installed')) {
     context.output.line(
       purge
@@ -35,8 +37,8 @@ export async function uninstallAgent(invocation: Invocation, context: VerbContex
   return undefined;
 }
 
-// True when something was done; says so itself when there was nothing to do or only a dry run was asked for.
-async function changed(steps: readonly ServiceStep[], invocation: Invocation, context: VerbContext, action: string, nothing: string): Promise<boolean> {
+/** Do the steps. True when something was done; says so itself when there was nothing to do or only a dry run was asked for. */
+export async function changed(steps: readonly ServiceStep[], invocation: Invocation, context: VerbContext, action: string, nothing: string): Promise<boolean> {
   const { output } = context;
   if (invocation.flag('dryRun')) {
     sayWould(context, ...(steps.length === 0 ? [`do nothing: ${nothing}`] : steps.map(describeStep)));

@@ -1,4 +1,5 @@
 /** How nodes, trust and conditions are put into words and table cells; every verb says them the same way. Pure. */
+import { COLONIZE, colonizes } from '#agent/colonize/skill.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { formatDuration, formatRelative } from '#core/terminal/duration.ts';
 import type { Palette } from '#core/terminal/palette.ts';
@@ -32,6 +33,7 @@ export function roleWords(node: NodeView): string {
     printable(node.role),
     ...(node.voter && (node.witness || node.role !== 'voter') ? [node.witness ? 'witness' : 'voter'] : []),
     ...(node.leader ? ['leader'] : []),
+    ...(colonizes(node) ? [COLONIZE] : []),
   ].join(', ');
 }
 

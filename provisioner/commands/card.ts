@@ -12,9 +12,10 @@ import { parseDuration } from '#core/terminal/duration.ts';
 import { DAY } from '#core/time/time.ts';
 import { findAgentImages } from '#provisioner/agents/agent-images.ts';
 import { openImage } from '#provisioner/image/open-image.ts';
-import { personalise } from '#provisioner/image/personalise.ts';
+import { imageKindOf, machineOf, personalise } from '#provisioner/image/personalise.ts';
 import { useTool } from '#provisioner/image/tools.ts';
 import type { Seed } from '#provisioner/seed/seed.ts';
+import { cardLabel } from '#provisioner/seed/silent-cards.ts';
 import type { Sponsor } from '#provisioner/sponsor/sponsor.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
 import { seedOptions, seedsOf } from './card-seeds.ts';
@@ -72,6 +73,8 @@ export async function makeCards(invocation: Invocation, context: VerbContext): P
   try {
     output.note(`unpacking ${basename(image)}`);
     await openImage(image, master, signal);
+    // An image of no use is refused before anybody is asked for anything.
+    await imageKindOf(master);
     const cards = [];
     for (const seed of seeds) cards.push(await makeCard(seed, placeOf(seed), bench));
     output.document('cards', { cards });
@@ -91,7 +94,9 @@ async function makeCard(plain: Seed, place: string, bench: Bench): Promise<objec
   // A device that cannot be used is said before a member is asked for anything.
   const write = isWritten ? await writeCard(place, (await stat(master)).size, bench) : null;
   const invitation = needsInvitation(plain)
-    ? await (await bench.sponsor()).invite(`card for ${name}`, context.signal, invocation.number('expires') ?? INVITATION_MS_DEFAULT)
+    ? await (
+        await bench.sponsor()
+      ).invite(cardLabel(await machineOf(master), plain.name), context.signal, invocation.number('expires') ?? INVITATION_MS_DEFAULT)
     : null;
   const seed = invitation === null ? plain : { ...plain, mesh: invitation.meshName, invitation: invitation.token };
   try {

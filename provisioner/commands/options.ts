@@ -30,6 +30,7 @@ export const watchOptions: readonly OptionSpec[] = [
   },
   { flags: '--maker <name>', text: 'with --policy known-vendor: whose machines (repeatable; default: Raspberry Pi)', repeatable: true },
   { flags: '--every <duration>', text: 'with --watch: pause between two looks (default 1m)', parse: parseScanTime },
+  { flags: '--once', text: 'with --watch: one look, and an error where it cannot do its work' },
 ];
 
 export const loginOptions: readonly OptionSpec[] = [

@@ -34,6 +34,7 @@ export async function watchLan(invocation: Invocation, context: VerbContext, ben
   const every = invocation.value('every');
   while (!context.signal.aborted) {
     await watch.look();
+    if (invocation.flag('once') && !context.signal.aborted) return EXIT.ok;
     await wait(typeof every === 'number' ? every : MINUTE, undefined, { signal: context.signal }).catch(() => undefined);
   }
   return EXIT.interrupted;
@@ -76,7 +77,7 @@ class Watch {
     this.#memory = memory ?? new Map();
   }
 
-  /** Look once, and take in who may be. What goes wrong is told, and ends nothing. */
+  /** Look once, and take in who may be. What goes wrong is told, and ends nothing but a single look. */
   async look(): Promise<void> {
     const kept: Session[] = [];
     try {
@@ -99,10 +100,10 @@ class Watch {
       }
       await inParallel(wanted, parallelOf(this.#invocation), ({ row, host }) => this.#adopt(row, host, sponsor));
     } catch (error) {
-      if (!isFault(error)) throw error;
+      if (!isFault(error) || this.#invocation.flag('once')) throw error;
       if (!this.#context.signal.aborted) this.#say('appliance', null, 'waits', `cannot do its work: ${error.message}`);
     } finally {
-      writeMemory(this.#path, this.#memory);
+      if (!this.#invocation.flag('dryRun')) writeMemory(this.#path, this.#memory);
       for (const session of kept) await session.close();
     }
   }

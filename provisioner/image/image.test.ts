@@ -11,7 +11,7 @@ import { baseKey, writeTree } from './base.ts';
 import { copyToFat, layOutDisk } from './disk-layout.ts';
 import { openImage } from './open-image.ts';
 import { fatOf, partitionsOf, rootOf } from './partitions.ts';
-import { personalise, userData } from './personalise.ts';
+import { imageKindOf, machineOf, personalise, userData } from './personalise.ts';
 import { publish, sha256Of } from './publish.ts';
 import { findRecipes, type Recipe } from './recipes.ts';
 import { useTool } from './tools.ts';
@@ -148,6 +148,13 @@ describe.skipIf(missing.length > 0)(`a card${skipped}`, () => {
       network: { wifis: { wlan0: { 'access-points': { 'My "Wi-Fi"': { password: '0123456789' } } } } },
     });
     expect(parse(userData({}))).not.toHaveProperty('enable_ssh');
+  });
+
+  it('of the 32-bit Raspberry Pi OS is refused; that of the 64-bit one is known for what it is', async () => {
+    const files = { 'user-data': '', 'meta-data': '', 'config.txt': '', 'kernel8.img': '' };
+    await expect(personalise(await smallDisk('armhf', { ...files, 'kernel7.img': '' }), seed, noAgent)).rejects.toThrow('a 32-bit system');
+    const disk = await smallDisk('arm64', files);
+    expect([await imageKindOf(disk), await machineOf(disk)]).toEqual(['cloud-init', 'Raspberry Pi']);
   });
 
   it('of an image that can be told nothing is refused with what to do', async () => {

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { Fault } from '#core/errors/fault.ts';
+import type { CardMachine } from '#provisioner/seed/silent-cards.ts';
 import type { Seed } from '#provisioner/seed/seed.ts';
 import { SEED_NAME } from '#provisioner/seed/seed.ts';
 import { fatOf, partitionsOf } from './partitions.ts';
@@ -21,12 +22,26 @@ const AGENT_NAME = 'robonet.gz';
 
 /** Look at the start partition of a disk. */
 export async function imageKindOf(disk: string): Promise<ImageKind> {
-  const names = (await useTool(['mdir', '-b', '-i', fatOf(disk, (await partitionsOf(disk)).fatAt), '::/'])).toLowerCase().split('\n');
+  const names = await namesOn(disk);
   if (names.includes(`::/${SEED_NAME}`)) return 'robonet';
+  // Only the 32-bit Raspberry Pi OS brings these kernels; it has the 64-bit one as well.
+  if (names.some((name) => /^::\/kernel(7l?)?\.img$/.test(name)))
+    throw new Fault('RN-PROV-073', 'the image is a 32-bit system, on which the agent does not run', {
+      next: 'Take the 64-bit Raspberry Pi OS, or `provision image raspberry-pi`; either needs a Pi 3, a Zero 2 W or newer.',
+    });
   if (names.includes('::/user-data') && names.includes('::/meta-data')) return 'cloud-init';
   throw new Fault('RN-PROV-073', 'the image can be told nothing: it is neither one of ours nor one with cloud-init', {
     next: 'Use an image of `provision image`, or Raspberry Pi OS from November 2025 on; others join by `provision HOST` once they run.',
   });
+}
+
+/** What starts from a disk, in the words of a person. */
+export async function machineOf(disk: string): Promise<CardMachine> {
+  return (await namesOn(disk)).includes('::/config.txt') ? 'Raspberry Pi' : 'PC';
+}
+
+async function namesOn(disk: string): Promise<readonly string[]> {
+  return (await useTool(['mdir', '-b', '-i', fatOf(disk, (await partitionsOf(disk)).fatAt), '::/'])).toLowerCase().split('\n');
 }
 
 /** Put the seed onto a disk. `agent` is asked for only where the system has none. */

@@ -9,6 +9,7 @@ import type { ProgramSpec } from '#core/node/command-line/verb.ts';
 import { program as provisionProgram } from '#provisioner/commands/program.ts';
 import { packagedExecutablePath, packagedUnitPath } from '#provisioner/plan/paths.ts';
 import { unitText } from '#provisioner/plan/unit.ts';
+import { applianceUnit, PACKAGED_APPLIANCE } from '#provisioner/watch/unit.ts';
 import { inputKey, type Made, madeFrom } from '#scripts/executable/stamp.ts';
 import { type DebianPackage, type PackageFile, writeDebianPackage } from './debian-package.ts';
 import { MANUAL_SECTION, manPage, type PageFrame } from './man-page.ts';
@@ -65,9 +66,7 @@ const PLANS: readonly Plan[] = [
         'make members of a roboNet mesh out of machines on the LAN\nFinds machines that run nothing of ours, logs in over SSH, installs the agent, and lets a\nmember invite each of them. Builds images, and cards that join by themselves. Can undo it all.',
       ],
     ],
-    files: new Map([
-      ['usr/lib/systemd/system/robonet-colonize.service', { from: { path: join(import.meta.dirname, 'robonet-provision/robonet-colonize.service') } }],
-    ]),
+    files: new Map([[PACKAGED_APPLIANCE.unit.slice(1), { from: { text: applianceUnit(PACKAGED_APPLIANCE.executable) } }]]),
     scripts: ['postinst', 'prerm', 'postrm'],
     page: {
       files: [

@@ -26,9 +26,14 @@ export async function cutWhileUpdating(
   await publisher.publish('next.gz', [[agent.build, NEXT]]);
   const files = ['next.gz', 'next.gz.minisig', 'release.pub'].map((name) => `${FOLDER}/${machine.arch}/${name}`);
   await laptop.check(['scp', '-q', ...OPTIONS, ...files, `root@${address}:/root/`], { timeoutMs: withinMs });
-  const script = 'robonet update --file next.gz --key release.pub & until [ -e /var/lib/robonet/trial ]; do kill -0 $! || exit; sleep 0.5; done; echo on trial; wait';
+  const script =
+    'robonet update --file next.gz --key release.pub & until [ -e /var/lib/robonet/trial ]; do kill -0 $! || exit; sleep 0.5; done; echo on trial; wait';
   const updating = await laptop.start(onBoard(address, script), { timeoutMs: withinMs });
-  await waitFor('the release is on trial', { withinMs, evidence: () => updating.stderr() + machine.evidence() }, () => updating.stdout().includes('on trial') || updating.child.exitCode !== null);
+  await waitFor(
+    'the release is on trial',
+    { withinMs, evidence: () => updating.stderr() + machine.evidence() },
+    () => updating.stdout().includes('on trial') || updating.child.exitCode !== null,
+  );
   if (!updating.stdout().includes('on trial')) throw new Error(`the update ended before its trial: ${updating.stderr()}`);
   await machine.powerCut();
   updating.child.kill('SIGKILL');

@@ -88,6 +88,9 @@ test('PHYS-01 a board joins by itself, the mesh of its invitation and no other, 
   expect((await robonetOk<{ readonly signs: string }>(lan.host('laptop'), ['blink', 'attic-pi'])).signs).toContain('its screen says so');
   expect(await board.readFile('/run/robonet/issue')).toContain('HERE I AM');
   expect((await statusOf(lan.host('neighbour'))).nodes).toHaveLength(1);
+  // The other card starts nowhere, as in a machine of another kind: the mesh says so for it.
+  expect(await robonetOk(lan.host('laptop'), ['requests'])).toMatchObject({ cards: [{ name: 'barn-pi' }] });
+  expect(await lan.host('laptop').check(['robonet', 'requests'])).toMatch(/barn-pi {2}starts only a 64-bit PC.*another kind of machine/);
 });
 
 test('PHYS-01 a board whose invitation came too late is pending within 60 s: why, model, RAM, MAC, and the phrase of its own console', async () => {
@@ -175,7 +178,9 @@ test('PHYS-01 a foreign mesh answers first, at the address in the invitation: th
   const seed = seedText({ name: 'late-pi', invitation: await invite(own), ssh_key });
   await giveAddressAway(own, foreign, '10.77.0.241');
   const board = await plugIn('late', seed);
-  await waitFor('its screen says so', { withinMs: WITHIN_MS, evidence: lan.evidence }, async () => FOREIGN_ANSWERED.test(await board.readFile('/run/robonet/issue')));
+  await waitFor('its screen says so', { withinMs: WITHIN_MS, evidence: lan.evidence }, async () =>
+    FOREIGN_ANSWERED.test(await board.readFile('/run/robonet/issue')),
+  );
   await own.replug();
   await waitForMembers(own, ['neighbour', 'late-pi'], lan.evidence, WITHIN_MS);
   const { nodes, requests } = await statusOf(foreign);

@@ -43,6 +43,9 @@ export const decisionDocuments = {
     requests: z.array(request).describe('machines'),
     approvals: z.array(command).describe('commands that wait for approval or are being carried out'),
     pending: z.array(pending).describe('boards in sight that want in and have not asked'),
+    cards: z
+      .array(z.strictObject({ tokenId: text, name: text.nullable(), text: text.describe('which machine it is for, and what silence may mean') }))
+      .describe('cards with an open invitation, whose boards were not heard of'),
   }).describe('`requests`'),
   approved: documentOf('approved', { request }).describe('`approve FINGERPRINT`'),
   denied: documentOf('denied', { request }).describe('`deny FINGERPRINT`'),

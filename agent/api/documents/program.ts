@@ -28,7 +28,13 @@ export const programDocuments = {
     steps: z.array(text).optional(),
     running: flag.optional(),
     changed: flag.optional(),
-  }).describe('`agent install`, `uninstall`, `start`, `stop`'),
+  }).describe('`agent install`, `uninstall`, `start`, `stop`; `colonize on`, `off`'),
+  colonize: documentOf('colonize', {
+    nodes: z.array(name).describe('members that are online and have the role'),
+    here: z.enum(['on', 'off', 'failing']).describe('`failing`: switched on, and its service does not run'),
+    options: text.nullable().describe('what `provision --watch` is given here'),
+    reports: z.array(text).describe('the last things that it said here, oldest first'),
+  }).describe('`colonize`'),
   'dry-run': documentOf('dry-run', { would: z.array(text) }).describe('every verb with `--dry-run`'),
   codes: documentOf('codes', { codes: z.array(z.strictObject({ code: text, title: text })) }).describe('`explain`'),
   explanation: documentOf('explanation', {

@@ -235,4 +235,12 @@ export const agentFaults = {
     retry: 'never',
     exit: EXIT.badInput,
   },
+  'RN-AGENT-042': {
+    title: 'this node cannot take the colonize role',
+    why: 'The role is `provision --watch` as a service: it takes systemd, the program `provision`, and options with which a first look at the LAN succeeds.',
+    effect: 'Nothing was changed.',
+    next: 'Correct what the message names; `provision --help` has the options.',
+    retry: 'never',
+    exit: EXIT.failed,
+  },
 } as const satisfies Record<string, FaultEntry>;

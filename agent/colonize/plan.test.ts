@@ -1,0 +1,25 @@
+/** The role beside the Debian package, and what is never written for systemd; test/lan/appliance.test.ts has it at work. */
+import { expect, test } from 'vitest';
+import { describeStep } from '#agent/service/plan.ts';
+import { type ApplianceFacts, OWN_UNIT_PATH, planOff, planOn } from './plan.ts';
+
+const PROVISION = '/usr/bin/provision';
+const off: ApplianceFacts = { ownUnit: null, options: null, isPackaged: true, isEnabled: false, isActive: false };
+const on: ApplianceFacts = { ...off, options: `OPTIONS="--maker 'Raspberry Pi'"\n`, isEnabled: true, isActive: true };
+const words = ['--maker', 'Raspberry Pi'];
+
+test('the unit of the package is used as it is, and takes over from one of ours', () => {
+  expect(planOn(off, PROVISION, words).filter(({ kind }) => kind !== 'systemctl')).toMatchObject([{ text: on.options }]);
+  expect(planOn({ ...on, ownUnit: 'ours' }, PROVISION, words)[0]).toEqual({ kind: 'remove-file', path: OWN_UNIT_PATH });
+  expect(planOff(on).map(describeStep)).toEqual(['run systemctl disable --now robonet-colonize.service', 'remove /etc/default/robonet-colonize']);
+});
+
+test('nothing is done twice; other options, or a service that has ended, start it anew', () => {
+  expect([planOn(on, PROVISION, words), planOff(off)]).toEqual([[], []]);
+  for (const steps of [planOn(on, PROVISION, []), planOn({ ...on, isActive: false }, PROVISION, words)])
+    expect(steps.map(describeStep).at(-1)).toBe('run systemctl restart robonet-colonize.service');
+});
+
+test.each(['', 'a\nLD_PRELOAD=x', 'a"', "a'", '$HOME', 'a\\'])('%j is no word for a service', (word) => {
+  expect(() => planOn(off, PROVISION, [word])).toThrow('cannot be given to a service');
+});

@@ -1,0 +1,48 @@
+/** Switching the role on and off, as steps that can be printed before they are done; none for a machine that is as wanted. Pure. */
+import { type ServiceStep, systemctl } from '#agent/service/plan.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { APPLIANCE_OPTIONS_PATH, APPLIANCE_UNIT_NAME, applianceUnit, PACKAGED_APPLIANCE } from '#provisioner/watch/unit.ts';
+
+/** Where the unit is written for a `provision` that came without one. */
+export const OWN_UNIT_PATH = `/etc/systemd/system/${APPLIANCE_UNIT_NAME}`;
+
+/** What is on the machine now. */
+export interface ApplianceFacts {
+  /** Texts of the unit that we wrote and of the file with options; null for none. */
+  readonly ownUnit: string | null;
+  readonly options: string | null;
+  /** The Debian package has brought a unit. */
+  readonly isPackaged: boolean;
+  readonly isEnabled: boolean;
+  readonly isActive: boolean;
+}
+
+/** Steps to "watches with these options, now and at every boot". */
+export function planOn(facts: ApplianceFacts, executable: string, words: readonly string[]): readonly ServiceStep[] {
+  const text = `OPTIONS="${words.map(quoted).join(' ')}"\n`;
+  const steps = [...unitSteps(facts, facts.isPackaged && executable === PACKAGED_APPLIANCE.executable ? null : applianceUnit(executable))];
+  if (facts.options !== text) steps.push({ kind: 'write-unit', path: APPLIANCE_OPTIONS_PATH, text });
+  if (steps.length === 0 && facts.isEnabled && facts.isActive) return [];
+  return [...steps, systemctl('reenable', APPLIANCE_UNIT_NAME), systemctl('restart', APPLIANCE_UNIT_NAME)];
+}
+
+/** Steps to "as before". What the appliance remembers stays, and so do the keys that it holds in escrow. */
+export function planOff(facts: ApplianceFacts): readonly ServiceStep[] {
+  return [
+    ...(facts.isEnabled || facts.isActive ? [systemctl('disable', '--now', APPLIANCE_UNIT_NAME)] : []),
+    ...(facts.options === null ? [] : [{ kind: 'remove-file', path: APPLIANCE_OPTIONS_PATH } as const]),
+    ...unitSteps(facts, null),
+  ];
+}
+
+function unitSteps({ ownUnit }: ApplianceFacts, text: string | null): readonly ServiceStep[] {
+  if (ownUnit === text) return [];
+  return [text === null ? { kind: 'remove-file', path: OWN_UNIT_PATH } : { kind: 'write-unit', path: OWN_UNIT_PATH, text }, systemctl('daemon-reload')];
+}
+
+/** systemd reads the file, and then takes the value apart: what either would change is refused. */
+function quoted(word: string): string {
+  if (word === '' || /["'`$\\\p{Cc}]/u.test(word))
+    throw new Fault('RN-AGENT-042', `${JSON.stringify(word)} cannot be given to a service: it is empty, or has a quote, $, \\ or a control character`);
+  return word.includes(' ') ? `'${word}'` : word;
+}

@@ -1,0 +1,31 @@
+/**
+ * A card in a machine of another kind, or one that was not written to its end, starts nothing that could speak on the LAN. So the mesh speaks for it: the label of its
+ * invitation says what it was made for. Pure.
+ */
+import type { InvitationShown } from '#mesh/swarm/views.ts';
+
+const STARTS = { 'Raspberry Pi': 'a Raspberry Pi 3, Zero 2 W or newer (arm64)', PC: 'a 64-bit PC (amd64)' } as const;
+
+export type CardMachine = keyof typeof STARTS;
+
+/** A card of which nothing was heard. */
+export interface SilentCard {
+  readonly tokenId: string;
+  readonly name: string | null;
+  readonly text: string;
+}
+
+/** The label of a card's invitation; the name comes last, because long labels are cut. */
+export function cardLabel(machine: CardMachine, name: string | undefined): string {
+  return `${machine} card${name === undefined ? '' : ` for ${name}`}`;
+}
+
+/** Open invitations of cards, but for boards that were `heard` and speak for themselves. */
+export function silentCards(invitations: readonly InvitationShown[], heard: readonly string[]): readonly SilentCard[] {
+  return invitations.flatMap(({ tokenId, label, standing }) => {
+    const [, machine, name = null] = /^(.+?) card(?: for (.+))?$/.exec(label ?? '') ?? [];
+    const starts = Object.entries(STARTS).find(([each]) => each === machine)?.[1];
+    if (standing !== 'open' || starts === undefined || (name !== null && heard.includes(name))) return [];
+    return [{ tokenId, name, text: `starts only ${starts}. If it is switched on: it is in another kind of machine, badly written, or without network` }];
+  });
+}
