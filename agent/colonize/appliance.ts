@@ -2,6 +2,7 @@
 import { execFile, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import * as z from 'zod';
+import { UNIT_NAME } from '#agent/paths.ts';
 import { hasSystemd } from '#agent/service/service.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';
@@ -23,12 +24,14 @@ export function applianceFacts(): ApplianceFacts {
   return { ownUnit, options: textAt(APPLIANCE_OPTIONS_PATH), isPackaged, isEnabled: holds('is-enabled'), isActive: holds('is-active') };
 }
 
-/** The `provision` that a service can run; a fault where either cannot be. */
+/** The `provision` that a service can run; a fault where there is none, or the role would not last. */
 export function findProvision(): string {
   if (!hasSystemd())
     throw new Fault('RN-AGENT-042', 'there is no systemd here that would keep it running', {
       next: 'Run `provision --watch` by what starts programs on this machine.',
     });
+  if (spawnSync('systemctl', ['is-enabled', UNIT_NAME], { timeout: ANSWER_MS }).status !== 0)
+    throw new Fault('RN-AGENT-042', 'the agent itself would not come back after a restart', { next: 'Run `sudo robonet agent install` first.' });
   const found = PLACES.find((path) => existsSync(path));
   if (found !== undefined) return found;
   throw new Fault('RN-AGENT-042', `there is neither ${PLACES.join(' nor ')}`, {

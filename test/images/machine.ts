@@ -149,6 +149,8 @@ export class Machine {
     ] as const)
       await useTool(['mcopy', '-n', '-i', partition, `::/${name}`, join(this.#folder, file)]);
     const line = (await text('cmdline.txt')).trim().replaceAll(/console=ttyS1\S*/g, 'console=ttyAMA0');
-    return ['-kernel', join(this.#folder, 'kernel'), '-initrd', join(this.#folder, 'initrd'), '-append', line];
+    // On a busy machine the emulated one finds its serial line later than systemd waits for it, and would show nothing.
+    const patience = 'systemd.default_device_timeout_sec=900';
+    return ['-kernel', join(this.#folder, 'kernel'), '-initrd', join(this.#folder, 'initrd'), '-append', `${line} ${patience}`];
   }
 }

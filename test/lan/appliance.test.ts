@@ -30,6 +30,7 @@ const lan = useLan(
   ],
   async () => {
     await found(lan.host('laptop'));
+    await robonetOk(lan.host('shelf'), ['agent', 'install']);
     await adopt(lan.host('laptop'), [lan.host('shelf')]);
   },
 );
