@@ -99,7 +99,11 @@ export class Newcomer {
   }
 
   async #while(condition: () => boolean): Promise<void> {
-    while (!this.#stopped.signal.aborted && condition()) await this.#pause(LOOK_MS);
+    while (!this.#stopped.signal.aborted && condition()) {
+      // No event tells of the way into a lobby, or out of it.
+      this.#options.onChange();
+      await this.#pause(LOOK_MS);
+    }
   }
 
   #pause(ms: Millis): Promise<void> {

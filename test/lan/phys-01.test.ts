@@ -106,10 +106,11 @@ test('PHYS-01 a board whose invitation came too late is pending within 60 s: why
   const console = await board.readFile('/run/robonet/issue');
   expect(console).toContain(`roboNet  shed-pi  ${row.value.fingerprint}`);
   expect(console).toContain('PENDING  its invitation is of no use');
-  const seen = (await scan(lan.host('laptop'))).hosts.find(({ name }) => name === 'shed-pi');
+  const { value: seen } = await waitFor('it says that it waits', { withinMs: WITHIN_MS, evidence: lan.evidence }, async () =>
+ (await scan(lan.host('laptop'))).hosts.find(({ name, because }) => name === 'shed-pi' && because.startsWith('waits for approval')));
   expect(seen).toMatchObject({ standing: 'pending', mac: board.card.mac });
-  expect(seen?.because).toContain(row.value.fingerprint);
-  expect(seen?.because).toMatch(/Raspberry Pi 4.*, [\d.]+ GiB, ([0-9a-f]{2}:){5}/);
+  expect(seen.because).toContain(row.value.fingerprint);
+  expect(seen.because).toMatch(/Raspberry Pi 4.*, [\d.]+ GiB, ([0-9a-f]{2}:){5}/);
   await robonetOk(lan.host('laptop'), ['approve', row.value.fingerprint]);
   await waitForMembers(lan.host('laptop'), ['laptop', 'attic-pi', 'shed-pi'], lan.evidence);
 });
