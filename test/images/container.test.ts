@@ -67,7 +67,15 @@ test.each(CONTAINER_ARCHITECTURES)(
   async (architecture, arch) => {
     const laptop = lan.host('laptop');
     await podman('import', `--arch=${architecture}`, await containerBase(architecture), BASE);
-    await podman('build', '--pull-never', '--layers=false', '--network=none', '--format=docker', `--platform=linux/${architecture}`, ...(await documented('build')));
+    await podman(
+      'build',
+      '--pull-never',
+      '--layers=false',
+      '--network=none',
+      '--format=docker',
+      `--platform=linux/${architecture}`,
+      ...(await documented('build')),
+    );
     const [whole = NaN, base = NaN] = (await podman('image', 'inspect', '--format={{.Size}}', 'robonet-agent', BASE)).split('\n').map(Number);
     expect(whole - base - (await stat(robonetProgram(arch))).size).toBeLessThan(1_000_000);
     const { name, fingerprint } = (await start()).self;

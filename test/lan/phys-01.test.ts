@@ -107,7 +107,8 @@ test('PHYS-01 a board whose invitation came too late is pending within 60 s: why
   expect(console).toContain(`roboNet  shed-pi  ${row.value.fingerprint}`);
   expect(console).toContain('PENDING  its invitation is of no use');
   const { value: seen } = await waitFor('it says that it waits', { withinMs: WITHIN_MS, evidence: lan.evidence }, async () =>
- (await scan(lan.host('laptop'))).hosts.find(({ name, because }) => name === 'shed-pi' && because.startsWith('waits for approval')));
+    (await scan(lan.host('laptop'))).hosts.find(({ name, because }) => name === 'shed-pi' && because.startsWith('waits for approval')),
+  );
   expect(seen).toMatchObject({ standing: 'pending', mac: board.card.mac });
   expect(seen.because).toContain(row.value.fingerprint);
   expect(seen.because).toMatch(/Raspberry Pi 4.*, [\d.]+ GiB, ([0-9a-f]{2}:){5}/);
