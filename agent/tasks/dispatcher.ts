@@ -52,6 +52,8 @@ export class Dispatcher {
   readonly #askers = new Map<string, Asker>();
   /** Why nothing more is heard of a task. */
   readonly #lost = new Map<string, string>();
+  /** The node that has lost a task last. It is tried after all others: on a bad line it would lose it again. */
+  readonly #lostBy = new WeakMap<Task, string>();
   /** What somebody has cancelled, and how it ends where its node is lost before it has told the end. */
   readonly #recalled = new WeakMap<Task, Parameters<Task['end']>[0]>();
   #timer: NodeJS.Timeout | undefined;
@@ -193,7 +195,8 @@ export class Dispatcher {
     try {
       const choice = await this.#parts.launcher.place(wish, order.command);
       let isFull = false;
-      for (const { node } of choice.ranked) {
+      const lostBy = this.#lostBy.get(task);
+      for (const { node } of choice.ranked.toSorted((a, b) => Number(a.node.aid === lostBy) - Number(b.node.aid === lostBy))) {
         if ((node.busyPercent ?? 0) >= LIMITS.fullPercent) {
           isFull = true;
           continue;
@@ -292,6 +295,7 @@ export class Dispatcher {
     const untold = this.#recalled.get(task);
     if (untold !== undefined) return task.end(untold);
     if (event.kind === 'unknown') return giveUp(task, this.#lost.get(event.id) ?? `${node} is gone, and so are all that had it before`);
+    this.#lostBy.set(task, event.node);
     task.move({ state: 'waiting', node: this.#parts.peers.self, attempt: event.attempt });
     const text = `${node} is gone: '${printable(task.view.command.join(' ')).slice(0, 100)}' begins again elsewhere`;
     this.#parts.peers.mesh.record({ code: 'TASK_AGAIN', severity: 'notice', text, data: { task: event.id, node: event.node, attempt: event.attempt } });

@@ -382,6 +382,20 @@ describe('a node that is lost while it runs something', () => {
     },
   );
 
+  it('does not get back what it has lost while another can do it, though it is there again and preferred (K-18, MESH-07)', async () => {
+    const command = ['sh', '-c', `echo x >> ${folder}/moved; [ $(wc -l < ${folder}/moved) = 2 ] || exec sleep 60`];
+    const { task } = await at('attic').run({ ...order, prefers: 'cores=4', repeatable: true, command });
+    expect(task!.node.name).toBe('cellar');
+    await expect.poll(() => existsSync(join(folder, 'moved')), { timeout: 8_000 }).toBe(true);
+    // Who asked misses the loss, and hears of it from a node that takes work again.
+    await at('attic').close();
+    await at('cellar').close();
+    open('cellar');
+    open('attic');
+    const { state, node } = await outcome(at('attic'), task!.id);
+    expect([state, node === 'cellar']).toEqual(['done', false]);
+  });
+
   it('has what may be repeated begun again elsewhere; back again, it stops, and its result is refused (K-18)', async () => {
     const { task } = await at('attic').run({
       ...order,
