@@ -164,3 +164,10 @@ describe('a certified decision', () => {
     expect(again.registry.removed.get(aidText(aidOf('dee')))?.bar?.reason).toBe('gone');
   });
 });
+
+test('C-62: a leader gets no voter into quarantine by writing it down as a learner first', () => {
+  const mesh = meshWithGuest(THREE);
+  const suspend = (name: string): string => mesh.decide({ kind: 'suspend', aid: aidOf(name), other: aidOf('eve'), tokenId: bytesFor('token', 8) });
+  mesh.vote(['ada', 'bob'], ['cy']);
+  expect([suspend('cy'), suspend('dee')]).toEqual(['void: a voter is not suspended', 'suspended']);
+});

@@ -6,9 +6,9 @@
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { Millis } from '#core/time/time.ts';
 import { applyDecision, applyEntry, type EntryEffect, foundRegistry } from '#mesh/admission/apply-entry.ts';
-import { decodeChange } from '#mesh/admission/entries.ts';
+import { decodeChange, type LedgerChange } from '#mesh/admission/entries.ts';
 import type { Mesh } from '#mesh/admission/genesis.ts';
-import { type Registry, votersOf, withVoters } from '#mesh/admission/registry.ts';
+import { effectiveRole, type Registry, votersOf, withVoters } from '#mesh/admission/registry.ts';
 import { applyApproval, type ApprovalEffect } from '#mesh/approvals/apply.ts';
 import { operationOf } from '#mesh/approvals/catalogue.ts';
 import type { Electorate } from '#mesh/approvals/electorate.ts';
@@ -109,12 +109,18 @@ interface Carried<Effect> {
 /** What the entry says by itself: nothing, where it takes approval and there is more than one to give it. */
 function applyOwn(crypto: CryptoPort, ledger: Ledger, entry: LedgerEntry): Carried<EntryEffect> {
   const { registry, voices } = ledger;
-  const change = voices.heard.size > 1 ? decodeChange(entry.kind, entry.body) : undefined;
-  const operation = change === undefined ? null : governedAs(change);
+  const change = voices.granted.size > 1 ? decodeChange(entry.kind, entry.body) : undefined;
+  const refused = (kind: LedgerChange['kind'], why: string): Carried<EntryEffect> => ({
+    ledger: { ...ledger, registry: { ...registry, index: entry.index } },
+    effect: { kind: 'void', change: kind, why },
+  });
+  // By the vote that was approved, not by the configuration: that a leader writes alone (C-62).
+  if (change?.kind === 'suspend' && voices.granted.has(aidText(change.aid))) return refused(change.kind, 'a voter is not suspended');
+  const operation = change === undefined || voices.heard.size <= 1 ? null : governedAs(change);
   if (change !== undefined && operation !== null) {
     const voters = electorateOf(ledger).voters.length;
     const why = `it takes the approval of ${approvalsFor(undefined, voters) ?? 2} of ${voters} voters (${operation}), and came without`;
-    return { ledger: { ...ledger, registry: { ...registry, index: entry.index } }, effect: { kind: 'void', change: change.kind, why } };
+    return refused(change.kind, why);
   }
   const applied = applyEntry(crypto, registry, entry);
   const config = entry.kind === ENTRY_KINDS.config ? decodeConfiguration(entry.body) : undefined;
@@ -131,6 +137,9 @@ function applyOwn(crypto: CryptoPort, ledger: Ledger, entry: LedgerEntry): Carri
 function carryOut(crypto: CryptoPort, ledger: Ledger, { order }: RequestState, entry: LedgerEntry): Carried<EntryEffect | null> {
   const names = order.targets.map(aidText);
   if (order.operation === 'voter-add') {
+    // It may have got there while the request waited (C-62).
+    const held = names.flatMap((text) => ledger.registry.members.get(text) ?? []).find((member) => effectiveRole(member) === 'quarantine');
+    if (held !== undefined) return { ledger, effect: { kind: 'void', change: 'setting', why: `${held.name} is in quarantine, where nobody gets a vote` } };
     const voters: readonly AidText[] = votersOf(ledger.registry).map(({ text }) => text);
     return { ledger: { ...ledger, voices: grantVoices(ledger.voices, names, voters, isSpecialVote(order.args)) }, effect: null };
   }

@@ -56,7 +56,13 @@ export class AdmissionDesk implements AdmissionDoor {
         role: 'member',
         hardware: null,
       },
-      { registry: mesh.registry, lobby: this.#core.lobby, now: this.#core.now, levelOf: (aid) => this.#core.levelOf(this.#core.peerOf(aid)) },
+      {
+        registry: mesh.registry,
+        lobby: this.#core.lobby,
+        now: this.#core.now,
+        // Who has been given a vote is not suspended any more (C-62).
+        levelOf: (aid) => (mesh.ledger.voices.granted.has(aidText(aid)) ? 2 : this.#core.levelOf(this.#core.peerOf(aid))),
+      },
     );
     switch (decision.kind) {
       case 'refuse': {
