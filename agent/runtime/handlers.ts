@@ -61,7 +61,7 @@ export function createHandlers(parts: HandlerParts): ApiHandlers {
     const interfacesUsed = presence.discovery.verdicts().filter((verdict) => verdict.used).length;
     return {
       ...status,
-      raft: raftOf(status),
+      raft: raftOf(status, { wall: Date.now(), leftMs: node.leaseMs() }),
       sandbox: SANDBOX,
       agent: agentView(parts, performance.now() - began),
       pending: status.state === 'member' ? boardsThatWait(presence.discovery.agents(), status.requests) : [],

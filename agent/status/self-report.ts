@@ -1,4 +1,5 @@
 /** What this node is in the mesh's consensus, and what it could run a plugin in (protocol.md §2.16). Pure. */
+import { type Millis, NEVER } from '#core/time/time.ts';
 import type { StatusView } from '#mesh/swarm/views.ts';
 
 /** The part of this node in the mesh's log. */
@@ -7,7 +8,7 @@ export interface RaftView {
   readonly role: 'leader' | 'follower' | 'learner';
   readonly term: number;
   readonly commitIndex: number;
-  /** When the leader's lease ends, by this node's wall clock; null where no lease is in use. A mesh with one voter needs none. */
+  /** When the leader's lease ends, by this node's wall clock; null where this node holds none. A mesh with one voter needs none. */
   readonly lease: number | null;
 }
 
@@ -24,8 +25,12 @@ export interface SandboxView {
 export const SANDBOX: SandboxView = { available: false, walls: [], reason: 'this release runs no plugins' };
 
 /** Null for a node that belongs to no mesh. */
-export function raftOf({ mesh, self }: Pick<StatusView, 'mesh' | 'self'>): RaftView | null {
+export function raftOf(
+  { mesh, self }: Pick<StatusView, 'mesh' | 'self'>,
+  lease: { readonly leftMs: Millis; readonly wall: Millis } | null = null,
+): RaftView | null {
   if (mesh === null) return null;
   const role = self.leader ? 'leader' : self.voter ? 'follower' : 'learner';
-  return { role, term: mesh.term, commitIndex: mesh.commitIndex, lease: null };
+  const ends = lease !== null && lease.leftMs > 0 && lease.leftMs < NEVER;
+  return { role, term: mesh.term, commitIndex: mesh.commitIndex, lease: ends ? Math.floor(lease.wall + lease.leftMs) : null };
 }

@@ -49,12 +49,14 @@ export class BorderKeeper {
   /** The voters for whom this was seen to last. */
   #seated = '';
   #toldAt: Millis = 0;
+  /** What has come since the lease was found missing; null while it is not. */
+  #held: BorderInput[] | null = null;
 
   constructor(port: BorderPort) {
     this.#port = port;
     this.seats = new SeatKeeper(port);
     this.#alarm = new Alarm(port.clock, {
-      wakeAt: () => this.#border?.wakeAt,
+      wakeAt: () => (this.#held === null ? this.#border?.wakeAt : undefined),
       stalled: () => undefined,
       jumped: () => undefined,
       ring: (now) => {
@@ -76,7 +78,8 @@ export class BorderKeeper {
     // Without an identity outside it does not matter who leads, and most turns of most nodes end here.
     if (sites === this.#seen.sites && (sites === null || !isOutside(sites))) return;
     const leads = this.#port.leads();
-    if (sites === this.#seen.sites && leads === this.#seen.leads) return;
+    const isBack = this.#held !== null && this.#port.hasLease();
+    if (sites === this.#seen.sites && leads === this.#seen.leads && !isBack) return;
     this.#seen = { sites, leads };
     if (!leads) this.#seated = '';
     else if (sites !== null && isOutside(sites)) this.#seat();
@@ -85,7 +88,9 @@ export class BorderKeeper {
     if (!isOpen) return this.close();
     if (leads && this.#border === null) this.#begin(sites);
     if (!leads && this.#border !== null) this.#end();
+    const held = isBack ? this.#release() : [];
     this.tellHome();
+    for (const input of held) this.#input(input);
     if (leads) this.#workAll(sites);
   }
 
@@ -138,6 +143,7 @@ export class BorderKeeper {
       listen: (address, accept) =>
         transport.listen(address, (connection) => {
           if (this.#border === null) this.#lead(connection);
+          else if ((this.#held?.length ?? 0) >= LIMITS.heldMax) connection.destroy();
           else accept(connection);
         }),
     };
@@ -183,7 +189,8 @@ export class BorderKeeper {
   }
 
   #end(): void {
-    this.#input({ kind: 'home', home: null });
+    for (const input of this.#release()) if (input.kind === 'accepted' || input.kind === 'connected') this.#pool?.close(input.connection, true);
+    this.#step({ kind: 'home', home: null });
     this.#border = null;
     this.#working.clear();
     this.#alarm.stop();
@@ -202,7 +209,31 @@ export class BorderKeeper {
     }
   }
 
+  // ---- under the lease (C-60) ----------------------------------------------------------------------------------------
+
+  /** Without a lease the border stands still. Its lines stay: mostly the next heartbeat brings the lease back. */
+  #mayAct(): boolean {
+    if (this.#held === null && !this.#port.hasLease()) this.#held = [];
+    return this.#held === null;
+  }
+
   #input(input: BorderInput): void {
+    if (this.#border === null) return;
+    if (this.#mayAct()) return this.#step(input);
+    // Both are told anew when it goes on.
+    if (input.kind === 'tick' || input.kind === 'home') return;
+    if (input.kind === 'received') this.#pool?.pause(input.connection, true);
+    this.#held?.push(input.kind === 'received' ? { ...input, bytes: new Uint8Array(input.bytes) } : input);
+  }
+
+  #release(): readonly BorderInput[] {
+    const held = this.#held ?? [];
+    this.#held = null;
+    for (const input of held) if (input.kind === 'received') this.#pool?.pause(input.connection, false);
+    return held;
+  }
+
+  #step(input: BorderInput): void {
     const border = this.#border;
     const pool = this.#pool;
     if (border === null || pool === null) return;
@@ -235,6 +266,7 @@ export class BorderKeeper {
     const site = parseAid(from);
     const { content } = letter;
     if (this.#working.has(key) || this.#working.size >= this.#port.nodes().length || site === undefined || content.kind !== 'ask') return;
+    if (!this.#mayAct()) return;
     this.#working.add(key);
     const job = this.jobs.get(content.job);
     const done =

@@ -24,6 +24,8 @@ export interface BorderPort {
   sites(): Sites | null;
   /** Whether this node is the gateway now. */
   leads(): boolean;
+  /** Whether no other one can be, by the clock of this very moment (C-60). */
+  hasLease(): boolean;
   nodes(): readonly NodeView[];
   mesh(): Pick<Home, 'name' | 'profile'> | null;
   /** This node's own identity and key, which never cross the border. */

@@ -166,6 +166,7 @@ class RunningNode implements MeshNode {
       port: borderPort ?? BORDER_PORT,
       sites: () => this.#swarm?.sites() ?? null,
       leads: () => this.#swarm?.leads ?? false,
+      hasLease: () => this.leaseMs() > 0,
       nodes: () => this.#swarm?.status().nodes ?? [],
       mesh: () => {
         const view = mesh();
@@ -227,6 +228,7 @@ class RunningNode implements MeshNode {
 
   async stop(): Promise<void> {
     if (!this.#running || this.#failed) return this.#close();
+    this.#input({ kind: 'give-way' });
     this.#input({ kind: 'stop' });
     this.#event('NODE_STOPPED', 'info', 'stops in an orderly way');
     this.#running = false;
@@ -520,6 +522,11 @@ class RunningNode implements MeshNode {
     const swarm = this.#swarm;
     if (swarm === null) throw new Fault('RN-MESH-032', 'the node is not running');
     return swarm.status();
+  }
+
+  leaseMs(): Millis {
+    // Not the present of the turn: the process may have stood still since that began.
+    return this.#clock.realDelay(this.#swarm?.leaseMs(this.#clock.now()) ?? 0);
   }
 
   linkedHost(aid: string): string | null {

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
 import { createMeshNode } from './create-mesh-node.ts';
 import type { MeshNode } from './mesh-node.ts';
 
@@ -58,4 +58,36 @@ test('a member asks the other mesh for a job; both see one peer, and nothing of 
   expect(view.sites).toHaveLength(1);
   expect(JSON.stringify(view.sites)).not.toContain('south');
   expect(JSON.stringify(await south.federation.view())).not.toMatch(/north|shed/);
+});
+
+test('C-60: a gateway without its lease takes no letter and begins no job; with the lease it goes on, over the same line', async () => {
+  const [north, south] = [await start('north', '127.0.1.1'), await start('south', '127.0.2.1')];
+  await north.found({ name: 'hill', admission: 'approve', trustProfile: 'lab' });
+  await south.found({ name: 'valley', admission: 'approve', trustProfile: 'lab' });
+  const [hill, valley] = [await north.federation.card([]), await south.federation.card([`127.0.2.1:${BORDER}`])];
+  await south.federation.add({ ...(await south.federation.read(hill)), exports: ['echo'] });
+  await north.federation.add({ ...(await north.federation.read(valley)), exports: [] });
+  const begun: number[] = [];
+  let mayEnd = false;
+  south.federation.offer('echo', async (body) => {
+    begun.push(...body);
+    await until(() => mayEnd, 40_000);
+    return body;
+  });
+  const ask = async (number: number): Promise<string> => north.federation.ask('valley', 'echo', Uint8Array.of(number));
+  const waiting = async (): Promise<number | undefined> => (await north.federation.view()).sites[0]?.waiting;
+  // One machine does one job at a time: the second waits in its log.
+  const ids = [await ask(1), await ask(2)];
+  await until(async () => begun.length === 1 && (await waiting()) === 0, 20_000);
+  // The only voter never loses it by itself; that leaders do is seen on the virtual LAN (MESH-05, MESH-07).
+  const lease = vi.spyOn(south, 'leaseMs').mockReturnValue(0);
+  mayEnd = true;
+  ids.push(await ask(3));
+  await new Promise((resolve) => setTimeout(resolve, 500));
+  expect([begun, await waiting(), north.federation.asked(ids[0]!).state]).toEqual([[1], 1, 'waiting']);
+  lease.mockRestore();
+  await south.invitations();
+  await until(() => ids.every((id) => north.federation.asked(id).state === 'done'), 20_000);
+  expect(begun).toEqual([1, 2, 3]);
+  expect(north.recentEvents(100).filter(({ code }) => code === 'SITE_UP')).toHaveLength(1);
 });

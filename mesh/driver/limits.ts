@@ -25,6 +25,8 @@ export const DRIVER_LIMITS = {
   dialMsMax: 4 * SECOND,
   /** Connections of other meshes that one machine leads to the gateway; more are closed. */
   ledMax: 32,
+  /** Arrivals that wait at a gateway for its lease; whoever knocks then is turned away, and dials again. */
+  heldMax: 128,
   /** What the machines of the mesh can do in all is summed again after so long. */
   summaryMs: 30 * SECOND,
   /** A voter was away when those who speak for the mesh had to change: it is tried again after so long. */

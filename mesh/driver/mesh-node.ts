@@ -62,6 +62,8 @@ export interface MeshNode {
   readonly port: number;
 
   status(): StatusView;
+  /** For how long nobody else can be leading: 0 without a lease, without end for the only voter. */
+  leaseMs(): Millis;
   /** The address at which the link with a member ends, as this node sees it and whatever the member says; null where there is none. */
   linkedHost(aid: string): string | null;
   /** Newest first, at most `limit`. */

@@ -121,7 +121,9 @@ export type SwarmInput =
   | { readonly kind: 'flush' }
   /** This node's key was rotated, durably: tell everybody; the run ends with it, the next one uses the new key. */
   | { readonly kind: 'rotated'; readonly event: SignedObject; /** Which rotation. */ readonly number: number }
-  | { readonly kind: 'stop' };
+  | { readonly kind: 'stop' }
+  /** Comes before a `stop` that was planned: a leader hands over (C-61). */
+  | { readonly kind: 'give-way' };
 
 /** A refusal as data; the driver throws it as a fault. */
 export interface Refusal {

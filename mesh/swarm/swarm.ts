@@ -6,6 +6,7 @@ import type { Shape } from '#core/msgpack/shape.ts';
 import { type Instant, type Millis, MINUTE } from '#core/time/time.ts';
 import type { StrangerGroup } from '#mesh/admission/stranger-watch.ts';
 import { packEntry } from '#mesh/consensus/entry-codec.ts';
+import type { MeshLog } from '#mesh/consensus/node/mesh-log.ts';
 import { packSnapshot } from '#mesh/consensus/snapshot/snapshot.ts';
 import type { Sites } from '#mesh/federation/sites.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
@@ -136,9 +137,19 @@ export class Swarm {
     return this.#core.mesh?.ledger.sites ?? null;
   }
 
-  /** Whether this node can decide at present: who can is the gateway, too. */
+  /** Whether this node can decide at present: the border is where that is so. */
   get leads(): boolean {
     return this.#core.mesh?.log.decides ?? false;
+  }
+
+  /** For how long this node may act alone for its mesh (C-60); 0 for not at all. */
+  leaseMs(now: Instant): Millis {
+    return this.#core.mesh?.log.leaseMs(now) ?? 0;
+  }
+
+  /** What is committed here, to look at; null without a mesh. Nothing is copied for it. */
+  get decided(): Pick<MeshLog, 'commitIndex' | 'storedIndex' | 'config' | 'entryAt'> | null {
+    return this.#core.mesh?.log ?? null;
   }
 
   /** The mesh's log as far as it is committed here, packed, the genesis or a snapshot first: what `auditLog` reads. */
@@ -235,6 +246,9 @@ export class Swarm {
         break;
       case 'rotated':
         this.#core.rooms.identities.announce(input.event, input.number);
+        break;
+      case 'give-way':
+        if (this.#core.mesh !== null) this.#core.rooms.ledger.onLog(this.#core.mesh.log.giveWay(now));
         break;
       case 'stop':
         this.#core.stopping = true;

@@ -54,6 +54,24 @@ describe('a mesh of several voters', () => {
       expect(meshView(node)).toMatchObject({ leader: meshView(second!).leader, term: meshView(second!).term, commitIndex: meshView(second!).commitIndex });
   });
 
+  test('C-61: a leader that is stopped in order has a successor at once', () => {
+    const world = new World(crypto);
+    const [leader, ...rest] = meshOfNodes(world, 3, 3);
+    world.run(2_000);
+    for (const kind of ['give-way', 'stop'] as const) world.input(leader!, { kind });
+    expect(world.runUntil(() => rest.some((node) => node.swarm!.leads), 5_000)).toBeLessThan(200);
+  });
+
+  test('C-61: nobody is told to stand who could not be elected without the leader', () => {
+    const world = new World(crypto);
+    const [leader, second] = meshOfNodes(world, 2, 2);
+    world.run(2_000);
+    const { term } = meshView(second!);
+    for (const kind of ['give-way', 'stop'] as const) world.input(leader!, { kind });
+    world.run(500);
+    expect(meshView(second!).term).toBe(term);
+  });
+
   test('C-37: what is asked of a leader that loses its power is carried out once, by the next one', () => {
     const world = new World(crypto);
     const nodes = meshOfNodes(world, 5, 3);

@@ -25,7 +25,7 @@ const raft = z.strictObject({
   role: z.enum(['leader', 'follower', 'learner']).describe('a learner follows the log without a vote'),
   term: count,
   commitIndex: count,
-  lease: wall.nullable().describe("end of the leader's lease; null where none is in use"),
+  lease: wall.nullable().describe("end of the leader's lease; null where this node holds none, or is the only voter and needs none"),
 });
 
 const sandbox = z.strictObject({

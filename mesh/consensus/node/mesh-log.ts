@@ -199,6 +199,16 @@ export class MeshLog {
     return this.#log.isRepeat(index);
   }
 
+  /** The committed entry that was proposed under a key. */
+  indexOf(key: ProposalKey): number | undefined {
+    return this.#log.proposals.indexOf(key);
+  }
+
+  /** What was proposed in an earlier term than this one, and is not committed, never will be (C-38). */
+  get committedTerm(): number {
+    return this.#log.end.term;
+  }
+
   /** Who votes and who learns, by the newest committed word. */
   get config(): Configuration {
     return this.#log.config;
@@ -232,6 +242,12 @@ export class MeshLog {
   /** Whether decisions are made here now: by the leader, or by the only voter, whose machine runs from its first one on. */
   get decides(): boolean {
     return this.#machine?.ready ?? this.#isOnlyVoter;
+  }
+
+  /** For how long nobody else can be leading (C-12): 0 without a lease, without end for the only voter. Ask again before every use. */
+  leaseMs(now: Instant): Millis {
+    if (this.#isOnlyVoter) return this.decides ? NEVER : 0;
+    return (this.#machine?.lease(now)?.until ?? now.mono) - now.mono;
   }
 
   /**
@@ -338,6 +354,12 @@ export class MeshLog {
     if (this.#machine !== null && !this.#leads && leader !== null && this.#linked.has(leader))
       this.#out.send.push({ to: leader, message: { kind: 'propose', term, proposal } });
     else this.#ask({ kind: 'propose', proposal, class: 'ordinary' }, proposal.key, now);
+    return this.#take();
+  }
+
+  /** This node is about to stop: where it leads, another one is told to stand (C-61). */
+  giveWay(now: Instant): LogOutput {
+    if (this.#leads) this.#run({ kind: 'give-way' }, now);
     return this.#take();
   }
 

@@ -36,6 +36,8 @@ export type ConsensusInput =
   /** Ask for the index up to which a read that began now must be applied. */
   | { readonly kind: 'read'; readonly id: number }
   | { readonly kind: 'transfer'; readonly to: ServerId }
+  /** The same to whoever is nearest, because this server is about to stop. */
+  | { readonly kind: 'give-way' }
   /** The only voter goes on in a later term: what it writes from here on counts before another history under its key. */
   | { readonly kind: 'begin-term' }
   | { readonly kind: 'storage'; readonly fullness: Fullness }

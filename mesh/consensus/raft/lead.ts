@@ -243,6 +243,14 @@ function endTransfer(node: RaftNode, leading: Leading): void {
   if (node.storage.fullness === 'full') stepDown(node, 'its disk is full');
 }
 
+/** Before a planned stop, where the others can elect without this server (C-61). */
+export function giveWay(node: RaftNode): void {
+  const { leading } = node;
+  if (leading === null || leading.transfer !== null) return;
+  const present = valuesOf(node, leading, node.config, 0, ({ heardAt }) => (node.now.mono - heardAt < node.timing.electionMsMin ? 1 : 0));
+  if (reachedBy(node.quorum, present) > 0) maybeTransferAway(node, leading);
+}
+
 /** A witness leads only until somebody else has everything (C-42). */
 function maybeYield(node: RaftNode, leading: Leading): void {
   if (!isWitness(node.config, node.self) || leading.transfer !== null || !isReady(node) || node.now.mono < leading.yieldAt) return;

@@ -9,7 +9,7 @@ import { applyCommitted } from './apply.ts';
 import { beginTerm, campaign, onOwnVote, onPreVoteReply, onPreVoteRequest, onVoteReply, onVoteRequest } from './election.ts';
 import { onAppendRequest, onTimeoutNow } from './follow.ts';
 import type { ConsensusInput, ConsensusOutput, HeldLease, Present } from './inputs.ts';
-import { caughtUp, isReady, leaseAt, maybeCommit, onAppendReply, onSnapshotReply, releaseReads, tickLeader } from './lead.ts';
+import { caughtUp, giveWay, isReady, leaseAt, maybeCommit, onAppendReply, onSnapshotReply, releaseReads, tickLeader } from './lead.ts';
 import type { ConsensusMessage } from './messages.ts';
 import { type ConsensusOptions, RaftNode, type Role } from './node.ts';
 import { onChange, onPropose, onRead, onTransfer } from './propose.ts';
@@ -137,6 +137,8 @@ export class ConsensusMachine {
         return onRead(node, input.id);
       case 'transfer':
         return onTransfer(node, input.to);
+      case 'give-way':
+        return giveWay(node);
       case 'begin-term':
         return beginTerm(node);
       case 'storage':
