@@ -98,6 +98,10 @@ export class DecisionDesk implements DecisionDoor {
     this.#borrowed = null;
   }
 
+  isWaiting(key: ProposalKey): boolean {
+    return this.#waiting.has(proposalText(key));
+  }
+
   #takeKey(): ProposalKey {
     const key = this.#borrowed ?? this.nextKey();
     this.#borrowed = null;

@@ -5,8 +5,7 @@
  */
 import { isFaultCode } from '#core/errors/fault.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
-import type { LogEntry, ProposalKey } from '#mesh/consensus/log.ts';
-import { proposalText } from '#mesh/consensus/raft/proposal-table.ts';
+import type { ProposalKey } from '#mesh/consensus/log.ts';
 import type { Session } from '#mesh/session/session.ts';
 import { TokenBucket } from '#mesh/session/token-bucket.ts';
 import { permits } from '#mesh/trust/permissions.ts';
@@ -27,8 +26,8 @@ interface Asked {
   readonly until: Millis;
   readonly key: ProposalKey;
   readonly term: number;
-  /** Whom, and our number of the call; null while nobody is asked. */
-  readonly call: { readonly to: string; readonly wireId: number } | null;
+  /** Whom, our number of the call, and whether one before it under this key is unanswered; null while nobody is asked. */
+  readonly call: { readonly to: string; readonly wireId: number; readonly isRepeat: boolean } | null;
   /** Somebody was asked, and no answer will come: what the log says counts. */
   readonly lost: boolean;
 }
@@ -88,7 +87,7 @@ export class ForwardDesk implements ForwardDoor {
     if (to === null || session == null || session.state !== 'open' || isOpen) return this.#retrySoon();
     const left = asked.until - this.#core.now.mono;
     const wireId = this.#core.calls.open(id, to, this.#core.now.mono, left);
-    this.#asked.set(id, { ...asked, term, call: { to, wireId }, lost: false });
+    this.#asked.set(id, { ...asked, term, call: { to, wireId, isRepeat: asked.lost }, lost: false });
     const body = encodeForwarded({ command: asked.command, key: asked.key, term });
     session.send({ kind: 'req', id: wireId, key: this.#core.entropy(16), method: COMMAND_VERB, timeoutMs: Math.ceil(left), body });
     this.#core.touched.add(session);
@@ -110,16 +109,21 @@ export class ForwardDesk implements ForwardDoor {
 
   #lose(id: number, asked: Asked): void {
     this.#asked.set(id, { ...asked, call: null, lost: true });
+    this.#consult(id);
     this.#retrySoon();
   }
 
-  /** The log tells what became of those whose answer is lost. */
-  onCommitted({ key, term, index }: LogEntry): void {
-    for (const [id, asked] of [...this.#asked]) {
-      if (!asked.lost) continue;
-      if (proposalText(asked.key) === proposalText(key)) this.#answer(id, { code: 'RN-MESH-038', text: `${asked.command.kind} was decided as entry ${index}` });
-      else if (term > asked.term) this.#asked.set(id, { ...asked, key: this.#core.rooms.decisions.nextKey(), term, lost: false });
-    }
+  onCommitted(): void {
+    for (const id of [...this.#asked.keys()]) this.#consult(id);
+  }
+
+  /** The log tells what became of one whose answer is lost; it may have known before the loss (C-63). */
+  #consult(id: number): void {
+    const [asked, log] = [this.#asked.get(id), this.#core.mesh?.log];
+    if (asked?.lost !== true || log === undefined) return;
+    const [index, term] = [log.indexOf(asked.key), log.committedTerm];
+    if (index !== undefined) this.#answer(id, decidedAs(asked.command, index));
+    else if (term > asked.term) this.#asked.set(id, { ...asked, key: this.#core.rooms.decisions.nextKey(), term, lost: false });
   }
 
   #answer(id: number, refusal: Refusal): void {
@@ -180,7 +184,9 @@ export class ForwardDesk implements ForwardDoor {
   onRefusal(id: number, code: string, text: string): boolean {
     const asked = this.#asked.get(id);
     if (asked === undefined) return false;
-    if (code === 'RN-MESH-023') this.#lose(id, asked);
+    // That a second call was turned away says nothing of the first one.
+    const isOpen = asked.call?.isRepeat === true && (code === 'RN-MESH-036' || code === 'RN-MESH-019');
+    if (code === 'RN-MESH-023' || isOpen) this.#lose(id, asked);
     else if (code === 'RN-MESH-036') {
       // Known to be not applied: the next leader is asked.
       this.#asked.set(id, { ...asked, key: this.#core.rooms.decisions.nextKey(), call: null, lost: false });
@@ -211,6 +217,10 @@ export class ForwardDesk implements ForwardDoor {
     const forwarded = readForwarded(body, peer.aid);
     if (forwarded === undefined) return refuse('RN-MESH-030', 'the command is not understood here; are both of one version?');
     const { command, key, term } = forwarded;
+    // Carried out again it would be answered with what the log does not have: another invitation, for one (C-63).
+    const index = mesh.log.indexOf(key);
+    if (index !== undefined) return refuse('RN-MESH-038', decidedAs(command, index).text);
+    if (decisions.isWaiting(key)) return refuse('RN-MESH-019', 'it was asked for before, and waits for a quorum');
     if (term !== mesh.log.term) return refuse('RN-MESH-036', 'another leader was elected meanwhile');
     if (!mesh.log.proposes) return refuse('RN-MESH-019', decisions.noLeaderWords(mesh));
     const id = this.#hear((reply) => {
@@ -232,4 +242,8 @@ export class ForwardDesk implements ForwardDoor {
     this.#inner.delete(reply.id);
     done?.(reply);
   }
+}
+
+function decidedAs({ kind }: GovernedCommand, index: number): Refusal {
+  return { code: 'RN-MESH-038', text: `${kind} was decided as entry ${index}` };
 }

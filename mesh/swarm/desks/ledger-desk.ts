@@ -90,7 +90,7 @@ export class LedgerDesk implements LedgerDoor {
       this.#core.rooms.approvals.onApproved(approvals);
       voters.onApproved(approvals);
       turns.onApproved(approvals);
-      forwards.onCommitted(sealed.entry);
+      forwards.onCommitted();
       if (capture) {
         const state = { form: LEDGER_FORM, state: encodeLedger(mesh.ledger) };
         this.onLog(mesh.log.captured(sealed.entry.index, state, outlives(mesh.ledger), this.#core.now));

@@ -37,6 +37,8 @@ export interface LedgerDoor {
 /** Getting something decided. */
 export interface DecisionDoor {
   nextKey(): ProposalKey;
+  /** Whether something was proposed here under this key, and is not settled. */
+  isWaiting(key: ProposalKey): boolean;
   /** Propose a decision; `done` hears why it was not taken, or nothing, at once where this node is the only voter. */
   commit(change: LedgerChange, done?: (failed: Refusal | undefined) => void): void;
   /** The same for who votes. */
@@ -65,7 +67,7 @@ export interface ForwardDoor {
   ask(command: GovernedCommand, mesh: MeshState, done: (reply: Reply) => void): void;
   /** Who leads, and in which term, may have changed. */
   onLeaderHeard(mesh: MeshState): void;
-  onCommitted(entry: LogEntry): void;
+  onCommitted(): void;
   /** What became of a call of ours; false where it was about something else. */
   onAnswer(id: number, body: Uint8Array): boolean;
   onRefusal(id: number, code: string, text: string): boolean;
