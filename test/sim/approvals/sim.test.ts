@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { KeyRegistry } from '../crypto/sim-crypto.ts';
 import { runApprovalsTrace } from './world.ts';
 
-/** A few seconds' worth; `node test/sim/approvals/run-traces.ts` runs as many as one wants. */
+/** A few seconds' worth; `npm run sim -- --world approvals` runs as many as one wants. */
 const TRACES = 40;
 
 describe('approvals in a mesh that goes wrong', () => {
