@@ -1,8 +1,10 @@
 /** All invariants of a trace; each has a file of its own. */
 import { allMeetAgain } from './all-meet-again.ts';
 import { breaksHaveCauses } from './breaks-have-causes.ts';
+import { capsHold } from './caps-hold.ts';
 import type { MakeChecker } from './checker.ts';
 import { clonesAreContested } from './clones-are-contested.ts';
+import { committedIsKept } from './committed-is-kept.ts';
 import { contestedMeansCopied } from './contested-means-copied.ts';
 import { convictionsAreTrue } from './convictions-are-true.ts';
 import { equivocationsAreProven } from './equivocations-are-proven.ts';
@@ -32,4 +34,6 @@ export const CHECKERS: readonly MakeChecker[] = [
   liarsGainNothing,
   trustSurvivesRotation,
   statesAgree,
+  committedIsKept,
+  capsHold,
 ];

@@ -20,6 +20,8 @@ export interface Checker {
   readonly name: string;
   /** A machine began a run. */
   onRun?(machine: Machine, how: 'started' | 'remembered'): string | undefined;
+  /** After every step of a machine: it has to be quick. */
+  onStep?(machine: Machine): string | undefined;
   /** Something that a machine shows may have changed. */
   onView?(machine: Machine, view: StatusView): string | undefined;
   /** After the healing: what is still missing. Asked again until nothing is, within a bound. */

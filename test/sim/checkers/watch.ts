@@ -16,11 +16,13 @@ export interface Violation {
 export class Watch {
   readonly #world: World;
   readonly #checkers: readonly Checker[];
+  readonly #stepwise: readonly Checker[];
   readonly #violations: Violation[];
 
   constructor(world: World, checkers: readonly Checker[], violations: Violation[]) {
     this.#world = world;
     this.#checkers = checkers;
+    this.#stepwise = checkers.filter((checker) => checker.onStep !== undefined);
     this.#violations = violations;
   }
 
@@ -30,6 +32,7 @@ export class Watch {
 
   /** Breaks, levels and standings are written down or told in the step in which they change. */
   onStep(machine: Machine, _input: unknown, effects: SwarmEffects): void {
+    for (const checker of this.#stepwise) this.#note(checker, checker.onStep?.(machine));
     if (effects.events.some(({ severity }) => severity !== 'info') || effects.persist.some(({ kind }) => kind === 'peer')) this.#look(machine);
   }
 

@@ -1,0 +1,15 @@
+/**
+ * Seven vote at most, and none of them is in quarantine (C-62); protocol.md §4.5 would allow max(1, ⌊(N − 1)/3⌋).
+ */
+import type { MakeChecker } from './checker.ts';
+
+const VOTERS_MAX = 7;
+
+export const capsHold: MakeChecker = () => ({
+  name: 'caps-hold',
+  onView(machine, { mesh, nodes }) {
+    if (mesh !== null && mesh.voters > VOTERS_MAX) return `${machine.name} counts ${mesh.voters} voters`;
+    const held = nodes.find(({ voter, role }) => voter && role === 'quarantine');
+    return held === undefined ? undefined : `${machine.name} has the voter ${held.name} in quarantine`;
+  },
+});
