@@ -1,15 +1,19 @@
 /**
  * Five voters, hurt in three ways. MESH-01: powered on together, they agree within 10 s. MESH-06: the LAN splits 3/2; the
  * three go on, the two say what they need, and healed there is one history, and a report of what each side did. MESH-07: a
- * node that loses every third frame, then one that is heard by the leader no more, changes the leader once at most.
+ * node that loses every third frame, then one that is heard by the leader no more, changes the leader once at most, and its
+ * task is not moved twice; the same two lines at the leader itself.
  */
+import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
+import type { TaskView } from '#agent/tasks/task.ts';
 import type { HealReport } from '#mesh/swarm/heal-report.ts';
 import type { Host } from './lab/host/host.ts';
 import { record } from './lab/report.ts';
 import { waitFor } from './lab/wait-for.ts';
 import { eventsOf, robonet, robonetOk, robonetRefused, statusOf } from './stage/documents.ts';
 import { useLan } from './stage/lan.ts';
+import { apiOf, expectAsAnswered, expectOneLeaderDuring, write, type Write, writeDuring } from './stage/leaders.ts';
 import { adopt, found, waitForMembers } from './stage/mesh.ts';
 import { robonetProgram } from './stage/programs.ts';
 
@@ -19,6 +23,7 @@ const AGREE_WITHIN_MS = 10_000;
 const REFUSED_WITHIN_MS = 3_000;
 /** Each of the two bad lines of MESH-07, at least. A minute each, as in the use case, was watched by hand and showed the same. */
 const WATCHED_MS = 30_000;
+const LOSSY_LEADER_MS = 10_000;
 
 const all = (): readonly Host[] => NAMES.map((name) => lan.host(name));
 
@@ -26,6 +31,7 @@ const lan = useLan(
   () => NAMES.map((name) => ({ name, programs: { robonet: robonetProgram() } })),
   async () => {
     const [one, ...others] = all();
+    for (const host of all()) await host.writeFile('/etc/robonet/config.yaml', `labels: { room: ${host.name} }\n`);
     await found(one!, { trustProfile: 'lab', admission: 'token' });
     await adopt(one!, others);
     await waitForMembers(one!, NAMES, lan.evidence);
@@ -89,19 +95,16 @@ test('MESH-06 the LAN splits 3/2: the three go on, the two say what they need, a
   const two = [leader, follower];
   const three = all().filter((host) => !two.includes(host));
   // A leader goes on for a second before it knows that nobody agrees: of invitations every quarter of one, some fall into it.
-  const asking = leader.check([
-    'sh',
-    '-c',
-    'for n in 1 2 3 4 5 6 7 8; do robonet invite --label lost >/dev/null 2>&1 || echo refused & sleep 0.25; done; wait',
-  ]);
-  await new Promise((resolve) => setTimeout(resolve, 500));
+  const asking: Promise<Write>[] = [];
+  const timer = setInterval(() => asking.push(write(leader)), 250);
   const cutAt = performance.now();
-  const cut = await lan.lab.split(two, three);
+  const cut = await lan.lab.split(two, three).finally(() => clearInterval(timer));
+  asking.push(write(leader));
   const readOnly = Promise.all(two.map((host) => saysWhatItNeeds(host, cutAt, host === leader ? 'the cut-off leader' : 'its follower')));
   const kept = await waitFor('the three decide', { withinMs: 20_000, evidence: lan.evidence }, async () => robonetOk(three[0]!, ['invite', '--label', 'kept']));
   record({ useCase: 'MESH-06', what: 'the three decide again without their leader', measuredMs: Math.round(kept.elapsedMs), promisedMs: null });
   await readOnly;
-  const refusals = (await asking).match(/refused/g)?.length ?? 0;
+  const refusals = (await Promise.all(asking)).filter(({ answer }) => answer !== 'done').length;
   expect(refusals).toBeGreaterThan(0);
   expect(await cut.count()).toBeGreaterThan(10);
   // They are read-only long before anybody is taken for gone, and only of those there is something to report.
@@ -139,6 +142,10 @@ test('MESH-07 30 % loss, then a one-way link: at most one other leader in two mi
   const leader = await leaderNow();
   const bad = all().find((host) => host !== leader)!;
   const watchers = all().filter((host) => host !== bad);
+  const words = ['run', '--detach', '--repeatable', '--needs', 'trust=0', '--prefer', `room=${bad.name}`, '--', 'sleep', '240'];
+  const task = (await leader.check(['robonet', ...words])).trim();
+  const taskNow = async (): Promise<TaskView> => (await apiOf(leader).call('task-read', { task, offset: 0, waitMs: 0 })).task;
+  expect(await taskNow()).toMatchObject({ node: { name: bad.name }, attempt: 1 });
   const since = Date.now();
   const loss = await lan.lab.lose(bad, 30);
   const shown = await waitFor('the bad node is shown as unstable', { withinMs: 60_000, everyMs: 1_000, evidence: lan.evidence }, async () => {
@@ -161,4 +168,31 @@ test('MESH-07 30 % loss, then a one-way link: at most one other leader in two mi
       host.name,
     ).toEqual([]);
   }
+  await deaf.heal();
+  const { value: after } = await waitFor('the task runs', { withinMs: 60_000, evidence: lan.evidence }, async () => {
+    const now = await taskNow();
+    if (now.state !== 'running') throw new Error(JSON.stringify(now));
+    return now;
+  });
+  expect(after.attempt).toBeLessThanOrEqual(2);
+});
+
+test('MESH-07 30 % loss at the leader, then nobody hears it: one other takes over, never beside it, and no write is lost or doubled', async () => {
+  const leader = await leaderNow();
+  const others = all().filter((host) => host !== leader);
+  const hurt = async (): Promise<void> => {
+    const loss = await lan.lab.lose(leader, 30);
+    await delay(LOSSY_LEADER_MS);
+    expect(await loss.count()).toBeGreaterThan(10);
+    for (const host of others) await lan.lab.oneWay(leader, host);
+    await loss.heal();
+    await waitFor('the others decide', { withinMs: 30_000, evidence: lan.evidence }, async () => robonetOk(others[0]!, ['invite']));
+    await delay(500);
+  };
+  const hurting = hurt();
+  const [holders, writes] = await Promise.all([expectOneLeaderDuring(all(), hurting), writeDuring(others[0]!, hurting, 250)]);
+  expect(holders.filter((name) => name !== leader.name)).toHaveLength(1);
+  await lan.lab.healAll();
+  await agreed('it follows');
+  await expectAsAnswered(all(), writes);
 });

@@ -1,12 +1,13 @@
 /**
- * MESH-08: of a mesh of two one dies: the survivor says why nothing can be decided, still reads, and refuses what takes approval;
- * with a laptop as witness the same costs nothing.
+ * MESH-08: of a mesh of two one dies: the survivor says why nothing can be decided, keeps its tasks, still reads, and refuses what takes approval;
+ * with a laptop as witness the same costs nothing. Where the other one is only cut off, two never lead.
  */
 import { expect, test } from 'vitest';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import { waitFor } from './lab/wait-for.ts';
 import { nodesOf, robonet, robonetOk, robonetRefused, statusOf } from './stage/documents.ts';
 import { useLan } from './stage/lan.ts';
+import { apiOf, expectOneLeaderDuring } from './stage/leaders.ts';
 import { adopt, found, waitForMembers } from './stage/mesh.ts';
 import { robonetProgram } from './stage/programs.ts';
 
@@ -32,6 +33,8 @@ async function votersAre(count: number): Promise<void> {
 
 test('MESH-08 of two voters the survivor says what is missing, reads on, and refuses', async () => {
   const [one, two] = [lan.host('one'), lan.host('two')];
+  const here = ['robonet', 'run', '--on', 'one'];
+  const task = (await one.check([...here, '--detach', '--', 'sleep', '240'])).trim();
   await two.powerCut();
   await waitFor('it says why', { withinMs: 30_000, evidence: lan.evidence }, async () => {
     const { problems } = await statusOf(one);
@@ -43,9 +46,24 @@ test('MESH-08 of two voters the survivor says what is missing, reads on, and ref
   expect((await nodesOf(one)).map(({ name }) => name).toSorted()).toEqual(['one', 'two']);
   expect((await robonetRefused(one, ['invite'])).message).toContain('read-only: 1 of 2, need 2');
   expect((await robonetRefused(one, ['drill'])).message).toBe('drill takes 2 of 2 voters; 1 can be reached now');
+  expect((await apiOf(one).call('task-read', { task, offset: 0, waitMs: 0 })).task).toMatchObject({ state: 'running', attempt: 1 });
+  expect(await one.check([...here, '--', 'sh', '-c', 'echo $((6 * 7))'])).toContain('42');
   await two.powerOn();
   await two.check(['robonet', 'agent', 'start']);
   await votersAre(2);
+});
+
+test('MESH-08 of two voters that lose each other neither leads', async () => {
+  const pair = [lan.host('one'), lan.host('two')] as const;
+  const part = async (): Promise<void> => {
+    const cut = await lan.lab.cut(...pair);
+    for (const host of pair)
+      await waitFor(`${host.name} knows no leader`, { withinMs: 20_000, evidence: lan.evidence }, async () => (await statusOf(host)).mesh?.leader === null);
+    for (const host of pair) expect((await robonetRefused(host, ['invite'])).code).toBe('RN-MESH-019');
+    await cut.heal();
+    await waitFor('they decide again', { withinMs: 40_000, evidence: lan.evidence }, async () => robonetOk(pair[0], ['invite']));
+  };
+  expect(await expectOneLeaderDuring(pair, part())).not.toEqual([]);
 });
 
 test('MESH-08 with a laptop as witness either may be lost, and the witness does not lead', async () => {
@@ -65,7 +83,11 @@ test('MESH-08 with a laptop as witness either may be lost, and the witness does 
   await votersAre(3);
   const { leader } = (await statusOf(two)).mesh!;
   const [dies, stays] = leader === 'one' ? [one, two] : [two, one];
+  const decides = async (): Promise<unknown> =>
+    waitFor('the other one decides', { withinMs: 20_000, evidence: lan.evidence }, async () => robonetOk(stays, ['invite']));
+  // Its cable goes first: only one that lives can believe that it still leads.
+  await expectOneLeaderDuring([one, two, laptop], dies.unplug().then(decides));
   await dies.powerCut();
-  await waitFor('the other one decides', { withinMs: 20_000, evidence: lan.evidence }, async () => robonetOk(stays, ['invite']));
+  await decides();
   expect((await statusOf(laptop)).mesh).toMatchObject({ leader: stays.name, voters: 3 });
 });

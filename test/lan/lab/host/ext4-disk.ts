@@ -4,6 +4,7 @@
  */
 import { closeSync, copyFileSync, fsyncSync, mkdirSync, openSync, renameSync, rmSync, truncateSync, writeFileSync, writeSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { runChecked, runCommand } from '../command.ts';
 
 /** Where it is mounted, and how large it is. */
@@ -72,6 +73,15 @@ export class Ext4Disk {
   /** It works again. */
   async goOn(): Promise<void> {
     await runChecked(['fsfreeze', '--unfreeze', this.#mountPoint]);
+  }
+
+  /** For a while it takes writes only once in `everyMs`, as a worn card does. */
+  async crawl(everyMs: number, forMs: number): Promise<void> {
+    for (const until = performance.now() + forMs; performance.now() < until;) {
+      await this.standStill();
+      await delay(everyMs);
+      await this.goOn();
+    }
   }
 
   /** The kernel finds an error in the file system and goes on read-only (`errors=remount-ro`). */
