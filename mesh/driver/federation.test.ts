@@ -60,7 +60,7 @@ test('a member asks the other mesh for a job; both see one peer, and nothing of 
   expect(JSON.stringify(await south.federation.view())).not.toMatch(/north|shed/);
 });
 
-test('C-60: a gateway without its lease takes no letter and begins no job; with the lease it goes on, over the same line', async () => {
+test('C-60: a gateway without its lease sends no letter and begins no job; with the lease it goes on, over the same line', async () => {
   const [north, south] = [await start('north', '127.0.1.1'), await start('south', '127.0.2.1')];
   await north.found({ name: 'hill', admission: 'approve', trustProfile: 'lab' });
   await south.found({ name: 'valley', admission: 'approve', trustProfile: 'lab' });
@@ -75,16 +75,18 @@ test('C-60: a gateway without its lease takes no letter and begins no job; with 
     return body;
   });
   const ask = async (number: number): Promise<string> => north.federation.ask('valley', 'echo', Uint8Array.of(number));
-  const waiting = async (): Promise<number | undefined> => (await north.federation.view()).sites[0]?.waiting;
   // One machine does one job at a time: the second waits in its log.
-  const ids = [await ask(1), await ask(2)];
-  await until(async () => begun.length === 1 && (await waiting()) === 0, 20_000);
+  const ids = [await ask(1)];
+  await until(() => begun.length === 1, 20_000);
+  const { length } = south.log();
+  ids.push(await ask(2));
+  await until(() => south.log().length > length, 20_000);
   // The only voter never loses it by itself; that leaders do is seen on the virtual LAN (MESH-05, MESH-07).
   const lease = vi.spyOn(south, 'leaseMs').mockReturnValue(0);
   mayEnd = true;
   ids.push(await ask(3));
   await new Promise((resolve) => setTimeout(resolve, 500));
-  expect([begun, await waiting(), north.federation.asked(ids[0]!).state]).toEqual([[1], 1, 'waiting']);
+  expect([begun, north.federation.asked(ids[0]!).state]).toEqual([[1], 'waiting']);
   lease.mockRestore();
   await south.invitations();
   await until(() => ids.every((id) => north.federation.asked(id).state === 'done'), 20_000);

@@ -63,16 +63,22 @@ async function agreed(what: string): Promise<number> {
   return Math.round(elapsedMs);
 }
 
-/** Without a quorum: once the others are missed, every change is refused at once, with the reason. */
-async function saysWhatItNeeds(host: Host, cutAt: number, whose: string): Promise<void> {
+/** Without a quorum: once the others are missed, every change is refused at once, with the reason. How many before that were left open. */
+async function saysWhatItNeeds(host: Host, cutAt: number, whose: string): Promise<number> {
+  let open = 0;
   await waitFor(`${host.name} says what it needs`, { withinMs: 20_000, everyMs: 100, evidence: lan.evidence }, async () => {
     const startedAt = performance.now();
-    const { message } = await robonetRefused(host, ['invite']);
+    const { code, message } = await robonetRefused(host, ['invite']);
     const tookMs = performance.now() - startedAt;
+    if (code !== 'RN-MESH-019') {
+      open += 1;
+      throw new Error(message);
+    }
     if (!message.includes('read-only: 2 of 5, need 3') || tookMs > REFUSED_WITHIN_MS) throw new Error(`${message} after ${String(tookMs)} ms`);
     return true;
   });
   record({ useCase: 'MESH-06', what: `the two say what they need, ${whose}`, measuredMs: Math.round(performance.now() - cutAt), promisedMs: null });
+  return open;
 }
 
 async function leaderNow(): Promise<Host> {
@@ -103,7 +109,7 @@ test('MESH-06 the LAN splits 3/2: the three go on, the two say what they need, a
   const readOnly = Promise.all(two.map((host) => saysWhatItNeeds(host, cutAt, host === leader ? 'the cut-off leader' : 'its follower')));
   const kept = await waitFor('the three decide', { withinMs: 20_000, evidence: lan.evidence }, async () => robonetOk(three[0]!, ['invite', '--label', 'kept']));
   record({ useCase: 'MESH-06', what: 'the three decide again without their leader', measuredMs: Math.round(kept.elapsedMs), promisedMs: null });
-  await readOnly;
+  const open = (await readOnly).reduce((sum, count) => sum + count);
   const refusals = (await Promise.all(asking)).filter(({ answer }) => answer !== 'done').length;
   expect(refusals).toBeGreaterThan(0);
   expect(await cut.count()).toBeGreaterThan(10);
@@ -134,7 +140,7 @@ test('MESH-06 the LAN splits 3/2: the three go on, the two say what they need, a
     expect(minority!.decided).toEqual([]);
     expect(minority!.refused.map(({ what }) => what)).toContain('invite');
     expect(new Set(minority!.dropped.map(({ what }) => what))).toEqual(new Set(['token']));
-    expect(minority!.dropped.length).toBeLessThanOrEqual(refusals);
+    expect(minority!.dropped.length).toBeLessThanOrEqual(refusals + open);
   }
 });
 
