@@ -143,6 +143,7 @@ export function tickLeader(node: RaftNode): void {
   if (mono - node.storage.waitingSince >= timing.electionMsMin) return stepDown(node, 'its disk does not confirm');
   const heardOf = valuesOf(node, leading, node.config, mono, ({ heardAt }) => heardAt);
   const since = mono - (reachedBy(node.quorum, heardOf) || Number.NEGATIVE_INFINITY);
+  if (since === Number.POSITIVE_INFINITY) return stepDown(node, 'no quorum was heard: too few of its voters count');
   if (since >= timing.electionMsMin) return stepDown(node, `no quorum was heard for ${Math.round(since)} ms`);
   if (leading.transfer !== null && mono >= leading.transfer.until) endTransfer(node, leading);
   if (node.storage.fullness === 'full' && leading.transfer === null && !maybeTransferAway(node, leading)) return stepDown(node, 'its disk is full');
