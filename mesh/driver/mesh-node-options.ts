@@ -3,7 +3,7 @@ import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { DiskCalls } from '#core/node/disk.ts';
 import type { Log } from '#core/log/log.ts';
 import type { Entropy } from '#core/random/random.ts';
-import type { SnapshotPace } from '#mesh/consensus/node/mesh-log.ts';
+import type { SnapshotPace } from '#mesh/consensus/node/log-options.ts';
 import type { LevelRate } from '#mesh/session/limits.ts';
 import type { Capabilities, TrustLevel } from '#mesh/swarm/views.ts';
 import type { Transport } from '#mesh/transport/transport.ts';

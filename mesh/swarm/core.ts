@@ -11,7 +11,7 @@ import { Lobby } from '#mesh/admission/lobby.ts';
 import { StrangerWatch } from '#mesh/admission/stranger-watch.ts';
 import type { TimingProfile } from '#mesh/consensus/config/timing.ts';
 import type { Fullness } from '#mesh/consensus/lease/storage-watch.ts';
-import type { SnapshotPace } from '#mesh/consensus/node/mesh-log.ts';
+import type { SnapshotPace } from '#mesh/consensus/node/log-options.ts';
 import { effectiveRole } from '#mesh/admission/registry.ts';
 import { roleLevelMax } from '#mesh/admission/roles.ts';
 import { type Aid, aidText, type AidText } from '#mesh/hcth/identity-text.ts';

@@ -6,7 +6,7 @@ import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { BYTES } from '#core/msgpack/shape.ts';
 import { createRng, type Entropy } from '#core/random/random.ts';
 import { type Instant, type Millis, NEVER } from '#core/time/time.ts';
-import type { SnapshotPace } from '#mesh/consensus/node/mesh-log.ts';
+import type { SnapshotPace } from '#mesh/consensus/node/log-options.ts';
 import { bootDigest, makeBoot, decodeBoot } from '#mesh/hcth/boot-event.ts';
 import { createIdentity, IDENTITY_RANDOM_BYTES } from '#mesh/hcth/create-identity.ts';
 import type { HardwareBinding } from '#mesh/hcth/hardware-binding.ts';

@@ -55,3 +55,18 @@ export type LogInput =
   | { readonly kind: 'receive'; readonly from: string; readonly message: LogMessage | ConsensusMessage; readonly bytesMax: number }
   | { readonly kind: 'linked'; readonly peer: string; readonly commit: number }
   | { readonly kind: 'unlinked'; readonly peer: string };
+
+/** An output to be filled. */
+export const noOutput = (): { -readonly [Key in keyof LogOutput]: LogOutput[Key][number][] } => ({
+  persist: [],
+  send: [],
+  restored: [],
+  replaced: [],
+  parted: [],
+  committed: [],
+  discarded: [],
+  faults: [],
+  answers: [],
+  events: [],
+});
+

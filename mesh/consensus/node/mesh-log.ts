@@ -7,12 +7,10 @@
  * the same step, and ends the process where that fails (C-1). Every node takes snapshots, at the same places (C-49).
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
-import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
 import { type Instant, type Millis, NEVER } from '#core/time/time.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
 import type { ConfigChange } from '../config/change.ts';
 import { type Configuration, decodeConfiguration, isVoter, quorumOf, serversOf } from '../config/configuration.ts';
-import type { Timing } from '../config/timing.ts';
 import { openEntry, verifyEntry } from '../entry-codec.ts';
 import { LOG_LIMITS as LIMITS } from '../limits.ts';
 import type { LogEntry, LogMessage, Proposal, ProposalKey, SealedEntry } from '../log.ts';
@@ -25,64 +23,16 @@ import type { Fullness } from '../lease/storage-watch.ts';
 import { type Judged, judgeSnapshot } from '../snapshot/judge.ts';
 import type { SnapshotContent, StoredSnapshot } from '../snapshot/snapshot.ts';
 import { type CapturedState, SnapshotTaker } from '../snapshot/taker.ts';
-import type { VotePort } from '../votes/signed-vote.ts';
 import { BelievedLog, keptIn, type LogState, type OpenSnapshot } from './believed-log.ts';
 import { type HistoryStep, HistoryWatch } from './history-watch.ts';
 import { lineageOf, OTHER_HISTORY } from './lineage.ts';
-import type { LogFault, LogInput, LogOutput, Parting } from './log-effects.ts';
+import { type LogFault, type LogInput, type LogOutput, noOutput, type Parting } from './log-effects.ts';
 import { LogJournal } from './log-journal.ts';
+import type { MeshLogOptions, SnapshotPace } from './log-options.ts';
+import { LogPeer } from './log-peer.ts';
 import { believable } from './observer.ts';
 import type { LogKeyPort } from './other-history.ts';
 import { SnapshotFerry } from './snapshot-ferry.ts';
-import type { StoredLog } from './stored-log.ts';
-
-/** What a log is opened with. */
-export interface MeshLogOptions {
-  readonly crypto: CryptoPort;
-  /** The mesh's id. */
-  readonly mesh: Uint8Array;
-  /** From the disk, judged. */
-  readonly stored: Pick<StoredLog, 'snapshot' | 'entries' | 'hard'>;
-  /** False where something that had been confirmed is gone (C-22). */
-  readonly intact: boolean;
-  readonly self: { readonly text: string; readonly aid: Uint8Array; readonly incarnation: number; readonly signKey: SignKey };
-  readonly founded: Configuration;
-  /** The founders' keys, told of no entry yet. */
-  readonly keys: () => LogKeyPort;
-  /** Whether the only voter is convicted: what it says counts no more, so it cannot say which of two histories does. */
-  readonly isVoiceless: () => boolean;
-  /** Whether a server, this one included, is on two machines: nobody can say which of them speaks for it. */
-  readonly isDoubtful: (server: string) => boolean;
-  /** Who has a voice in the mesh, by what is applied here; no leader can write that down alone. */
-  readonly voices: () => readonly string[];
-  /** Whether the word of these is enough to put another state in the place of a server's own. */
-  readonly areTrusted: (signers: readonly string[]) => boolean;
-  readonly votes: VotePort;
-  readonly timing: Timing;
-  readonly fullness: Fullness;
-  /** Every so many entries a snapshot is taken, and so many before it stay at hand: for laboratories. */
-  readonly snapshots?: SnapshotPace;
-  /** Whether this version understands the state of a snapshot. */
-  readonly understands: (content: SnapshotContent) => boolean;
-  /** What a new leader has to say first; nothing in most terms. */
-  readonly opening: () => { readonly kind: string; readonly body: Uint8Array } | null;
-  /** A number in [0, 1) that nobody else gets. */
-  readonly chance: () => number;
-}
-
-/** When snapshots are taken, and how many entries before them stay at hand. */
-export interface SnapshotPace {
-  readonly captureEntries: number;
-  readonly keptEntriesMax: number;
-}
-
-interface Linked {
-  commit: number;
-  fetchedAt: Millis;
-  fetchedFrom: number;
-  servedBytes: number;
-  servedSince: Millis;
-}
 
 type Notice = Extract<LogMessage, { kind: 'committed' }>;
 
@@ -94,19 +44,6 @@ const WARY_ELECTIONS = 5;
 const UNKNOWN_STATE = 'this version does not understand its state';
 /** What the machine sends fits into the smallest frame that a member accepts. */
 const MACHINE_LIMITS = { ...RAFT_LIMITS, appendBytesMax: 3_000, snapshotPieceBytes: 3_000 };
-
-const nothing = (): { -readonly [Key in keyof LogOutput]: LogOutput[Key][number][] } => ({
-  persist: [],
-  send: [],
-  restored: [],
-  replaced: [],
-  parted: [],
-  committed: [],
-  discarded: [],
-  faults: [],
-  answers: [],
-  events: [],
-});
 
 /** See the header. */
 export class MeshLog {
@@ -129,7 +66,7 @@ export class MeshLog {
   #servesSince: Millis = 0;
   /** Since when this server follows nobody; null while it does, or leads. */
   #leaderlessSince: Millis | null = null;
-  readonly #linked = new Map<string, Linked>();
+  readonly #linked = new Map<string, LogPeer>();
   /** The newest word of everybody linked; only that of voters counts, and who votes may be what it is about. */
   readonly #notices = new Map<string, Notice>();
   #told = '';
@@ -137,7 +74,7 @@ export class MeshLog {
   #isNew: boolean;
   /** When enough of those who vote, as it believes, were linked last. */
   #heardAt: Millis | null = null;
-  #out: ReturnType<typeof nothing> = nothing();
+  #out: ReturnType<typeof noOutput> = noOutput();
 
   constructor(options: MeshLogOptions) {
     const { snapshot, entries, hard } = options.stored;
@@ -394,7 +331,7 @@ export class MeshLog {
     this.#listen(now);
     switch (input.kind) {
       case 'linked':
-        this.#linked.set(input.peer, { commit: input.commit, fetchedAt: Number.NEGATIVE_INFINITY, fetchedFrom: 0, servedBytes: 0, servedSince: now.mono });
+        this.#linked.set(input.peer, new LogPeer(input.commit, now.mono));
         // What was committed while the two shook hands, neither has been told of; nor whether it is the same that both have.
         if (this.commitIndex > 0) this.#out.send.push({ to: input.peer, message: this.#notice });
         if (this.isServer(input.peer)) this.#run({ kind: 'linked', server: input.peer }, now);
@@ -414,9 +351,11 @@ export class MeshLog {
   #receive(from: string, message: LogMessage | ConsensusMessage, bytesMax: number, now: Instant): void {
     switch (message.kind) {
       case 'fetch':
-        return this.#onFetch(from, message.from, bytesMax, now.mono);
-      case 'fetch-snapshot':
-        return this.#serve(from, now.mono, () => this.#ferry.piece(this.#log.snapshot?.stored, message, bytesMax));
+      case 'fetch-snapshot': {
+        const answer = this.#linked.get(from)?.answer(message, { log: this.#log, ferry: this.#ferry, term: this.term, bytesMax }, now.mono);
+        if (answer !== undefined) this.#out.send.push({ to: from, message: answer });
+        return;
+      }
       case 'snapshot':
         return this.#onPiece(from, message, now);
       case 'append':
@@ -661,27 +600,6 @@ export class MeshLog {
     return { kind: 'committed', term: this.term, commit: this.commitIndex, digest: this.head, leader: this.leader };
   }
 
-  #onFetch(from: string, index: number, bytesMax: number, mono: Millis): void {
-    this.#serve(from, mono, () => {
-      const entries = this.entriesFrom(index, bytesMax);
-      if (entries.length > 0) return { kind: 'append', entries, term: this.term, commit: this.commitIndex };
-      // What is not at hand any more is in the snapshot.
-      return index <= this.#log.baseIndex ? this.#ferry.piece(this.#log.snapshot?.stored, { index: 0, offset: 0 }, bytesMax) : undefined;
-    });
-  }
-
-  #serve(to: string, mono: Millis, answer: () => Extract<LogMessage, { kind: 'append' | 'snapshot' }> | undefined): void {
-    const peer = this.#linked.get(to);
-    if (peer === undefined) return;
-    if (mono - peer.servedSince >= LIMITS.servedMs) Object.assign(peer, { servedBytes: 0, servedSince: mono });
-    // Whoever catches up needs all of it once; a frame full of fetches must not cost a hundred times that.
-    if (peer.servedBytes > 2 * this.bytes + LIMITS.servedBytesMin) return;
-    const message = answer();
-    if (message === undefined) return;
-    peer.servedBytes += message.kind === 'snapshot' ? message.piece.length : message.entries.reduce((sum, { bytes }) => sum + bytes.length, 0);
-    this.#out.send.push({ to, message });
-  }
-
   // ---- observing -------------------------------------------------------------------------------------------------------
 
   #onNotice(from: string, message: Extract<LogMessage, { kind: 'committed' }>, now: Instant): void {
@@ -922,12 +840,8 @@ export class MeshLog {
   #maybeFetch(peer: string, now: Instant): void {
     const known = this.#linked.get(peer);
     const from = this.#front.index + this.#pending.length + 1;
-    const { mono } = now;
-    if (known === undefined || this.#serves(now) || known.commit < from || this.#out.faults.length > 0) return;
-    if (known.fetchedFrom === from && mono - known.fetchedAt < LIMITS.fetchMsMin) return;
-    known.fetchedAt = mono;
-    known.fetchedFrom = from;
-    this.#out.send.push({ to: peer, message: { kind: 'fetch', from } });
+    if (known === undefined || this.#serves(now) || this.#out.faults.length > 0) return;
+    if (known.ask(from, now.mono)) this.#out.send.push({ to: peer, message: { kind: 'fetch', from } });
   }
 
   /** What is not committed may be taken back, and what comes in its place is signed with the keys of before. */
@@ -949,7 +863,7 @@ export class MeshLog {
 
   #take(): LogOutput {
     const out = { ...this.#out, persist: this.#journal.take() };
-    this.#out = nothing();
+    this.#out = noOutput();
     return out;
   }
 }

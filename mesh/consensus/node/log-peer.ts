@@ -1,0 +1,57 @@
+/** A linked member as the log sees it: how far it is, what it was asked for last, and how much it has been sent. */
+import type { Millis } from '#core/time/time.ts';
+import { LOG_LIMITS as LIMITS } from '../limits.ts';
+import type { LogMessage } from '../log.ts';
+import type { BelievedLog } from './believed-log.ts';
+import type { SnapshotFerry } from './snapshot-ferry.ts';
+
+/** Asking for a part of the log. */
+export type Fetch = Extract<LogMessage, { kind: 'fetch' | 'fetch-snapshot' }>;
+/** That part. */
+export type Fetched = Extract<LogMessage, { kind: 'append' | 'snapshot' }>;
+
+interface Source {
+  readonly log: BelievedLog;
+  readonly ferry: SnapshotFerry;
+  readonly term: number;
+  readonly bytesMax: number;
+}
+
+/** See the header. Mutable; lives as long as the link. */
+export class LogPeer {
+  commit: number;
+  fetchedAt: Millis = Number.NEGATIVE_INFINITY;
+  fetchedFrom = 0;
+  #servedBytes = 0;
+  #servedSince: Millis;
+
+  constructor(commit: number, mono: Millis) {
+    this.commit = commit;
+    this.#servedSince = mono;
+  }
+
+  /** Whether it is to be asked now for the entries from an index on; noted if so. */
+  ask(from: number, mono: Millis): boolean {
+    if (this.commit < from || (this.fetchedFrom === from && mono - this.fetchedAt < LIMITS.fetchMsMin)) return false;
+    [this.fetchedAt, this.fetchedFrom] = [mono, from];
+    return true;
+  }
+
+  /** What it gets for asking; undefined where there is nothing, or it has had enough. */
+  answer(asked: Fetch, source: Source, mono: Millis): Fetched | undefined {
+    if (mono - this.#servedSince >= LIMITS.servedMs) [this.#servedBytes, this.#servedSince] = [0, mono];
+    // Whoever catches up needs all of it once; a frame full of fetches must not cost a hundred times that.
+    if (this.#servedBytes > 2 * source.log.bytes + LIMITS.servedBytesMin) return undefined;
+    const part = partOf(source, asked);
+    if (part !== undefined) this.#servedBytes += part.kind === 'snapshot' ? part.piece.length : part.entries.reduce((sum, { bytes }) => sum + bytes.length, 0);
+    return part;
+  }
+}
+
+function partOf({ log, ferry, term, bytesMax }: Source, asked: Fetch): Fetched | undefined {
+  if (asked.kind === 'fetch-snapshot') return ferry.piece(log.snapshot?.stored, asked, bytesMax);
+  const entries = log.from(Math.max(1, asked.from), { entriesMax: LIMITS.appendEntriesMax, bytesMax });
+  if (entries.length > 0) return { kind: 'append', entries, term, commit: log.lastIndex };
+  // What is not at hand any more is in the snapshot.
+  return asked.from <= log.baseIndex ? ferry.piece(log.snapshot?.stored, { index: 0, offset: 0 }, bytesMax) : undefined;
+}
