@@ -38,6 +38,8 @@ const handlers: ApiHandlers = {
   bar: refuse,
   unbar: refuse,
   'add-voter': refuse,
+  'repair-quorum': refuse,
+  'follow-log': refuse,
   'remove-voter': refuse,
   settle: refuse,
   drill: refuse,

@@ -22,6 +22,7 @@ import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { PolicyView } from '#mesh/ledger/policy-view.ts';
 import type { PushedRelease } from '#mesh/ledger/push-args.ts';
 import type { HealReport } from '#mesh/swarm/heal-report.ts';
+import type { FollowPlan, RepairPlan } from '#mesh/swarm/repair-views.ts';
 import type {
   AdmissionMode,
   AdmissionRequest,
@@ -151,6 +152,8 @@ export interface ApiMethods {
   'forget-next-key': { readonly request: { readonly digest: string; readonly how: NextKeyPlace['how']; readonly place: string }; readonly response: Nothing };
   bar: { readonly request: { readonly node: string; readonly reason: string }; readonly response: Ordered<NamedIdentity> };
   'add-voter': { readonly request: { readonly node: string; readonly witness: boolean }; readonly response: Ordered<NamedIdentity> };
+  'repair-quorum': { readonly request: { readonly reason: string; readonly plan: string | null }; readonly response: RepairPlan };
+  'follow-log': { readonly request: { readonly node: string; readonly plan: string | null }; readonly response: FollowPlan };
   'remove-voter': { readonly request: { readonly node: string }; readonly response: Ordered<NamedIdentity> };
   unbar: { readonly request: { readonly node: string }; readonly response: Ordered<NamedIdentity> };
   settle: { readonly request: { readonly node: string; readonly copy: string | null }; readonly response: Ordered<unknown> };

@@ -1,5 +1,6 @@
 /** What each method of the local API accepts; anything else is refused before it reaches the agent. */
 import * as z from 'zod';
+import { REPAIR_REASON_CHARACTERS_MAX } from '#mesh/admission/repair-record.ts';
 import type { ApiMethod } from '#agent/api/protocol.ts';
 import { FILE_LIMITS } from '#agent/files/limits.ts';
 import { QUESTION_LIMITS } from '#agent/questions/limits.ts';
@@ -66,6 +67,8 @@ export const requestSchemas = {
   bar: z.strictObject({ node: nodeReference, reason: z.string().min(1).max(160) }),
   unbar: z.strictObject({ node: nodeReference }),
   'add-voter': z.strictObject({ node: nodeReference, witness: z.boolean() }),
+  'repair-quorum': z.strictObject({ reason: z.string().max(REPAIR_REASON_CHARACTERS_MAX), plan: z.string().max(8).nullable() }),
+  'follow-log': z.strictObject({ node: nodeReference, plan: z.string().max(8).nullable() }),
   'remove-voter': z.strictObject({ node: nodeReference }),
   settle: z.strictObject({ node: nodeReference, copy: z.string().min(3).max(80).nullable() }),
   drill: z.strictObject({ nodes: z.array(nodeReference).min(1).max(APPROVAL_LIMITS.targetsMax), reason: approvalReason }),

@@ -123,6 +123,8 @@ export function createHandlers(parts: HandlerParts): ApiHandlers {
     bar: ({ node: reference, reason }) => node.bar(reference, reason),
     unbar: ({ node: reference }) => node.unbar(reference),
     'add-voter': ({ node: reference, witness }) => node.addVoter(reference, witness),
+    'repair-quorum': ({ reason, plan }) => node.repairQuorum(reason, plan),
+    'follow-log': ({ node: reference, plan }) => node.follow(reference, plan),
     'remove-voter': ({ node: reference }) => node.removeVoter(reference),
     settle: ({ node: reference, copy }) => node.settle(reference, copy),
     drill: ({ nodes, reason }) => node.drill(nodes, reason),

@@ -46,6 +46,7 @@ const healthy: StatusView = {
     commitIndex: 1,
     foundedAt: 0,
     parting: null,
+    repairs: [],
   },
   nodes: [node, other],
   requests: [],

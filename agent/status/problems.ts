@@ -97,6 +97,8 @@ function untold({ capabilities }: NodeView): readonly Problem[] {
   return [problem('SKILLS_UNTOLD', 'warning', text, 'Have fewer or shorter ones in /etc/robonet/config.yaml, and restart the agent.')];
 }
 
+const REPAIR_PROBLEMS = { stalled: 'QUORUM_STALLED', offered: 'REPAIR_OFFERED', unfollowed: 'REPAIR_UNFOLLOWED', forked: 'LEDGER_FORKED' } as const;
+
 function meshProblems(status: StatusView): readonly Problem[] {
   const { mesh } = status;
   if (mesh === null || status.state !== 'member') return [];
@@ -109,10 +111,12 @@ function meshProblems(status: StatusView): readonly Problem[] {
         'QUORUM_UNREACHABLE',
         'critical',
         `only ${String(up)} of ${String(mesh.voters)} voters can be reached, ${String(mesh.quorum)} are needed: nothing can be decided`,
-        'Bring a voter back; everything local goes on meanwhile. Where they are gone for good: `robonet leave --voters-lost`.',
+        mesh.repairs.find(({ kind }) => kind === 'offered')?.next ??
+          'Bring a voter back; everything local goes on meanwhile. Where they are gone for good: `robonet voters repair`.',
       ),
     );
   }
+  for (const { kind, text, next } of mesh.repairs) problems.push(problem(REPAIR_PROBLEMS[kind], kind === 'unfollowed' ? 'warning' : 'critical', text, next));
   if (mesh.parting !== null) problems.push(problem('LEDGER_FORKED', 'critical', mesh.parting.text, mesh.parting.next));
   const others = status.nodes.filter((node) => !node.self);
   if (others.length > 0 && others.every(isGone))

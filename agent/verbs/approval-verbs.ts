@@ -108,6 +108,34 @@ export const approvalVerbs: readonly VerbSpec[] = [
         exits: [agentSilent, notApproved, [EXIT.badInput, 'no such node']],
         run: async (invocation, context) => (await import('#agent/verbs/voters.ts')).removeVoter(invocation, context),
       },
+      {
+        name: 'repair',
+        summary: 'most voters are gone for good: make this node the only one',
+        description:
+          'Says who is lost, who is left, who has the newest log and what may be lost, then asks. The mesh keeps its id, members, settings and trust; the repair stands in `robonet audit`. Refused while a quorum can be reached. Every other machine then takes `robonet voters follow`.',
+        options: [
+          { flags: '--reason <text>', text: 'for the record' },
+          { flags: '--confirm <plan>', text: 'do not ask: the id that --dry-run has shown' },
+          dryRunOption,
+        ],
+        examples: [
+          ['robonet voters repair --dry-run', 'where things stand, and on which machine to do it'],
+          ['robonet voters repair --reason "the cellar was flooded"', 'on one machine only'],
+        ],
+        exits: [agentSilent],
+        run: async (invocation, context) => (await import('#agent/verbs/repair.ts')).repairQuorum(invocation, context),
+      },
+      {
+        name: 'follow',
+        summary: 'after a repair: go by the log of that node',
+        description:
+          'No machine follows a repair unless its owner says so there. The log is fetched and verified, and what changes by it is shown, before you are asked.',
+        arguments: [nodeArgument],
+        options: [{ flags: '--confirm <plan>', text: 'do not ask: the id that --dry-run has shown' }, dryRunOption],
+        examples: [['robonet voters follow attic-pi', 'on every other machine, and on a lost voter that is back']],
+        exits: [agentSilent, [EXIT.badInput, 'no such node']],
+        run: async (invocation, context) => (await import('#agent/verbs/repair.ts')).followLog(invocation, context),
+      },
     ],
     run: async (invocation, context) => (await import('#agent/verbs/voters.ts')).showVoters(invocation, context),
   },

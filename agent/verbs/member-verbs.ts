@@ -61,7 +61,7 @@ export const memberVerbs: readonly VerbSpec[] = [
     ],
     examples: [
       ['robonet leave', 'the others see an orderly departure'],
-      ['robonet leave --voters-lost', 'the first step out of a mesh that lost its quorum for good; refused while it has one'],
+      ['robonet leave --voters-lost', 'give up a mesh that lost its quorum; `robonet voters repair` keeps it'],
     ],
     exits: [agentSilent, refused],
     run: async (invocation, context) => (await import('#agent/verbs/join.ts')).leaveMesh(invocation, context),

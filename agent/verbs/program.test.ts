@@ -77,6 +77,7 @@ const mesh = {
   commitIndex: 4,
   foundedAt: 0,
   parting: null,
+  repairs: [],
 } as const;
 const member: StatusView = {
   state: 'member',
@@ -186,6 +187,33 @@ const handlers: ApiHandlers = {
   bar: (request) => note('bar', request, { request: command.id, value: named }),
   unbar: (request) => note('unbar', request, { request: command.id, value: named }),
   'add-voter': (request) => note('add-voter', request, { request: command.id, value: named }),
+  'repair-quorum': (request) =>
+    note('repair-quorum', request, {
+      id: '0a0b0c0d',
+      why: '1 of 3 voters can be reached, need 2',
+      heir: 'attic',
+      lost: ['shed', 'barn'],
+      survivors: [
+        { name: 'cellar', voter: false, entries: 14, term: 2 },
+        { name: 'attic', voter: true, entries: 12, term: 2 },
+      ],
+      silent: [],
+      entries: 12,
+      undecided: 1,
+      stopped: [],
+      repair: request.plan === null ? null : 'ab'.repeat(16),
+    }),
+  'follow-log': (request) =>
+    note('follow-log', request, {
+      id: '0a0b0c0d',
+      from: 'cellar',
+      repair: null,
+      voters: ['cellar'],
+      entries: 14,
+      differences: ['eve is not barred'],
+      hasQuorum: true,
+      done: request.plan !== null,
+    }),
   'remove-voter': (request) => note('remove-voter', request, { request: command.id, value: named }),
   settle: (request) => note('settle', request, { request: command.id, value: null }),
   drill: (request) => note('drill', request, { request: command.id, value: null }),
@@ -784,6 +812,17 @@ describe('other verbs', () => {
     expect(out).toMatch(/four, five \(read-only: 2 of 5, need 3\)\n {2}decided: nothing\n {2}refused:\n.*invite, asked for at four/);
     expect(out).toMatch(/#7 a machine was admitted, which no quorum agreed to/);
     expect(out).toContain('nothing was heard of it from six');
+  });
+
+  it.each([
+    [['repair'], 'cellar, NOT this node'],
+    [['follow', 'cellar'], 'follow only what you have done yourself'],
+  ])('voters %j shows its plan, and does nothing until that is confirmed', async (words, warning) => {
+    expect((await robonet('voters', ...words, '--dry-run')).out).toContain(warning);
+    expect((await robonet('voters', ...words)).err).toContain('--confirm 0a0b0c0d');
+    expect((await robonet('voters', ...words, '--confirm', 'ffffffff')).err).toContain('RN-ACT-005');
+    expect((await robonet('voters', ...words, '--confirm', '0a0b0c0d', '--json')).code).toBe(0);
+    expect(calls.map(([, request]) => request)).toMatchObject([null, null, null, null, '0a0b0c0d'].map((plan) => ({ plan })));
   });
 
   it('voters add --witness says what comes of it', async () => {

@@ -173,7 +173,8 @@ function encodeBody(change: LedgerChange): Uint8Array {
   }
 }
 
-function readEvents(fields: Fields): readonly SignedObject[] {
+/** The establishment events of an entry. */
+export function readEvents(fields: Fields): readonly SignedObject[] {
   const events = fields.list('e', LIMITS.rotationsPerEntryMax).map((value) => {
     const event = new Fields(value);
     const signed = { body: event.blob('b', HCTH_LIMITS.signedBodyBytesMax), sig: event.bytes('s', 64) };

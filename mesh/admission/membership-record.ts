@@ -84,8 +84,13 @@ export function verifyMembershipRecord(crypto: CryptoPort, bytes: Uint8Array, me
 
 /** Whose record it says it is; nothing is verified, so only for what we have written ourselves. */
 export function recordOwner(bytes: Uint8Array): Aid | undefined {
+  return recordClaimed(bytes)?.aid;
+}
+
+/** All that it says; nothing is verified. */
+export function recordClaimed(bytes: Uint8Array): MembershipRecord | undefined {
   const signed = openSigned(bytes);
-  return signed === undefined ? undefined : readRecord(signed.body)?.aid;
+  return signed === undefined ? undefined : readRecord(signed.body);
 }
 
 /** The keys of a mesh's founders, as its genesis shows them. */

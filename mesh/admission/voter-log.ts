@@ -1,15 +1,18 @@
 /**
  * The keys that the entries of the ledger must be signed with: those of the founders in the genesis and of the members that
  * were made voters since, as far as the ledger has sealed their rotations. The entry that seals a rotation of its own signer
- * is signed by the key it brings in, because the old one may be in other hands.
+ * is signed by the key it brings in, because the old one may be in other hands. A repair leaves its signer's key alone in force.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
+import { ENTRY_KINDS } from '#mesh/consensus/raft/config-history.ts';
 import { type Established, verifyEstablishment } from '#mesh/hcth/establishment.ts';
 import { type Aid, aidText } from '#mesh/hcth/identity-text.ts';
 import { LABELS } from '#mesh/hcth/labels.ts';
 import { objectDigest, type SignedObject } from '#mesh/hcth/signed-object.ts';
 import { decodeChange } from './entries.ts';
+import { recordClaimed, verifyMembershipRecord } from './membership-record.ts';
+import { openRepair } from './repair-record.ts';
 import { extendByAll } from './seal-rotations.ts';
 
 interface Entry {
@@ -26,6 +29,8 @@ function changesKeys({ kind }: Pick<Entry, 'kind'>): boolean {
 export class VoterLog {
   readonly #crypto: CryptoPort;
   readonly #logs = new Map<string, Established>();
+  /** Of those who signed before a repair: good for the membership records that they made, and for no entry. */
+  readonly #former = new Map<string, Established>();
 
   constructor(crypto: CryptoPort, founders: readonly Established[]) {
     this.#crypto = crypto;
@@ -34,7 +39,32 @@ export class VoterLog {
 
   /** The key for an entry that would come next; `undefined` where no key is right. */
   keyFor(entry: Entry): Uint8Array | undefined {
-    return this.#after(entry.voter, entry)?.signKey;
+    return entry.kind === ENTRY_KINDS.repair ? undefined : this.#after(entry.voter, entry)?.signKey;
+  }
+
+  /** The same in a log that is read as a whole, where a member may sign a repair (C-55). */
+  keyInWhole(entry: Entry): Uint8Array | undefined {
+    return entry.kind === ENTRY_KINDS.repair ? this.#heirOf(entry)?.signKey : this.keyFor(entry);
+  }
+
+  /** Who signs a repair, where its keys continue those that the log knows, or those that a voter has admitted to this mesh. */
+  #heirOf({ body, voter }: Entry): Established | undefined {
+    const repair = openRepair(this.#crypto, body);
+    if (repair === undefined || !bytesEqual(repair.heir.aid, voter)) return undefined;
+    const known = (aid: Aid): Established | undefined => this.#logs.get(aidText(aid)) ?? this.#former.get(aidText(aid));
+    // An identity belongs to one mesh for life, so the signer says which one it is.
+    const meshId = recordClaimed(repair.membership)?.meshId ?? new Uint8Array(0);
+    const admitted = verifyMembershipRecord(this.#crypto, repair.membership, meshId, (aid) => known(aid)?.signKeys);
+    const head = known(voter)?.head ?? (admitted.kind === 'valid' ? admitted.record.establishment : undefined);
+    return head !== undefined && repair.heir.digests.some((digest) => bytesEqual(digest, head)) ? repair.heir : undefined;
+  }
+
+  #tookRepair(entry: Entry): void {
+    const heir = this.#heirOf(entry);
+    if (heir === undefined) return;
+    for (const [text, log] of this.#logs) this.#former.set(text, log);
+    this.#logs.clear();
+    this.#logs.set(aidText(heir.aid), heir);
   }
 
   /** The present key of a signer, in text form. */
@@ -58,6 +88,7 @@ export class VoterLog {
 
   /** The entry was verified and taken. */
   took(entry: Entry): void {
+    if (entry.kind === ENTRY_KINDS.repair) return this.#tookRepair(entry);
     if (!changesKeys(entry)) return;
     const change = decodeChange(entry.kind, entry.body);
     if (change?.kind === 'rotate') {

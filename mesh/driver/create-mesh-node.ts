@@ -29,6 +29,7 @@ import { encodeIntent } from '#mesh/swarm/joiner.ts';
 import type { Command, IncomingAnswer, IncomingCall, Persist, Refusal, SelfFacts, SwarmEffects, SwarmInput } from '#mesh/swarm/step.ts';
 import { isQuiet } from '#mesh/swarm/effects.ts';
 import type { HealReport } from '#mesh/swarm/heal-report.ts';
+import type { FollowPlan, RepairPlan } from '#mesh/swarm/repair-views.ts';
 import { SlotTable } from '#mesh/swarm/slot-table.ts';
 import { Swarm } from '#mesh/swarm/swarm.ts';
 import type {
@@ -650,6 +651,14 @@ class RunningNode implements MeshNode {
 
   async addVoter(aidOrName: string, witness: boolean): Promise<Ordered<NamedIdentity>> {
     return this.#command({ kind: 'add-voter', who: aidOrName, witness });
+  }
+
+  async repairQuorum(reason: string, plan: string | null): Promise<RepairPlan> {
+    return this.#command({ kind: 'repair-quorum', reason, plan });
+  }
+
+  async follow(aidOrName: string, plan: string | null): Promise<FollowPlan> {
+    return this.#command({ kind: 'follow', who: aidOrName, plan });
   }
 
   async removeVoter(aidOrName: string): Promise<Ordered<NamedIdentity>> {

@@ -27,6 +27,7 @@ import type {
   StatusView,
 } from '#mesh/swarm/views.ts';
 import type { HealReport } from '#mesh/swarm/heal-report.ts';
+import type { FollowPlan, RepairPlan } from '#mesh/swarm/repair-views.ts';
 import type { TrustAccount } from '#mesh/swarm/trust-explanation.ts';
 import type { Verb } from '#mesh/wire/verb.ts';
 
@@ -119,6 +120,10 @@ export interface MeshNode {
   /** With `witness` it is to vote only, and does not lead while another one can. */
   addVoter(aidOrName: string, witness: boolean): Promise<Ordered<NamedIdentity>>;
   removeVoter(aidOrName: string): Promise<Ordered<NamedIdentity>>;
+  /** The plan by which this node becomes the only voter of a mesh that has lost its quorum; with its id, it is carried out. */
+  repairQuorum(reason: string, plan: string | null): Promise<RepairPlan>;
+  /** The same for taking the log of another member. */
+  follow(aidOrName: string, plan: string | null): Promise<FollowPlan>;
   /** Which machine of a contested identity is the copy: its boot id, address or MAC; null for "it is one machine". */
   settle(aidOrName: string, copy: string | null): Promise<Ordered<unknown>>;
   /** Members take their turns one after the other, and change nothing: for trying out what takes approval. */

@@ -7,18 +7,21 @@ import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { decodeChange } from '#mesh/admission/entries.ts';
 import { type Mesh, verifyGenesis } from '#mesh/admission/genesis.ts';
+import { openRepair } from '#mesh/admission/repair-record.ts';
 import { VoterLog } from '#mesh/admission/voter-log.ts';
 import { operationOf } from '#mesh/approvals/catalogue.ts';
 import { openEntry, unpackEntry, verifyEntry } from '#mesh/consensus/entry-codec.ts';
 import type { SealedEntry } from '#mesh/consensus/log.ts';
+import { keptIn } from '#mesh/consensus/node/believed-log.ts';
 import { lineageOf } from '#mesh/consensus/node/lineage.ts';
 import type { LogKeyPort } from '#mesh/consensus/node/other-history.ts';
+import { ENTRY_KINDS } from '#mesh/consensus/raft/config-history.ts';
 import { RAFT_LIMITS } from '#mesh/consensus/raft/limits.ts';
 import { judgeSnapshot } from '#mesh/consensus/snapshot/judge.ts';
 import { decodeSnapshot, type SnapshotContent, unpackSnapshot } from '#mesh/consensus/snapshot/snapshot.ts';
 import { type CommandView, commandView, namedIn, orderWords } from './command-view.ts';
 import { governedAs, orderOf } from './governed.ts';
-import { applyToLedger, foundLedger, type Ledger } from './ledger.ts';
+import { type AppliedLedger, applyToLedger, foundLedger, type Ledger } from './ledger.ts';
 import { decodeLedger, foundedBy, LEDGER_FORM } from './ledger-state.ts';
 
 /** See the header. `broken`: the first entry that does not hold. */
@@ -50,7 +53,7 @@ export function auditLog(crypto: CryptoPort, records: readonly Uint8Array[]): Au
       if (typeof opened === 'string') return broken(opened);
       ({ keys, head, last } = opened);
       ledger = opened.ledger;
-      for (const state of opened.ledger.approvals.requests.values()) commands.set(hex(state.request.id), commandView(opened.ledger, state));
+      for (const view of commandsIn(crypto, opened.ledger, opened.kept)) commands.set(view.id, view);
       continue;
     }
     const { entry } = sealed;
@@ -62,15 +65,14 @@ export function auditLog(crypto: CryptoPort, records: readonly Uint8Array[]): Au
       keys = new VoterLog(crypto, verdict.mesh.founders);
     }
     if (entry.index !== index || !bytesEqual(entry.previous, head)) return broken('it does not continue the entry before: something was cut out or put in');
-    if (!verifyEntry(crypto, keys.keyFor(entry), sealed)) return broken('it does not bear the signature of a voter: it was edited');
+    if (!verifyEntry(crypto, keys.keyInWhole(entry), sealed)) return broken('it does not bear the signature of a voter: it was edited');
     keys.took(entry);
     head = sealed.digest;
     last = index;
     const applied = applyToLedger(crypto, ledger, entry);
     ledger = applied.ledger;
-    const own = applied.decided[0]?.kind === 'void' ? undefined : soleDecision(ledger, sealed);
-    if (own !== undefined) commands.set(own.id, own);
-    for (const effect of applied.approvals) if (effect.kind !== 'void') commands.set(hex(effect.state.request.id), commandView(ledger, effect.state));
+    if (entry.kind === ENTRY_KINDS.repair && applied.refused !== undefined) return broken(applied.refused);
+    for (const view of commandsBy(crypto, applied, sealed)) commands.set(view.id, view);
   }
   if (ledger === undefined) return { kind: 'broken', index: 1, why: 'the log is empty' };
   return { kind: 'holds', mesh: ledger.registry.mesh, entries: last, head: hex(head), commands: [...commands.values()] };
@@ -80,7 +82,7 @@ export function auditLog(crypto: CryptoPort, records: readonly Uint8Array[]): Au
 function openSnapshot(
   crypto: CryptoPort,
   packed: Uint8Array,
-): { readonly ledger: Ledger; readonly keys: LogKeyPort; readonly head: Uint8Array; readonly last: number } | string {
+): { readonly ledger: Ledger; readonly keys: LogKeyPort; readonly head: Uint8Array; readonly last: number; readonly kept: readonly SealedEntry[] } | string {
   const bytes = unpackSnapshot(packed)?.bytes;
   const genesis = bytes === undefined ? undefined : decodeSnapshot(bytes)?.kept[0];
   const entry = genesis === undefined ? undefined : openEntry(crypto, genesis.bytes, genesis.signature)?.entry;
@@ -99,32 +101,76 @@ function openSnapshot(
   if (ledger === undefined) return 'the snapshot is of another version of this program';
   for (const sealed of stored.proof) ledger = applyToLedger(crypto, ledger, sealed.entry).ledger;
   const end = stored.proof.at(-1);
-  return { ledger, keys, head: end?.digest ?? content.base.digest, last: end?.entry.index ?? content.base.index };
+  return { ledger, keys, kept: keptIn(crypto, stored), head: end?.digest ?? content.base.digest, last: end?.entry.index ?? content.base.index };
+}
+
+/** The commands that an entry is, or has moved. */
+function commandsBy(crypto: CryptoPort, { ledger, decided, approvals }: AppliedLedger, sealed: SealedEntry): readonly CommandView[] {
+  if (sealed.entry.kind === ENTRY_KINDS.repair) {
+    const stopped = [...ledger.approvals.requests.values()].filter(({ phase }) => phase === 'stopped');
+    return [...stopped.map((state) => commandView(ledger, state)), ...repairsIn(crypto, ledger, [sealed])];
+  }
+  const own = decided[0]?.kind === 'void' ? undefined : soleDecision(ledger, sealed);
+  return [...(own === undefined ? [] : [own]), ...approvals.flatMap((effect) => (effect.kind === 'void' ? [] : [commandView(ledger, effect.state)]))];
+}
+
+/** The commands that a snapshot remembers: the newest requests, and every repair. */
+function commandsIn(crypto: CryptoPort, ledger: Ledger, kept: readonly SealedEntry[]): readonly CommandView[] {
+  const requests = [...ledger.approvals.requests.values()].map((state) => commandView(ledger, state));
+  return [...requests, ...repairsIn(crypto, ledger, kept)].toSorted((a, b) => a.entries.request - b.entries.request);
+}
+
+function repairsIn(crypto: CryptoPort, ledger: Ledger, entries: readonly SealedEntry[]): readonly CommandView[] {
+  return entries.flatMap((sealed) => {
+    const repair = sealed.entry.kind === ENTRY_KINDS.repair ? openRepair(crypto, sealed.entry.body) : undefined;
+    if (repair === undefined) return [];
+    const names = (aids: readonly Uint8Array[]): string => aids.map((aid) => namedIn(ledger, aid).name).join(', ') || 'none';
+    const by = namedIn(ledger, repair.heir.aid);
+    return {
+      ...decidedAlone(ledger, sealed, 'without a quorum'),
+      operation: 'quorum-repair',
+      what: `repair the lost quorum: ${by.name} votes in the place of ${names(repair.voters)} (not reached: ${names(repair.lost)})`,
+      risk: 'irreversible',
+      targets: repair.lost.map((aid) => namedIn(ledger, aid)),
+      by,
+      reason: repair.reason,
+    };
+  });
 }
 
 /** What the only voter decided by an entry of its own: nobody asked, nobody else approved. */
-function soleDecision(ledger: Ledger, { entry, digest }: SealedEntry): CommandView | undefined {
+function soleDecision(ledger: Ledger, sealed: SealedEntry): CommandView | undefined {
+  const { entry } = sealed;
   const change = decodeChange(entry.kind, entry.body);
   const operation = change === undefined ? null : governedAs(change);
   if (change === undefined || operation === null || !('by' in change)) return undefined;
-  const { aid, name } = namedIn(ledger, entry.voter);
   const order = orderOf(change, operation);
   return {
-    id: hex(digest.subarray(0, 16)),
+    ...decidedAlone(ledger, sealed, 'the only voter'),
     operation,
     what: orderWords(ledger, order),
     risk: operationOf(operation)?.risk ?? 'none',
     targets: order.targets.map((target) => namedIn(ledger, target)),
-    members: ledger.registry.members.size,
     by: namedIn(ledger, change.by),
     reason: '',
+  };
+}
+
+function decidedAlone(
+  ledger: Ledger,
+  { entry, digest }: SealedEntry,
+  why: string,
+): Omit<CommandView, 'operation' | 'what' | 'risk' | 'targets' | 'by' | 'reason'> {
+  return {
+    id: hex(digest.subarray(0, 16)),
+    members: ledger.registry.members.size,
     phase: 'done',
     since: entry.at,
     expiresAt: entry.at,
     needed: 1,
     given: 1,
     voters: 1,
-    decisions: [{ aid, name, approves: true, person: true, why: 'the only voter' }],
+    decisions: [{ ...namedIn(ledger, entry.voter), approves: true, person: true, why }],
     outcomes: [],
     entries: { request: entry.index, decision: entry.index },
     asksHere: null,

@@ -6,6 +6,7 @@ import { decodeStructure, encodeStructure } from '#core/msgpack/structure.ts';
 import type { Mesh } from '#mesh/admission/genesis.ts';
 import { type Configuration, majority } from '#mesh/consensus/config/configuration.ts';
 import type { LogEntry } from '#mesh/consensus/log.ts';
+import { ENTRY_KINDS } from '#mesh/consensus/raft/config-history.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
 import type { Ledger } from './ledger.ts';
 
@@ -16,7 +17,7 @@ import type { Ledger } from './ledger.ts';
 export const LEDGER_FORM = 1;
 
 /** Who may sign what follows from these. */
-const LINEAGE: ReadonlySet<string> = new Set(['genesis', 'voter', 'rotate']);
+const LINEAGE: ReadonlySet<string> = new Set(['genesis', 'voter', 'rotate', ENTRY_KINDS.repair]);
 
 /** The same bytes on every node that has applied the same entries. What the genesis says is left out: everybody has that. */
 export function encodeLedger({ registry, ...rest }: Ledger): Uint8Array {

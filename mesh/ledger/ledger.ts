@@ -21,6 +21,7 @@ import { readSiteOrder } from '#mesh/federation/site-order.ts';
 import { NO_SITES, siteFault, type Sites, withoutSite, withSite } from '#mesh/federation/sites.ts';
 import { type AidText, aidText } from '#mesh/hcth/identity-text.ts';
 import { changeOf, governedAs } from './governed.ts';
+import { repaired } from './repaired.ts';
 import { isSpecialVote } from './vote-args.ts';
 import { firstVoices, followVoters, grantVoices, silence, type Voices } from './voices.ts';
 
@@ -50,7 +51,7 @@ export interface AppliedLedger {
   readonly decided: readonly EntryEffect[];
   /** Of requests. */
   readonly approvals: readonly ApprovalEffect[];
-  /** Why an entry about other meshes changed nothing. */
+  /** Why an entry about other meshes, or a repair, changed nothing. */
   readonly refused?: string;
 }
 
@@ -79,6 +80,10 @@ export function electorateOf({ registry, voices }: Pick<Ledger, 'registry' | 'vo
 
 /** Fold one more committed entry. */
 export function applyToLedger(crypto: CryptoPort, ledger: Ledger, entry: LedgerEntry): AppliedLedger {
+  if (entry.kind === ENTRY_KINDS.repair) {
+    const after = repaired(crypto, ledger, entry);
+    return { decided: [], approvals: [], ...(typeof after === 'string' ? { ledger, refused: after } : { ledger: { ...ledger, ...after } }) };
+  }
   const sites = applySites(crypto, ledger.sites, electorateOf(ledger).voters, entry);
   const own = applyOwn(crypto, sites === null ? ledger : { ...ledger, sites: sites.sites }, entry);
   const applied = applyApproval(crypto, ledger.approvals, electorateOf(own.ledger), entry);

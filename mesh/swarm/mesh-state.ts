@@ -21,7 +21,7 @@ import { encodeMessage } from '#mesh/wire/codec.ts';
 /** See the header. */
 export class MeshState {
   readonly mesh: Mesh;
-  readonly log: MeshLog;
+  #log: MeshLog;
   readonly #crypto: CryptoPort;
   #ledger: Ledger;
   /** Our own membership record; null for a founder, whom the genesis proves. */
@@ -33,8 +33,12 @@ export class MeshState {
     this.mesh = mesh;
     this.#crypto = crypto;
     this.ownRecord = options.ownRecord;
-    this.log = log;
+    this.#log = log;
     this.#ledger = this.#fold(log.commitIndex);
+  }
+
+  get log(): MeshLog {
+    return this.#log;
   }
 
   get ledger(): Ledger {
@@ -80,6 +84,13 @@ export class MeshState {
   /** Go back to what the first entries say: others are to follow. */
   rewind(count: number): void {
     this.#ledger = this.#fold(count);
+  }
+
+  /** Begin anew with another log. */
+  exchange(log: MeshLog): void {
+    this.#log = log;
+    this.#ledger = this.#fold(log.commitIndex);
+    this.#provisional.clear();
   }
 
   /** Begin anew with what a snapshot says; the log has made sure that it can be read. */

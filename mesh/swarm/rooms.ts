@@ -7,6 +7,7 @@ import type { ContestDoor, EvidenceDoor, SettlementDoor } from './doors/evidence
 import type { HistoryDoor, IdentityDoor, PastDoor, RecheckDoor, SelfDoor, StatementDoor } from './doors/history.ts';
 import type { ConnectionDoor, HandshakeDoor, LinkDoor, MemberDoor, PresenceDoor, SplitDoor } from './doors/links.ts';
 import type { DecisionDoor, ForkDoor, ForwardDoor, GrowthDoor, LedgerDoor, ScoreDoor, VoterDoor } from './doors/log.ts';
+import type { FenceDoor, FollowDoor, RepairDoor } from './doors/repair.ts';
 import type { CallDoor, CommandDoor, GossipDoor, ViewDoor } from './doors/talk.ts';
 
 /** All rooms of a node, by what others may ask of them. */
@@ -32,6 +33,9 @@ export interface Rooms {
   readonly joining: JoiningDoor;
   readonly ledger: LedgerDoor;
   readonly forks: ForkDoor;
+  readonly fences: FenceDoor;
+  readonly repairs: RepairDoor;
+  readonly follows: FollowDoor;
   readonly decisions: DecisionDoor;
   readonly forwards: ForwardDoor;
   readonly secrets: SecretDoor;

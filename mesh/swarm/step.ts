@@ -47,6 +47,9 @@ export type Command =
   /** Give a member a vote, as soon as it has caught up with the log; take one away. */
   | { readonly kind: 'add-voter'; readonly who: string; /** It is to vote only. */ readonly witness: boolean }
   | { readonly kind: 'remove-voter'; readonly who: string }
+  /** This node becomes the only voter; it takes the log of another one for its own. Without the id of the plan, only that is made. Never passed on. */
+  | { readonly kind: 'repair-quorum'; readonly reason: string; readonly plan: string | null }
+  | { readonly kind: 'follow'; readonly who: string; readonly plan: string | null }
   /** Machines take their turns: in a drill nothing changes, but what takes approval can be tried out; else they go out of service, or come back. */
   | { readonly kind: 'drill' | 'drain' | 'undrain'; readonly targets: readonly string[]; readonly reason: string }
   /** Members install another agent, one after the other. */

@@ -29,6 +29,8 @@ import { DepartureDesk } from './desks/departure-desk.ts';
 import { DecisionDesk } from './desks/decision-desk.ts';
 import { EvidenceDesk } from './desks/evidence-desk.ts';
 import { ForwardDesk } from './desks/forward-desk.ts';
+import { FenceDesk } from './desks/fence-desk.ts';
+import { FollowDesk } from './desks/follow-desk.ts';
 import { ForkDesk } from './desks/fork-desk.ts';
 import { GossipDesk } from './desks/gossip-desk.ts';
 import { GrowthDesk } from './desks/growth-desk.ts';
@@ -45,6 +47,7 @@ import { OrderDesk } from './desks/order-desk.ts';
 import { PresenceDesk } from './desks/presence-desk.ts';
 import { RecheckDesk } from './desks/recheck-desk.ts';
 import { PastDesk } from './desks/past-desk.ts';
+import { RepairDesk } from './desks/repair-desk.ts';
 import { ScoreDesk } from './desks/score-desk.ts';
 import { SecretDesk } from './desks/secret-desk.ts';
 import { SelfDesk } from './desks/self-desk.ts';
@@ -85,6 +88,9 @@ export class Swarm {
         joining: new JoiningDesk(core),
         ledger: new LedgerDesk(core),
         forks: new ForkDesk(core),
+        fences: new FenceDesk(core),
+        repairs: new RepairDesk(core),
+        follows: new FollowDesk(core),
         decisions: new DecisionDesk(core),
         forwards: new ForwardDesk(core),
         secrets: new SecretDesk(core),
@@ -297,9 +303,9 @@ export class Swarm {
     earliest = Math.min(earliest, this.#core.rooms.identities.wakeAt);
     earliest = Math.min(earliest, this.#core.strangers.wakeAt);
     earliest = Math.min(earliest, this.#core.rooms.statements.wakeAt, this.#core.rooms.decisions.wakeAt);
-    const { orders, approvals, turns, voters, leaderWatch, forwards, scores, growth, splits } = this.#core.rooms;
+    const { orders, approvals, turns, voters, leaderWatch, forwards, scores, growth, splits, fences, follows } = this.#core.rooms;
     earliest = Math.min(earliest, orders.wakeAt, approvals.wakeAt, turns.wakeAt, voters.wakeAt, leaderWatch.wakeAt);
-    earliest = Math.min(earliest, forwards.wakeAt, scores.wakeAt, growth.wakeAt, splits.wakeAt);
+    earliest = Math.min(earliest, forwards.wakeAt, scores.wakeAt, growth.wakeAt, splits.wakeAt, fences.wakeAt, follows.wakeAt);
     if (this.#core.mesh !== null) earliest = Math.min(earliest, this.#core.mesh.log.wakeAt);
     if (this.#core.mayDial) earliest = Math.min(earliest, this.#core.dials.wakeAt());
     if (this.#core.joiner?.command != null) earliest = Math.min(earliest, this.#core.joiner.until);
@@ -364,6 +370,8 @@ export class Swarm {
     this.#core.rooms.forwards.tick();
     this.#core.rooms.scores.tick();
     this.#core.rooms.growth.tick();
+    this.#core.rooms.fences.tick();
+    this.#core.rooms.follows.tick();
     if (this.#core.mesh !== null && !this.#core.rooms.past.listening) this.#core.rooms.ledger.onLog(this.#core.mesh.log.tick(this.#core.now));
     if (mono >= this.#core.flushPeersAt) this.#core.rooms.members.flushPeers(false);
     this.#core.rooms.joining.joinerTick();

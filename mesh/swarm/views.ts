@@ -6,6 +6,7 @@ import type { Millis } from '#core/time/time.ts';
 import type { BreakClass } from '#mesh/hcth/breaks.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { TrustAction } from '#mesh/trust/permissions.ts';
+import type { RepairAdvice } from './repair-views.ts';
 
 /** How the mesh sees a member, as far as this node has heard; `stopped` and `left` are the member's own words. */
 export type Liveness = 'up' | 'suspect' | 'down' | 'stopped' | 'left';
@@ -191,6 +192,8 @@ export interface MeshView {
   readonly foundedAt: Millis;
   /** Another history of the mesh that a member holds; null for nearly everybody. */
   readonly parting: PartingView | null;
+  /** What the owner has to say about a lost quorum; empty for nearly everybody. */
+  readonly repairs: readonly RepairAdvice[];
 }
 
 /** Two histories of one mesh, both signed by its only voter: the owner has to say which counts. */

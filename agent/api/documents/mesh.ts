@@ -39,6 +39,9 @@ export const mesh = z.strictObject({
     })
     .nullable()
     .describe('another history of the mesh that a member holds'),
+  repairs: z
+    .array(z.strictObject({ kind: z.enum(['stalled', 'offered', 'unfollowed', 'forked']), nodes: z.array(text), text, next: text }))
+    .describe('what the owner has to say about a lost quorum'),
 });
 
 /** An identity that is used up. */

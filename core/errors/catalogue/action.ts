@@ -37,7 +37,7 @@ export const actionFaults = {
   },
   'RN-ACT-005': {
     title: 'the order was not confirmed',
-    why: 'What a sentence orders is done only when a person has typed it again, or a script has named the plan.',
+    why: 'What a sentence orders, like the repair of a quorum, is done only when a person has typed it again, or a script has named the plan.',
     effect: 'Nothing was asked of the mesh and nothing was done.',
     next: 'Look at the plan, then add --confirm with its number.',
     retry: 'never',

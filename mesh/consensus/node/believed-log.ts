@@ -52,6 +52,7 @@ export class BelievedLog {
   /** Indexes of entries that repeat an earlier proposal. */
   readonly #repeats = new Set<number>();
   #bytes = 0;
+  #repairs: readonly SealedEntry[] = [];
 
   constructor(origin: LogOrigin, snapshot: OpenSnapshot | null) {
     this.#origin = origin;
@@ -72,6 +73,7 @@ export class BelievedLog {
     this.#configs = new ConfigHistory({ index: base.index, config: content?.config ?? this.#origin.founded });
     this.#proposals = content?.proposals ?? new ProposalTable();
     this.#repeats.clear();
+    this.#repairs = snapshot?.kept.filter(({ entry }) => entry.kind === ENTRY_KINDS.repair) ?? [];
     this.#bytes = 0;
   }
 
@@ -102,6 +104,11 @@ export class BelievedLog {
   /** Who votes and who learns, by the newest committed word. */
   get config(): Configuration {
     return this.#configs.newest.config;
+  }
+
+  /** Every repair of a lost quorum, the newest last. */
+  get repairs(): readonly SealedEntry[] {
+    return this.#repairs;
   }
 
   get keys(): LogKeyPort {
@@ -164,6 +171,7 @@ export class BelievedLog {
     this.#keys.took(entry);
     this.#configs.appended(sealed);
     this.#bytes += sealed.bytes.length;
+    if (entry.kind === ENTRY_KINDS.repair) this.#repairs = [...this.#repairs, sealed];
     if (Object.values<string>(ENTRY_KINDS).includes(entry.kind)) return false;
     const isRepeat = this.#proposals.indexOf(entry.key) !== undefined;
     if (isRepeat) this.#repeats.add(entry.index);

@@ -54,12 +54,18 @@ export class HistoryWatch {
     return this.#parting;
   }
 
+  /** Peers whose history cannot be weighed against ours. */
+  get covered(): ReadonlySet<string> {
+    return this.#covered;
+  }
+
   isAsked(peer: string): boolean {
     return this.#other?.history.from === peer;
   }
 
   /** The peer agrees with us, or is gone. */
   isOver(peer: string, gone: boolean): void {
+    this.#covered.delete(peer);
     if (gone && this.isAsked(peer)) this.#other = null;
     if (!gone && this.#parting?.from === peer) this.#parting = null;
   }
@@ -88,7 +94,7 @@ export class HistoryWatch {
 
   /** The peer that was asked has a snapshot in the place of what would have to be compared. */
   isCovered(peer: string): HistoryStep | undefined {
-    this.#other = null;
+    if (this.isAsked(peer)) this.#other = null;
     if (this.#covered.has(peer)) return undefined;
     this.#covered.add(peer);
     return { kind: 'covered', peer };
@@ -114,6 +120,8 @@ export class HistoryWatch {
   #weigh(parting: Parting, now: Instant): HistoryStep | undefined {
     const { log, words } = this.#options;
     const { from, common } = parting;
+    // Those who voted before a repair cannot take it back, however many they are (C-57).
+    if (common < (log.repairs.at(-1)?.entry.index ?? 0)) return undefined;
     const config = log.configAt(common);
     const believed = { index: common, digest: log.digestAt(common) ?? NO_BASE.digest, config };
     const theirs = parting.theirs.slice(0, believable(believed, parting.theirs, words()));

@@ -2,13 +2,13 @@
  * Who votes at a snapshot, and with which keys: it follows from the entries that outlive it, each signed by one who voted at
  * the time, the genesis first. So a snapshot can be judged by whoever knows the founders and nothing else.
  */
-import { bytesEqual } from '#core/bytes/bytes.ts';
+import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
 import { type Configuration, decodeConfiguration, encodeConfiguration, isVoter } from '../config/configuration.ts';
 import { openEntry, verifyEntry } from '../entry-codec.ts';
 import type { SealedEntry } from '../log.ts';
-import { ENTRY_KINDS } from '../raft/config-history.ts';
+import { configurationIn, ENTRY_KINDS } from '../raft/config-history.ts';
 import type { SnapshotContent } from '../snapshot/snapshot.ts';
 import type { LogKeyPort } from './other-history.ts';
 
@@ -38,7 +38,8 @@ export function lineageOf(options: LineageOptions, content: SnapshotContent): { 
     const isInOrder = last === undefined ? entry.index === 1 : entry.index > last.index && entry.term >= last.term;
     if (!isInOrder || entry.index > content.base.index) return `entry ${entry.index}, which it kept, is out of place`;
     const signer = aidText(entry.voter);
-    if (!(isVoter(config, signer) || isVoter(before, signer)) || !verifyEntry(crypto, keys.keyFor(entry), sealed))
+    if (entry.kind === ENTRY_KINDS.repair) before = config = configurationIn(entry) ?? config;
+    if (!(isVoter(config, signer) || isVoter(before, signer)) || !verifyEntry(crypto, keys.keyInWhole(entry), sealed))
       return `entry ${entry.index}, which it kept, is not signed by a voter`;
     keys.took(entry);
     if (entry.kind === ENTRY_KINDS.config) [before, config] = [config, decodeConfiguration(entry.body) ?? config];
@@ -47,6 +48,12 @@ export function lineageOf(options: LineageOptions, content: SnapshotContent): { 
   if (kept.length === 0) return 'it kept not even the genesis';
   if (!goesWith(own, kept, content.base.index)) return OTHER_HISTORY;
   return bytesEqual(encodeConfiguration(config), encodeConfiguration(content.config)) ? { keys, kept } : 'others vote by what it kept than it says';
+}
+
+/** Whether a snapshot has kept exactly these repairs: none comes, or goes, with one (C-55). */
+export function hasRepairs(kept: readonly SealedEntry[], repairs: readonly SealedEntry[]): boolean {
+  const digests = (entries: readonly SealedEntry[]): string => entries.map(({ digest }) => hex(digest)).join();
+  return digests(kept.filter(({ entry }) => entry.kind === ENTRY_KINDS.repair)) === digests(repairs);
 }
 
 /** Nothing kept is another entry than ours, and no change of voters that we know is left out: whoever lost its vote by one could go on from before it. */

@@ -69,4 +69,3 @@ export const noOutput = (): { -readonly [Key in keyof LogOutput]: LogOutput[Key]
   answers: [],
   events: [],
 });
-

@@ -47,4 +47,3 @@ export interface SnapshotPace {
   readonly captureEntries: number;
   readonly keptEntriesMax: number;
 }
-

@@ -7,7 +7,8 @@ import type { LogEntry, LogMessage, SealedEntry } from '../log.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
 import { encodeConfiguration } from '../config/configuration.ts';
 import { TIMING_PROFILES } from '../config/timing.ts';
-import { MeshLog, type MeshLogOptions } from './mesh-log.ts';
+import type { MeshLogOptions } from './log-options.ts';
+import { MeshLog } from './mesh-log.ts';
 
 const [voter, member] = [identityOf('ada'), identityOf('bob')];
 
@@ -38,6 +39,9 @@ function logOf(who: typeof voter, entries: readonly SealedEntry[] = [genesis], o
     keys: () => ({
       keyFor: (entry) => (bytesEqual(entry.voter, voter.established.aid) ? voter.established.signKey : undefined),
       keyOf: (signer) => (signer === textOf(voter) ? voter.established.signKey : undefined),
+      keyInWhole(entry) {
+        return this.keyFor(entry);
+      },
       keyCount: (signer) => (signer === textOf(voter) ? 1 : 0),
       took: () => undefined,
       after() {

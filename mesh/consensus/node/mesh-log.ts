@@ -25,7 +25,7 @@ import type { SnapshotContent, StoredSnapshot } from '../snapshot/snapshot.ts';
 import { type CapturedState, SnapshotTaker } from '../snapshot/taker.ts';
 import { BelievedLog, keptIn, type LogState, type OpenSnapshot } from './believed-log.ts';
 import { type HistoryStep, HistoryWatch } from './history-watch.ts';
-import { lineageOf, OTHER_HISTORY } from './lineage.ts';
+import { hasRepairs, lineageOf, OTHER_HISTORY } from './lineage.ts';
 import { type LogFault, type LogInput, type LogOutput, noOutput, type Parting } from './log-effects.ts';
 import { LogJournal } from './log-journal.ts';
 import type { MeshLogOptions, SnapshotPace } from './log-options.ts';
@@ -161,7 +161,7 @@ export class MeshLog {
 
   /** Text form of the leader, as far as known here. */
   get leader(): string | null {
-    const [only, second] = this.#appended.voters;
+    const [only, second] = this.appended.voters;
     if (only !== undefined && second === undefined) return only;
     return this.#machine === null ? (this.#newestWord?.leader ?? null) : this.#machine.leader;
   }
@@ -235,6 +235,29 @@ export class MeshLog {
     return this.#histories.parting;
   }
 
+  /** Peers with another history, which cannot be weighed against this one (C-59). */
+  get covered(): ReadonlySet<string> {
+    return this.#histories.covered;
+  }
+
+  /** Every repair of a lost quorum, the newest last. */
+  get repairs(): readonly SealedEntry[] {
+    return this.#log.repairs;
+  }
+
+  /** All that the disk holds, committed or not. */
+  get stored(): MeshLogOptions['stored'] {
+    const { snapshot } = this.#log;
+    return { snapshot, entries: this.#journal.behind(snapshot?.stored.base.index ?? 0), hard: this.#journal.hard };
+  }
+
+  /** For how many of the longest election timeouts this voter has been without a leader; null where it is no voter. */
+  leaderlessFor({ mono }: Instant): number | null {
+    if (!isVoter(this.appended, this.#options.self.text)) return null;
+    if (this.#machine === null || this.#leads) return 0;
+    return (mono - Math.max(this.#servesSince, this.#machine.view.heardAt, this.#leaderlessSince ?? 0)) / this.#options.timing.electionMsMax;
+  }
+
   get wakeAt(): Millis {
     return this.#machine === null || this.#isQuiet ? NEVER : this.#machine.wakeAt;
   }
@@ -245,12 +268,12 @@ export class MeshLog {
   }
 
   get #isOnlyVoter(): boolean {
-    const { voters } = this.#appended;
+    const { voters } = this.appended;
     return voters.length === 1 && voters[0] === this.#options.self.text;
   }
 
   /** Who votes by the newest word on the disk: for a server it counts from there on, committed or not. */
-  get #appended(): Configuration {
+  get appended(): Configuration {
     if (this.#journal.lastIndex <= this.#log.lastIndex) return this.config;
     const last = this.#journal.behind(this.#log.lastIndex).findLast(({ entry }) => entry.kind === ENTRY_KINDS.config);
     if (last === undefined) return this.config;
@@ -297,6 +320,12 @@ export class MeshLog {
   /** This node is about to stop: where it leads, another one is told to stand (C-61). */
   giveWay(now: Instant): LogOutput {
     if (this.#leads) this.#run({ kind: 'give-way' }, now);
+    return this.#take();
+  }
+
+  /** Tell a peer again what is committed here: it may have begun anew. */
+  remind(peer: string): LogOutput {
+    if (this.commitIndex > 0) this.#out.send.push({ to: peer, message: this.#notice });
     return this.#take();
   }
 
@@ -448,7 +477,9 @@ export class MeshLog {
     if (machine === null) return;
     const output = machine.step(input, { ...now, chance: this.#options.chance() });
     this.#leaderlessSince = machine.leader === null ? (this.#leaderlessSince ?? now.mono) : null;
-    this.#perform(output);
+    const isForked = (event: ConsensusEvent): boolean => event.kind === 'snapshot-refused' && event.why === OTHER_HISTORY;
+    this.#perform({ ...output, events: output.events.filter((event) => !isForked(event)) });
+    if (input.kind === 'receive' && output.events.some(isForked)) this.#follow(this.#histories.isCovered(input.from), now);
     // It leads, and its log does not go with what is committed here: one of the two has lost decisions.
     for (const event of output.events) if (event.kind === 'peer-misbehaved') this.#follow(this.#histories.lookInto(event.from, this.commitIndex, now), now);
     if (output.write !== null) return this.#run({ kind: 'persisted', upTo: output.write.id }, now);
@@ -543,9 +574,10 @@ export class MeshLog {
     if (!(taken instanceof Uint8Array)) return void this.#out.send.push({ to: from, message: { kind: 'fetch-snapshot', ...taken } });
     const { crypto, mesh } = this.#options;
     const judged = judgeSnapshot({ crypto, mesh, proofEntriesMax: RAFT_LIMITS.proofEntriesMax, lineage: (content) => this.#lineageOf(content) }, taken);
+    if (judged === OTHER_HISTORY) return this.#follow(this.#histories.isCovered(from), now);
     if (typeof judged === 'string') {
       this.#out.events.push({ kind: 'snapshot-refused', index: message.index, why: judged });
-      if (judged !== OTHER_HISTORY && judged !== UNKNOWN_STATE) this.#fault({ from, why: `its snapshot of the log: ${judged}` });
+      if (judged !== UNKNOWN_STATE) this.#fault({ from, why: `its snapshot of the log: ${judged}` });
       return;
     }
     this.#rest();
@@ -560,7 +592,8 @@ export class MeshLog {
     const { crypto, founded, keys, understands } = this.#options;
     if (!understands(content)) return UNKNOWN_STATE;
     const lineage = lineageOf({ crypto, founded, keys: keys(), own: this.#log.entries }, content);
-    return typeof lineage === 'string' ? lineage : lineage.keys;
+    if (typeof lineage === 'string') return lineage;
+    return hasRepairs(lineage.kept, this.repairs) ? lineage.keys : OTHER_HISTORY;
   }
 
   /** The configuration goes on without this node: it observes from now on. */

@@ -13,6 +13,8 @@ import type { SignerKeys } from '../snapshot/judge.ts';
 
 /** The keys that entries are signed with: which one is right follows from the entries before. */
 export interface LogKeyPort extends SignerKeys {
+  /** As `keyFor`, which knows no key for a repair, in a log that is read as a whole and may have some (C-55). */
+  keyInWhole(entry: LogEntry): Uint8Array | undefined;
   /** How many keys a signer has had so far. */
   keyCount(signer: ServerId): number;
   /** As it will be once these are taken, too. */

@@ -108,7 +108,7 @@ export function readStoredLog(crypto: CryptoPort, founded: Configuration, founde
     const sealed = unpackEntry(crypto, record);
     const index = base.index + entries.length + 1;
     const isNext = sealed?.entry.index === index && bytesEqual(sealed.entry.previous, entries.at(-1)?.digest ?? base.digest);
-    if (sealed === undefined || !isNext || !verifyEntry(crypto, keys.keyFor(sealed.entry), sealed)) {
+    if (sealed === undefined || !isNext || !verifyEntry(crypto, keys.keyInWhole(sealed.entry), sealed)) {
       broken = { record: at, what: `entry ${index}` };
       break;
     }

@@ -23,7 +23,7 @@ export function applyCommitted(node: RaftNode): void {
 function applyOne(node: RaftNode, sealed: SealedEntry): void {
   const { index, kind, key } = sealed.entry;
   let duplicateOf: number | null = null;
-  if (kind === ENTRY_KINDS.config) onConfiguration(node, sealed);
+  if (kind === ENTRY_KINDS.config || kind === ENTRY_KINDS.repair) onConfiguration(node, sealed);
   else if (kind === ENTRY_KINDS.digest) onNamed(node, sealed);
   else if (kind !== ENTRY_KINDS.noop) {
     duplicateOf = node.proposals.indexOf(key) ?? null;

@@ -3,11 +3,18 @@
  * taken back. Why not the newest applied one: docs/protocols/consensus.md, divergences.
  */
 import { assert } from '#core/errors/assert.ts';
+import { aidText } from '#mesh/hcth/identity-text.ts';
 import { type Configuration, decodeConfiguration } from '../config/configuration.ts';
-import type { SealedEntry } from '../log.ts';
+import type { LogEntry, SealedEntry } from '../log.ts';
 
 /** Kinds of entries that are the log's own business. */
-export const ENTRY_KINDS = { noop: 'raft-noop', config: 'raft-config', digest: 'raft-digest' } as const;
+export const ENTRY_KINDS = { noop: 'raft-noop', config: 'raft-config', digest: 'raft-digest', repair: 'raft-repair' } as const;
+
+/** Who votes from an entry on; undefined where it says nothing of that. After a repair, whoever signed it (C-54). */
+export function configurationIn({ kind, body, voter }: LogEntry): Configuration | undefined {
+  if (kind === ENTRY_KINDS.repair) return { voters: [aidText(voter)], learners: [], quorum: null };
+  return kind === ENTRY_KINDS.config ? decodeConfiguration(body) : undefined;
+}
 
 interface Step {
   readonly index: number;
@@ -56,8 +63,7 @@ export class ConfigHistory {
 
   /** An entry was appended. One that does not decode changes nothing, here as everywhere. */
   appended({ entry }: SealedEntry): void {
-    if (entry.kind !== ENTRY_KINDS.config) return;
-    const config = decodeConfiguration(entry.body);
+    const config = configurationIn(entry);
     if (config !== undefined) this.#steps.push({ index: entry.index, config });
   }
 

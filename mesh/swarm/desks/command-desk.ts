@@ -100,6 +100,10 @@ export class CommandDesk implements CommandDoor {
         return this.#core.rooms.voters.add(id, command.who, command.witness, mesh);
       case 'remove-voter':
         return this.#core.rooms.voters.remove(id, command.who, mesh);
+      case 'repair-quorum':
+        return this.#core.rooms.repairs.repair(id, command.reason, command.plan);
+      case 'follow':
+        return this.#core.rooms.follows.follow(id, command.who, command.plan, mesh);
       case 'drill':
       case 'drain':
       case 'undrain':

@@ -156,7 +156,7 @@ export class DecisionDesk implements DecisionDoor {
   #votersUp(mesh: MeshState): number {
     const { now, peers, rooms, self } = this.#core;
     const isUp = (text: AidText): boolean =>
-      rooms.presence.livenessOf(text) === 'up' && mesh.log.reaches(peers.get(text)?.heardAt ?? Number.NEGATIVE_INFINITY, now);
+      rooms.presence.livenessOf(text) === 'up' && !rooms.fences.isApart(text) && mesh.log.reaches(peers.get(text)?.heardAt ?? Number.NEGATIVE_INFINITY, now);
     return mesh.log.config.voters.filter((text) => text === self.text || isUp(text)).length;
   }
 

@@ -129,6 +129,7 @@ export class GrowthDesk implements GrowthDoor {
         ['member', 'voter'].includes(effectiveRole(member)) &&
         !mesh.ledger.voices.declined.has(text) &&
         capabilities?.drain === undefined &&
+        !this.#core.rooms.fences.isApart(text) &&
         (peer === undefined || peer.trust.standing === 'clear'),
       score: isNear ? scoreMin : logged,
       steadyMs: now.wall - Math.max(member.admittedAt, mesh.registry.scores.fellAt.get(text) ?? 0),

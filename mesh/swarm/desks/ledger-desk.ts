@@ -7,7 +7,7 @@ import { MINUTE } from '#core/time/time.ts';
 import type { EntryEffect } from '#mesh/admission/apply-entry.ts';
 import { encodeChange } from '#mesh/admission/entries.ts';
 import { GENESIS_RANDOM_BYTES, makeGenesis, type Mesh, verifyGenesis } from '#mesh/admission/genesis.ts';
-import { type Member, type RemovedIdentity, removalWords } from '#mesh/admission/registry.ts';
+import { type Member, type Registry, type RemovedIdentity, removalWords } from '#mesh/admission/registry.ts';
 import { decideSeal } from '#mesh/admission/seal-rotations.ts';
 import { VoterLog } from '#mesh/admission/voter-log.ts';
 import { type Timing, TIMING_PROFILES } from '#mesh/consensus/config/timing.ts';
@@ -19,6 +19,7 @@ import { MeshLog } from '#mesh/consensus/node/mesh-log.ts';
 import { EMPTY_LOG, genesisIn, readStoredLog } from '#mesh/consensus/node/stored-log.ts';
 import { ENTRY_KINDS } from '#mesh/consensus/raft/config-history.ts';
 import type { ConsensusMessage } from '#mesh/consensus/raft/messages.ts';
+import { hardStateFor, recordsOf, type WholeLog } from '#mesh/consensus/repair/whole-log.ts';
 import { openVote } from '#mesh/consensus/votes/signed-vote.ts';
 import { encodeVote } from '#mesh/hcth/vote.ts';
 import { encodeLogMessage } from '#mesh/consensus/wire/log-message-codec.ts';
@@ -49,12 +50,7 @@ export class LedgerDesk implements LedgerDoor {
   onLog(output: LogOutput): void {
     for (const write of output.persist)
       this.#core.fx.persist(write.kind === 'append' ? { kind: 'ledger', record: write.record } : { kind: 'ledger-rewrite', records: write.records });
-    for (const { to, message } of output.send) {
-      const session = this.#core.peers.get(to)?.session;
-      if (session == null) continue;
-      session.send({ kind: 'raft', body: isLogMessage(message) ? encodeLogMessage(message) : encodeConsensusMessage(message) });
-      this.#core.touched.add(session);
-    }
+    for (const { to, message } of output.send) this.send(to, isLogMessage(message) ? encodeLogMessage(message) : encodeConsensusMessage(message));
     this.#queue.push(output);
     // What an entry means may lead to the next decision: that one is applied after all that came before it.
     if (this.#isApplying) return;
@@ -63,6 +59,13 @@ export class LedgerDesk implements LedgerDoor {
     this.#isApplying = false;
     this.#core.rooms.orders.answer();
     this.#core.rooms.joining.maybeAnswerJoin();
+  }
+
+  send(to: string, body: Uint8Array): void {
+    const session = this.#core.peers.get(to)?.session;
+    if (session == null) return;
+    session.send({ kind: 'raft', body });
+    this.#core.touched.add(session);
   }
 
   #apply(output: LogOutput): void {
@@ -108,10 +111,38 @@ export class LedgerDesk implements LedgerDoor {
 
   /** This node was away for so long that it got a snapshot in the place of what was decided meanwhile. */
   #onRestored(state: LogState): void {
-    const { mesh, rooms, self } = this.#core;
+    const { mesh } = this.#core;
     if (mesh === null) return;
     const before = mesh.registry;
     mesh.restore(state);
+    this.#onLeap(before, mesh);
+    this.#core.event('LEDGER_RESTORED', 'notice', `this node was behind; it goes on from a snapshot of the mesh's log at entry ${state.index}`, null, null, {
+      entry: state.index,
+    });
+  }
+
+  preview({ mesh, ownRecord }: MeshState, { snapshot, entries }: WholeLog): MeshState {
+    return new MeshState(this.#core.crypto, { mesh, ownRecord, log: this.#logOf(mesh, { snapshot, entries, hard: null, intact: true }) });
+  }
+
+  exchange(mesh: MeshState, { snapshot, entries }: WholeLog): void {
+    const { self, rooms, now } = this.#core;
+    const log = { snapshot, entries };
+    const { config } = this.#logOf(mesh.mesh, { ...log, hard: null, intact: true });
+    // One of several voters there does not know what it has confirmed to them (C-22).
+    const hasForgotten = config.voters.length > 1 && config.voters.includes(self.text);
+    const hard = hardStateFor(log, mesh.log.stored.hard, hasForgotten ? self.boot.incarnation : null);
+    const before = mesh.registry;
+    this.#core.fx.persist({ kind: 'ledger-rewrite', records: recordsOf(log, hard) });
+    mesh.exchange(this.#logOf(mesh.mesh, { ...log, hard, intact: true }));
+    rooms.fences.onExchanged();
+    this.#onLeap(before, mesh);
+    this.onLog(mesh.log.start(now));
+  }
+
+  /** The ledger is another one, without the entries that led there having come one by one. */
+  #onLeap(before: Registry, mesh: MeshState): void {
+    const { rooms, self } = this.#core;
     const { members, removed } = mesh.registry;
     for (const text of before.members.keys())
       if (!members.has(text) && text !== self.text) rooms.members.unwatch(text, removed.get(text)?.how === 'bar' ? 'bar' : 'forget');
@@ -127,9 +158,6 @@ export class LedgerDesk implements LedgerDoor {
     for (const peer of this.#core.peers.values()) this.#core.applyLevel(peer);
     rooms.secrets.onVotersChanged();
     rooms.settlements.onRestored(before, mesh);
-    this.#core.event('LEDGER_RESTORED', 'notice', `this node was behind; it goes on from a snapshot of the mesh's log at entry ${state.index}`, null, null, {
-      entry: state.index,
-    });
   }
 
   #onDecision(index: number, effect: EntryEffect): void {
@@ -283,17 +311,26 @@ export class LedgerDesk implements LedgerDoor {
     for (const member of this.#core.mesh.members()) this.#core.rooms.members.watch(member.aid);
   }
 
-  #logOf(mesh: Mesh, { intact, ...stored }: StoredLedger): MeshLog {
-    const { crypto, self, options } = this.#core;
+  rulesOf(mesh: Mesh): ReturnType<LedgerDoor['rulesOf']> {
+    const { crypto, options } = this.#core;
     const timing = TIMING_PROFILES[options.timing ?? (mesh.genesis.trustProfile === 'lab' ? 'lan' : 'sdcard')];
-    return new MeshLog({
+    return {
       crypto,
       mesh: mesh.id,
+      founded: foundedBy(mesh),
+      keys: () => new VoterLog(crypto, mesh.founders),
+      understands: ({ form, state }) => form === LEDGER_FORM && decodeLedger(mesh, state) !== undefined,
+      timing: scaled(timing, options.clockRate ?? 1),
+    };
+  }
+
+  #logOf(mesh: Mesh, { intact, ...stored }: StoredLedger): MeshLog {
+    const { crypto, self, options } = this.#core;
+    return new MeshLog({
+      ...this.rulesOf(mesh),
       stored,
       intact,
       self: { text: self.text, aid: self.aid, incarnation: self.boot.incarnation, signKey: self.signKey },
-      founded: foundedBy(mesh),
-      keys: () => new VoterLog(crypto, mesh.founders),
       voices: () => this.#vouchers,
       areTrusted: (signers) => {
         const vouchers = this.#vouchers;
@@ -311,10 +348,8 @@ export class LedgerDesk implements LedgerDoor {
           return undefined;
         },
       },
-      timing: scaled(timing, options.clockRate ?? 1),
       fullness: this.#core.fullness,
       ...(options.snapshots === undefined ? {} : { snapshots: options.snapshots }),
-      understands: ({ form, state }) => form === LEDGER_FORM && decodeLedger(mesh, state) !== undefined,
       // A leader that has rotated its key signs with one that nobody finds in the log yet.
       opening: () => {
         const seal = this.#core.mesh === null ? undefined : decideSeal(this.#core.mesh.registry, self.established);

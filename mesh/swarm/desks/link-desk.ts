@@ -1,6 +1,7 @@
 /**
  * Open links: their beginning and end, and which room a message belongs to.
  */
+import { decodeStanding } from '#mesh/consensus/repair/standing.ts';
 import { decodeLogMessage } from '#mesh/consensus/wire/log-message-codec.ts';
 import { decodeConsensusMessage } from '#mesh/consensus/wire/message-codec.ts';
 import { NEVER } from '#core/time/time.ts';
@@ -85,7 +86,7 @@ export class LinkDesk implements LinkDoor {
     this.#core.rooms.secrets.onLinkOpen(peer, session);
     const commit = context.payload?.ledger.commit ?? 0;
     this.#core.rooms.past.onLedgerShown(peer, commit);
-    if (this.#core.mesh !== null) this.#core.rooms.ledger.onLog(this.#core.mesh.log.step({ kind: 'linked', peer: peer.text, commit }, this.#core.now));
+    this.#core.rooms.fences.onLinked(peer.text, commit);
     void accept;
   }
 
@@ -153,15 +154,9 @@ export class LinkDesk implements LinkDoor {
         if (message.checkpoint !== null) this.#core.rooms.history.onCheckpoint(session, peer, message.checkpoint);
         return;
       case 'raft': {
-        const decoded = decodeLogMessage(message.body) ?? decodeConsensusMessage(message.body);
+        const decoded = decodeLogMessage(message.body) ?? decodeConsensusMessage(message.body) ?? decodeStanding(message.body);
         if (decoded === undefined) return this.misbehaved(session, 'RMP_INVALID', 'a ledger message does not decode');
-        // Which of two machines votes, nobody can say (§3.3 rule 13); what was signed may still be told.
-        const isDisputed = this.#core.rooms.contests.isDisputed(peer.text) && decoded.kind !== 'fetch' && decoded.kind !== 'append';
-        if (this.#core.mesh !== null && !isDisputed && !this.#core.rooms.leaderWatch.ignores(peer.text))
-          this.#core.rooms.ledger.onLog(
-            this.#core.mesh.log.step({ kind: 'receive', from: peer.text, message: decoded, bytesMax: this.#core.messageBytesMax(session) }, this.#core.now),
-          );
-        return;
+        return this.#core.rooms.fences.onMessage(peer.text, decoded, this.#core.messageBytesMax(session));
       }
       case 'gossip':
         return this.#core.rooms.gossip.onGossip(peer, message.topic, message.body, message.origin);
@@ -238,7 +233,7 @@ export class LinkDesk implements LinkDoor {
       const words = `the link to ${this.#core.nameOf(peer.text)} broke before the answer came`;
       if (!this.#core.rooms.forwards.onRefusal(request, 'RN-MESH-023', words)) this.#core.refuse(request, 'RN-MESH-023', words);
     }
-    if (this.#core.mesh !== null) this.#core.rooms.ledger.onLog(this.#core.mesh.log.step({ kind: 'unlinked', peer: peer.text }, this.#core.now));
+    this.#core.rooms.fences.onUnlinked(peer.text);
     const farewell = ending.by === 'peer' && ending.code !== null && isFarewellCode(ending.code) ? ending.code : null;
     if (farewell === 'SHUTDOWN' || farewell === 'LEAVE') {
       this.#core.rooms.presence.onUnlinked(peer, farewell === 'LEAVE' ? 'left' : 'stopped');

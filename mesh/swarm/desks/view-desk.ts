@@ -39,7 +39,7 @@ export class ViewDesk implements ViewDoor {
       self,
       startReason: this.#core.options.startReason,
       degraded: this.#core.degraded,
-      mesh: mesh === null ? null : { ...meshView(mesh), parting: this.#core.rooms.forks.view(mesh) },
+      mesh: mesh === null ? null : { ...meshView(mesh), parting: this.#core.rooms.forks.view(mesh), repairs: this.#core.rooms.repairs.advice(mesh) },
       nodes,
       requests: this.#core.rooms.admission.requests(),
       approvals: mesh === null ? [] : this.#approvals(mesh),
@@ -201,7 +201,7 @@ function closedViews(mesh: MeshState): readonly ClosedView[] {
   }));
 }
 
-function meshView(mesh: MeshState): Omit<MeshView, 'parting'> {
+function meshView(mesh: MeshState): Omit<MeshView, 'parting' | 'repairs'> {
   const { genesis } = mesh.mesh;
   return {
     id: hex(mesh.id),

@@ -44,6 +44,7 @@ export class VoterDesk implements VoterDoor {
     if (effectiveRole(member) === 'quarantine' || member.role === 'observer') return refuse(`${member.name} is ${effectiveRole(member)}, which never votes`);
     if (member.text !== this.#core.self.text && this.#core.rooms.presence.livenessOf(member.text) !== 'up')
       return refuse(`${member.name} cannot be reached now; a voter that is away only takes away`);
+    if (this.#core.rooms.fences.isApart(member.text)) return refuse(`${member.name} goes by other voters; \`robonet status\` there says what to do`);
     this.#order(id, 'voter-add', writeVoteArgs(witness), member);
   }
 
@@ -175,7 +176,7 @@ export class VoterDesk implements VoterDoor {
         return this.#core.event(
           'LEDGER_FORKED',
           'critical',
-          `${name(event.from)} holds another history of the mesh than this node, and they part before what either has at hand. Say on the machine that is to give way: \`robonet leave\`, and let it join again`,
+          `${name(event.from)} holds another history of the mesh than this node, and they part before what either has at hand. Say on the machine that is to give way: \`robonet voters follow NODE\`, with the name of the other one`,
           event.from,
           null,
         );

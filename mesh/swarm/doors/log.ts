@@ -5,10 +5,13 @@ import type { Mesh } from '#mesh/admission/genesis.ts';
 import type { Registry } from '#mesh/admission/registry.ts';
 import type { ApprovalEffect } from '#mesh/approvals/apply.ts';
 import type { ConfigChange } from '#mesh/consensus/config/change.ts';
+import type { Timing } from '#mesh/consensus/config/timing.ts';
 import type { LogEntry, ProposalKey } from '#mesh/consensus/log.ts';
 import type { LogFault, LogOutput, Parting, Replaced } from '#mesh/consensus/node/log-effects.ts';
 import type { StoredLog } from '#mesh/consensus/node/stored-log.ts';
 import type { Answer, ConsensusEvent } from '#mesh/consensus/raft/inputs.ts';
+import type { CopyOptions } from '#mesh/consensus/repair/log-copy.ts';
+import type { WholeLog } from '#mesh/consensus/repair/whole-log.ts';
 import type { Aid, AidText } from '#mesh/hcth/identity-text.ts';
 import type { Session } from '#mesh/session/session.ts';
 import type { Welcome } from '#mesh/wire/message.ts';
@@ -29,6 +32,14 @@ export interface LedgerDoor {
   onLog(output: LogOutput): void;
   found(id: number, options: FoundOptions): void;
   becomeMember(mesh: Mesh, ownRecord: Uint8Array | null, stored: StoredLedger): void;
+  /** Send the body of a RAFT frame, where there is a link. */
+  send(to: AidText, body: Uint8Array): void;
+  /** What a log of this mesh is judged by, and its times. */
+  rulesOf(mesh: Mesh): CopyOptions & { readonly timing: Timing };
+  /** The mesh as it would be by another log; nothing is changed. */
+  preview(mesh: MeshState, log: WholeLog): MeshState;
+  /** That log takes the place of this node's, on the disk in one piece. */
+  exchange(mesh: MeshState, log: WholeLog): void;
   loadMesh(welcome: Welcome): void;
   /** No membership could be read: take it from the ledger, where that is ours. */
   recoverMembership(): void;

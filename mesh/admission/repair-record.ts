@@ -1,0 +1,44 @@
+/**
+ * The body of the entry by which a member, the heir, becomes the only voter of a mesh that has lost its quorum (C-54). It
+ * brings all that it is verified by, because the heir need never have voted: its keys, and a voter's word that it is a member.
+ */
+import type { CryptoPort } from '#core/crypto/crypto.ts';
+import { CONFIG_LIMITS } from '#mesh/consensus/config/limits.ts';
+import { type Established, verifyEstablishment } from '#mesh/hcth/establishment.ts';
+import { encodeFields, readFields } from '#mesh/hcth/fields.ts';
+import type { Aid } from '#mesh/hcth/identity-text.ts';
+import { readEvents } from './entries.ts';
+import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
+
+/** Of the owner's reason. */
+export const REPAIR_REASON_CHARACTERS_MAX = 120;
+
+/** See the header. */
+export interface RepairRecord {
+  readonly heir: Established;
+  /** Its membership record; empty for a founder. */
+  readonly membership: Uint8Array;
+  /** Who voted until then, and who of them could not be reached. */
+  readonly voters: readonly Aid[];
+  readonly lost: readonly Aid[];
+  readonly reason: string;
+}
+
+/** The body of the entry. */
+export function encodeRepair({ heir, membership, voters, lost, reason }: RepairRecord): Uint8Array {
+  return encodeFields({ e: heir.events.map(({ body, sig }) => ({ b: body, s: sig })), m: membership, v: [...voters], l: [...lost], r: reason });
+}
+
+/** The counterpart of {@link encodeRepair}; `undefined` where it is none, or the keys in it do not hold. */
+export function openRepair(crypto: CryptoPort, body: Uint8Array): RepairRecord | undefined {
+  const fields = readFields(body);
+  const events = readEvents(fields);
+  const said = {
+    membership: fields.blob('m', LIMITS.recordBytesMax),
+    voters: fields.bytesList('v', 32, CONFIG_LIMITS.votersMax),
+    lost: fields.bytesList('l', 32, CONFIG_LIMITS.votersMax),
+    reason: fields.text('r', REPAIR_REASON_CHARACTERS_MAX),
+  };
+  const verdict = fields.sound ? verifyEstablishment(crypto, events) : undefined;
+  return verdict?.kind === 'valid' ? { heir: verdict.established, ...said } : undefined;
+}

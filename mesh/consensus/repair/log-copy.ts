@@ -1,0 +1,95 @@
+/**
+ * The whole log of one member, fetched and verified from the genesis on, beside the node's own, which stays as it is until
+ * the copy is whole (C-56). That what it sends is committed is that member's word.
+ */
+import { bytesEqual } from '#core/bytes/bytes.ts';
+import { openEntry, verifyEntry } from '../entry-codec.ts';
+import { LOG_LIMITS } from '../limits.ts';
+import type { SealedEntry } from '../log.ts';
+import { keptIn, type OpenSnapshot } from '../node/believed-log.ts';
+import { lineageOf } from '../node/lineage.ts';
+import type { MeshLogOptions } from '../node/log-options.ts';
+import type { Fetch, Fetched } from '../node/log-peer.ts';
+import type { LogKeyPort } from '../node/other-history.ts';
+import { SnapshotFerry } from '../node/snapshot-ferry.ts';
+import { RAFT_LIMITS } from '../raft/limits.ts';
+import { judgeSnapshot } from '../snapshot/judge.ts';
+import type { SnapshotContent } from '../snapshot/snapshot.ts';
+import { endOf, type WholeLog } from './whole-log.ts';
+
+/** What a log of this mesh is judged by. */
+export type CopyOptions = Pick<MeshLogOptions, 'crypto' | 'mesh' | 'founded' | 'keys' | 'understands'>;
+
+/** What a part led to. `stale`: it is not the one that is wanted. */
+export type Copied = 'more' | 'stale' | 'whole' | { readonly why: string };
+
+/** See the header. Mutable. */
+export class LogCopy implements WholeLog {
+  snapshot: OpenSnapshot | null = null;
+  entries: SealedEntry[] = [];
+  /** What to ask for next. */
+  wants: Fetch = { kind: 'fetch', from: 1 };
+  readonly #options: CopyOptions;
+  readonly #length: number;
+  readonly #ferry = new SnapshotFerry();
+  #keys: LogKeyPort;
+  #bytes = 0;
+
+  /** @param length entries that its holder has said are committed */
+  constructor(options: CopyOptions, length: number) {
+    this.#options = options;
+    this.#length = length;
+    this.#keys = options.keys();
+  }
+
+  take(part: Fetched): Copied {
+    const copied = part.kind === 'append' ? this.#takeEntries(part) : this.#takePiece(part);
+    if (this.#bytes > LOG_LIMITS.logBytesMax) return { why: 'it is larger than a log may be' };
+    if (copied !== undefined) return copied;
+    const { index } = endOf(this);
+    this.wants = { kind: 'fetch', from: index + 1 };
+    return index >= this.#length ? 'whole' : 'more';
+  }
+
+  #takeEntries({ entries }: Extract<Fetched, { kind: 'append' }>): Copied | undefined {
+    const { crypto } = this.#options;
+    const { length } = this.entries;
+    for (const { bytes, signature } of entries) {
+      const [sealed, end] = [openEntry(crypto, bytes, signature), endOf(this)];
+      if (sealed === undefined) return { why: 'an entry does not decode' };
+      const { entry } = sealed;
+      if (entry.index !== end.index + 1) continue;
+      if (!bytesEqual(entry.previous, end.digest) || entry.term < end.term) return { why: `entry ${entry.index} does not continue the chain` };
+      if ((entry.kind === 'genesis') !== (entry.index === 1)) return { why: 'a log begins with its genesis' };
+      if (!verifyEntry(crypto, this.#keys.keyInWhole(entry), sealed)) return { why: `entry ${entry.index} is not signed by who may` };
+      this.#keys.took(entry);
+      this.entries.push(sealed);
+      this.#bytes += bytes.length + signature.length;
+    }
+    return this.entries.length === length ? 'stale' : undefined;
+  }
+
+  #takePiece(part: Extract<Fetched, { kind: 'snapshot' }>): Copied | undefined {
+    const offset = this.wants.kind === 'fetch-snapshot' && this.wants.index === part.index ? this.wants.offset : 0;
+    if (part.index <= endOf(this).index || part.offset !== offset || part.piece.length === 0) return 'stale';
+    this.#bytes += part.piece.length;
+    const taken = this.#ferry.take(part);
+    if (!(taken instanceof Uint8Array)) {
+      this.wants = { kind: 'fetch-snapshot', ...taken };
+      return 'more';
+    }
+    const judged = judgeSnapshot({ ...this.#options, proofEntriesMax: RAFT_LIMITS.proofEntriesMax, lineage: (content) => this.#lineageOf(content) }, taken);
+    if (typeof judged === 'string') return { why: `its snapshot: ${judged}` };
+    this.snapshot = { stored: judged.stored, kept: keptIn(this.#options.crypto, judged.stored) };
+    this.entries = [...judged.stored.proof];
+    this.#keys = judged.keys;
+    return undefined;
+  }
+
+  #lineageOf(content: SnapshotContent): LogKeyPort | string {
+    const { crypto, founded, keys, understands } = this.#options;
+    if (!understands(content)) return 'this version does not understand its state';
+    const lineage = lineageOf({ crypto, founded, keys: keys(), own: [] }, content);
+    return typeof lineage === 'string' ? lineage : lineage.keys;
+  }
+}

@@ -1,0 +1,55 @@
+/**
+ * Where a node stands with the mesh's log: which repair it goes by, how much it holds, whether it is led. It is that node's
+ * word and proves nothing: it keeps logs apart (C-57) and advises the owner (C-53). Kind 8 of the bodies of RAFT frames.
+ */
+import { RmpReader } from '#core/msgpack/reader.ts';
+import { RmpWriter } from '#core/msgpack/writer.ts';
+
+/** A repair, by its entry and who signed it. */
+export interface RepairMark {
+  readonly digest: Uint8Array;
+  readonly heir: Uint8Array;
+}
+
+/** See the header. */
+export interface Standing {
+  readonly kind: 'standing';
+  /** It wants to hear ours. */
+  readonly asks: boolean;
+  /** The newest one in its log. */
+  readonly repair: RepairMark | null;
+  readonly commit: number;
+  /** The last entry on its disk, committed or not. */
+  readonly end: { readonly index: number; readonly term: number };
+  /** It votes, and leads or has just heard who does. */
+  readonly isLed: boolean;
+}
+
+const KIND = 8;
+const FIELDS = 6;
+const MARK_FIELDS = 2;
+
+/** Body of a RAFT message. */
+export function encodeStanding({ asks, repair, commit, end, isLed }: Standing): Uint8Array {
+  const writer = new RmpWriter(128);
+  writer.arrayHead(repair === null ? FIELDS : FIELDS + MARK_FIELDS);
+  for (const value of [KIND, Number(asks), Number(isLed), commit, end.index, end.term]) writer.int(value);
+  if (repair !== null) for (const bytes of [repair.digest, repair.heir]) writer.bin(bytes);
+  return writer.copy();
+}
+
+/** The counterpart of {@link encodeStanding}; `undefined` where it is none. */
+export function decodeStanding(body: Uint8Array): Standing | undefined {
+  const reader = new RmpReader(body);
+  const fields = reader.arrayHead();
+  if ((fields !== FIELDS && fields !== FIELDS + MARK_FIELDS) || reader.uint() !== KIND) return undefined;
+  const [asks, isLed, commit, index, term] = [reader.uint(1), reader.uint(1), reader.uint(), reader.uint(), reader.uint()];
+  if (asks === undefined || isLed === undefined || commit === undefined || index === undefined || term === undefined) return undefined;
+  const repair = fields === FIELDS ? null : readMark(reader);
+  return repair === undefined || !reader.atEnd ? undefined : { kind: 'standing', asks: asks === 1, isLed: isLed === 1, repair, commit, end: { index, term } };
+}
+
+function readMark(reader: RmpReader): RepairMark | undefined {
+  const [digest, heir] = [reader.bin(32), reader.bin(32)];
+  return digest === undefined || heir === undefined ? undefined : { digest: digest.slice(), heir: heir.slice() };
+}

@@ -1,0 +1,44 @@
+/**
+ * What the repair of a lost quorum does to the ledger (C-54): the heir alone votes and has a voice, and what was asked of the
+ * former voters is over. Members, invitations, settings and scores stay.
+ */
+import { bytesEqual } from '#core/bytes/bytes.ts';
+import type { CryptoPort } from '#core/crypto/crypto.ts';
+import type { Millis } from '#core/time/time.ts';
+import { effectiveRole, memberOf, type Registry, withVoters } from '#mesh/admission/registry.ts';
+import { openRepair } from '#mesh/admission/repair-record.ts';
+import { decideSeal, sealRotations } from '#mesh/admission/seal-rotations.ts';
+import { type Approvals, withoutEffect } from '#mesh/approvals/state.ts';
+import { firstVoices, silence, type Voices } from './voices.ts';
+
+interface Repaired {
+  readonly registry: Registry;
+  readonly approvals: Approvals;
+  readonly voices: Voices;
+}
+
+/** See the header; the reason where the entry cannot be one. */
+export function repaired(
+  crypto: CryptoPort,
+  before: Repaired,
+  entry: { readonly index: number; readonly body: Uint8Array; readonly at: Millis },
+): Repaired | string {
+  const heir = openRepair(crypto, entry.body)?.heir;
+  if (heir === undefined) return 'the keys of who repairs do not fit into an entry';
+  const seal = decideSeal(before.registry, heir);
+  const sealed = seal === undefined ? before : sealRotations(crypto, before.registry, heir.aid, seal.events, entry.at);
+  if (typeof sealed === 'string') return sealed;
+  const member = memberOf(sealed.registry, heir.aid);
+  if (member === undefined || !bytesEqual(member.establishment, heir.head)) return 'who repairs is no member, or not with these keys';
+  const role = effectiveRole(member);
+  if (role !== 'member' && role !== 'voter') return `${member.name} is ${role}, which never votes`;
+  const { text } = member;
+  let { approvals } = before;
+  for (const state of before.approvals.requests.values())
+    if (state.phase === 'open' || state.phase === 'certified') approvals = withoutEffect(approvals, state);
+  return {
+    registry: { ...withVoters(sealed.registry, [text], entry.at), index: entry.index, voterLogs: new Map([[text, heir]]) },
+    approvals,
+    voices: { ...firstVoices([text]), declined: silence(before.voices, [text]).declined },
+  };
+}

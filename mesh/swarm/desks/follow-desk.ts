@@ -1,0 +1,170 @@
+/**
+ * Taking the log of another member in the place of this node's own: on the word of this machine's owner (C-56), and at a
+ * newcomer from the voter that has let it in (C-58). There is no other way for a repair to get here.
+ */
+import { bytesEqual, hex, utf8 } from '#core/bytes/bytes.ts';
+import { type Millis, NEVER } from '#core/time/time.ts';
+import { recordClaimed } from '#mesh/admission/membership-record.ts';
+import { registryDifference } from '#mesh/admission/registry-difference.ts';
+import { openRepair } from '#mesh/admission/repair-record.ts';
+import type { Fetched } from '#mesh/consensus/node/log-peer.ts';
+import { REPAIR_LIMITS as LIMITS } from '#mesh/consensus/repair/limits.ts';
+import { LogCopy } from '#mesh/consensus/repair/log-copy.ts';
+import type { Standing } from '#mesh/consensus/repair/standing.ts';
+import { encodeLogMessage } from '#mesh/consensus/wire/log-message-codec.ts';
+import { type AidText, aidText } from '#mesh/hcth/identity-text.ts';
+import type { SwarmCore } from '../core.ts';
+import type { FollowDoor } from '../doors/repair.ts';
+import type { MeshState } from '../mesh-state.ts';
+import type { FollowPlan } from '../repair-views.ts';
+
+interface Copying {
+  readonly from: AidText;
+  readonly standing: Standing;
+  readonly mesh: MeshState;
+  readonly copy: LogCopy;
+  /** Null at a newcomer. */
+  readonly command: { readonly id: number; readonly plan: string | null } | null;
+  tries: number;
+  until: Millis;
+}
+
+/** See the header. */
+export class FollowDesk implements FollowDoor {
+  readonly #core: SwarmCore;
+  #copying: Copying | null = null;
+  /** Members whose repair was told of: once each, however many it makes up. */
+  readonly #told = new Set<AidText>();
+
+  constructor(core: SwarmCore) {
+    this.#core = core;
+  }
+
+  follow(id: number, who: string, plan: string | null, mesh: MeshState): void {
+    const { contests, fences } = this.#core.rooms;
+    const peer = this.#core.findPeer(who);
+    if (peer === undefined) return this.#core.refuse(id, 'RN-MESH-020', `no other member is called "${who}"`);
+    const from = peer.text;
+    const refuse = (why: string): void => this.#core.refuse(id, 'RN-MESH-055', why);
+    fences.survey([from], (answers) => {
+      const standing = answers.get(from);
+      if (standing === undefined) return this.#core.refuse(id, 'RN-MESH-023', `${who} does not answer`);
+      if (contests.isDisputed(from)) return refuse(`${who} is on two machines`);
+      if (!fences.isApart(from) && !mesh.log.covered.has(from)) return refuse(`${who} goes by the same log as this node: there is nothing to follow`);
+      if (this.#copying !== null) return refuse(`the log of ${this.#core.nameOf(this.#copying.from)} is being fetched`);
+      this.#begin({ from, standing, mesh, command: { id, plan } });
+    });
+  }
+
+  onApart(from: AidText, standing: Standing, mesh: MeshState): void {
+    const { repair } = standing;
+    if (repair === null || mesh.log.repairs.some(({ digest }) => bytesEqual(digest, repair.digest))) return;
+    const host = this.#hostOf(mesh);
+    if (host === from && this.#copying === null) this.#begin({ from, standing, mesh, command: null });
+    if (host !== undefined || this.#told.has(from)) return;
+    this.#told.add(from);
+    const text = `${this.#core.nameOf(from)} says that the quorum was repaired at ${this.#core.nameOf(aidText(repair.heir))}; nothing changes here without the owner: see \`robonet status\``;
+    this.#core.event('REPAIR_OFFERED', 'warning', text, from, null);
+  }
+
+  /** The voter that has let this node in, as long as its log has not come as far as that. */
+  #hostOf({ ownRecord, registry }: MeshState): AidText | undefined {
+    const { text } = this.#core.self;
+    const record = ownRecord === null || registry.members.has(text) || registry.removed.has(text) ? undefined : recordClaimed(ownRecord);
+    return record === undefined ? undefined : aidText(record.voter);
+  }
+
+  #begin(what: Pick<Copying, 'from' | 'standing' | 'mesh' | 'command'>): void {
+    this.#copying = { ...what, copy: new LogCopy(this.#core.rooms.ledger.rulesOf(what.mesh.mesh), what.standing.commit), tries: 0, until: NEVER };
+    this.#ask(this.#copying, 1);
+  }
+
+  #ask(copying: Copying, tries: number): void {
+    const { ledger } = this.#core.rooms;
+    copying.tries = tries;
+    copying.until = this.#core.now.mono + LIMITS.answerElections * ledger.rulesOf(copying.mesh.mesh).timing.electionMsMax;
+    ledger.send(copying.from, encodeLogMessage(copying.copy.wants));
+  }
+
+  onPart(from: AidText, part: Fetched): boolean {
+    const copying = this.#copying;
+    if (copying?.from !== from) return false;
+    const copied = copying.copy.take(part);
+    if (copied === 'more') this.#ask(copying, 1);
+    else if (copied === 'whole') this.#finish(copying);
+    else if (copied !== 'stale') this.#fail(copying, copied.why);
+    return true;
+  }
+
+  get wakeAt(): Millis {
+    return this.#copying?.until ?? NEVER;
+  }
+
+  tick(): void {
+    const copying = this.#copying;
+    if (copying === null || this.#core.now.mono < copying.until) return;
+    if (copying.tries < LIMITS.fetchTriesMax) this.#ask(copying, copying.tries + 1);
+    else this.#fail(copying, 'it sends no more of it; try again in a minute');
+  }
+
+  #fail({ from, command }: Copying, why: string): void {
+    this.#copying = null;
+    const text = `the log of ${this.#core.nameOf(from)} was not taken over: ${why}`;
+    if (command !== null) this.#core.refuse(command.id, 'RN-MESH-055', text);
+    else this.#core.incident('CONSENSUS_REFUSED', 'warning', text, from, from);
+  }
+
+  #finish(copying: Copying): void {
+    const { from, mesh, copy, command } = copying;
+    const { fx, rooms } = this.#core;
+    const next = rooms.ledger.preview(mesh, copy);
+    const fault = this.#faultOf(copying, next);
+    if (fault !== undefined) return this.#fail(copying, fault);
+    this.#copying = null;
+    if (command === null) return rooms.ledger.exchange(mesh, copy);
+    const { id } = command;
+    const plan = this.#plan(copying, next);
+    if (command.plan === null) return fx.reply({ id, kind: 'done', value: plan });
+    if (command.plan !== plan.id) return this.#core.refuse(id, 'RN-MESH-056', `it is plan ${plan.id} now, not ${command.plan}`);
+    rooms.ledger.exchange(mesh, copy);
+    this.#told.clear();
+    const text = `on its owner's word this node goes by the log of ${plan.from}: ${[`voters are ${plan.voters.join(', ')}`, ...plan.differences].join('; ')}`;
+    this.#core.event('LEDGER_FOLLOWED', 'warning', text, from, null, { repair: plan.repair?.id ?? null });
+    fx.reply({ id, kind: 'done', value: { ...plan, done: true } });
+  }
+
+  #faultOf({ from, standing: { repair }, mesh, command }: Copying, next: MeshState): string | undefined {
+    if (mesh !== this.#core.mesh || (command === null && this.#hostOf(mesh) !== from)) return 'this node has gone on meanwhile';
+    const newest = next.log.repairs.at(-1);
+    const isAsSaid =
+      repair === null ? newest === undefined : newest !== undefined && bytesEqual(newest.digest, repair.digest) && bytesEqual(newest.entry.voter, repair.heir);
+    if (!isAsSaid) return 'its newest repair is not the one that it has told of';
+    if (!next.log.config.voters.every((voter) => next.isVoter(voter))) return 'somebody votes by it who may not';
+    return next.registry.members.has(this.#core.self.text) ? undefined : 'this node is no member by it; `robonet leave`, and join again';
+  }
+
+  #plan({ from, mesh }: Copying, next: MeshState): FollowPlan {
+    const { crypto, now, rooms } = this.#core;
+    // By the names that the owner knows: that log could call anybody anything.
+    const name = (text: AidText): string => mesh.member(text)?.name ?? `${next.member(text)?.name ?? text} (not known here)`;
+    const newest = next.log.repairs.at(-1);
+    return {
+      id: hex(crypto.sha256(utf8(from), newest?.digest ?? mesh.id).subarray(0, 4)),
+      from: name(from),
+      repair:
+        newest === undefined
+          ? null
+          : {
+              id: hex(newest.digest.subarray(0, 16)),
+              heir: name(aidText(newest.entry.voter)),
+              at: newest.entry.at,
+              reason: openRepair(crypto, newest.entry.body)?.reason ?? '',
+            },
+      voters: next.log.config.voters.map(name),
+      entries: next.log.commitIndex,
+      differences: registryDifference(mesh.registry, next.registry, now.wall),
+      hasQuorum: rooms.decisions.hasQuorum(mesh),
+      done: false,
+    };
+  }
+}

@@ -1,0 +1,194 @@
+/**
+ * The repair of a lost quorum, at the node where the owner says it (C-53, C-54): ask who is left, say what it would cost, and
+ * on the owner's word write the entry that makes this node the only voter. It moves no other node: see follow-desk.ts.
+ */
+import { bytesEqual, hex, utf8 } from '#core/bytes/bytes.ts';
+import { encodeRepair } from '#mesh/admission/repair-record.ts';
+import { quorumOf } from '#mesh/consensus/config/configuration.ts';
+import { sealEntry } from '#mesh/consensus/entry-codec.ts';
+import { LOG_LIMITS } from '#mesh/consensus/limits.ts';
+import type { LogEntry } from '#mesh/consensus/log.ts';
+import { ENTRY_KINDS } from '#mesh/consensus/raft/config-history.ts';
+import { REPAIR_LIMITS as LIMITS } from '#mesh/consensus/repair/limits.ts';
+import type { Standing } from '#mesh/consensus/repair/standing.ts';
+import { endOf } from '#mesh/consensus/repair/whole-log.ts';
+import { type Aid, type AidText, aidText } from '#mesh/hcth/identity-text.ts';
+import { orderWords } from '#mesh/ledger/command-view.ts';
+import { applyToLedger, type Ledger } from '#mesh/ledger/ledger.ts';
+import type { SwarmCore } from '../core.ts';
+import type { RepairDoor } from '../doors/repair.ts';
+import type { MeshState } from '../mesh-state.ts';
+import type { RepairAdvice, RepairPlan } from '../repair-views.ts';
+
+type Answers = ReadonlyMap<AidText, Standing>;
+
+const STALLED = 'enough voters can be reached, and they have elected nobody for long: too few of them count, or agree about who votes';
+
+/** See the header. */
+export class RepairDesk implements RepairDoor {
+  readonly #core: SwarmCore;
+
+  constructor(core: SwarmCore) {
+    this.#core = core;
+  }
+
+  repair(id: number, reason: string, confirmed: string | null): void {
+    const core = this.#core;
+    core.rooms.fences.survey([...core.peers.keys()], (answers) => {
+      const { mesh, rooms } = core;
+      if (mesh === null) return core.refuse(id, 'RN-MESH-005', 'this node belongs to no mesh');
+      const lost = mesh.log.appended.voters.filter((voter) => this.#isLost(voter, answers));
+      const alive = this.#signOfLife(mesh, lost, answers);
+      if (alive !== undefined) return core.refuse(id, 'RN-MESH-053', alive);
+      // What is on the disk and not known to be decided may have been, by those who are lost: it stays.
+      const { stored } = mesh.log;
+      const { ledger } = rooms.ledger.preview(mesh, stored);
+      const entry = this.#entry(mesh, lost, reason);
+      const unfit = core.refused ?? core.contested ?? rooms.identities.superseded ?? this.#entryFault(ledger, entry);
+      if (unfit !== undefined) return core.refuse(id, 'RN-MESH-054', unfit);
+      const plan = this.#plan(mesh, ledger, lost, answers);
+      if (confirmed === null) return core.fx.reply({ id, kind: 'done', value: plan });
+      if (confirmed !== plan.id) return core.refuse(id, 'RN-MESH-056', `it is plan ${plan.id} now, not ${confirmed}`);
+      const sealed = sealEntry(core.crypto, core.self.signKey, entry);
+      const repair = hex(sealed.digest.subarray(0, 16));
+      rooms.ledger.exchange(mesh, { ...stored, entries: [...stored.entries, sealed] });
+      const text = `on its owner's word this node is the only voter from entry ${entry.index} on (${plan.why}); repair ${repair.slice(0, 8)}`;
+      core.event('QUORUM_REPAIRED', 'critical', text, core.self.text, null, { repair, entry: entry.index });
+      rooms.identities.sealKnown();
+      rooms.evidence.barConvicted();
+      core.fx.reply({ id, kind: 'done', value: { ...plan, repair } });
+    });
+  }
+
+  /** Neither it nor anybody who reaches it is heard; or it is, and cannot count. */
+  #isLost(voter: AidText, answers: Answers): boolean {
+    const { self, peers, rooms } = this.#core;
+    if (voter === self.text) return false;
+    if (rooms.fences.isApart(voter) || peers.get(voter)?.trust.standing === 'convicted') return true;
+    return !answers.has(voter) && !['up', 'suspect'].includes(rooms.presence.livenessOf(voter));
+  }
+
+  /** Why the quorum is not taken for lost; undefined where it is. */
+  #signOfLife(mesh: MeshState, lost: readonly AidText[], answers: Answers): string | undefined {
+    const { now, rooms, startedAt } = this.#core;
+    const { appended, commitIndex } = mesh.log;
+    const reached = appended.voters.length - lost.length;
+    if (reached >= quorumOf(appended) && !this.#isStalled(mesh))
+      return `${reached} of ${appended.voters.length} voters can be reached, and ${quorumOf(appended)} are enough`;
+    const [led] = [...answers].find(([peer, { isLed, commit }]) => isLed && commit >= commitIndex && !this.#isLost(peer, answers)) ?? [];
+    if (led !== undefined) return `${this.#core.nameOf(led)} says that it has a leader: the mesh decides, out of this node's reach`;
+    const isFresh = now.mono - startedAt < LIMITS.startElections * rooms.ledger.rulesOf(mesh.mesh).timing.electionMsMax;
+    return isFresh ? 'this node has just started, and is still looking for the voters' : undefined;
+  }
+
+  #isStalled({ log }: MeshState): boolean {
+    return (log.leaderlessFor(this.#core.now) ?? 0) >= LIMITS.stalledElections;
+  }
+
+  #entry(mesh: MeshState, lost: readonly AidText[], reason: string): LogEntry {
+    const { now, rooms, self } = this.#core;
+    const { stored, appended } = mesh.log;
+    const end = endOf(stored);
+    const aids = (texts: readonly AidText[]): readonly Aid[] => texts.flatMap((text) => mesh.member(text)?.aid ?? []);
+    return {
+      index: end.index + 1,
+      term: Math.max(end.term, stored.hard?.term ?? 0) + LIMITS.termsSkipped,
+      previous: end.digest,
+      kind: ENTRY_KINDS.repair,
+      body: encodeRepair({
+        heir: self.established,
+        membership: mesh.member(self.text)?.record ?? new Uint8Array(0),
+        voters: aids(appended.voters),
+        lost: aids(lost),
+        reason,
+      }),
+      key: rooms.decisions.nextKey(),
+      at: Math.floor(now.wall),
+      voter: self.aid,
+    };
+  }
+
+  #entryFault(ledger: Ledger, entry: LogEntry): string | undefined {
+    if (entry.index === 1) return "this node has nothing of the mesh's log";
+    if (entry.body.length > LOG_LIMITS.bodyBytesMax) return 'this node has had more keys than fit into an entry';
+    return applyToLedger(this.#core.crypto, ledger, entry).refused;
+  }
+
+  #plan(mesh: MeshState, ledger: Ledger, lost: readonly AidText[], answers: Answers): RepairPlan {
+    const { crypto, self } = this.#core;
+    const { appended, stored, commitIndex } = mesh.log;
+    const name = (text: AidText): string => this.#core.nameOf(text);
+    const own = endOf(stored);
+    const reached = appended.voters.length - lost.length;
+    const survivors = [[self.text, { end: own }] as const, ...answers].map(([text, { end }]) => ({
+      name: name(text),
+      voter: appended.voters.includes(text),
+      entries: end.index,
+      term: end.term,
+    }));
+    return {
+      id: hex(crypto.sha256(self.aid, own.digest, utf8(lost.join())).subarray(0, 4)),
+      why: reached < quorumOf(appended) ? `${reached} of ${appended.voters.length} voters can be reached, need ${quorumOf(appended)}` : STALLED,
+      heir: name(self.text),
+      lost: lost.map(name),
+      survivors: survivors.toSorted((a, b) => b.term - a.term || b.entries - a.entries),
+      silent: [...ledger.registry.members.keys()].filter((text) => text !== self.text && !answers.has(text) && !lost.includes(text)).map(name),
+      entries: own.index,
+      undecided: own.index - commitIndex,
+      stopped: [...ledger.approvals.requests.values()]
+        .filter(({ phase }) => phase === 'open' || phase === 'certified')
+        .map(({ order }) => orderWords(ledger, order)),
+      repair: null,
+    };
+  }
+
+  advice(mesh: MeshState): readonly RepairAdvice[] {
+    const { rooms, self } = this.#core;
+    const name = (text: AidText): string => this.#core.nameOf(text);
+    const offers = new Map<string, { readonly heir: string; readonly nodes: readonly string[] }>();
+    const behind: string[] = [];
+    for (const { peer, repair } of rooms.fences.apart()) {
+      if (repair === null || mesh.log.repairs.some(({ digest }) => bytesEqual(digest, repair.digest))) behind.push(name(peer));
+      else offers.set(hex(repair.digest), { heir: name(aidText(repair.heir)), nodes: [...(offers.get(hex(repair.digest))?.nodes ?? []), name(peer)] });
+    }
+    const advice = [...offers].map(([digest, { heir, nodes }]) => offered(digest.slice(0, 8), heir, nodes));
+    if (behind.length > 0) advice.push(unfollowed(name(self.text), behind));
+    if (mesh.log.covered.size > 0) advice.push(forked(name(self.text), [...mesh.log.covered].map(name)));
+    const { appended } = mesh.log;
+    if (this.#isStalled(mesh) && appended.voters.filter((voter) => !this.#isLost(voter, new Map())).length >= quorumOf(appended))
+      advice.push({
+        kind: 'stalled',
+        nodes: [],
+        text: STALLED,
+        next: 'See to what else is said of the voters here. Where that does not help: `robonet voters repair`.',
+      });
+    return advice;
+  }
+}
+
+function offered(repair: string, heir: string, nodes: readonly string[]): RepairAdvice {
+  return {
+    kind: 'offered',
+    nodes,
+    text: `by the word of ${nodes.join(', ')} the quorum was repaired at ${heir} (${repair}); this node still goes by the voters of before, and nothing that those decide counts there`,
+    next: `If that was you: \`robonet voters follow ${nodes.includes(heir) ? heir : (nodes[0] ?? heir)}\`. If not, do not: whoever says so is in other hands (\`robonet node bar\`).`,
+  };
+}
+
+function unfollowed(self: string, nodes: readonly string[]): RepairAdvice {
+  return {
+    kind: 'unfollowed',
+    nodes,
+    text: `the repair of the quorum was not followed yet at ${nodes.join(', ')}: nothing that is decided gets there`,
+    next: `On each of them: \`robonet voters follow ${self}\`.`,
+  };
+}
+
+function forked(self: string, nodes: readonly string[]): RepairAdvice {
+  return {
+    kind: 'forked',
+    nodes,
+    text: `another history of the mesh is held at ${nodes.join(', ')}; the two part before what either has at hand`,
+    next: `Where this one is to count, there: \`robonet voters follow ${self}\`. Else here: \`robonet voters follow ${nodes[0] ?? ''}\`.`,
+  };
+}
