@@ -8,6 +8,7 @@ import { bootName } from '#mesh/hcth/contest.ts';
 import type { Command } from '#mesh/swarm/step.ts';
 import type { ContestView, NodeView, StatusView } from '#mesh/swarm/views.ts';
 import type { Lineage, Machine } from './machine.ts';
+import { Mender } from './mender.ts';
 import type { World } from './world.ts';
 
 /** The same command is not given twice within so long. */
@@ -18,6 +19,7 @@ export class Owner {
   readonly story: string[];
   /** Commands given, by kind. */
   readonly counts: Partial<Record<Command['kind'] | 'rotate', number>> = {};
+  readonly mender: Mender;
   readonly #world: World;
   readonly #tag: string;
   /** The identity that the founder had: the only voter. */
@@ -29,6 +31,7 @@ export class Owner {
   constructor(world: World, tag: string, story: string[]) {
     this.#world = world;
     this.#tag = tag;
+    this.mender = new Mender(world, (kind, text) => this.#note(kind, text));
     this.story = story;
     this.#founded = world.machines[0]?.lineage;
   }
@@ -41,13 +44,15 @@ export class Owner {
       return view?.state === 'member' && view.mesh !== null && view.mesh.voters > 1 && view.self.leader;
     });
     if (leader !== undefined) return leader;
-    const machine = this.#founded === undefined ? undefined : keeperOf(this.#founded);
+    const only = this.mender.heir?.lineage ?? this.#founded;
+    const machine = only === undefined ? undefined : keeperOf(only);
     return machine === undefined || statusOf(machine)?.state === 'refused' ? undefined : machine;
   }
 
   /** A look at all screens. */
   act(): void {
     this.approve();
+    this.mender.mendQuorum();
     const { voter } = this;
     if (voter === undefined) return;
     const seen = statusOf(voter);
@@ -55,6 +60,7 @@ export class Owner {
     // While it is in doubt which machine the voter is, it decides nothing but that.
     if (seen.state === 'contested') return this.#settle(voter, seen.self, seen.self.contest);
     if (seen.mesh?.parting != null) return this.#endParting(voter, seen, seen.mesh.voters);
+    this.mender.mendForks(voter);
     for (const { fingerprint } of seen.requests) this.#say(voter, { kind: 'approve', fingerprint });
     for (const machine of [...this.#world.machines]) if (!machine.lineage.lying) this.#lookAt(machine, voter, seen);
   }
@@ -107,12 +113,14 @@ export class Owner {
     this.#rotate(keeper);
   }
 
-  /** Of several voters none believes a machine in doubt about itself: the owner goes to another one. */
+  /** Of several voters none believes a machine in doubt about itself: the owner goes to another one, if possible to one that nobody doubts. */
   #witnessTo(aid: string): Machine | undefined {
-    return this.#world.machines.find((machine) => {
+    const voters = this.#world.machines.filter((machine) => {
       const view = statusOf(machine);
       return view?.state === 'member' && machine.lineage.text !== aid && (view.mesh?.voters ?? 0) > 1 && view.self.voter;
     });
+    const seen = voters.flatMap((machine) => statusOf(machine)?.nodes ?? []);
+    return voters.find(({ lineage }) => !seen.some((node) => node.aid === lineage.text && node.trust?.standing === 'frozen')) ?? voters[0];
   }
 
   #rotate(keeper: Machine): void {

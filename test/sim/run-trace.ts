@@ -104,10 +104,10 @@ export function runTrace(options: TraceOptions, { crypto = new KeyRegistry().por
       watch.lookAtAll();
     }
     workload.heal();
-    settleMs = settle(world, checkers, violations);
+    owner = new Owner(world, founded.tag, workload.story);
+    settleMs = settle(world, owner, checkers, violations);
     watch.lookAtAll();
     outcomes = outcomesOf(scene);
-    owner = new Owner(world, founded.tag, workload.story);
     if (violations.length === 0) ownerMs = putInOrder(world, workload, owner, violations);
     watch.lookAtAll();
   } catch (error) {
@@ -139,8 +139,8 @@ export function teller(world: World, story: string[]): Onlooker {
   };
 }
 
-/** Wait until no checker misses anything; the time it took. */
-function settle(world: World, checkers: readonly Checker[], violations: Violation[]): Millis {
+/** Wait until no checker misses anything; the time it took. Only a quorum that is lost in truth is mended meanwhile: nothing else ends that. */
+function settle(world: World, owner: Owner, checkers: readonly Checker[], violations: Violation[]): Millis {
   const start = world.now;
   for (;;) {
     world.run(SETTLE_STEP_MS);
@@ -153,6 +153,7 @@ function settle(world: World, checkers: readonly Checker[], violations: Violatio
       violations.push(...missing);
       return world.now - start;
     }
+    owner.mender.mendQuorum();
   }
 }
 

@@ -49,7 +49,8 @@ function isSpeechless(single: readonly Machine[]): boolean {
   return config.voters.filter((voter) => single.some(({ lineage }) => lineage.text === voter)).length < quorumOf(config);
 }
 
-function newestConfiguration(machine: Machine): Configuration | undefined {
+/** Who votes by the newest word on a disk. */
+export function newestConfiguration(machine: Machine): Configuration | undefined {
   for (const record of machine.disk.ledger.toReversed()) {
     const entry = unpackEntry(machine.crypto, record)?.entry;
     if (entry?.kind === ENTRY_KINDS.config) return decodeConfiguration(entry.body);

@@ -1,5 +1,6 @@
 /** What can happen in a story. Deeds take no time unless they say so; commands have the words of `robonet`. */
 import { HOUR, type Millis, SECOND } from '#core/time/time.ts';
+import { withPlan } from '../mender.ts';
 import { spanOf, Unreadable } from './sentence.ts';
 import type { Stage } from './stage.ts';
 
@@ -49,6 +50,11 @@ export const DEEDS: Readonly<Record<string, (stage: Stage, ...blanks: string[]) 
   'at NODE: join': (stage, at) => stage.command(at, { kind: 'join', options: { mode: 'request', mesh: stage.mesh.tag, expect: null, peers: [] } }),
   'at NODE: node forget NODE': (stage, at, who) => stage.command(at, { kind: 'forget', who }),
   'at NODE: voters remove NODE': (stage, at, who) => stage.command(at, { kind: 'remove-voter', who }),
+  'at NODE: voters add NODE': (stage, at, who) => stage.command(at, { kind: 'add-voter', who, witness: false }),
+  // These two take as long as their plan does, which is then confirmed.
+  'at NODE: voters repair': (stage, at) =>
+    stage.command(at, withPlan(stage.world, stage.switched('on', at), { kind: 'repair-quorum', reason: '', plan: null })),
+  'at NODE: voters follow NODE': (stage, at, who) => stage.command(at, withPlan(stage.world, stage.switched('on', at), { kind: 'follow', who, plan: null })),
   'at NODE: policy quorum WORD N': (stage, at, command, quorum) => stage.command(at, { kind: 'set-quorum', command, quorum: Number(quorum) }),
   'at NODE: drill NODES': (stage, at, targets) => stage.command(at, { kind: 'drill', targets: stage.machines(targets).map(({ name }) => name), reason: '' }),
   'at NODE: approve': (stage, at) => stage.command(at, { kind: 'answer', request: stage.request, approves: true, reason: '' }),
