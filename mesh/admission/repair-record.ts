@@ -3,12 +3,16 @@
  * brings all that it is verified by, because the heir need never have voted: its keys, and a voter's word that it is a member.
  */
 import type { CryptoPort } from '#core/crypto/crypto.ts';
-import { CONFIG_LIMITS } from '#mesh/consensus/config/limits.ts';
 import { type Established, verifyEstablishment } from '#mesh/hcth/establishment.ts';
 import { encodeFields, readFields } from '#mesh/hcth/fields.ts';
 import type { Aid } from '#mesh/hcth/identity-text.ts';
 import { readEvents } from './entries.ts';
 import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
+
+/** The log's own word for the entry. */
+export const REPAIR_KIND = 'raft-repair';
+/** A mesh never has more voters than it may have founders. */
+const VOTERS_MAX = LIMITS.foundersMax;
 
 /** Of the owner's reason. */
 export const REPAIR_REASON_CHARACTERS_MAX = 120;
@@ -35,8 +39,8 @@ export function openRepair(crypto: CryptoPort, body: Uint8Array): RepairRecord |
   const events = readEvents(fields);
   const said = {
     membership: fields.blob('m', LIMITS.recordBytesMax),
-    voters: fields.bytesList('v', 32, CONFIG_LIMITS.votersMax),
-    lost: fields.bytesList('l', 32, CONFIG_LIMITS.votersMax),
+    voters: fields.bytesList('v', 32, VOTERS_MAX),
+    lost: fields.bytesList('l', 32, VOTERS_MAX),
     reason: fields.text('r', REPAIR_REASON_CHARACTERS_MAX),
   };
   const verdict = fields.sound ? verifyEstablishment(crypto, events) : undefined;

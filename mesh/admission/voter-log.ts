@@ -5,14 +5,13 @@
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
-import { ENTRY_KINDS } from '#mesh/consensus/raft/config-history.ts';
 import { type Established, verifyEstablishment } from '#mesh/hcth/establishment.ts';
 import { type Aid, aidText } from '#mesh/hcth/identity-text.ts';
 import { LABELS } from '#mesh/hcth/labels.ts';
 import { objectDigest, type SignedObject } from '#mesh/hcth/signed-object.ts';
 import { decodeChange } from './entries.ts';
 import { recordClaimed, verifyMembershipRecord } from './membership-record.ts';
-import { openRepair } from './repair-record.ts';
+import { openRepair, REPAIR_KIND } from './repair-record.ts';
 import { extendByAll } from './seal-rotations.ts';
 
 interface Entry {
@@ -39,12 +38,12 @@ export class VoterLog {
 
   /** The key for an entry that would come next; `undefined` where no key is right. */
   keyFor(entry: Entry): Uint8Array | undefined {
-    return entry.kind === ENTRY_KINDS.repair ? undefined : this.#after(entry.voter, entry)?.signKey;
+    return entry.kind === REPAIR_KIND ? undefined : this.#after(entry.voter, entry)?.signKey;
   }
 
   /** The same in a log that is read as a whole, where a member may sign a repair (C-55). */
   keyInWhole(entry: Entry): Uint8Array | undefined {
-    return entry.kind === ENTRY_KINDS.repair ? this.#heirOf(entry)?.signKey : this.keyFor(entry);
+    return entry.kind === REPAIR_KIND ? this.#heirOf(entry)?.signKey : this.keyFor(entry);
   }
 
   /** Who signs a repair, where its keys continue those that the log knows, or those that a voter has admitted to this mesh. */
@@ -88,7 +87,7 @@ export class VoterLog {
 
   /** The entry was verified and taken. */
   took(entry: Entry): void {
-    if (entry.kind === ENTRY_KINDS.repair) return this.#tookRepair(entry);
+    if (entry.kind === REPAIR_KIND) return this.#tookRepair(entry);
     if (!changesKeys(entry)) return;
     const change = decodeChange(entry.kind, entry.body);
     if (change?.kind === 'rotate') {
