@@ -312,10 +312,11 @@ export class Swim {
     this.#prober.askedAll(target, now);
   }
 
-  #onFailure({ target, wasIndirect, witnesses, refused }: ProbeFailure, now: Millis): void {
+  #onFailure({ target, wasIndirect, witnesses, refused, isSlow }: ProbeFailure, now: Millis): void {
     // A handshake over a slow line takes its time, where the link was just closed in order, or broke and nobody else has missed it yet.
     const ended = this.#endedAt.get(target);
-    if (!refused && ended !== undefined && now - ended.at < LIMITS.heardMs && (ended.inOrder || witnesses.length === 0)) return this.#prober.begin(target, now);
+    if (!refused && ended !== undefined && now - ended.at < LIMITS.heardMs && (ended.inOrder || isSlow || witnesses.length === 0))
+      return this.#prober.begin(target, now);
     // A single helper that says "nor me" shows that we are not the problem; when all are silent, it may be us.
     if (wasIndirect && witnesses.length === 0) this.#health.bad();
     // "Nor me" after a moment of silence is no judgement; after a refused connection it is.

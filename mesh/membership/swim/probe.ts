@@ -21,6 +21,9 @@ interface Round {
   readonly helpers: Set<string>;
   /** Helpers that said that it answers them neither. */
   readonly nacks: Set<string>;
+  /** When the first helper was asked, and whether the first of those answers took longer than a step. */
+  askedAt: Millis;
+  isSlow: boolean;
   /** Somebody else suspects it and has asked helpers: four direct questions, in half the time. */
   readonly confirms: boolean;
   /** Its connection broke and was refused again: helpers are asked at once, and their nacks suffice. */
@@ -43,6 +46,8 @@ export interface ProbeFailure {
   /** Helpers that do not reach it either. */
   readonly witnesses: readonly string[];
   readonly refused: boolean;
+  /** Their word was so long on its way that they cannot have had an answer when they gave it. */
+  readonly isSlow: boolean;
 }
 
 /** See the header. */
@@ -79,7 +84,17 @@ export class Prober {
     if (this.#rounds.has(target) || this.#rounds.size >= LIMITS.roundsMax) return;
     // Rounds have even numbers, probes for others odd ones: an answer says which it is for.
     this.#number += 2;
-    this.#rounds.set(target, { number: this.#number, steps: 0, nextAt: now, helpers: new Set(), nacks: new Set(), confirms, refused: false });
+    this.#rounds.set(target, {
+      number: this.#number,
+      steps: 0,
+      nextAt: now,
+      helpers: new Set(),
+      nacks: new Set(),
+      askedAt: NEVER,
+      isSlow: false,
+      confirms,
+      refused: false,
+    });
   }
 
   /** No longer of interest. */
@@ -122,6 +137,7 @@ export class Prober {
     const target = this.#targetOf(number);
     const round = target === undefined ? undefined : this.#rounds.get(target);
     if (round?.helpers.has(from) !== true) return;
+    if (round.nacks.size === 0) round.isSlow = now - round.askedAt > LIMITS.probeStepMs;
     round.nacks.add(from);
     if (round.refused && round.nacks.size === round.helpers.size) end(round, now);
   }
@@ -138,6 +154,7 @@ export class Prober {
   /** All helpers there are have been asked; where there are none, a refusal is the last word. */
   askedAll(target: string, now: Millis): void {
     const round = this.#rounds.get(target);
+    if (round !== undefined && round.helpers.size > 0) round.askedAt = Math.min(round.askedAt, now);
     if (round?.refused === true && round.nacks.size >= round.helpers.size) end(round, now);
   }
 
@@ -163,7 +180,7 @@ export class Prober {
       if (now < round.nextAt) continue;
       if (round.steps === STEPS) {
         this.#rounds.delete(target);
-        failures.push({ target, wasIndirect: round.helpers.size > 0, witnesses: [...round.nacks], refused: round.refused });
+        failures.push({ target, wasIndirect: round.helpers.size > 0, witnesses: [...round.nacks], refused: round.refused, isSlow: round.isSlow });
         continue;
       }
       steps.push({ target, number: round.number, indirect: round.steps >= STEPS / 2 && (!round.confirms || round.refused) });
