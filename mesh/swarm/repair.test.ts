@@ -221,6 +221,17 @@ describe('a repair that is smuggled in', () => {
     expect(offer(three, log.with(1, sealEntry(crypto, outlaw.self.signKey, log[1]!.entry)))).toContain('entry 2 is not signed by who may');
   });
 
+  test('C-58: at a node without a log, by somebody who has not admitted it, is only offered', () => {
+    const { world, one, two, three, lose, repair } = stage(1);
+    lose(one, two);
+    repair(three);
+    two.disk.ledger.length = 0;
+    world.start(two);
+    world.hint(two, three, view(three).tag);
+    world.run(60_000);
+    expect(view(two)).toMatchObject({ leader: 'node-1', repairs: [{ kind: 'offered', nodes: ['node-3'] }] });
+  });
+
   test('C-54: by a stranger does not pass the audit', () => {
     const { world, one } = stage(1, NO_SNAPSHOTS);
     const { established: heir, signKey } = as(world, world.add('stranger'), one).self;
