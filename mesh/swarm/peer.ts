@@ -40,6 +40,8 @@ export class Peer {
   session: Session | null = null;
   /** The connection whose place in the history was decided last: only that one may open (H-39). */
   judged: Session | null = null;
+  /** When the newest link opened, on the monotonic clock. */
+  linkedAt: Millis = Number.NEGATIVE_INFINITY;
   /** Turned away until then: it broke the protocol. */
   pausedUntil: Millis = 0;
   /** Violations since the first of a day, and when that was. */

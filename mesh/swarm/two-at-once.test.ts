@@ -25,6 +25,8 @@ it('H-24: a peer that opens two connections at once does not get two different h
   world.run(100);
   const meshTag = fromHex(founder.swarm!.status().mesh!.tag)!;
   const outlaws = [7, 8].map((incarnation) => new Outlaw(world, founder, { identity: member.identity, meshTag, incarnation, holdAccept: true }).run(20));
+  // Before its acceptance can come, and have a gap announced that the other connection knows nothing of.
+  expect(outlaws.map((outlaw) => outlaw.run(20).isClosed)).toEqual([true, false]);
   for (const outlaw of outlaws) outlaw.proceed().run(20);
   world.run(61_000);
   for (const outlaw of outlaws) outlaw.run(20);

@@ -66,6 +66,10 @@ describe('seeds that failed once', () => {
       expect(runTrace(drawOptions(seed ?? '', { profile })).violations).toEqual([]);
     });
   }
+
+  it('H-24, 47396 with jitter: a handshake that was overtaken by a whole link is not taken for a memory that was put back', () => {
+    expect(runTrace(drawOptions('47396', { steps: 10, jitter: true })).violations).toEqual([]);
+  });
 });
 
 describe('the real cryptography in the place of the simulated', () => {

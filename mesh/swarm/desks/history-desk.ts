@@ -83,6 +83,9 @@ export class HistoryDesk implements HistoryDoor {
       return { kind: 'wait' };
     }
     if (decision.kind === 'probe') return turned('IDENTITY_CONTESTED', 'an earlier session cannot be asked');
+    // What it shows may have been true when it set out. Who really is behind shows so again with the next connection.
+    if (decision.kind === 'refuse' && decision.case === 'R6' && context.openedAt < peer.linkedAt)
+      return turned('DUP_CONN', 'another connection has overtaken this one');
     if (decision.kind === 'refuse' && decision.case === 'R6' && !rechecked) {
       this.#core.rooms.rechecks.begin(context, identity, block, probed);
       return { kind: 'wait' };
@@ -167,6 +170,8 @@ export class HistoryDesk implements HistoryDoor {
     });
     if (decision.peerCheckpoint !== null && peer.peerCheckpoints.at(-1) !== decision.peerCheckpoint) peer.keepPeerCheckpoint(decision.peerCheckpoint);
     peer.proved(identity.established, identity.boot, identity.bootObject);
+    // Its acceptance may still come, and to open it would say something in our direction that this one has not been told of.
+    if (peer.judged !== session && peer.judged?.state === 'opening') this.#core.giveUp(peer.judged, 'a newer connection of the same peer was judged');
     peer.judged = session;
     context.payloadBytesMaxTold = payloadBytesMaxAt(this.#core.levelOf(peer));
     return {

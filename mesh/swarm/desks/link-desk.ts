@@ -55,6 +55,7 @@ export class LinkDesk implements LinkDoor {
     const former = peer.session;
     peer.session = session;
     peer.opened(link);
+    peer.linkedAt = this.#core.now.mono;
     if (former !== null && former !== session && former.state !== 'closed') {
       former.disconnected('replaced by a newer connection');
       this.#core.fx.close(former.id);
