@@ -6,6 +6,8 @@
  * - its card was put back to when it voted alone;
  * - its card was put back to before the entry, and no voter that knew the entry for committed could be reached throughout the half minute
  *   after its start (C-52).
+ *
+ * And histories may part at the very entry with which the owner gave voters up for lost (C-53): `voters repair` says so before it acts.
  */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import { type Millis, NEVER, SECOND } from '#core/time/time.ts';
@@ -68,6 +70,7 @@ export const committedIsKept: MakeChecker = ({ world }) => {
     if (entry.index > (newest?.sealed.entry.index ?? 0)) newest = decision;
     if (bytesEqual(first.sealed.digest, digest)) return undefined;
     hasParted = true;
+    if ([first, decision].some(({ sealed }) => sealed.entry.kind === 'raft-repair')) return undefined;
     return isExcused(entry.index, [...first.voters, ...decision.voters]) ? undefined : `${wordsOf(first)}, and ${wordsOf(decision)}`;
   };
 
