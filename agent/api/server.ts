@@ -7,7 +7,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { dirname } from 'node:path';
 import { BODY_BYTES_MAX, EVENTS_MAX, STREAM_BACKLOG_BYTES_MAX, STREAMS_MAX } from '#agent/api/limits.ts';
 import { API_VERSION, type ApiMethod, type ApiMethods } from '#agent/api/protocol.ts';
-import { requestSchemas } from '#agent/api/schemas.ts';
+import type { requestSchemas } from '#agent/api/schemas.ts';
 import { somebodyListens } from '#agent/api/socket.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -35,6 +35,8 @@ export interface ApiServerOptions {
   readonly onProblem: (text: string) => void;
 }
 
+type Schemas = typeof requestSchemas;
+
 /** A listening API; `close` ends streams and removes the socket. */
 export interface ApiServer {
   close(): Promise<void>;
@@ -43,6 +45,8 @@ export interface ApiServer {
 /** Listen. Faults when another agent holds the socket or its folder cannot be written. */
 export async function serveApi(options: ApiServerOptions): Promise<ApiServer> {
   const { path } = options;
+  // They take long to build, and the node need not wait for that before it listens to its peers.
+  const { requestSchemas: schemas } = await import('#agent/api/schemas.ts');
   if (await somebodyListens(path)) throw new Fault('RN-AGENT-004', `another agent answers on ${path}`);
   try {
     mkdirSync(dirname(path), { recursive: true, mode: DIRECTORY_MODE });
@@ -55,7 +59,7 @@ export async function serveApi(options: ApiServerOptions): Promise<ApiServer> {
   }
   const streams = new Set<ServerResponse>();
   const server = createServer((request, response) => {
-    serve(request, response, options, streams).catch((error: unknown) => {
+    serve(request, response, { ...options, schemas }, streams).catch((error: unknown) => {
       if (response.headersSent) response.destroy();
       else answerError(response, error);
     });
@@ -82,16 +86,22 @@ export async function serveApi(options: ApiServerOptions): Promise<ApiServer> {
   };
 }
 
-async function serve(request: IncomingMessage, response: ServerResponse, options: ApiServerOptions, streams: Set<ServerResponse>): Promise<void> {
+async function serve(
+  request: IncomingMessage,
+  response: ServerResponse,
+  options: ApiServerOptions & { readonly schemas: Schemas },
+  streams: Set<ServerResponse>,
+): Promise<void> {
   const url = new URL(request.url ?? '/', 'http://agent');
   if (request.method === 'GET' && url.pathname === '/v1/events') {
     stream(url, response, options.events, streams);
     return;
   }
   const method = /^\/v1\/([a-z-]{1,32})$/.exec(url.pathname)?.[1] ?? '';
-  if (request.method !== 'POST' || !isMethod(method)) throw new Fault('RN-AGENT-008', `no method ${request.method ?? ''} ${url.pathname.slice(0, 80)}`);
+  if (request.method !== 'POST' || !isMethod(options.schemas, method))
+    throw new Fault('RN-AGENT-008', `no method ${request.method ?? ''} ${url.pathname.slice(0, 80)}`);
   const body = await readBody(request);
-  const checked = requestSchemas[method].safeParse(body);
+  const checked = options.schemas[method].safeParse(body);
   if (!checked.success) {
     const [issue] = checked.error.issues;
     throw new Fault('RN-AGENT-008', `${method}: ${issue?.path.map(String).join('.') ?? ''}: ${issue?.message ?? 'wrong form'}`);
@@ -105,8 +115,8 @@ function dispatch<Method extends ApiMethod>(handlers: ApiHandlers, method: Metho
   return Promise.resolve(handlers[method](request as ApiMethods[Method]['request']));
 }
 
-function isMethod(text: string): text is ApiMethod {
-  return Object.hasOwn(requestSchemas, text);
+function isMethod(schemas: Schemas, text: string): text is ApiMethod {
+  return Object.hasOwn(schemas, text);
 }
 
 async function readBody(request: IncomingMessage): Promise<unknown> {

@@ -6,7 +6,8 @@ import { existsSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { Fault } from '#core/errors/fault.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
-import { PORT_DEFAULT, type Settings } from '#agent/config/settings.ts';
+import type { Settings } from '#agent/config/settings.ts';
+import { MESH_PORT } from '#mesh/driver/mesh-node-options.ts';
 import { QUEUE_LIMITS } from '#mesh/queue/limits.ts';
 
 /** Usual place of the file. */
@@ -54,7 +55,7 @@ async function parse(text: string, path: string): Promise<Settings> {
 
 function defaults(): Settings {
   return {
-    port: PORT_DEFAULT,
+    port: MESH_PORT,
     interfaces: [],
     discovery: true,
     peers: [],

@@ -4,11 +4,9 @@
  */
 import * as z from 'zod';
 import { parseHostPort } from '#core/terminal/address.ts';
+import { MESH_PORT } from '#mesh/driver/mesh-node-options.ts';
 import { QUEUE_LIMITS } from '#mesh/queue/limits.ts';
 import { isNodeName } from '#provisioner/discover/mdns/txt.ts';
-
-/** TCP port of the mesh where nothing else is configured. */
-export const PORT_DEFAULT = 7_411;
 
 const interfaceName = z
   .string()
@@ -41,7 +39,7 @@ const skillCommand = z
 /** The shape of /etc/robonet/config.yaml. Unknown keys are errors, not silence. */
 export const settingsSchema = z.strictObject({
   name: z.string().refine(isNodeName).optional().describe("the node's name: letters, digits, - and _, at most 63; default: the host name"),
-  port: z.int().min(1).max(65_535).default(PORT_DEFAULT).describe('TCP port other nodes connect to: a number from 1 to 65535'),
+  port: z.int().min(1).max(65_535).default(MESH_PORT).describe('TCP port other nodes connect to: a number from 1 to 65535'),
   interfaces: z
     .array(interfaceName)
     .max(16)

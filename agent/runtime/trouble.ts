@@ -4,7 +4,7 @@
  */
 import { hostname } from 'node:os';
 import { nodeNameOf } from '#agent/config/load-config.ts';
-import { PORT_DEFAULT } from '#agent/config/settings.ts';
+import { MESH_PORT } from '#mesh/driver/mesh-node-options.ts';
 import { Discovery } from '#agent/discovery/discovery.ts';
 import { Face } from '#agent/face/face.ts';
 import { Light } from '#agent/face/light.ts';
@@ -49,7 +49,7 @@ export async function tellTrouble({ error, runDirectory, facts, log, signal }: T
   discovery.advertise(
     { meshTag: null, state: 'unjoined', name, fingerprint: '', protocolVersion: 1, agentVersion: buildIdentity.version, pending },
     instance,
-    PORT_DEFAULT,
+    MESH_PORT,
   );
   await discovery.start();
   face.refresh();
