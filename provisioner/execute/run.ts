@@ -28,6 +28,8 @@ export interface HostRun {
   /** `host:port` of the sponsor as the target can reach it. */
   readonly peers: readonly string[];
   readonly openImage: (image: AgentImage) => Readable;
+  /** Looks at the host again: whether it is still what the plan was made for. */
+  readonly isAsPlanned: () => Promise<boolean>;
   readonly report: (progress: Progress) => void;
   readonly signal: AbortSignal;
 

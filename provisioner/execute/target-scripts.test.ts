@@ -1,15 +1,18 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import {
+  clearLeftoverScript,
   guardScript,
   installScript,
   joinScript,
   leaseScript,
   manifestScript,
+  OCCUPIED_EXIT,
   openStagingScript,
   pushScript,
   revertScript,
@@ -47,6 +50,15 @@ describe('the staging folder on a target', () => {
     await gone(dir);
     expect(readdirSync(root)).toEqual([]);
   }, 20_000);
+
+  it('is not taken for a leftover by another run while its guard is still starting', async () => {
+    const dir = open(60);
+    renameSync(join(dir, 'guard.pid'), join(dir, 'guard.new'));
+    const clearing = once(spawn('sh', ['-c', clearLeftoverScript, 'test', dir]), 'exit');
+    await wait(300);
+    renameSync(join(dir, 'guard.new'), join(dir, 'guard.pid'));
+    expect([await clearing, existsSync(dir)]).toEqual([[OCCUPIED_EXIT, null], true]);
+  });
 
   it('puts a replaced executable back', async () => {
     const dir = open(60);

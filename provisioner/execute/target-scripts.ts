@@ -36,7 +36,7 @@ while [ -d "$dir" ]; do
 done
 `;
 
-/** Exit code of the script below when another run works on the same host. */
+/** Exit code of the scripts below when another run works on the same host. */
 export const OCCUPIED_EXIT = 17;
 
 /**
@@ -64,6 +64,19 @@ for other in "$1"*; do
 done
 trap - EXIT
 printf '%s\\n' "$dir"
+`;
+
+/**
+ * `$1` another run's folder. Takes it back, or exits as occupied while its guard lives. A folder that names no guard may be in the making or
+ * in the removing, and is given the time that `openStagingScript` gives its guard.
+ */
+export const clearLeftoverScript = `
+tries=0
+while [ -d "$1" ] && ! guard=$(cat "$1/guard.pid" 2>/dev/null) && [ $tries -lt 50 ]; do sleep 0.1; tries=$((tries + 1)); done
+[ -d "$1" ] || exit 0
+kill -0 "$guard" 2>/dev/null && exit ${String(OCCUPIED_EXIT)}
+[ -f "$1/rollback.sh" ] && sh "$1/rollback.sh" "$1"
+rm -rf "$1"
 `;
 
 /** `$1` the folder, `$2` a new number. Fails when the folder is gone: then the target has taken everything back. */

@@ -9,7 +9,7 @@ import { awaitOthers } from '#provisioner/execute/steps/staging.ts';
 import type { HostRun, Progress } from '#provisioner/execute/run.ts';
 import { findRootAccess, inspect } from '#provisioner/inspect/inspect.ts';
 import { archOf, judge } from '#provisioner/inspect/judge.ts';
-import { plan } from '#provisioner/plan/planner.ts';
+import { plan, stillHolds } from '#provisioner/plan/planner.ts';
 import type { Sponsor } from '#provisioner/sponsor/sponsor.ts';
 import { asRoot } from '#provisioner/ssh/as-root.ts';
 import type { SshSession } from '#provisioner/ssh/over-ssh.ts';
@@ -65,11 +65,11 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
     options.report(host, { kind: 'phase', text: 'inspecting' });
     const access = await findRootAccess(session, host.sudoPassword, options.signal);
     const root = asRoot(session, access);
-    let facts = await inspect(session, access, options.signal);
+    let facts = await inspect(root, options.signal);
     const occupied = facts.leftovers.filter(({ guarded }) => guarded).map(({ path }) => path);
     if (occupied.length > 0 && !options.dryRun) {
       await awaitOthers(root, occupied, { label: host.label, signal: options.signal, report: (progress) => options.report(host, progress) });
-      facts = await inspect(session, access, options.signal);
+      facts = await inspect(root, options.signal);
     }
     const founded = options.found !== null && facts.agent?.state === 'member' && facts.agent.meshName === options.found;
     const meshId = founded ? (facts.agent?.meshId ?? null) : (options.sponsor?.meshId ?? null);
@@ -99,6 +99,7 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
       target: root,
       sponsor: options.found === null ? options.sponsor : null,
       peers: peersFor(options.sponsor, session),
+      isAsPlanned: async () => stillHolds(facts, await inspect(root, options.signal)),
       openImage: (wanted) => options.images.open(wanted),
       report: (progress) => options.report(host, progress),
       signal: options.signal,

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -39,8 +40,11 @@ const installed = (): readonly string[] =>
 const meshFile = (name: string): string => (existsSync(join(mesh.mesh, name)) ? readFileSync(join(mesh.mesh, name), 'utf8') : '');
 
 async function provision(...argv: readonly string[]): Promise<Run> {
-  return invoke([...argv, '--host-keys', 'accept-new', '--agents', mesh.agents, '--identity', sshd.key]);
+  return invoke([...argv, ...access()]);
 }
+
+const access = (): readonly string[] => ['--host-keys', 'accept-new', '--agents', mesh.agents, '--identity', sshd.key];
+const environment = (): Record<string, string> => ({ HOME: sshd.dir, USER: 'admin', XDG_DATA_HOME: join(sshd.dir, 'data') });
 
 const escrowFolder = (): string => join(sshd.dir, 'data', 'robonet', 'escrow');
 const escrowed = (): string => join(escrowFolder(), `${nextKeyDocument().aid}.json`);
@@ -52,14 +56,19 @@ interface Run {
   readonly json: () => RunDocument;
 }
 
-async function invoke(argv: readonly string[]): Promise<{ code: number; stdout: string; stderr: string; json: () => RunDocument }> {
+async function invoke(argv: readonly string[], onTalk?: (text: string) => void): Promise<Run> {
   let stdout = '';
   let stderr = '';
   const code = await runProgram(program, {
     argv,
-    env: { HOME: sshd.dir, USER: 'admin', XDG_DATA_HOME: join(sshd.dir, 'data') },
+    env: environment(),
     stdout: { write: (text: string) => (stdout += text) },
-    stderr: { write: (text: string) => (stderr += text) },
+    stderr: {
+      write: (text: string) => {
+        stderr += text;
+        onTalk?.(text);
+      },
+    },
     signal: new AbortController().signal,
   });
   return { code, stdout, stderr, json: () => documentSchema.parse(JSON.parse(stdout)) };
@@ -130,6 +139,23 @@ describe.skipIf(problem !== null)(`colonizing over a real sshd${problem === null
     expect((await provision('--undo', target('admin'), '--json')).code).toBe(0);
   }, 60_000);
 
+  it('a run that another one overtakes between its look and its first step leaves the member alone', async () => {
+    const invites = meshFile('invites').split('\n').length;
+    const argv = [target('admin'), ...access()];
+    let overtaker = '';
+    const overtaken = await invoke(argv, (text) => {
+      if (overtaker !== '' || !text.includes('staging folder')) return;
+      const env = { ...environment(), PATH: process.env['PATH'] };
+      overtaker = execFileSync(process.execPath, [join(import.meta.dirname, '../main.ts'), ...argv, '--json'], { env, encoding: 'utf8', stdio: 'pipe' });
+    });
+    expect(JSON.parse(overtaker)).toMatchObject({ hosts: [{ result: 'joined' }] });
+    expect([overtaken.code, overtaken.stdout]).toEqual([0, expect.stringContaining('already')]);
+    expect(meshFile('invites').split('\n').length).toBe(invites + 1);
+    expect(installed()).toContain('empty-1/robonet/member');
+    await provision('--undo', target('admin'));
+    expect(installed()).toEqual([]);
+  }, 60_000);
+
   it('a refused join is taken back on the host and at the sponsor', async () => {
     writeFileSync(join(mesh.mesh, 'refuse'), '');
     const result = await provision(target('admin'), '--json');
@@ -170,7 +196,7 @@ describe.skipIf(problem !== null)(`colonizing over a real sshd${problem === null
     const stop = new AbortController();
     let stderr = '';
     const code = await runProgram(program, {
-      argv: [target('admin'), '--host-keys', 'accept-new', '--agents', mesh.agents, '--identity', sshd.key],
+      argv: [target('admin'), ...access()],
       env: { HOME: sshd.dir, USER: 'admin' },
       stdout: { write: () => true },
       stderr: {

@@ -1,6 +1,6 @@
 /** Ask a host what it is: how its user becomes root, then the facts, in one question each. Changes nothing there. */
 import { Fault } from '#core/errors/fault.ts';
-import { asRoot, checkRoot, type RootAccess } from '#provisioner/ssh/as-root.ts';
+import { checkRoot, type RootAccess } from '#provisioner/ssh/as-root.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
 import { parseFacts, type Facts } from './facts.ts';
 import { inspectScript } from './script.ts';
@@ -25,10 +25,10 @@ export async function findRootAccess(session: Session, sudoPassword: () => Promi
   return access;
 }
 
-/** The facts of the host. */
-export async function inspect(session: Session, access: RootAccess, signal?: AbortSignal): Promise<Facts> {
+/** The facts of the host, asked over a session that is root's. */
+export async function inspect(session: Session, signal?: AbortSignal): Promise<Facts> {
   const before = Date.now();
-  const result = await asRoot(session, access).run({ argv: ['sh', '-s'], stdin: inspectScript, timeoutMs: 60_000, signal });
+  const result = await session.run({ argv: ['sh', '-s'], stdin: inspectScript, timeoutMs: 60_000, signal });
   const parsed = parseFacts(result.stdout, Math.round((before + Date.now()) / 2000));
   if (parsed.kind === 'problem')
     throw new Fault('RN-PROV-019', `${session.where}: ${parsed.why}${result.stderr.trim() === '' ? '' : ` (${result.stderr.trim().slice(0, 200)})`}`);

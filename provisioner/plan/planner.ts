@@ -34,6 +34,12 @@ export function plan(facts: Facts, goal: Goal): readonly Step[] {
   return ordered.map((kind) => stepOf(kind, facts, goal));
 }
 
+/** Whether a plan made for a host as it was `before` is one for the host as it is `now`: nobody has installed, joined or taken back in between. */
+export function stillHolds(before: Facts, now: Facts): boolean {
+  const premises = ({ agent, manifest }: Facts): string => JSON.stringify([agent?.running, agent?.sha256, agent?.meshId, agent?.ledger, manifest]);
+  return premises(before) === premises(now);
+}
+
 function held(facts: Facts, goal: Goal): readonly Condition[] {
   const conditions: Condition[] = goal.escrow === null ? ['escrowed'] : [];
   if (facts.leftovers.length === 0) conditions.push('clean');

@@ -61,7 +61,7 @@ export async function undoHost(host: FleetHost, options: UndoOptions): Promise<H
     const access = await findRootAccess(session, host.sudoPassword, options.signal);
     const root = asRoot(session, access);
     options.report(host, { kind: 'phase', text: 'inspecting' });
-    const facts = await inspect(session, access, options.signal);
+    const facts = await inspect(root, options.signal);
     const { manifest } = facts;
     if (manifest === null)
       throw new Fault('RN-PROV-029', `${host.label} carries no manifest of a colonization${facts.agent === null ? ' and no agent' : ', but an agent'}`);

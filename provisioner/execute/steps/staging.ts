@@ -3,12 +3,12 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { Fault } from '#core/errors/fault.ts';
 import { guardPatienceSeconds, leftoverWaitMs } from '#provisioner/execute/limits.ts';
 import { lastWords, mustRun, runScript, stagingOf, type HostRun } from '#provisioner/execute/run.ts';
-import { guardScript, OCCUPIED_EXIT, openStagingScript, rollbackScript } from '#provisioner/execute/target-scripts.ts';
+import { clearLeftoverScript, guardScript, OCCUPIED_EXIT, openStagingScript, rollbackScript } from '#provisioner/execute/target-scripts.ts';
 import { stagingPrefix } from '#provisioner/plan/paths.ts';
 import type { StepOf } from '#provisioner/plan/step.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
 
-/** Make the folder and start its guard. */
+/** Make the folder and start its guard. Only from then on is the host this run's alone, so what was seen before is checked. */
 export async function openStaging(run: HostRun): Promise<void> {
   const result = await runScript(run, openStagingScript, [stagingPrefix, String(guardPatienceSeconds), guardScript, rollbackScript]);
   if (result.exitCode === OCCUPIED_EXIT)
@@ -18,6 +18,7 @@ export async function openStaging(run: HostRun): Promise<void> {
   if (!dir.startsWith(stagingPrefix) || !/^[A-Za-z0-9./_-]+$/.test(dir))
     throw new Fault('RN-PROV-019', `${run.label} answered "${dir.slice(0, 80)}" where the staging folder's name was expected`);
   run.staging = dir;
+  if (!(await run.isAsPlanned())) throw new Fault('RN-PROV-037', `${run.label} has changed since it was inspected`, { retry: 'now' });
 }
 
 /** Wait until nobody else works on the host; what it is can only be told afterwards. */
@@ -37,11 +38,7 @@ export async function clearLeftovers(step: StepOf<'clear-leftovers'>, run: Pick<
   const deadline = performance.now() + leftoverWaitMs;
   for (const path of step.paths) {
     for (;;) {
-      const state = await runScript(
-        run,
-        `[ -d "$1" ] || exit 0; kill -0 "$(cat "$1/guard.pid" 2>/dev/null)" 2>/dev/null && exit 3; [ -f "$1/rollback.sh" ] && sh "$1/rollback.sh" "$1"; rm -rf "$1"`,
-        [path],
-      );
+      const state = await runScript(run, clearLeftoverScript, [path]);
       if (state.exitCode === 0) break;
       if (performance.now() > deadline)
         throw new Fault('RN-PROV-037', `${path} on ${run.label} is still kept alive by another run after ${leftoverWaitMs / 1000} s`);
