@@ -39,7 +39,9 @@ const PINGS_PER_WINDOW = 6;
 const BETWEEN_PINGS_MS = 50;
 /** Between two windows: what was under way is over. */
 const SETTLE_MS = 150;
-const ROUNDS = 3;
+const ROUNDS = 6;
+/** Pairs of windows for MESH-11, which is held for one attack alone, and against quiet windows only. */
+const FLOOD_ROUNDS = 40;
 const BACK_WITHIN_MS = 2_000;
 const SLOWER_MAX = 1.1;
 /** Of one processor, for fifty attacks a second. */
@@ -59,6 +61,7 @@ const SAID: Readonly<Record<AttackOrder['kind'], RegExp>> = {
   replay: /^HANDSHAKE_REPLAYED$/,
   reflect: /^SEQ$/,
   relay: /^SEQ$/,
+  broken: /^FRAME_MAGIC$/,
 };
 type Window = 'rest' | 'attack' | 'control';
 let order: Omit<AttackOrder, 'kind' | 'faces'> | undefined;
@@ -124,12 +127,14 @@ function startAttack(kind: AttackOrder['kind']): RunningCommand {
   });
 }
 
+const attacksOf = (attack: RunningCommand): number => Number(/(\d+) attacks\s*$/.exec(attack.stdout())?.[1] ?? 0);
+
 async function under<Result>(kind: AttackOrder['kind'], measure: (attack: RunningCommand) => Promise<Result>): Promise<Result> {
   const attack = startAttack(kind);
   try {
     await waitFor('the attack has begun', { withinMs: 60_000, evidence: () => attack.stderr() }, () => /(\d+) attacks/.test(attack.stdout()));
     const result = await measure(attack);
-    expect(Number(/(\d+) attacks\s*$/.exec(attack.stdout())?.[1] ?? 0), 'it went on').toBeGreaterThan(10);
+    expect(attacksOf(attack), 'it went on').toBeGreaterThan(10);
     return result;
   } finally {
     attack.child.kill('SIGKILL');
@@ -235,6 +240,19 @@ test('hostile load: over all attacks, honest round trips slow by under 10 %', ()
     recordTrips(name, all[what]);
   expect(all.attack).toHaveLength(attackKinds.length * ROUNDS * PINGS_PER_WINDOW);
   expect(median(all.attack) / Math.max(median(all.rest), median(all.control))).toBeLessThan(SLOWER_MAX);
+});
+
+test('MESH-11 under a flood of half-open and broken connections honest round trips slow by under 10 %', async () => {
+  const trips: Record<'rest' | 'attack', number[]> = { rest: [], attack: [] };
+  await under('broken', async (attack) => {
+    for (let round = 0; round < FLOOD_ROUNDS; round += 1)
+      for (const what of round % 2 === 0 ? (['rest', 'attack'] as const) : (['attack', 'rest'] as const))
+        trips[what].push(...(await windowOf(what, attack)).trips);
+    expect(attacksOf(attack)).toBeGreaterThan(100);
+  });
+  recordTrips('quiet between floods', trips.rest);
+  recordTrips('under a flood', trips.attack);
+  expect(median(trips.attack) / median(trips.rest)).toBeLessThan(SLOWER_MAX);
 });
 
 test('hostile load: nobody is blamed, nobody restarted, and the mesh is healthy', async () => {

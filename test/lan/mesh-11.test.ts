@@ -1,16 +1,13 @@
 /**
  * MESH-11: a stranger on the LAN sends malformed, oversized, wrong-checksum, replayed, out-of-sequence and never-finished
  * frames: each connection is closed and attributed, no node restarts, honest round-trips slow by under 10 %, and an agent
- * of an incompatible version gets "upgrade X first" rather than garbage.
+ * of an incompatible version gets "upgrade X first" rather than garbage. The round trips are measured in `hostile-load.test.ts`.
  */
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import type { EventRecord, NodeView } from '#mesh/swarm/views.ts';
 import { Capture } from './lab/capture.ts';
-import type { RunningCommand } from './lab/command.ts';
 import { tcpDirections } from './lab/pcap.ts';
-import { record } from './lab/report.ts';
 import { waitFor } from './lab/wait-for.ts';
 import { eventsOf, robonet, robonetOk, statusOf } from './stage/documents.ts';
 import { useLan } from './stage/lan.ts';
@@ -25,12 +22,6 @@ const STRANGER_SCRIPTS = join(import.meta.dirname, 'stage/stranger');
 const CLOSED_WITHIN_MS = 12_000;
 const programs = (): { readonly robonet: string } => ({ robonet: robonetProgram() });
 const members = ['victim', 'friend'];
-/** Pings of a newcomer are held back to two a second beyond a burst of thirty: a round of measurement stays within it. */
-const PINGS = 20;
-const BURST_REFILL_MS = 15_000;
-const ROUNDS = 3;
-/** The stranger is a machine of its own: what its program costs must not be taken from the victim's processor. What the victim spends on it still counts. */
-const ON_ITS_OWN_PROCESSOR = ['chrt', '--idle', '0'];
 const faces: string[] = [];
 let tag = '';
 let incarnations: readonly (number | null)[] = [];
@@ -265,58 +256,8 @@ test('MESH-11 an agent that meets only an incompatible mesh says what to upgrade
   }
 });
 
-test('MESH-11 under a flood of half-open and broken connections honest round trips slow by under 10 %', async () => {
-  const flood = (): RunningCommand =>
-    lan
-      .host('stranger')
-      .startOnNetwork(
-        [...ON_ITS_OWN_PROCESSOR, process.execPath, join(STRANGER_SCRIPTS, 'flood.ts'), lan.host('victim').address, String(PORT), ...faces.slice(0, 20)],
-        {
-          timeoutMs: 60_000,
-        },
-      );
-  const quiet: number[] = [];
-  const loud: number[] = [];
-  let connections = 0;
-  // In turns, so that whatever else this machine does weighs on both alike.
-  for (let round = 0; round < ROUNDS; round++) {
-    quiet.push(...(await roundTrips()));
-    const running = flood();
-    await waitFor('the flood has begun', { withinMs: 10_000 }, () => running.stdout().includes('connections'));
-    loud.push(...(await roundTrips()));
-    running.child.kill('SIGKILL');
-    connections += Number(/(\d+) connections\s*$/.exec(running.stdout())?.[1] ?? 0);
-  }
-  record({ useCase: 'MESH-11', what: 'honest round trip, quiet (µs)', measuredMs: Math.round(median(quiet) * 1_000), promisedMs: null });
-  record({
-    useCase: 'MESH-11',
-    what: 'honest round trip under flood (µs)',
-    measuredMs: Math.round(median(loud) * 1_000),
-    promisedMs: Math.round(median(quiet) * 1_100),
-  });
-  expect(connections).toBeGreaterThan(100);
-  expect(median(loud)).toBeLessThan(median(quiet) * 1.1);
-}, 400_000);
-
 test('MESH-11 no node restarted, and the mesh is healthy', async () => {
   expect(await Promise.all(members.map((name) => agentPid(lan.host(name))))).toEqual(pids);
   expect(await Promise.all(members.map(async (name) => (await statusOf(lan.host(name))).self.incarnation))).toEqual(incarnations);
   await expectHealthy(members.map((name) => lan.host(name)));
 });
-
-/** Authenticated round trips from the friend to the victim, in milliseconds, once its allowance is full again. */
-async function roundTrips(): Promise<readonly number[]> {
-  await delay(BURST_REFILL_MS);
-  const document = await robonetOk<{ readonly ping: { readonly medianMs: number; readonly minMs: number } }>(lan.host('friend'), [
-    'node',
-    'victim',
-    '--ping',
-    String(PINGS),
-  ]);
-  return [document.ping.medianMs];
-}
-
-function median(values: readonly number[]): number {
-  const sorted = values.toSorted((a, b) => a - b);
-  return (sorted[Math.floor((sorted.length - 1) / 2)]! + sorted[Math.ceil((sorted.length - 1) / 2)]!) / 2;
-}

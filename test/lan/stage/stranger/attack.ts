@@ -11,7 +11,7 @@ import { encodeRmp } from '#core/msgpack/encode.ts';
 import { frame, frameTypes } from './frames.ts';
 
 /** The ways. */
-export const attackKinds = ['connects', 'half-open', 'slow', 'oversize', 'hs1', 'hs1-token', 'replay', 'reflect', 'relay'] as const;
+export const attackKinds = ['connects', 'half-open', 'slow', 'oversize', 'hs1', 'hs1-token', 'replay', 'reflect', 'relay', 'broken'] as const;
 
 /** What to do, and to whom. */
 export interface AttackOrder {
@@ -41,12 +41,18 @@ function hello(order: AttackOrder, mode: number): Buffer {
   return frame({ type: frameTypes.hello, payload: encodeRmp({ fb: 0, m: Buffer.from(order.tag, 'hex'), md: mode, r: randomBytes(16), ...token, v: [1] }) });
 }
 
+let broken = 0;
+
 const ways: Readonly<Record<AttackOrder['kind'], Way>> = {
   connects: (socket) => {
     setTimeout(() => socket.destroy(), 50);
   },
   'half-open': (socket, order) => {
     socket.write(hello(order, 2).subarray(0, 30));
+  },
+  // Alternately the beginning of a true header, and noise.
+  broken: (socket) => {
+    socket.write(Buffer.from(broken++ % 2 === 0 ? '524e0101000000' : '00112233445566778899', 'hex'));
   },
   slow: async (socket, order) => {
     for (const byte of hello(order, 2)) {
