@@ -47,7 +47,9 @@ export class SelfDesk implements SelfDoor {
   #onSaidRemoved(by: PeerIdentity, voters: readonly string[]): void {
     this.#saidRemoved.add(by.text);
     const others = voters.filter((voter) => voter !== this.#core.self.text);
-    if (this.#saidRemoved.size >= Math.min(2, others.length))
+    // The other one of two voters is not believed against a member that still keeps its link to this node.
+    const isKept = others.length < voters.length && [...this.#core.peers.values()].some(({ text, session }) => text !== by.text && session !== null);
+    if (this.#saidRemoved.size >= (isKept ? 2 : Math.min(2, others.length)))
       this.#core.refused = `${this.#core.nameOf(by.text)} says that this node has been removed from the mesh`;
   }
 

@@ -33,6 +33,14 @@ describe('one member that lies', () => {
     expect(ada.run?.swarm.status().nodes.find(({ aid }) => aid === founder.lineage.text)).toMatchObject({ liveness: 'up', trust: { standing: 'clear' } });
   });
 
+  it('A-21: as one of two voters it cannot tell the other one that it was removed, while a member keeps its link', () => {
+    const { world, founder, ada } = trio('removed, it says', { levelFloor: 2 }, 2);
+    turned(world, ada).visit(founder, { refusal: () => ({ kind: 'refuse', code: 'IDENTITY_BARRED', why: 'a lie' }) });
+    world.run(5_000);
+    expect(codesOf(founder)).toContain('IDENTITY_BARRED');
+    expect(founder.run?.swarm.status().state).toBe('member');
+  });
+
   it('H-41: two boot events of a node that restarted are no two machines, while the link to its former life is not known to be dead', () => {
     const { world, founder, ada, bob } = trio('a former life', { levelFloor: 2 });
     const liar = turned(world, bob);

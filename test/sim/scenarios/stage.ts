@@ -11,11 +11,11 @@ export interface Trio {
   readonly bob: Machine;
 }
 
-/** A founder and two members, all linked. Nobody but the founder votes, however long it takes. */
-export function trio(seed: string, options: Pick<WorldOptions, 'levelFloor' | 'choosesVoters'> = {}): Trio {
+/** A founder and two members, all linked. Nobody but the first `voters` of them votes, however long it takes. */
+export function trio(seed: string, options: Pick<WorldOptions, 'levelFloor' | 'choosesVoters'> = {}, voters = 1): Trio {
   const registry = new KeyRegistry();
   const world = new World({ seed, cryptoOf: () => registry.port(), choosesVoters: false, ...options });
-  const [founder, ada, bob] = found(world, 3).machines;
+  const [founder, ada, bob] = found(world, 3, voters).machines;
   if (founder === undefined || ada === undefined || bob === undefined) throw new Error('three machines were founded');
   return { world, founder, ada, bob };
 }
