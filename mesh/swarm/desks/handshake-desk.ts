@@ -285,7 +285,9 @@ export class HandshakeDesk implements HandshakeDoor {
       if (other.initiator === session.initiator || !sameProcess) continue;
       if (other.state === 'open' && !session.initiator && this.#core.now.mono - other.openedAt >= SIMULTANEOUS_MS) continue;
       const keepOther = other.initiator === this.#core.self.text < peer.text;
-      if (keepOther || other.state === 'open') return turned('DUP_CONN', 'both ends dialled at once; the other connection is kept');
+      // An acceptance that is on its way stands: were it taken back, the other end might refuse this one for it first, and both would be lost.
+      const isAccepted = other.state === 'open' || (session.initiator && this.#core.peers.get(peer.text)?.judged === other);
+      if (keepOther || isAccepted) return turned('DUP_CONN', 'both ends dialled at once; the other connection is kept');
       other.refuse(turned('DUP_CONN', 'both ends dialled at once; the other connection is kept'));
       this.#core.touched.add(other);
     }

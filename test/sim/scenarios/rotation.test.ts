@@ -49,12 +49,11 @@ describe('a rotation', () => {
     expect([founder, ada, bob].map((machine) => machine.run?.swarm.status().mesh?.commitIndex)).toEqual([commit, commit, commit]);
   });
 
-  it('an acceptance that is taken back, both ends having dialled at once, is no violation where a log was fetched before it', () => {
+  it('an acceptance that is taken back, as no answer to it comes in time, is no violation where a log was fetched before it', () => {
     let takenBack = 0;
-    for (let offset = 1_000; offset <= 1_300; offset += 30) {
+    for (let offset = 1_000; offset <= 1_700; offset += 70) {
       const { world, founder, ada, bob } = trio('accepted, then taken back');
       world.network.latencyMs = 40;
-      // The connection that the higher identity has dialled is the one that is given up.
       const [low, high] = ada.lineage.text < bob.lineage.text ? [ada, bob] : [bob, ada];
       world.cutPower(founder);
       world.stop(low);
@@ -68,10 +67,12 @@ describe('a rotation', () => {
       world.run(20_000);
       world.start(high);
       world.run(offset);
-      world.input(low, { kind: 'network-changed' });
+      world.network.block(high, low);
+      world.run(6_000);
+      world.network.heal();
       world.run(5_000);
       expect([breaksAt(high, low)['PV'], breaksAt(low, high)['PV']]).toEqual([undefined, undefined]);
-      if (high.events.some(({ code, text }) => code === 'DUP_CONN' && text.startsWith('the link') && text.includes('closed there'))) takenBack += 1;
+      if (high.events.some(({ code, text }) => code === 'HS_TIMEOUT' && text.startsWith('the link') && text.includes('closed there'))) takenBack += 1;
     }
     expect(takenBack).toBeGreaterThan(0);
   });
