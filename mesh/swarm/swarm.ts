@@ -346,6 +346,7 @@ export class Swarm {
     for (const peer of this.#core.peers.values()) if (mono >= peer.meter.wakeAt && peer.advanceTrust(mono)) this.#core.levelChanged(peer);
     for (const context of this.#core.contexts.values())
       if (context.lobby === 'host' && context.session.peer !== null) this.#core.lobby.renew(context.session.peer.aid, this.#core.now);
+    this.#core.rooms.admission.maybeCloseLobby();
     for (const entry of this.#core.lobby.expire(this.#core.now)) {
       this.#core.event('ADMIT_EXPIRED', 'notice', `${entry.name} (${entry.fingerprint}) no longer waits`, aidText(entry.aid), entry.address);
       this.#core.rooms.gossip.gossipRequests();

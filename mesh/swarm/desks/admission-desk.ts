@@ -172,6 +172,19 @@ export class AdmissionDesk implements AdmissionDoor {
     this.#core.touched.add(session);
   }
 
+  /** Nobody else lists who waits at a node without a vote, and that one can let nobody in: sent away, they ask at a voter. */
+  maybeCloseLobby(): void {
+    const { lobby, lobbySessions, mesh, remoteRequests, self } = this.#core;
+    if (mesh === null) return;
+    for (const host of remoteRequests.keys()) if (!mesh.isVoter(host)) remoteRequests.delete(host);
+    if (mesh.log.isVoter(self.text) || lobby.entries.length === 0) return;
+    for (const { aid } of [...lobby.entries]) lobby.remove(aid);
+    for (const session of [...lobbySessions.values()]) {
+      session.refuse(turned('QUORUM_UNREACHABLE', 'this node is no voter any more'));
+      this.#core.touched.add(session);
+    }
+  }
+
   /** In an open mesh the best of the quarantined rises, at most one per hour (§2.14). */
   maybePromote(): void {
     const mesh = this.#core.mesh;

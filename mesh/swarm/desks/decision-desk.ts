@@ -63,8 +63,13 @@ export class DecisionDesk implements DecisionDoor {
   }
 
   nextKey(): ProposalKey {
-    this.#request += 1;
-    return { aid: this.#core.self.aid, incarnation: this.#core.self.boot.incarnation, request: this.#request };
+    const { mesh, self } = this.#core;
+    for (;;) {
+      this.#request += 1;
+      const key = { aid: self.aid, incarnation: self.boot.incarnation, request: this.#request };
+      // A copy of this card, or the card before it was put back, may have had the same incarnation (C-66).
+      if (mesh?.log.indexOf(key) === undefined) return key;
+    }
   }
 
   commit(change: LedgerChange, done: Done = () => undefined): void {

@@ -19,6 +19,8 @@ export interface AdmissionDoor {
   judgeApplicant(context: Context, peer: PeerIdentity, payload: HandshakePayload): PeerVerdict;
   /** The machine that waits has become a member: tell it, if it is there. */
   welcomeIfWaiting(member: Member): void;
+  /** Nobody waits at a node that has lost its vote. */
+  maybeCloseLobby(): void;
   /** In an open mesh the best of the quarantined rises, at most one per hour (§2.14). */
   maybePromote(): void;
   invite(id: number, options: InviteOptions, mesh: MeshState): void;

@@ -53,3 +53,28 @@ describe('a restored disk', () => {
     expect(contested.length + held.length).toBeGreaterThan(0);
   });
 });
+
+it('C-66: a voter whose card was put back decides anew, though the log has decisions of the same incarnation', () => {
+  const { world, founder, ada, bob } = trio('one incarnation twice');
+  const invite = (): number => world.command(founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } });
+  const commitIndex = (): number => founder.run?.swarm.status().mesh?.commitIndex ?? 0;
+  world.stop(bob);
+  world.stop(founder);
+  const image = founder.disk.image();
+  world.start(founder);
+  world.run(20_000);
+  invite();
+  world.run(1_000);
+  const decided = commitIndex();
+  // Bob gets the decision from ada, and has never met the life that made it.
+  world.cutPower(founder);
+  world.start(bob);
+  world.run(20_000);
+  world.cutPower(ada);
+  founder.disk = founder.diskFrom(image);
+  world.start(founder);
+  world.run(30_000);
+  expect(commitIndex()).toBe(decided);
+  expect(founder.replies.get(invite())?.kind).toBe('done');
+  expect(commitIndex()).toBe(decided + 1);
+});
