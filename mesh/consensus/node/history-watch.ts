@@ -6,6 +6,7 @@ import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { Instant, Millis } from '#core/time/time.ts';
 import { LOG_LIMITS as LIMITS } from '../limits.ts';
 import type { SealedEntry } from '../log.ts';
+import { configurationIn } from '../raft/config-history.ts';
 import { NO_BASE } from '../raft/raft-log.ts';
 import type { BelievedLog } from './believed-log.ts';
 import type { LogFault, Parting } from './log-effects.ts';
@@ -139,7 +140,10 @@ export class HistoryWatch {
     if (log.lastIndex === 0 || b === undefined) return 'later';
     const keysOf = (keys: LogKeyPort): number => (voter === undefined ? 0 : keys.keyCount(voter));
     const ours: Claim = { ...log.end, keys: keysOf(log.keys) };
-    return weigh(ours, { index: b.entry.index, term: b.entry.term, digest: b.digest, keys: keysOf(parting.keys) }, isVoiceless());
+    const counts = weigh(ours, { index: b.entry.index, term: b.entry.term, digest: b.digest, keys: keysOf(parting.keys) }, isVoiceless());
+    // Where several vote by now, the owner's word at one of them begins no later term (C-67).
+    const grown = theirs.flatMap(({ entry }) => configurationIn(entry) ?? []).at(-1);
+    return counts ?? (log.config.voters.length === 1 && grown !== undefined && grown.voters.length > 1 ? 'theirs' : undefined);
   }
 
   /** Of several voters none speaks for the mesh by itself, whatever key it has: what enough of them hold counts. */

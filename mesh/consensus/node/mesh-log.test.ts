@@ -96,6 +96,16 @@ describe('the log with one voter', () => {
     expect(log.commitIndex).toBe(4);
   });
 
+  test('C-68: while the voter is on two machines, and only then, a member tells the others how far it has come', () => {
+    const toldBy = (doubtful: readonly string[]) => {
+      const log = logOf(member, [genesis], { isDoubtful: (server) => doubtful.includes(server) });
+      for (const peer of [textOf(voter), 'learner']) log.step({ kind: 'linked', peer, commit: 1 }, at(0));
+      return log.step({ ...append(proposed(logOf(voter), 1), 2), from: textOf(voter) }, at(1)).send;
+    };
+    expect(toldBy([textOf(voter)])).toMatchObject([{ to: 'learner', message: { kind: 'committed', commit: 2 } }]);
+    expect(toldBy([])).toEqual([]);
+  });
+
   test('an entry that a member signed itself, as itself or in the name of the voter, is a fault of whoever brings it', () => {
     const [first] = proposed(logOf(voter), 1);
     for (const name of [voter, member]) {
@@ -158,6 +168,22 @@ describe('the log with one voter', () => {
       expect(back.outputs.at(-1)!.send).toMatchObject([{ to: 'peer', message: { kind: 'committed', term: 2 } }]);
       // The voter goes on in that term, and after a restart as well.
       expect(proposed(logOf(voter, settled.committed), 1)[0]!.entry.term).toBe(2);
+    });
+
+    test('C-67: of two that weigh the same, the one in which several vote by now counts, once they say so', () => {
+      const last = theirs.committed.at(-1)!;
+      const voters = [textOf(voter), 'peer'];
+      const body = encodeConfiguration({ voters, learners: [], quorum: null });
+      const grown = sealEntry(crypto, voter.signKey, { ...last.entry, index: last.entry.index + 1, previous: last.digest, kind: 'raft-config', body });
+      const other = logOf(member, [...theirs.committed, grown]);
+      const { log } = meet({ other });
+      expect(log.head, 'one of the two has said so').toEqual(ours.head);
+      const [from, commit] = [textOf(voter), other.commitIndex];
+      log.step({ kind: 'linked', peer: from, commit: 0 }, at(30));
+      log.step({ kind: 'receive', from, bytesMax: 4_096, message: { kind: 'committed', term: 1, commit, digest: other.head, leader: from } }, at(30));
+      for (let turn = 0; turn < 2; turn += 1) log.step({ ...append(other.committed, commit), from }, at(31));
+      expect([log.head, log.parting]).toEqual([other.head, null]);
+      expect(meet({ other: ours, own: other }).replaced).toEqual([]);
     });
 
     test('where the voter is convicted nobody can say it: the longer one counts, of two equally long ones one and the same for everybody', () => {

@@ -802,8 +802,16 @@ export class MeshLog {
     for (const sealed of entries) this.#commit(sealed);
     this.#keepBelieved(entries, ahead !== null);
     this.#maybeKeep();
+    this.#passOn();
     this.#isNew &&= this.#pending.length > 0 || [...this.#linked.values()].some(({ commit }) => commit > this.commitIndex);
     if (!this.#isOnlyVoter) this.#maybeServe(now);
+  }
+
+  /** Of an only voter on two machines each reaches some members, and no learner listens: who hears of an entry tells the others (C-68). */
+  #passOn(): void {
+    const { isDoubtful } = this.#options;
+    if (!this.config.voters.every(isDoubtful)) return;
+    for (const peer of this.#linked.keys()) if (!isDoubtful(peer)) this.#out.send.push({ to: peer, message: this.#notice });
   }
 
   /** Whom this node believes when somebody else's state is to take the place of its own. */

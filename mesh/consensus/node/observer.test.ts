@@ -83,6 +83,21 @@ describe('C-35: what an observer believes', () => {
     expect(alone(single, said(single, { ada: 12 })), 'one voice in the place of two').toBe(0);
   });
 
+  test('C-64: that a learner has got the vote that it was to get, by a quorum of those who vote with it', () => {
+    const learning = (promote: boolean): Configuration => ({ ...votedBy('ada', 'bob'), learners: [{ id: idOf('cy'), promote, incarnation: 1 }] });
+    const believed = (known: Configuration, next: Configuration, words: Record<string, number>): number => {
+      const pending = chain(['ada', next]);
+      return count(known, pending, said(pending, words));
+    };
+    expect(believed(learning(true), three, { ada: 11, cy: 11 })).toBe(1);
+    expect(believed(learning(true), three, { ada: 11 }), 'no quorum').toBe(0);
+    expect(believed(learning(false), three, { ada: 11, cy: 11 }), 'it was to get none').toBe(0);
+    expect(believed(learning(true), votedBy('ada', 'bob', 'eve'), { ada: 11, eve: 11 }), 'a stranger').toBe(0);
+    expect(believed(learning(true), votedBy('ada', 'cy', 'eve'), { ada: 11, cy: 11, eve: 11 }), 'bob is put out').toBe(0);
+    expect(believed(learning(true), votedBy('ada', 'bob', 'cy', 'eve'), { ada: 11, cy: 11, eve: 11 }), 'a stranger besides').toBe(0);
+    expect(believed({ ...learning(true), quorum: 3 }, three, { ada: 11, cy: 11 }), 'a lower quorum').toBe(0);
+  });
+
   test('a change of who votes when those before it and those after it have it', () => {
     const two = votedBy('ada', 'bob');
     const grows = chain(['ada', two], ['ada']);

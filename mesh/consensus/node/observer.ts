@@ -48,13 +48,20 @@ export function believable(believed: Believed, pending: readonly SealedEntry[], 
       [before, config] = [config, decodeConfiguration(entry.body) ?? config];
       // Who votes from here on, those have to say who voted before, or whom this node believed last: what they count as committed, everything
       // before it is, too. Else whoever writes down new voters would be believed for their sake.
-      const isSaid = [before, trusted].some((by) => voicesOf(by, sealed) >= quorumOf(by));
+      const judges = believed.bridge === undefined && isPromotion(trusted, config) ? [before, trusted, config] : [before, trusted];
+      const isSaid = judges.some((by) => voicesOf(by, sealed) >= quorumOf(by));
       if (!isSaid && !alone) break;
     }
     if (voicesOf(config, sealed) >= Math.max(quorumOf(config), voicesMin)) count = at + 1;
   }
   // A snapshot counts with the entry that names it, or not at all.
   return believed.bridge !== undefined && believed.index + count < believed.bridge.named ? 0 : count;
+}
+
+/** Whether nothing changes but that one learner gets the vote that it was known to get: then it is no stranger that the leader has brought (C-64). */
+function isPromotion(known: Configuration, next: Configuration): boolean {
+  const keepsAll = next.quorum === known.quorum && next.voters.length === known.voters.length + 1 && known.voters.every((voter) => isVoter(next, voter));
+  return keepsAll && known.learners.some(({ id, promote }) => promote && isVoter(next, id));
 }
 
 /** With one voter, an entry of its own is committed by being there. */

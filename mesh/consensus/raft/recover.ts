@@ -15,9 +15,9 @@ import { becomeFollower } from './roles.ts';
  */
 export function recover(node: RaftNode): void {
   finish(node);
-  const missing = node.recovery.missing(node.config, node.self);
+  const missing = node.recovery.missing(node.config, node.self, isLate(node));
   node.recoverAt = NEVER;
-  if (missing.length === 0 || (node.recovery.isDone && node.now.mono >= node.abstainUntil)) return;
+  if (missing.length === 0 || (node.recovery.isDone && isLate(node))) return;
   node.recoverAt = node.now.mono + node.timing.heartbeatMs;
   const request = { kind: 'recover-request', term: node.term, nonce: node.options.self.incarnation } as const;
   for (const id of missing) node.tell(id, request);
@@ -43,9 +43,13 @@ function isForgotten(stored: HardState, own: { readonly term: number; readonly c
   return own.term > stored.term || (own.term === stored.term && own.candidate !== stored.vote);
 }
 
+function isLate(node: RaftNode): boolean {
+  return node.now.mono >= node.abstainUntil;
+}
+
 function finish(node: RaftNode): void {
   const wasDone = node.recovery.isDone;
-  if (!node.recovery.check(node.config, node.self)) return;
+  if (!node.recovery.check(node.config, node.self, isLate(node))) return;
   if (node.recovery.floor > node.term) becomeFollower(node, node.recovery.floor, null);
   if (wasDone) return;
   node.event({ kind: 'recovered', floor: node.recovery.floor });

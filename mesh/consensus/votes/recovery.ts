@@ -3,7 +3,7 @@
  * forgotten the promise to the running lease: so after every start the others are asked which terms they know and which
  * vote of ours they hold, and nothing is promised before a quorum, ourselves included, has spoken.
  */
-import { type Configuration, isVoter, quorumOf, type ServerId } from '../config/configuration.ts';
+import { type Configuration, quorumOf, type ServerId } from '../config/configuration.ts';
 
 /** See the header. */
 export class VoteRecovery {
@@ -27,18 +27,24 @@ export class VoteRecovery {
     this.#floor = Math.max(this.#floor, term);
   }
 
-  /** Whether the answers amount to a quorum now. Only voters count, and never twice. */
-  check(config: Configuration, self: ServerId): boolean {
+  /** Whether the answers amount to a quorum now. Only voters count, and never twice; `isLate` where they have had their time to answer. */
+  check(config: Configuration, self: ServerId, isLate: boolean): boolean {
     if (this.#done) return true;
     if (config.voters.length === 0) return false;
-    const own = isVoter(config, self) ? 1 : 0;
-    const others = config.voters.filter((voter) => voter !== self && this.#answered.has(voter)).length;
-    this.#done = own + others >= quorumOf(config);
+    const lacking = (by: Configuration): number => quorumOf(by) - by.voters.filter((voter) => voter === self || this.#answered.has(voter)).length;
+    // A learner stands in for one voter, not for more.
+    this.#done = lacking(config) <= 0 || (isLate && lacking(config) === 1 && lacking(foreseen(config, self)) <= 0);
     return this.#done;
   }
 
   /** Whom to ask (again). */
-  missing(config: Configuration, self: ServerId): readonly ServerId[] {
-    return config.voters.filter((voter) => voter !== self && !this.#answered.has(voter));
+  missing(config: Configuration, self: ServerId, isLate: boolean): readonly ServerId[] {
+    return (isLate ? foreseen(config, self) : config).voters.filter((voter) => voter !== self && !this.#answered.has(voter));
   }
+}
+
+/** A learner may have got its vote while it was away, and be needed for the election of whoever could tell it so: who votes then (C-65). */
+function foreseen(config: Configuration, self: ServerId): Configuration {
+  const promoted = config.learners.filter(({ promote }) => promote).map(({ id }) => id);
+  return promoted.includes(self) ? { ...config, voters: [...config.voters, ...promoted], learners: [] } : config;
 }
