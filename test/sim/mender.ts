@@ -62,6 +62,13 @@ export class Mender {
       if (adviceAt(machine, 'forked')?.nodes.includes(voter.run?.view.self.name ?? '') === true) this.#follow(machine, voter);
   }
 
+  /** Where the only voter is convicted any of them will do: that of the first machine that a screen names. */
+  mendForksWithoutVoter(): void {
+    const named = this.#saying('forked').flatMap((machine) => adviceAt(machine, 'forked')?.nodes ?? []);
+    const first = this.#world.machines.find(({ run }) => run?.view.state === 'member' && named.includes(run.view.self.name));
+    if (first !== undefined) this.mendForks(first);
+  }
+
   #hasCause(machine: Machine): boolean {
     const config = newestConfiguration(machine);
     const isUntouched = (voter: string): boolean =>

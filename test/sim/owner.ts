@@ -54,7 +54,7 @@ export class Owner {
     this.approve();
     this.mender.mendQuorum();
     const { voter } = this;
-    if (voter === undefined) return;
+    if (voter === undefined) return this.mender.mendForksWithoutVoter();
     const seen = statusOf(voter);
     if (seen === undefined) return;
     // While it is in doubt which machine the voter is, it decides nothing but that.
@@ -107,20 +107,29 @@ export class Owner {
     if (keeper === undefined) return;
     const boot = keeper.run === null ? '' : bootName(keeper.run.start.identity.boot);
     const copy = contest?.holders.find((holder) => holder.boot !== boot && holder.address !== keeper.address.host);
+    // What a voter asks for whose history is frozen, the others deny, and say why.
+    const asker = this.#isFrozen(voter, this.#votersBeside(aid)) ? (this.#witnessTo(aid) ?? voter) : voter;
     const isLed = statusOf(voter)?.mesh?.leader != null;
-    if (copy !== undefined && isLed) return this.#say(voter, { kind: 'settle', who: name, copy: copy.boot });
+    if (copy !== undefined && isLed) return this.#say(asker, { kind: 'settle', who: name, copy: copy.boot });
     // Two memories of one run look alike to everybody, and without this voter there may be nobody to settle it: a new key tells them apart.
     this.#rotate(keeper);
   }
 
   /** Of several voters none believes a machine in doubt about itself: the owner goes to another one, if possible to one that nobody doubts. */
   #witnessTo(aid: string): Machine | undefined {
-    const voters = this.#world.machines.filter((machine) => {
+    const voters = this.#votersBeside(aid);
+    return voters.find((voter) => !this.#isFrozen(voter, voters)) ?? voters[0];
+  }
+
+  #votersBeside(aid: string): readonly Machine[] {
+    return this.#world.machines.filter((machine) => {
       const view = statusOf(machine);
       return view?.state === 'member' && machine.lineage.text !== aid && (view.mesh?.voters ?? 0) > 1 && view.self.voter;
     });
-    const seen = voters.flatMap((machine) => statusOf(machine)?.nodes ?? []);
-    return voters.find(({ lineage }) => !seen.some((node) => node.aid === lineage.text && node.trust?.standing === 'frozen')) ?? voters[0];
+  }
+
+  #isFrozen({ lineage }: Machine, judges: readonly Machine[]): boolean {
+    return judges.flatMap((judge) => statusOf(judge)?.nodes ?? []).some(({ aid, trust }) => aid === lineage.text && trust?.standing === 'frozen');
   }
 
   #rotate(keeper: Machine): void {

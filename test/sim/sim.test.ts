@@ -58,12 +58,12 @@ it('reports of two runs add up to that of both', () => {
 describe('seeds that failed once', () => {
   const lines = readFileSync(new URL('seeds.txt', import.meta.url), 'utf8').split('\n');
   for (const line of lines) {
-    const [, name, seed, story] = /^(\S+) (\d+) {2}(.+)$/.exec(line) ?? [];
+    const [, name, seed, short, story] = /^(\S+) (\d+)( short)? {2}(.+)$/.exec(line) ?? [];
     const profile = PROFILES.find((known) => known === name);
     if (line === '' || line.startsWith('#')) continue;
     it(`${name} ${seed}: ${story}`, () => {
       expect(profile).toBeDefined();
-      expect(runTrace(drawOptions(seed ?? '', { profile })).violations).toEqual([]);
+      expect(runTrace(drawOptions(seed ?? '', short === undefined ? { profile } : { profile, steps: 10, jitter: true })).violations).toEqual([]);
     });
   }
 

@@ -25,7 +25,7 @@ export const allMeetAgain: MakeChecker = ({ world, truth }) => ({
       const view = machine.run?.view;
       if (view === undefined || view.state !== 'member') return `${machine.name} is ${view?.state ?? 'off'}`;
       ends.add(ledgerEnd(machine));
-      told ||= view.mesh?.parting != null;
+      told ||= view.mesh?.parting != null || view.mesh?.repairs.some(({ kind }) => kind === 'forked') === true;
       for (const other of single) {
         const node = view.nodes.find(({ aid }) => aid === other.lineage.text);
         if (node?.liveness === 'up' && node.rotation !== other.identity.established.rotations)
@@ -43,10 +43,14 @@ export const allMeetAgain: MakeChecker = ({ world, truth }) => ({
  * settled that. The newest word on a server's disk counts, committed or not (C-47).
  */
 function isSpeechless(single: readonly Machine[]): boolean {
-  const longest = single.toSorted((a, b) => commitOf(b) - commitOf(a))[0];
+  const longest = single.toSorted((a, b) => commitOf(b) - commitOf(a) || storedOf(b) - storedOf(a))[0];
   const config = longest === undefined ? undefined : newestConfiguration(longest);
   if (config === undefined || config.voters.length === 1) return false;
   return config.voters.filter((voter) => single.some(({ lineage }) => lineage.text === voter)).length < quorumOf(config);
+}
+
+function storedOf({ crypto, disk }: Machine): number {
+  return Math.max(0, ...disk.ledger.map((record) => unpackEntry(crypto, record)?.entry.index ?? 0));
 }
 
 /** Who votes by the newest word on a disk. */
