@@ -1,6 +1,6 @@
 /**
  * The owner's last resort, where the screens name it: `voters repair` and `voters follow`. These would also cover up a mesh that
- * is stuck by its own fault, so a quorum is repaired only where the owner has in truth copied or put back too many voters.
+ * is stuck by its own fault, so a quorum is repaired only where the owner has in truth copied or put back too many voters, or a liar has one of two votes.
  */
 import { type Millis, MINUTE } from '#core/time/time.ts';
 import { quorumOf } from '#mesh/consensus/config/configuration.ts';
@@ -46,11 +46,11 @@ export class Mender {
   /** Repair what has been stalled for long, and go round with it. */
   mendQuorum(): void {
     if (this.heir !== undefined) for (const machine of this.#saying('offered')) this.#follow(machine, this.heir);
-    const stalled = this.#saying('stalled').find((machine) => this.#hasCause(machine));
+    const stalled = this.#stalled().find((machine) => this.#hasCause(machine));
     this.#stalledSince = stalled === undefined ? null : (this.#stalledSince ?? this.#world.now);
     if (stalled === undefined || this.#world.now - (this.#stalledSince ?? 0) < PATIENCE_MS) return;
     const plan = answerTo(this.#world, stalled, REPAIR) as RepairPlan | undefined;
-    const newest = this.#saying('stalled').find(({ run }) => run?.view.self.name === plan?.survivors[0]?.name) ?? stalled;
+    const newest = this.#stalled().find(({ run }) => run?.view.self.name === plan?.survivors[0]?.name) ?? stalled;
     if (!this.#say(newest, REPAIR)) return;
     this.heir = newest;
     this.#stalledSince = null;
@@ -72,9 +72,15 @@ export class Mender {
   #hasCause(machine: Machine): boolean {
     const config = newestConfiguration(machine);
     const isUntouched = (voter: string): boolean =>
-      this.#world.machines.some(({ lineage, tampered }) => lineage.text === voter && !tampered) &&
+      this.#world.machines.some(({ lineage, tampered }) => lineage.text === voter && !tampered && !lineage.lying) &&
       !this.#world.lineages.some(({ text, cloned }) => text === voter && cloned);
     return config !== undefined && config.voters.filter(isUntouched).length < quorumOf(config);
+  }
+
+  /** Where the screen names a repair: the voters elect nobody, or too few are there, since a liar is no node any more. */
+  #stalled(): readonly Machine[] {
+    const { lineages, machines } = this.#world;
+    return [...this.#saying('stalled'), ...(lineages.some(({ lying }) => lying) ? machines.filter(lacksQuorum) : [])];
   }
 
   #saying(kind: RepairAdvice['kind']): readonly Machine[] {
@@ -91,6 +97,10 @@ export class Mender {
     this.#note(command.kind, `${machine.name}: ${command.kind}${isDone ? '' : ': refused'}`);
     return isDone;
   }
+}
+
+function lacksQuorum({ run }: Machine): boolean {
+  return run?.view.state === 'member' && run.view.nodes.filter(({ voter, liveness }) => voter && liveness === 'up').length < (run.view.mesh?.quorum ?? 0);
 }
 
 function adviceAt({ run }: Machine, kind: RepairAdvice['kind']): RepairAdvice | undefined {

@@ -4,7 +4,7 @@
  */
 import { bytesEqual, hex, utf8 } from '#core/bytes/bytes.ts';
 import { encodeRepair } from '#mesh/admission/repair-record.ts';
-import { quorumOf } from '#mesh/consensus/config/configuration.ts';
+import { type Configuration, quorumOf } from '#mesh/consensus/config/configuration.ts';
 import { sealEntry } from '#mesh/consensus/entry-codec.ts';
 import { LOG_LIMITS } from '#mesh/consensus/limits.ts';
 import type { LogEntry } from '#mesh/consensus/log.ts';
@@ -154,15 +154,21 @@ export class RepairDesk implements RepairDoor {
     const advice = [...offers].map(([digest, { heir, nodes }]) => offered(digest.slice(0, 8), heir, nodes));
     if (behind.length > 0) advice.push(unfollowed(name(self.text), behind));
     if (mesh.log.covered.size > 0) advice.push(forked(name(self.text), [...mesh.log.covered].map(name)));
-    const { appended } = mesh.log;
-    if (this.#isStalled(mesh) && appended.voters.filter((voter) => !this.#isLost(voter, new Map())).length >= quorumOf(appended))
-      advice.push({
-        kind: 'stalled',
-        nodes: [],
-        text: STALLED,
-        next: 'See to what else is said of the voters here. Where that does not help: `robonet voters repair`.',
-      });
-    return advice;
+    return [...advice, ...(this.#isStalled(mesh) ? this.#whyStalled(mesh) : [])];
+  }
+
+  /** Only what the margin of the quorum does not show, which counts the voters that are committed. */
+  #whyStalled({ log: { appended, config } }: MeshState): readonly RepairAdvice[] {
+    const lostOf = ({ voters }: Configuration): readonly AidText[] => voters.filter((voter) => this.#isLost(voter, new Map()));
+    const hasQuorum = (by: Configuration): boolean => by.voters.length - lostOf(by).length >= quorumOf(by);
+    if (hasQuorum(appended))
+      return [
+        { kind: 'stalled', nodes: [], text: STALLED, next: 'See to what else is said of the voters here. Where that does not help: `robonet voters repair`.' },
+      ];
+    if (!hasQuorum(config)) return [];
+    const nodes = lostOf(appended).map((voter) => this.#core.nameOf(voter));
+    const text = `the voters were being changed when ${nodes.join(', ')} fell silent: nothing can be decided until that change is`;
+    return [{ kind: 'stalled', nodes, text, next: 'Bring a voter back. Where they are gone for good: `robonet voters repair`.' }];
   }
 }
 
