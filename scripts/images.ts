@@ -37,10 +37,10 @@ async function main(): Promise<void> {
   const { values } = parseArgs({ options: { only: { type: 'string' } } });
   const chosen = kinds.filter((kind) => values.only === undefined || values.only.split(',').includes(kind));
   if (chosen.length === 0) throw new Error(`--only takes some of ${kinds.join(', ')}`);
-  if (process.arch === 'x64' && (chosen.includes('arm64') || chosen.includes('container'))) await tellKernelOfEmulators();
+  if (process.arch === 'x64') await tellKernelOfEmulators();
   await run('executables', process.execPath, [join(root, 'scripts/build.ts')]);
   const provision = join(root, 'dist', `provision-linux-${process.arch}`);
-  const recipes = [...(chosen.includes('arm64') ? ['raspberry-pi'] : []), ...(chosen.some((kind) => kind === 'bios' || kind === 'uefi') ? ['mini-pc'] : [])];
+  const recipes = [...(chosen.includes('arm64') ? ['raspberry-pi'] : []), ...(chosen.some((kind) => kind !== 'container') ? ['mini-pc'] : [])];
   for (const recipe of recipes) await run(`image ${recipe}`, provision, ['image', recipe, '--no-pack', '--out', output]);
   if (chosen.includes('container')) for (const [architecture] of CONTAINER_ARCHITECTURES) await containerBase(architecture);
   const lab = [join(root, 'scripts/lab-shell.ts'), '--', process.execPath, join(root, 'node_modules/vitest/vitest.mjs')];

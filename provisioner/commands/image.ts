@@ -11,10 +11,11 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import { dryRunOption, type OptionSpec, type VerbContext, type VerbSpec, under } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { findAgentImages } from '#provisioner/agents/agent-images.ts';
-import { assemble } from '#provisioner/image/assemble.ts';
+import { assemble, expectAgentFor } from '#provisioner/image/assemble.ts';
 import { baseKey, baseOf, imageCache } from '#provisioner/image/base.ts';
 import { publish } from '#provisioner/image/publish.ts';
 import { findRecipes, type Recipe } from '#provisioner/image/recipes.ts';
+import { addCheck, addWarning } from '#provisioner/image/start-check.ts';
 import { seedText } from '#provisioner/seed/seed-text.ts';
 import { cardOptions, makeCards } from './card.ts';
 import { agentsOption, loginOptions } from './options.ts';
@@ -22,6 +23,7 @@ import { agentsOption, loginOptions } from './options.ts';
 const buildOptions: readonly OptionSpec[] = [
   { flags: '--mirror <address>', text: 'a mirror of Debian, or a dated snapshot of one' },
   { flags: '--no-pack', text: 'leave the disk file as it is: no packed copy, checksum or description' },
+  { flags: '--only-pc', text: 'mini-pc: smaller and built sooner, but a Raspberry Pi cannot say that the card is not for it' },
   { flags: '--recipes <folder>', text: 'other recipes than the ones inside this program' },
 ];
 
@@ -58,6 +60,7 @@ export const imageVerb: VerbSpec = {
 async function build(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const { output, signal } = context;
   const recipe = chosenRecipe(invocation);
+  const warned = warnedRecipe(recipe, invocation);
   const folder = resolve(invocation.text('out') ?? '.');
   const disk = join(folder, `${recipe.name}.img`);
   const mirror = invocation.text('mirror') ?? null;
@@ -67,19 +70,28 @@ async function build(invocation: Invocation, context: VerbContext): Promise<Exit
     const would = [
       `take or build the Debian system ${recipe.id}-${baseKey(recipe, mirror)} in ${imageCache()}: ${recipe.packages.join(' ')}`,
       `put the agent ${agent.sha256.slice(0, 12)} (${formatBytes(agent.bytes)}) and ${String(recipe.files.size)} files into it`,
+      ...(warned === undefined
+        ? []
+        : [`take or build ${warned.id}-${baseKey(warned, mirror)}, by whose kernel a Raspberry Pi says that the card is not for it`]),
       `write ${disk}${invocation.flag('pack') ? '.xz with checksum, block map and description' : ''}`,
     ];
     sayWould(context, ...would);
     return EXIT.ok;
   }
   await mkdir(folder, { recursive: true });
-  const base = await baseOf(recipe, { mirror, signal, progress: (text) => output.note(text) });
+  const building = { mirror, signal, progress: (text: string): void => output.note(text) };
+  if (warned !== undefined) output.note('taking the start of a Raspberry Pi, too, so that one can say that the card is not for it; --only-pc does without');
+  const other = warned === undefined ? null : { recipe: warned, disk: (await baseOf(warned, building)).disk };
+  const base = await baseOf(recipe, building);
   const work = await mkdtemp(join(folder, '.image-'));
   try {
     output.note('putting the agent in');
     const executable = join(work, 'robonet');
     await pipeline(agents.open(agent), createGunzip(), createWriteStream(executable));
+    await expectAgentFor(recipe, executable);
     await assemble({ recipe, base: base.disk, agent: executable, seed: seedText({}), output: disk });
+    await addCheck({ recipe, disk });
+    if (other !== null) await addWarning({ recipe, disk }, other);
   } finally {
     await rm(work, { recursive: true, force: true });
   }
@@ -94,6 +106,12 @@ async function build(invocation: Invocation, context: VerbContext): Promise<Exit
   output.line(`${published.image}  ${formatBytes(published.bytes)}, ${formatBytes(published.diskBytes)} on the card, SHA-256 ${published.sha256}`);
   output.document('image', { recipe: recipe.id, ...published });
   return EXIT.ok;
+}
+
+/** The other kind of machine that the image is to start, only to warn. */
+function warnedRecipe({ boot }: Recipe, invocation: Invocation): Recipe | undefined {
+  if (boot !== 'grub' || invocation.flag('onlyPc')) return undefined;
+  return findRecipes(invocation.text('recipes') ?? null).find((other) => other.boot === 'raspberry-pi');
 }
 
 function chosenRecipe(invocation: Invocation): Recipe {

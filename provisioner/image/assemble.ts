@@ -2,9 +2,10 @@
  * From a base to a finished image: a copy of its disk, with the agent, its unit and the recipe's files put into the file systems
  * where they lie. Needs no rights, no mounts and no emulation, and gives the same bytes for the same parts.
  */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, open, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { Fault } from '#core/errors/fault.ts';
 import { executablePath } from '#provisioner/plan/paths.ts';
 import { unitText } from '#provisioner/plan/unit.ts';
 import { copyToFat } from './disk-layout.ts';
@@ -27,9 +28,26 @@ export interface AssembleOptions {
 /** Where the agent's own unit goes. */
 const UNIT_PATH = '/etc/systemd/system/robonet.service';
 
+/** Machines in the head of an ELF file. */
+const MACHINES = { amd64: 62, arm64: 183 } as const;
+
+/** A fault where this executable would not run on the recipe's boards, which could not say why. */
+export async function expectAgentFor({ id, architecture }: Recipe, agent: string): Promise<void> {
+  const file = await open(agent);
+  try {
+    const machine = (await file.read(Buffer.alloc(20), 0, 20, 0)).buffer.readUInt16LE(18);
+    const found = Object.entries(MACHINES).find(([, number]) => number === machine)?.[0] ?? 'another processor';
+    if (found !== architecture) throw new Fault('RN-PROV-026', `the agent is for ${found}, and the image ${id} is for ${architecture}`);
+  } finally {
+    await file.close();
+  }
+}
+
 /** Write the image. */
 export async function assemble({ recipe, base, agent, seed, output }: AssembleOptions): Promise<void> {
   await useTool(['cp', '--sparse=auto', '--reflink=auto', base, output]);
+  // Plain FAT32: the start code in a Raspberry Pi 3 passes over a partition of UEFI's own type, while a UEFI takes either.
+  await useTool(['sfdisk', '--quiet', '--no-reread', '--no-tell-kernel', '--part-type', output, '1', 'c']);
   const work = await mkdtemp(join(tmpdir(), 'robonet-image-'));
   try {
     const { fatAt, rootAt } = await partitionsOf(output);

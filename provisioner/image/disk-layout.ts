@@ -49,7 +49,6 @@ export async function layOutDisk({ disk, root, fat, date, fatMebibytes = FAT_MEB
   const table = [
     'label: dos',
     `label-id: 0x${DISK_ID}`,
-    // Type `ef` is what a UEFI looks for; a Raspberry Pi takes any FAT.
     `start=${FAT_AT_MEBIBYTES}MiB, size=${fatMebibytes}MiB, type=ef, bootable`,
     `start=${rootAtMebibytes}MiB, size=${rootMebibytes}MiB, type=83`,
   ];

@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 import { readSeed, type Seed } from '#provisioner/seed/seed.ts';
 import { seedText } from '#provisioner/seed/seed-text.ts';
 import { isThere } from '#scripts/toolchain/needs.mjs';
-import { assemble } from './assemble.ts';
+import { assemble, expectAgentFor } from './assemble.ts';
 import { baseKey, writeTree } from './base.ts';
 import { copyToFat, layOutDisk } from './disk-layout.ts';
 import { openImage } from './open-image.ts';
@@ -74,9 +74,10 @@ describe.skipIf(missing.length > 0)(`an image${skipped}`, () => {
     await useTool(['sh', '-c', 'dd if="$1" of="$2" bs=1M skip=40 status=none && e2fsck -fn "$2"', 'sh', disk, at('root.ext4')]);
   });
 
-  it('of a Raspberry Pi says in a PC whose card it is, and its partition table stays as it was', async () => {
+  it('of a Raspberry Pi says in a PC whose card it is, and its partitions stay where they were, the first as plain FAT32', async () => {
     const [made, base] = ['ours.img', 'base.img'].map((name) => readFileSync(at(name)).subarray(0, 512)) as [Buffer, Buffer];
     expect(made.subarray(0, 440).toString('latin1')).toContain('This card is for a Raspberry Pi, and this is a PC.\r\n');
+    base[450] = 0x0c;
     expect(made.subarray(440)).toEqual(base.subarray(440));
     expect(await inFat(at('ours.img'), 'EFI/BOOT/BOOTX64.EFI')).toMatch(/^MZ/);
   });
@@ -165,6 +166,12 @@ describe.skipIf(missing.length > 0)(`a card${skipped}`, () => {
 });
 
 describe('recipes', () => {
+  it('take no agent for another processor', async () => {
+    const [own, other] = process.arch === 'x64' ? recipes : recipes.toReversed();
+    await expectAgentFor(own!, process.execPath);
+    await expect(expectAgentFor(other!, process.execPath)).rejects.toThrow(`the agent is for ${own!.architecture}, and the image ${other!.id} is for`);
+  });
+
   it('name packages, files and boards; whatever goes into the system changes its key', () => {
     expect(recipes.map(({ id }) => id)).toEqual(['mini-pc', 'raspberry-pi']);
     for (const { packages, files } of recipes) expect([packages.includes('openssh-server'), files.has('usr/lib/robonet/grow')]).toEqual([true, true]);

@@ -12,6 +12,7 @@ import type { Seed } from '#provisioner/seed/seed.ts';
 import { SEED_NAME } from '#provisioner/seed/seed.ts';
 import { fatOf, partitionsOf } from './partitions.ts';
 import { seedText } from '#provisioner/seed/seed-text.ts';
+import { CHECK_NAME } from './start-check.ts';
 import { useTool } from './tools.ts';
 
 /** Whose image it is, as far as the way of telling it something goes. */
@@ -37,7 +38,9 @@ export async function imageKindOf(disk: string): Promise<ImageKind> {
 
 /** What starts from a disk, in the words of a person. */
 export async function machineOf(disk: string): Promise<CardMachine> {
-  return (await namesOn(disk)).includes('::/config.txt') ? 'Raspberry Pi' : 'PC';
+  const names = await namesOn(disk);
+  // The card of a PC starts a Raspberry Pi, too, but only to say that it is the wrong one.
+  return names.includes('::/config.txt') && !names.includes(`::/${CHECK_NAME}`) ? 'Raspberry Pi' : 'PC';
 }
 
 async function namesOn(disk: string): Promise<readonly string[]> {

@@ -27,20 +27,27 @@ const recipeSchema = z.strictObject({
   /** The time that every file of the image bears. */
   date: z.iso.date(),
   packages: packagesSchema,
+  /** What a board needs beyond Debian's start-up files to say that its system does not start; loaded in this order. */
+  drivers: z.record(z.string(), z.array(z.string().regex(/^[\w-]+$/))).default({}),
   boot: z.enum(['raspberry-pi', 'grub']),
   /** Boards as Raspberry Pi Imager calls them. */
   devices: z.array(z.string()),
 });
 
 /** One image that can be built. */
-export interface Recipe extends Omit<z.infer<typeof recipeSchema>, 'packages'> {
+export interface Recipe extends Omit<z.infer<typeof recipeSchema>, 'packages' | 'drivers'> {
   /** What people type: the name of its folder. */
   readonly id: string;
   readonly packages: readonly string[];
+  readonly drivers: readonly string[];
   /** Put there before the packages are installed; they decide how those configure themselves. */
   readonly base: RecipeTree;
   /** Laid over the finished system. */
   readonly files: RecipeTree;
+  /** Laid over the start-up files, which run before the system. */
+  readonly start: RecipeTree;
+  /** Laid over the first partition. */
+  readonly card: RecipeTree;
 }
 
 /** The name of the embedded document. */
@@ -54,10 +61,19 @@ export function findRecipes(folder: string | null): readonly Recipe[] {
   const ids = [...tree.keys()].flatMap((path) => /^([^/]+)\/recipe\.json$/.exec(path)?.[1] ?? []);
   if (ids.length === 0) throw new Fault('RN-PROV-070', `no recipe is there${folder === null ? '' : ` (${folder}/NAME/recipe.json)`}`);
   return ids.map((id) => {
-    const { packages, ...recipe } = recipeSchema.parse(jsonIn(tree, `${id}/recipe.json`));
+    const { packages, drivers, ...recipe } = recipeSchema.parse(jsonIn(tree, `${id}/recipe.json`));
     const below = (part: string): RecipeTree =>
       new Map([...subtree(tree, `common/${part}/`), ...subtree(tree, `${id}/${part}/`)].sort(([a], [b]) => (a < b ? -1 : 1)));
-    return { ...recipe, id, packages: [...Object.values(shared), ...Object.values(packages)].flat(), base: below('base'), files: below('files') };
+    return {
+      ...recipe,
+      id,
+      packages: [...Object.values(shared), ...Object.values(packages)].flat(),
+      base: below('base'),
+      files: below('files'),
+      start: below('start'),
+      card: below('card'),
+      drivers: Object.values(drivers).flat(),
+    };
   });
 }
 

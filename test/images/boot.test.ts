@@ -86,6 +86,7 @@ describe.each([
       await lan.host('laptop').replug();
       members.push(name);
       await waitForMembers(lan.host('laptop'), members, async () => machine.evidence(), STARTED_WITHIN_MS);
+      expect(machine.console.match(/roboNet: the card is sound/g), 'checked at the first start alone').toHaveLength(1);
       const joinedMs = Math.round(performance.now() - startedAt);
       record({ useCase: 'images', what: `${kind}${hasKvm(kind) ? '' : ', emulated'}: from power-on to a member`, measuredMs: joinedMs, promisedMs: null });
       const node = (await nodesOf(lan.host('laptop'))).find((each) => each.name === name);
