@@ -77,6 +77,7 @@ const handlers: ApiHandlers = {
   'export-next-key': refuse,
   'forget-next-key': () => ({}),
   blink: refuse,
+  report: refuse,
   trust: refuse,
   identity: () => {
     throw new TypeError('a bug');

@@ -2,6 +2,7 @@
  * The local API between the command line and the agent: HTTP over a UNIX socket, `POST /v1/<method>` with a JSON body,
  * `GET /v1/events` as NDJSON. Types only, so that the command line stays small; the server checks bodies in schemas.ts.
  */
+import type { Report } from '#agent/reports/report.ts';
 import type { ActAnswer, ActRequest } from '#agent/actions/order.ts';
 import type { DoctorReport } from '#agent/doctor/report.ts';
 import type { RaftView, SandboxView } from '#agent/status/self-report.ts';
@@ -140,6 +141,7 @@ export interface ApiMethods {
   leave: { readonly request: { readonly votersLost?: boolean | undefined }; readonly response: StatusAnswer };
   invite: { readonly request: InviteOptions; readonly response: Invitation };
   invitations: { readonly request: Nothing; readonly response: readonly InvitationShown[] };
+  report: { readonly request: Report; readonly response: { readonly heard: number } };
   'revoke-invitation': { readonly request: { readonly tokenId: string }; readonly response: Nothing };
   approve: { readonly request: { readonly fingerprint: string; readonly replaces?: string | undefined }; readonly response: AdmissionRequest };
   deny: { readonly request: { readonly fingerprint: string; readonly reason: string }; readonly response: AdmissionRequest };

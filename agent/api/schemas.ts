@@ -1,5 +1,7 @@
 /** What each method of the local API accepts; anything else is refused before it reaches the agent. */
 import * as z from 'zod';
+import { REPORT_CHARACTERS_MAX } from '#agent/reports/limits.ts';
+import { SUBJECTS } from '#agent/reports/report.ts';
 import { REPAIR_REASON_CHARACTERS_MAX } from '#mesh/admission/repair-record.ts';
 import type { ApiMethod } from '#agent/api/protocol.ts';
 import { FILE_LIMITS } from '#agent/files/limits.ts';
@@ -50,6 +52,7 @@ export const requestSchemas = {
     label: z.string().max(253).nullable(),
   }),
   invitations: nothing,
+  report: z.strictObject({ about: z.enum(SUBJECTS), text: z.string().min(1).max(REPORT_CHARACTERS_MAX) }),
   'revoke-invitation': z.strictObject({ tokenId: z.string().min(1).max(64) }),
   approve: z.strictObject({ fingerprint, replaces: nodeReference.optional() }),
   deny: z.strictObject({ fingerprint, reason: z.string().max(200) }),

@@ -6,6 +6,7 @@ import type { EffectiveSettings } from '#agent/config/load-config.ts';
 import { runDoctor } from '#agent/doctor/doctor.ts';
 import type { ActingHandlers } from '#agent/runtime/actions.ts';
 import type { Face } from '#agent/face/face.ts';
+import type { CardWatch } from '#agent/reports/card-watch.ts';
 import type { Drains } from '#agent/runtime/drains.ts';
 import type { HardwareWatch } from '#agent/runtime/hardware-watch.ts';
 import { boardsThatWait } from '#agent/runtime/appearance.ts';
@@ -40,6 +41,8 @@ export interface HandlerParts {
   readonly drains: Drains;
   readonly schedules: ScheduleKeeper;
   readonly releases: Pick<ApiHandlers, 'releases' | 'release-read' | 'push-agent'>;
+  readonly cards: CardWatch;
+  readonly report: ApiHandlers['report'];
   readonly acting: ActingHandlers;
   readonly binding: () => BindingView;
   readonly onFatal: (fault: Fault) => void;
@@ -65,7 +68,7 @@ export function createHandlers(parts: HandlerParts): ApiHandlers {
       sandbox: SANDBOX,
       agent: agentView(parts, performance.now() - began),
       pending: status.state === 'member' ? boardsThatWait(presence.discovery.agents(), status.requests) : [],
-      problems: problemsOf(status, interfacesUsed, Date.now(), parts.schedules.problems()),
+      problems: problemsOf(status, interfacesUsed, Date.now(), [...parts.schedules.problems(), ...parts.cards.problems()]),
     };
   };
   // After founding, joining and leaving another mesh's rules apply.
@@ -101,6 +104,7 @@ export function createHandlers(parts: HandlerParts): ApiHandlers {
     },
     invite: (request) => node.invite(request),
     invitations: () => node.invitations(),
+    report: parts.report,
     'revoke-invitation': async ({ tokenId }) => {
       await node.revokeInvitation(tokenId);
       return {};

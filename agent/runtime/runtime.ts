@@ -22,7 +22,9 @@ import { ScheduleKeeper } from '#agent/runtime/schedules.ts';
 import { Presence } from '#agent/runtime/presence.ts';
 import { passReleasesOn } from '#agent/runtime/releases.ts';
 import { Work } from '#agent/runtime/work.ts';
-import { faceFacts, pendingProperties } from '#agent/runtime/appearance.ts';
+import { boardsThatWait, faceFacts, pendingProperties } from '#agent/runtime/appearance.ts';
+import { CardWatch } from '#agent/reports/card-watch.ts';
+import { shareReports } from '#agent/reports/reports.ts';
 import { Newcomer } from '#agent/seed/newcomer.ts';
 import { seedReport } from '#agent/seed/report.ts';
 import { destroyWish, openWish } from '#agent/seed/wish.ts';
@@ -135,6 +137,7 @@ async function startParts(options: AgentOptions, stops: Stop[]): Promise<Omit<Ag
     log,
   });
   const releases = passReleasesOn(node, stateDirectory, log);
+  const report = shareReports(node);
   await node.start();
   stops.push(() => node.stop());
   forbidClockRate(settings, node.status());
@@ -221,6 +224,8 @@ async function startParts(options: AgentOptions, stops: Stop[]): Promise<Omit<Ag
   await presence.start();
   stops.push(() => presence.stop());
   node.handle('blink', () => utf8(face.showYourself()));
+  const cards = new CardWatch({ node, pending: () => boardsThatWait(presence.discovery.agents(), []), clockRate: settings.clock_rate, log });
+  stops.push(() => cards.stop());
 
   stops.push(() => work.stop());
   schedules.start();
@@ -238,6 +243,8 @@ async function startParts(options: AgentOptions, stops: Stop[]): Promise<Omit<Ag
     schedules,
     releases,
     acting,
+    cards,
+    report,
     binding: () => binding,
     onFatal: options.onFatal,
   });

@@ -14,7 +14,7 @@ import { formatBytes } from '#core/terminal/size.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import type { InviteOptions } from '#mesh/swarm/views.ts';
-import { silentCards } from '#provisioner/seed/silent-cards.ts';
+import { namesHeard, silentCards } from '#provisioner/seed/silent-cards.ts';
 
 export const inviteRoles = ['member', 'voter', 'observer'] as const satisfies readonly InviteOptions['role'][];
 
@@ -82,7 +82,7 @@ export async function revokeInvitation(invocation: Invocation, context: VerbCont
 export async function listRequests(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
   const { state, nodes, requests, approvals, pending } = await client.call('status', {}, { signal });
-  const heard = [...nodes.filter(({ liveness }) => liveness === 'up'), ...requests, ...pending].map(({ name }) => name);
+  const heard = namesHeard({ nodes, requests, pending });
   const cards = state === 'member' ? silentCards(await client.call('invitations', {}, { signal }), heard) : [];
   output.document('requests', { requests, approvals, pending, cards });
   if (approvals.length > 0) {

@@ -4,6 +4,9 @@
 export const eventCodes: ReadonlyMap<string, string> = new Map([
   ['NODE_STARTED', 'the agent has started'],
   ['UPDATE_DONE', 'a new release of the agent has proved itself and stays'],
+  ['CARD_FAILED', 'a card was not made: its image is cut or altered, or the card is too small or went away; the event says which. Write it again'],
+  ['CARD_SILENT', 'a card was made and its board is not heard of: it lies on a shelf, is in another kind of machine, is badly written, or has no network'],
+  ['UPDATE_REFUSED', 'a node was given a release that is for another processor, cut short or altered; nothing was changed'],
   ['UPDATE_RETURNED', 'a new release of the agent did not run, or did not find its mesh; the previous one runs again'],
   ['NODE_STOPPED', 'the agent has stopped in order'],
   ['MESH_FOUNDED', 'a mesh was founded on this node'],

@@ -180,6 +180,7 @@ const handlers: ApiHandlers = {
       request: null,
     }),
   invitations: () => [],
+  report: (request) => note('report', request, { heard: 2 }),
   'revoke-invitation': (request) => note('revoke-invitation', request, {}),
   approve: (request) => note('approve', request, waiting),
   deny: (request) => note('deny', request, waiting),
@@ -431,6 +432,7 @@ describe('every verb', () => {
     ['policy', 'quorum', 'membership', '2'],
     ['policy', 'admission', 'closed'],
     ['blink', 'attic'],
+    ['invite', 'failed', 'it broke'],
   ])('%s --dry-run asks the agent to change nothing', async (...words) => {
     if (words[0] === 'init' || words[0] === 'join') view = { ...member, state: 'unjoined', mesh: null };
     const { code, out } = await robonet(...words, '--dry-run');

@@ -3,6 +3,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { createClient, SOCKET_PATH } from '#agent/api/client.ts';
 import { CONFIG_DIRECTORY, STATE_DIRECTORY } from '#agent/paths.ts';
+import { REPORT_CHARACTERS_MAX } from '#agent/reports/limits.ts';
 import { selfCommand } from '#agent/service/self-command.ts';
 import { fetchFirst } from '#agent/update/fetch.ts';
 import { bringRelease, keptRelease, releaseInUse } from '#agent/update/kept.ts';
@@ -13,7 +14,7 @@ import { askRelease, type Release, type ReleaseSource, unpackRelease } from '#ag
 import { RELEASE_KEY_PATH, trustedKeys } from '#agent/update/trusted-keys.ts';
 import { installRelease } from '#agent/update/update.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -74,8 +75,21 @@ export async function updateAgent(invocation: Invocation, context: VerbContext):
         : `nothing to do: ${named(release)} is in use.`,
     );
     return undefined;
+  } catch (error) {
+    if (isFault(error) && ['RN-AGENT-023', 'RN-AGENT-024'].includes(error.code) && !invocation.flag('dryRun')) await tellMesh(error, context);
+    throw error;
   } finally {
     await rm(fresh, { force: true });
+  }
+}
+
+/** Updates are often run by scripts, whose output nobody reads. */
+async function tellMesh({ message }: Fault, { output, signal }: VerbContext): Promise<void> {
+  try {
+    await createClient(SOCKET_PATH).call('report', { about: 'update', text: `a release was refused: ${message}`.slice(0, REPORT_CHARACTERS_MAX) }, { signal });
+  } catch (error) {
+    if (!isFault(error)) throw error;
+    output.detail(`the mesh was not told: ${error.message}`);
   }
 }
 

@@ -18,6 +18,9 @@ export const writeOptions: readonly OptionSpec[] = [
 /** How often progress is told where there is no terminal to draw on. */
 const STEP_PERCENT = 10;
 
+/** The cause of the one refusal that is the card's fault, and no slip of the person. */
+export const TOO_SMALL = 'the card is too small';
+
 /** Judge the device and have it confirmed; gives back what writes a disk file to it. */
 export async function writeCard(
   path: string,
@@ -27,7 +30,7 @@ export async function writeCard(
   const [device] = readDevices(await useTool([...lsblkWords, path]));
   if (device === undefined) throw new Fault('RN-PROV-074', `there is no disk ${path}`);
   const why = whyNotDevice(device, bytes, invocation.flag('fixedDisk'));
-  if (why !== null) throw new Fault('RN-PROV-074', why);
+  if (why !== null) throw new Fault('RN-PROV-074', why, why === whyNotDevice(device, 0, invocation.flag('fixedDisk')) ? {} : { cause: TOO_SMALL });
   const about = printable(describeDevice(device));
   context.output.note(`${device.path}: ${about}. Everything on it will be erased.`);
   const typed = invocation.text('confirm') ?? (await asker.text(`Type ${device.path} to go on`, ''));

@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, rename, rm, stat } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, type FaultCode, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { OptionSpec, VerbContext } from '#core/node/command-line/verb.ts';
@@ -19,13 +19,16 @@ import { cardLabel } from '#provisioner/seed/silent-cards.ts';
 import type { Sponsor } from '#provisioner/sponsor/sponsor.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
 import { seedOptions, seedsOf } from './card-seeds.ts';
-import { writeCard, writeOptions } from './card-writing.ts';
+import { TOO_SMALL, writeCard, writeOptions } from './card-writing.ts';
 import { findSponsor } from './colonize.ts';
 import { viaOption } from './options.ts';
 import { makeWorkbench, type Workbench } from './workbench.ts';
 
 /** A card may lie on a shelf for a while before it is plugged in. */
 const INVITATION_MS_DEFAULT = 7 * DAY;
+
+/** The image or the card is at fault: of these the mesh is told. */
+const TOLD: ReadonlySet<FaultCode> = new Set(['RN-PROV-072', 'RN-PROV-073', 'RN-PROV-075', 'RN-PROV-076']);
 
 /** What belongs to `--personalise`. */
 export const cardOptions: readonly OptionSpec[] = [
@@ -70,19 +73,36 @@ export async function makeCards(invocation: Invocation, context: VerbContext): P
   let sponsor: Promise<Sponsor> | null = null;
   const master = join(work, 'master.img');
   const bench: Bench = { ...tools, invocation, context, work, master, sponsor: () => (sponsor ??= findSponsor(invocation, context, tools, kept)) };
+  const cards: object[] = [];
   try {
     output.note(`unpacking ${basename(image)}`);
     await openImage(image, master, signal);
     // An image of no use is refused before anybody is asked for anything.
     await imageKindOf(master);
-    const cards = [];
     for (const seed of seeds) cards.push(await makeCard(seed, placeOf(seed), bench));
     output.document('cards', { cards });
     return EXIT.ok;
+  } catch (error) {
+    if (isFault(error) && (TOLD.has(error.code) || error.cause === TOO_SMALL)) await tellMesh(seeds.slice(cards.length), error, bench);
+    throw error;
   } finally {
     tools.live.clear();
     await rm(work, { recursive: true, force: true });
     for (const session of kept) await session.close();
+  }
+}
+
+/** Whoever waits for these boards learns why they will not come. Where no member is at hand that is said, and the fault stays the one that counts. */
+async function tellMesh(seeds: readonly Seed[], { message, code }: Fault, { sponsor, context, live }: Bench): Promise<void> {
+  live.clear();
+  const boards = `${seeds[0]?.name ?? 'a board'}${seeds.length > 1 ? ` and ${String(seeds.length - 1)} more` : ''}`;
+  try {
+    const member = await sponsor();
+    const isTold = await member.cardFailed(`no card was made for ${boards}: ${message} (${code})`);
+    context.output.note(isTold ? 'the mesh was told of this: `robonet events`' : `the mesh was not told of this: ${member.where} did not take it`);
+  } catch (error) {
+    if (!isFault(error)) throw error;
+    context.output.note(`no mesh was told of this: ${error.message}`);
   }
 }
 
@@ -106,7 +126,11 @@ async function makeCard(plain: Seed, place: string, bench: Bench): Promise<objec
     else await write(disk);
   } catch (error) {
     // Nobody will ever use it: an open invitation is an open door.
-    if (invitation !== null) await (await bench.sponsor()).revoke(invitation.tokenId);
+    if (invitation !== null) {
+      const { tokenId } = invitation;
+      const isRevoked = await (await bench.sponsor()).revoke(tokenId);
+      context.output.note(isRevoked ? `its invitation ${tokenId} is revoked` : `its invitation is still open: robonet invite revoke ${tokenId}`);
+    }
     throw error;
   }
   context.output.line(isWritten ? `${name}: ${place} is written and checked; put it into the board and switch it on` : `${name}: ${place}`);

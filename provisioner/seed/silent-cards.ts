@@ -1,8 +1,8 @@
 /**
- * A card in a machine of another kind, or one that was not written to its end, starts nothing that could speak on the LAN. So the mesh speaks for it: the label of its
+ * A card in a machine of another kind, or one that was not written to its end, may start nothing that could speak on the LAN. So the mesh speaks for it: the label of its
  * invitation says what it was made for. Pure.
  */
-import type { InvitationShown } from '#mesh/swarm/views.ts';
+import type { InvitationShown, StatusView } from '#mesh/swarm/views.ts';
 
 const STARTS = { 'Raspberry Pi': 'a Raspberry Pi 3, Zero 2 W or newer (arm64)', PC: 'a 64-bit PC (amd64)' } as const;
 
@@ -18,6 +18,15 @@ export interface SilentCard {
 /** The label of a card's invitation; the name comes last, because long labels are cut. */
 export function cardLabel(machine: CardMachine, name: string | undefined): string {
   return `${machine} card${name === undefined ? '' : ` for ${name}`}`;
+}
+
+/** The boards that speak for themselves: as members, in the lobby, or by multicast. */
+export function namesHeard({
+  nodes,
+  requests,
+  pending,
+}: Pick<StatusView, 'nodes' | 'requests'> & { readonly pending: readonly { readonly name: string }[] }): readonly string[] {
+  return [...nodes.filter(({ liveness }) => liveness === 'up'), ...requests, ...pending].map(({ name }) => name);
 }
 
 /** Open invitations of cards, but for boards that were `heard` and speak for themselves. */

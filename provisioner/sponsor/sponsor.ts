@@ -67,6 +67,12 @@ export class Sponsor {
     return result.exitCode === 0;
   }
 
+  /** Tell the mesh of a card that was not made; false where it was not heard. */
+  async cardFailed(reason: string): Promise<boolean> {
+    const result = await this.#session.run({ argv: [this.#program, 'invite', 'failed', reason, '--json'], timeoutMs: 20_000 });
+    return result.exitCode === 0;
+  }
+
   /** How the member with this fingerprint is seen from here; null when it is not listed. */
   async sees(fingerprint: string, signal?: AbortSignal): Promise<{ readonly name: string; readonly liveness: string } | null> {
     const reply = await this.#ask(['nodes'], nodesSchema, signal);

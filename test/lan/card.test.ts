@@ -1,16 +1,33 @@
-/** A card in a reader, written by `provision image --personalise … --write`: what is on it afterwards, and what is said of one that is too small or goes away while it is written. */
-import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+/** A card in a reader, written by `provision image --personalise … --write`: what is on it afterwards, and what its writer and the mesh hear of one that fails, stays silent or is damaged. */
+import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { PendingBoard } from '#agent/api/protocol.ts';
+import { REPORTS_PER_MINUTE_MAX } from '#agent/reports/limits.ts';
+import type { InvitationShown } from '#mesh/swarm/views.ts';
 import { partitionsOf } from '#provisioner/image/partitions.ts';
 import { type CommandResult, runChecked, runCommand } from './lab/command.ts';
-import { seedOn, smallImage } from './stage/card.ts';
-import { provisionProgram } from './stage/programs.ts';
+import { waitFor } from './lab/wait-for.ts';
+import { seedOn, smallImage, withAgentOf } from './stage/card.ts';
+import { eventsOf, robonetOk, statusOf } from './stage/documents.ts';
+import { useLan } from './stage/lan.ts';
+import { adopt, found, waitForMembers } from './stage/mesh.ts';
+import { provisionProgram, robonetProgram } from './stage/programs.ts';
 
 const MEBIBYTE = 1024 ** 2;
 const readers: string[] = [];
 let folder = '';
+
+const lan = useLan(
+  () => ['laptop', 'server'].map((name) => ({ name, programs: { robonet: robonetProgram() } })),
+  async () => {
+    await found(lan.host('laptop'), { trustProfile: 'lab' });
+    await adopt(lan.host('laptop'), [lan.host('server')]);
+    for (const host of lan.lab.hosts) await waitForMembers(host, ['laptop', 'server'], lan.evidence);
+  },
+);
+const patiently = { withinMs: 60_000, everyMs: 500, evidence: lan.evidence };
 
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'cards-'));
@@ -33,25 +50,84 @@ async function cardOf(mebibytes: number, file: string): Promise<string> {
   return reader;
 }
 
-async function write(reader: string): Promise<CommandResult> {
-  const words = ['--name', 'attic', '--mesh', 'home', '--write', reader, '--fixed-disk', '--confirm', reader, '--out', folder];
-  return runCommand([provisionProgram(), 'image', '--personalise', join(folder, 'image.img'), ...words]);
+async function write(reader: string, name: string, image = 'image.img'): Promise<CommandResult> {
+  const words = ['--name', name, '--write', reader, '--fixed-disk', '--confirm', reader, '--out', folder];
+  return runCommand([provisionProgram(), 'image', '--personalise', join(folder, image), ...words], { env: await withAgentOf(lan.host('laptop'), folder) });
+}
+
+async function textsAt(host: string, wanted: string): Promise<readonly string[]> {
+  return (await eventsOf(lan.host(host))).filter(({ code }) => code === wanted).map(({ text }) => text);
+}
+
+/** At the member that had nothing to do with it. */
+async function serverHears(words: RegExp): Promise<void> {
+  await waitFor(`the server hears ${String(words)}`, patiently, async () => (await textsAt('server', 'CARD_FAILED')).some((text) => words.test(text)));
+}
+
+async function invitations(): Promise<readonly InvitationShown[]> {
+  return (await robonetOk<{ readonly invitations: readonly InvitationShown[] }>(lan.host('laptop'), ['invite', 'list'])).invitations;
 }
 
 test('a card is written and read back, and carries its seed', async () => {
   const reader = await cardOf(64, 'card');
-  const { code, stderr } = await write(reader);
+  const { code, stderr } = await write(reader, 'attic');
   expect(code, stderr).toBe(0);
   expect(await seedOn(join(folder, 'card'))).toContain('name: attic');
 });
 
 test('a card that is too small is left as it is; one that goes away while it is written is told, and starts nothing', async () => {
-  const small = await write(await cardOf(20, 'too-small'));
+  const small = await write(await cardOf(20, 'too-small'), 'barn');
   expect([small.code, small.stderr]).toEqual([expect.any(Number), expect.stringContaining('has 20 MiB, the image needs')]);
   expect(small.code).not.toBe(0);
   // It takes 16 MiB and then fails, as a card does that was pulled out or has less in it than it says.
-  const failing = await write(await cardOf(64, 'small/card'));
+  const failing = await write(await cardOf(64, 'small/card'), 'shed');
   expect(failing.code).toBe(1);
   expect(failing.stderr).toContain('RN-PROV-075');
   await expect(partitionsOf(join(folder, 'small/card'))).rejects.toThrow();
+  await serverHears(/^laptop reports: no card was made for barn: .* has 20 MiB, the image needs/);
+  await serverHears(/no card was made for shed: .* has gone after/);
+  const cards = (await invitations()).filter(({ label }) => label !== null).map(({ label, standing }) => `${String(label)}: ${standing}`);
+  expect(cards.sort()).toEqual(['PC card for attic: open', 'PC card for shed: revoked']);
+});
+
+test('an image that is cut or altered is told to its writer and to the mesh', async () => {
+  const reader = await cardOf(64, 'unused');
+  for (const name of ['cut.img', 'altered.img']) copyFileSync(join(folder, 'image.img'), join(folder, name));
+  truncateSync(join(folder, 'cut.img'), 42 * MEBIBYTE);
+  writeFileSync(join(folder, 'altered.img.sha256'), '0'.repeat(64));
+  expect((await write(reader, 'porch', 'cut.img')).stderr).toMatch(/the mesh was told[^]*the image was cut/);
+  await serverHears(/for porch: the image was cut/);
+  expect((await write(reader, 'porch', 'altered.img')).stderr).toContain('cut, damaged or changed');
+  await serverHears(/for porch: altered.img is not what/);
+});
+
+test('a member cannot fill the events of others with reports', async () => {
+  const reports = Array.from({ length: REPORTS_PER_MINUTE_MAX + 1 }, (_, index) => `card ${String(index)} broke`);
+  for (const text of reports) await robonetOk(lan.host('server'), ['invite', 'failed', text]);
+  expect((await textsAt('laptop', 'CARD_FAILED')).filter((text) => text.startsWith('server reports'))).toHaveLength(REPORTS_PER_MINUTE_MAX);
+});
+
+test('the mesh speaks for a silent card, until its board says without an agent that it is damaged: on its screen, by its light, on the LAN', async () => {
+  const [laptop, board] = [lan.host('laptop'), lan.host('server')];
+  for (const host of [board, laptop]) await host.check(['robonet', 'agent', 'stop']);
+  // Ten minutes pass in six seconds.
+  await laptop.writeFile('/etc/robonet/config.yaml', 'clock_rate: 100\n');
+  await laptop.check(['robonet', 'agent', 'start']);
+  const isSilent = async (): Promise<boolean> => (await statusOf(laptop)).problems.some(({ code }) => code === 'CARD_SILENT');
+  await waitFor('it stands in the status', patiently, isSilent);
+
+  await board.writeFile('/srv/announce', readFileSync(join(import.meta.dirname, '../../images/common/start/robonet/announce'), 'utf8'));
+  await board.writeFile('/srv/seed', await seedOn(join(folder, 'card')));
+  await board.writeFile('/srv/lights/ACT/brightness', '');
+  // It ends with its host.
+  await board.check(['sh', '-c', 'setsid -f perl /srv/announce "its card is damaged" /srv/seed /srv/lights /srv/screen < /dev/null > /dev/null 2>&1']);
+  const { value } = await waitFor('the laptop lists it', patiently, async () =>
+    (await robonetOk<{ readonly pending: readonly PendingBoard[] }>(laptop, ['requests'])).pending.at(0),
+  );
+  expect(value).toMatchObject({ name: 'attic', reason: 'its card is damaged', address: board.address, mac: board.card.mac });
+  await waitFor('its screen says so', patiently, async () => (await board.readFile('/srv/screen')).includes('roboNet  attic\nPENDING  its card is damaged'));
+  for (const level of ['1', '0'])
+    await waitFor('its light flashes', { ...patiently, everyMs: 50 }, async () => (await board.readFile('/srv/lights/ACT/brightness')) === level);
+  await waitFor('it is silent no more', patiently, async () => !(await isSilent()));
+  expect(await textsAt('laptop', 'CARD_SILENT')).toEqual([expect.stringContaining('the card for attic, which starts only a 64-bit PC (amd64)')]);
 });

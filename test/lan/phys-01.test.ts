@@ -111,6 +111,9 @@ test('PHYS-01 a board whose invitation came too late is pending within 60 s: why
   );
   expect(seen).toMatchObject({ standing: 'pending', mac: board.card.mac });
   expect(seen.because).toContain(row.value.fingerprint);
+  expect(seen.because).toContain('its invitation is of no use');
+  const refusals = (await eventsOf(lan.host('laptop'))).filter(({ text }) => text.includes(`invitation ${tokenId} has been revoked`));
+  expect(refusals).not.toEqual([]);
   expect(seen.because).toMatch(/Raspberry Pi 4.*, [\d.]+ GiB, ([0-9a-f]{2}:){5}/);
   await robonetOk(lan.host('laptop'), ['approve', row.value.fingerprint]);
   await waitForMembers(lan.host('laptop'), ['laptop', 'attic-pi', 'shed-pi'], lan.evidence);

@@ -71,6 +71,10 @@ test('a release that is not what was signed, or not for this machine, changes no
   // The mark of ARM in the head of an executable.
   await publisher.publish('foreign', [], (bytes) => bytes.writeUInt16LE(process.arch === 'x64' ? 183 : 62, 18));
   expect((await robonetRefused(server, update('foreign', ...KEY))).message).toContain(`and this machine is ${process.arch}`);
+  for (const host of [server, lan.host('laptop')])
+    await waitFor(`${host.name} has heard of it`, { withinMs: 30_000, evidence: lan.evidence }, async () =>
+      (await eventsOf(host)).some(({ code, text }) => code === 'UPDATE_REFUSED' && /^server reports: .*foreign is for \w+, and this machine is/.test(text)),
+    );
   expect(await server.check(['ls', '-A', '/usr/local/bin'])).toBe('robonet\n');
   expect([await agentPid(server), await buildOf(), server.has('/etc/robonet/release.pub')]).toEqual([pid, build, false]);
 });

@@ -38,6 +38,7 @@ export const decisionDocuments = {
   doctor: documentOf('doctor', { findings: z.array(finding), tookMs: millis, healthy: flag.describe('nothing critical') }).describe('`doctor`'),
   invitation: documentOf('invitation', { token: text.describe('a secret'), ...tokenFields }).describe('`invite`'),
   invitations: documentOf('invitations', { invitations: z.array(z.strictObject(tokenFields)) }).describe('`invite list`: without secrets'),
+  reported: documentOf('reported', { heard: count.describe('nodes that have it as an event, this one among them') }).describe('`invite failed`'),
   revoked: documentOf('revoked', { tokenId: text }).describe('`invite revoke`'),
   requests: documentOf('requests', {
     requests: z.array(request).describe('machines'),

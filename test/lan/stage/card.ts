@@ -55,13 +55,17 @@ export async function smallImage(folder: string): Promise<string> {
   return disk;
 }
 
+/** An environment with this machine's tools and the laptop's agent: `robonet` is found on the path, and its socket through the laptop's root. */
+export async function withAgentOf(laptop: Host, folder: string): Promise<Readonly<Record<string, string>>> {
+  const program = join(folder, 'robonet');
+  if (!existsSync(program)) await symlink(robonetProgram(), program);
+  return { PATH: `${folder}:${process.env['PATH'] ?? ''}`, HOME: folder, ROBONET_SOCKET: laptop.path('/run/robonet/agent.sock') };
+}
+
 /** Make cards with `provision image --personalise`, invited by the agent of `laptop`; gives back the disk files. */
 export async function cardsFrom(laptop: Host, image: string, folder: string, options: readonly string[]): Promise<readonly string[]> {
   const words = ['image', '--personalise', image, '--out', folder, '--json', ...options];
-  // This machine's tools, the laptop's agent: `robonet` is found on the path, and its socket through the laptop's root.
-  const program = join(folder, 'robonet');
-  if (!existsSync(program)) await symlink(robonetProgram(), program);
-  const env = { PATH: `${folder}:${process.env['PATH'] ?? ''}`, HOME: folder, ROBONET_SOCKET: laptop.path('/run/robonet/agent.sock') };
+  const env = await withAgentOf(laptop, folder);
   const { stdout } = await runChecked([provisionProgram(), ...words], { env, timeoutMs: 600_000 });
   const { cards }: { readonly cards: readonly { readonly place: string }[] } = JSON.parse(stdout);
   return cards.map(({ place }) => place);
