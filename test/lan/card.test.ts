@@ -103,8 +103,12 @@ test('an image that is cut or altered is told to its writer and to the mesh', as
 
 test('a member cannot fill the events of others with reports', async () => {
   const reports = Array.from({ length: REPORTS_PER_MINUTE_MAX + 1 }, (_, index) => `card ${String(index)} broke`);
-  for (const text of reports) await robonetOk(lan.host('server'), ['invite', 'failed', text]);
-  expect((await textsAt('laptop', 'CARD_FAILED')).filter((text) => text.startsWith('server reports'))).toHaveLength(REPORTS_PER_MINUTE_MAX);
+  for (const text of reports) await robonetOk(lan.host('laptop'), ['invite', 'failed', text]);
+  const countAt = async (host: string): Promise<number> => (await textsAt(host, 'CARD_FAILED')).filter((text) => text.endsWith(' broke')).length;
+  expect(await countAt('laptop')).toBe(reports.length);
+  // The four before them count as well, for as long as their minute lasts.
+  expect(await countAt('server')).toBeGreaterThanOrEqual(REPORTS_PER_MINUTE_MAX - 4);
+  expect(await countAt('server')).toBeLessThanOrEqual(REPORTS_PER_MINUTE_MAX);
 });
 
 test('the mesh speaks for a silent card, until its board says without an agent that it is damaged: on its screen, by its light, on the LAN', async () => {
