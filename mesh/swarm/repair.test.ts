@@ -66,12 +66,27 @@ describe('the repair of a lost quorum', () => {
     lose(one);
     for (const node of [two, four]) expect(refusal(node, REPAIR)).toBe('RN-MESH-053 2 of 3 voters can be reached, and 2 are enough');
     expect(refusal(four, { kind: 'follow', who: two.name, plan: null })).toContain('nothing to follow');
+    expect(refusal(four, { kind: 'follow', who: four.name, plan: null })).toContain('that is this node');
     lose(two, three);
     world.start(three);
     expect(refusal(three, REPAIR)).toContain('RN-MESH-053');
     world.run(30_000);
     expect(refusal(three, { ...REPAIR, plan: '00000000' })).toContain('RN-MESH-056');
     expect(audit(three).repairs).toEqual([]);
+  });
+
+  test('C-53: is refused at a node that has slept while the votes were handed on, as long as somebody says that it has a leader', () => {
+    const { world, one, two, three, four, say, lose, refusal } = stage(1);
+    lose(four);
+    for (const { name } of [two, three]) say(one, { kind: 'add-voter', who: name, witness: false });
+    world.runUntil(() => view(three).voters === 3, 60_000);
+    lose(one);
+    for (let at = 0; at < 20; at += 1) say(two, INVITE);
+    world.start(four);
+    lose();
+    expect(refusal(four, REPAIR)).toMatch(/^RN-MESH-053 node-[23] says that it has a leader/);
+    lose(two);
+    expect(say(four, REPAIR)).toMatchObject({ heir: 'node-4', repair: null });
   });
 
   test('C-53: the plan names the lost and the newest log, and changes nothing; C-54: what may have been decided stays, what waits is stopped', () => {
@@ -182,6 +197,19 @@ describe('a repair that is smuggled in', () => {
     as(world, three, two).send(raft(body)).run(500);
     expect(two.events.map(({ text }) => text).join()).toContain(`entry ${commit} is not signed by`);
     expect(audit(two).repairs).toEqual([]);
+  });
+
+  test('C-53: who says that it has a leader holds a repair up, unless it is behind', () => {
+    const { world, one, two, three, lose } = stage(1);
+    lose(one, three);
+    const outlaw = as(world, three, two);
+    const answered = (commit: number): string => {
+      const id = world.command(two, REPAIR);
+      outlaw.send(raft(encodeStanding({ kind: 'standing', asks: false, isLed: true, repair: null, commit, end: { index: commit, term: 1 } }))).run();
+      return refusalTo(world, two, id);
+    };
+    expect(answered(view(two).commitIndex)).toContain('RN-MESH-053 node-3 says that it has a leader');
+    expect(answered(view(two).commitIndex - 1)).toContain('"lost":["node-1"]');
   });
 
   test('C-55: in a snapshot is not taken', () => {

@@ -8,6 +8,7 @@ import { historyTargets } from './targets/history.ts';
 import { membershipTargets } from './targets/membership.ts';
 import { networkTextTargets } from './targets/network-text.ts';
 import { pastTargets } from './targets/past.ts';
+import { repairTargets } from './targets/repair.ts';
 import { rmpTargets } from './targets/rmp.ts';
 import { storageTargets } from './targets/storage.ts';
 import { trustTargets } from './targets/trust.ts';
@@ -21,6 +22,7 @@ export const fuzzTargets: readonly FuzzTarget[] = [
   ...historyTargets,
   ...pastTargets,
   ...admissionTargets,
+  ...repairTargets,
   ...approvalTargets,
   ...trustTargets,
   ...membershipTargets,

@@ -43,14 +43,17 @@ export class FollowDesk implements FollowDoor {
   follow(id: number, who: string, plan: string | null, mesh: MeshState): void {
     const { contests, fences } = this.#core.rooms;
     const peer = this.#core.findPeer(who);
+    if (mesh.find(who)?.text === this.#core.self.text)
+      return this.#core.refuse(id, 'RN-MESH-020', 'that is this node; say it on the machines that are to follow it');
     if (peer === undefined) return this.#core.refuse(id, 'RN-MESH-020', `no other member is called "${who}"`);
     const from = peer.text;
+    const name = this.#core.nameOf(from);
     const refuse = (why: string): void => this.#core.refuse(id, 'RN-MESH-055', why);
     fences.survey([from], (answers) => {
       const standing = answers.get(from);
-      if (standing === undefined) return this.#core.refuse(id, 'RN-MESH-023', `${who} does not answer`);
-      if (contests.isDisputed(from)) return refuse(`${who} is on two machines`);
-      if (!fences.isApart(from) && !mesh.log.covered.has(from)) return refuse(`${who} goes by the same log as this node: there is nothing to follow`);
+      if (standing === undefined) return this.#core.refuse(id, 'RN-MESH-023', `${name} does not answer`);
+      if (contests.isDisputed(from)) return refuse(`${name} is on two machines`);
+      if (!fences.isApart(from) && !mesh.log.covered.has(from)) return refuse(`${name} goes by the same log as this node: there is nothing to follow`);
       if (this.#copying !== null) return refuse(`the log of ${this.#core.nameOf(this.#copying.from)} is being fetched`);
       this.#begin({ from, standing, mesh, command: { id, plan } });
     });
