@@ -18,8 +18,9 @@ export const SWARM_LIMITS = {
   /** Decisions, refusals and dropped entries told of one split, the newest of each; members named in it. */
   deedsMax: 24,
   splitNamesMax: 32,
-  /** Own facts are repeated this often even when unchanged. */
-  factsRepeatMs: 5 * MINUTE,
+  /** Own facts are repeated this often even when unchanged, to one member in turn, with the addresses of so many others. */
+  factsRepeatMs: MINUTE,
+  addressesRepeatedMax: 3,
   /** Labels of one node that the others are told. */
   labelsMax: 16,
   /** Capabilities of one node as gossip; skills and labels beyond that are left out, and its status names them. */

@@ -148,6 +148,16 @@ export class Swarm {
     return this.#core.mesh?.log.decides ?? false;
   }
 
+  /** Who votes, by what is committed. */
+  get voters(): readonly string[] {
+    return this.#core.mesh?.log.config.voters ?? [];
+  }
+
+  /** Who leads, as far as this node knows. */
+  get leader(): string | null {
+    return this.#core.mesh?.log.leader ?? null;
+  }
+
   /** For how long this node may act alone for its mesh (C-60); 0 for not at all. */
   leaseMs(now: Instant): Millis {
     return this.#core.mesh?.log.leaseMs(now) ?? 0;
@@ -357,7 +367,7 @@ export class Swarm {
       if (!this.#core.rooms.forwards.onRefusal(call.request, 'RN-MESH-021', words)) this.#core.refuse(call.request, 'RN-MESH-021', words);
     }
     for (const group of this.#core.strangers.tick(this.#core.now)) this.#onStrangers(group);
-    if (mono >= this.#core.factsAt) this.#core.rooms.gossip.gossipFacts();
+    if (mono >= this.#core.factsAt) this.#core.rooms.gossip.repeatFacts();
     if (mono >= this.#core.promoteAt) this.#core.rooms.admission.maybePromote();
     if (mono >= this.#core.rooms.identities.wakeAt) this.#core.rooms.identities.tick();
     this.#core.rooms.statements.tick();

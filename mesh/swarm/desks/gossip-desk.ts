@@ -2,6 +2,7 @@
  * What members tell each other about themselves: capabilities, conditions, addresses, who waits at a voter.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
+import type { Rng } from '#core/random/random.ts';
 import type { Millis } from '#core/time/time.ts';
 import { isNodeName, nameKey, nodeNameOf } from '#mesh/admission/names.ts';
 import { isNameTaken } from '#mesh/admission/registry.ts';
@@ -30,32 +31,63 @@ export class GossipDesk implements GossipDoor {
   readonly #core: SwarmCore;
   #factsSerial = 0;
   readonly #renamedAt = new Map<string, Millis>();
+  readonly #rng: Rng;
+  /** Linked members that have not had their turn in this round of repetitions. */
+  #round: AidText[] = [];
 
   constructor(core: SwarmCore) {
     this.#core = core;
+    this.#rng = core.options.rng.fork('gossip');
   }
 
   gossipFacts(): void {
     this.#factsSerial += 1;
-    this.#core.factsAt = this.#core.now.mono + LIMITS.factsRepeatMs;
-    for (const peer of this.#core.peers.values()) if (peer.session !== null) this.tellFacts(peer.session);
+    this.#core.factsAt = Math.min(this.#core.factsAt, this.#core.now.mono + LIMITS.factsRepeatMs);
+    for (const { session } of this.#core.peers.values()) if (session !== null) this.#tellOwn(session);
   }
 
   tellFacts(session: Session): void {
+    this.#tellOwn(session);
+    this.#tellAddresses(session, this.#linked);
+  }
+
+  repeatFacts(): void {
+    this.#core.factsAt = this.#core.now.mono + LIMITS.factsRepeatMs;
+    const linked = this.#linked
+      .map((peer) => ({ peer, lot: this.#rng.next() }))
+      .sort((a, b) => a.lot - b.lot)
+      .map(({ peer }) => peer);
+    // A name may have been heard while it was too soon for another one, or somebody else led.
+    for (const { aid, name } of linked) if (name !== null) this.maybeRename(aid, name);
+    if (this.#round.length === 0) this.#round = linked.map(({ text }) => text);
+    const session = this.#core.peers.get(this.#round.pop() ?? '')?.session;
+    if (session == null) return;
+    this.#tellOwn(session);
+    this.#tellAddresses(session, linked.filter((peer) => peer.session !== session).slice(0, LIMITS.addressesRepeatedMax));
+  }
+
+  get #linked(): readonly Peer[] {
+    return [...this.#core.peers.values()].filter(({ session }) => session !== null);
+  }
+
+  #tellOwn(session: Session): void {
     const tell = (topic: number, body: Uint8Array): void => {
       session.send({ kind: 'gossip', topic, origin: this.#core.self.aid, serial: this.#factsSerial, body });
     };
     tell(GOSSIP_TOPIC.CAPABILITIES, encodeCapabilities(this.#core.facts.name, this.#core.facts.capabilities));
     tell(GOSSIP_TOPIC.CONDITIONS, encodeConditions(this.#core.facts.conditions));
     tell(GOSSIP_TOPIC.ADDRESSES, encodeAddresses(this.#core.addresses));
-    // Members that multicast does not reach learn of each other through those they are linked with.
-    for (const peer of this.#core.peers.values()) {
-      const addresses = this.#core.dials.addressesOf(peer.text);
-      if (peer.session !== null && peer.session !== session && addresses.length > 0)
-        session.send({ kind: 'gossip', topic: GOSSIP_TOPIC.ADDRESSES, origin: peer.aid, serial: 0, body: encodeAddresses(addresses) });
-    }
     if (this.#isVoter) tell(GOSSIP_TOPIC.MEMBERSHIP, encodeRequests(this.#core.rooms.admission.waitingHere()));
     this.#core.touched.add(session);
+  }
+
+  /** Members that multicast does not reach learn of each other through those they are linked with. */
+  #tellAddresses(session: Session, of: readonly Peer[]): void {
+    for (const peer of of) {
+      const addresses = this.#core.dials.addressesOf(peer.text);
+      if (peer.session !== session && addresses.length > 0)
+        session.send({ kind: 'gossip', topic: GOSSIP_TOPIC.ADDRESSES, origin: peer.aid, serial: 0, body: encodeAddresses(addresses) });
+    }
   }
 
   get #isVoter(): boolean {

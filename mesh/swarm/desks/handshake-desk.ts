@@ -248,6 +248,8 @@ export class HandshakeDesk implements HandshakeDoor {
     if (copy !== undefined) return copy;
     const verdict = judgePresentedRecord(this.#core.crypto, mesh.registry, peer.established, payload.record, voterKeys);
     if (verdict.kind === 'refuse' && verdict.code === 'IDENTITY_STALE') this.#core.rooms.identities.onOldKey(session, peer.aid, verdict.why);
+    if (verdict.kind === 'refuse' && verdict.code === 'NOT_PERMITTED' && !mesh.registry.members.has(this.#core.self.text))
+      return turned('QUORUM_UNREACHABLE', 'this node does not have the log up to its own admission, and cannot tell who is a member');
     if (verdict.kind === 'refuse') return turned(verdict.code, verdict.why);
     if (verdict.by === 'ledger' || payload.record === null) return undefined;
     const record = verifyMembershipRecord(this.#core.crypto, payload.record, mesh.id, voterKeys);

@@ -17,6 +17,9 @@ import { type SwarmCore, turned } from '../core.ts';
 import type { Peer } from '../peer.ts';
 import type { LinkDoor } from '../doors/links.ts';
 
+/** Refusals of a handshake that say "not here" or "not yet"; every join has some (M-24). */
+const HARMLESS: ReadonlySet<RefusalCode> = new Set(['DUP_CONN', 'QUORUM_UNREACHABLE']);
+
 /** See the header. */
 export class LinkDesk implements LinkDoor {
   readonly #core: SwarmCore;
@@ -266,7 +269,7 @@ export class LinkDesk implements LinkDoor {
     if (code !== null && !(code === 'IDENTITY_CONTESTED' && ending.by === 'us'))
       this.#core.incident(
         code,
-        code === 'DUP_CONN' ? 'info' : 'warning',
+        HARMLESS.has(code) ? 'info' : 'warning',
         `${session.initiator ? 'the dial to' : 'a connection from'} ${addressText(session.remote)} was refused ${ending.by === 'us' ? 'here' : 'there'}: ${ending.why}`,
         session.source,
         session.peer?.text ?? null,

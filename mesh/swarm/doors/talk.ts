@@ -24,8 +24,12 @@ export interface CallDoor {
 
 /** News. */
 export interface GossipDoor {
+  /** Own facts have changed: every linked member hears them. */
   gossipFacts(): void;
+  /** A new link hears them, and where the others are. */
   tellFacts(session: Session): void;
+  /** Nothing has changed: one member hears them again, however many there are (M-23). */
+  repeatFacts(): void;
   gossipRequests(): void;
   onGossip(peer: Peer, topic: number, body: Uint8Array, origin: Uint8Array): void;
   learnAddresses(about: AidText, addresses: readonly Address[]): void;
