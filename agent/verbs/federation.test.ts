@@ -19,7 +19,7 @@ const down = {
 };
 const applicant = { aid: 'rn1eeee', fingerprint: 'EEEE-EEEE-EEEE-EEEE', name: 'garden', address: '203.0.113.9:51234', at: 0 };
 const view: FederationAnswer = {
-  self: { aid: 'rn1aaaa', fingerprint: 'AAAA-AAAA-AAAA-AAAA' },
+  self: { aid: 'rn1aaaa', fingerprint: 'AAAA-AAAA-AAAA-AAAA', seats: 1 },
   gateway: 'kitchen',
   sites: [workshop, down],
   applicants: [applicant],

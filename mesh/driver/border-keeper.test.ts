@@ -27,6 +27,7 @@ function portWith(parts: Partial<BorderPort>): BorderPort {
     handshakesPerSecond: 1,
     port: 1,
     nodes: () => ['a', 'b'].map((aid) => ({ aid, self: aid === 'a', leader: aid === 'b', voter: false, address: '10.0.0.2:1', capabilities: null })),
+    voters: () => [],
     hasLease: () => true,
     mesh: () => null,
     event: () => undefined,

@@ -46,8 +46,13 @@ export class BorderKeeper {
   #begun = new Set<string>();
   /** Connections that are led elsewhere. */
   #led = 0;
+  /** Those that have got there, each with the member that was the gateway then. */
+  readonly #passages = new Set<{ readonly to: string; readonly ends: readonly Connection[] }>();
   /** The voters for whom this was seen to last. */
-  #seated = '';
+  #seated: readonly string[] | null = null;
+  /** It is being seen to, or has just failed; the first look after that goes on. */
+  #isSeating = false;
+  #seatRetryMs: Millis = LIMITS.seatRetryMsMin;
   #toldAt: Millis = 0;
   /** What has come since the lease was found missing; null while it is not. */
   #held: BorderInput[] | null = null;
@@ -77,12 +82,13 @@ export class BorderKeeper {
     const sites = this.#port.sites();
     // Without an identity outside it does not matter who leads, and most turns of most nodes end here.
     if (sites === this.#seen.sites && (sites === null || !isOutside(sites))) return;
+    if (this.#passages.size > 0) this.#endPassages();
     const leads = this.#port.leads();
+    if (!leads) this.#seated = null;
+    else if (sites !== null && isOutside(sites)) this.#seat();
     const isBack = this.#held !== null && this.#port.hasLease();
     if (sites === this.#seen.sites && leads === this.#seen.leads && !isBack) return;
     this.#seen = { sites, leads };
-    if (!leads) this.#seated = '';
-    else if (sites !== null && isOutside(sites)) this.#seat();
     const isOpen = sites !== null && sites.seats !== null;
     if (isOpen && this.#pool === null) this.#open();
     if (!isOpen) return this.close();
@@ -94,25 +100,28 @@ export class BorderKeeper {
     if (leads) this.#workAll(sites);
   }
 
-  /** Where voters have come or gone, those of today have to speak for the mesh; all of them are needed for that. */
+  /** Where voters have come or gone, those of today have to speak for the mesh; all of them are needed for that (F-13). */
   #seat(): void {
-    const voters = this.#port
-      .nodes()
-      .flatMap(({ aid, voter }) => (voter ? [aid] : []))
-      .toSorted()
-      .join(' ');
-    if (voters === this.#seated) return;
-    this.#seated = voters;
+    const voters = this.#port.voters();
+    if (voters === this.#seated || this.#isSeating) return;
+    this.#isSeating = true;
+    const over = (seated: readonly string[] | null): void => {
+      this.#seated = seated;
+      this.#isSeating = false;
+    };
     this.seats
       .areSeated()
       .then((are) => (are ? undefined : this.seats.seat()))
-      .catch(() => {
-        setTimeout(() => {
-          this.#seated = '';
-          this.#seen = { sites: null, leads: false };
-          this.look();
-        }, LIMITS.seatRetryMs).unref();
-      });
+      .then(
+        () => {
+          this.#seatRetryMs = LIMITS.seatRetryMsMin;
+          over(voters);
+        },
+        () => {
+          setTimeout(over, this.#seatRetryMs, null).unref();
+          this.#seatRetryMs = Math.min(2 * this.#seatRetryMs, LIMITS.seatRetryMsMax);
+        },
+      );
   }
 
   /** The gateway's border is told what the log says, and what the mesh can do in all. */
@@ -151,9 +160,9 @@ export class BorderKeeper {
 
   #lead(guest: Connection): void {
     if (this.#led >= LIMITS.ledMax) return guest.destroy();
-    const gateway = this.#port.nodes().find(({ leader, self }) => leader && !self)?.address;
-    const address = gateway == null ? undefined : parseAddress(gateway, 0);
-    if (address === undefined) return guest.destroy();
+    const gateway = this.#port.nodes().find(({ leader, self }) => leader && !self);
+    const address = gateway?.address == null ? undefined : parseAddress(gateway.address, 0);
+    if (gateway === undefined || address === undefined) return guest.destroy();
     this.#led += 1;
     const ended = (): void => {
       this.#led -= 1;
@@ -166,11 +175,26 @@ export class BorderKeeper {
           ended();
         },
         connected: (host) => {
+          const passage = { to: gateway.aid, ends: [guest, host] };
+          this.#passages.add(passage);
           join(guest, host, () => undefined);
-          join(host, guest, ended);
+          join(host, guest, () => {
+            this.#passages.delete(passage);
+            ended();
+          });
         },
       },
     );
+  }
+
+  /** A gateway that is dead or stands still closes nothing: the door does, as soon as it knows of the next one (F-12). */
+  #endPassages(): void {
+    const leader = this.#port.leader();
+    for (const passage of this.#passages) {
+      if (leader === null || leader === passage.to) continue;
+      this.#passages.delete(passage);
+      for (const end of passage.ends) end.destroy();
+    }
   }
 
   /** Everything is let go; until there is a reason to listen again. */

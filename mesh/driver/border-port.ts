@@ -22,6 +22,10 @@ export interface BorderPort {
   readonly port: number;
   /** Other meshes, as the log knows them; null while this node belongs to no mesh. */
   sites(): Sites | null;
+  /** Who votes: the very same list until the configuration changes. */
+  voters(): readonly string[];
+  /** Who is the gateway, as far as that is known here. */
+  leader(): string | null;
   /** Whether this node is the gateway now. */
   leads(): boolean;
   /** Whether no other one can be, by the clock of this very moment (C-60). */

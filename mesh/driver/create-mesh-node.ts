@@ -166,6 +166,8 @@ class RunningNode implements MeshNode {
       listenHosts,
       port: borderPort ?? BORDER_PORT,
       sites: () => this.#swarm?.sites() ?? null,
+      voters: () => this.#swarm?.voters ?? [],
+      leader: () => this.#swarm?.leader ?? null,
       leads: () => this.#swarm?.leads ?? false,
       hasLease: () => this.leaseMs() > 0,
       nodes: () => this.#swarm?.status().nodes ?? [],

@@ -86,7 +86,7 @@ export class FederationDesk implements Federation {
     const { seats, known, asked } = this.#sites;
     const live = await this.#live().catch((): Live => ({ sites: {}, applicants: [] }));
     return {
-      self: seats === null ? null : { aid: aidText(seats.site), fingerprint: fingerprintOf(seats.site) },
+      self: seats === null ? null : { aid: aidText(seats.site), fingerprint: fingerprintOf(seats.site), seats: seats.keys.length },
       gateway: this.#port.nodes().find(({ leader }) => leader)?.name ?? null,
       sites: [...known.values()].map((site) => siteView(site, live.sites[site.text] ?? null)),
       applicants: live.applicants,

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
 import { createMeshNode } from './create-mesh-node.ts';
 import type { MeshNode } from './mesh-node.ts';
+import { SeatKeeper } from './seat-keeper.ts';
 
 const folders: string[] = [];
 const nodes: MeshNode[] = [];
@@ -92,4 +93,17 @@ test('C-60: a gateway without its lease sends no letter and begins no job; with 
   await until(() => ids.every((id) => north.federation.asked(id).state === 'done'), 20_000);
   expect(begun).toEqual([1, 2, 3]);
   expect(north.recentEvents(100).filter(({ code }) => code === 'SITE_UP')).toHaveLength(1);
+});
+
+test('F-13: a new voter gets its seat though nothing passes the border, also where the first attempt fails', async () => {
+  const [north, shed] = [await start('north', '127.0.1.1'), await start('shed', '127.0.1.2')];
+  await north.found({ name: 'hill', admission: 'approve', trustProfile: 'lab' });
+  const { token } = await north.invite({ role: 'member', uses: 1, expiresInMs: 3_600_000, label: null });
+  await shed.join({ mode: 'token', token, peers: [`127.0.1.1:${north.port}`] });
+  await north.federation.card([]);
+  const { self } = await north.federation.view();
+  const seat = vi.spyOn(SeatKeeper.prototype, 'seat').mockRejectedValueOnce(new Error('a voter has not heard of it yet'));
+  await north.addVoter('shed', false);
+  await until(async () => (await north.federation.view()).self?.seats === 2, 35_000).finally(() => seat.mockRestore());
+  expect((await north.federation.view()).self).toEqual({ ...self, seats: 2 });
 });

@@ -56,7 +56,7 @@ export interface AskedView {
 /** Everything `robonet federation` shows. */
 export interface FederationView {
   /** This mesh, as others see it; null before it has an identity outside. */
-  readonly self: { readonly aid: string; readonly fingerprint: string } | null;
+  readonly self: { readonly aid: string; readonly fingerprint: string; readonly seats: number } | null;
   /** The member that is at the border now; never told outside. */
   readonly gateway: string | null;
   readonly sites: readonly SiteView[];

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { createNodeCrypto } from '#core/node/crypto.ts';
-import { writeSeats } from '#mesh/federation/seats.ts';
+import { isBacked, signStand } from '#mesh/federation/backing.ts';
+import { readSeats, writeSeats } from '#mesh/federation/seats.ts';
+import { encodeFields } from '#mesh/hcth/fields.ts';
 import type { BorderPort } from './border-port.ts';
 import { SeatKeeper } from './seat-keeper.ts';
 
@@ -20,4 +22,19 @@ test('F-11: a voter signs a list of all voters, and none in which the leader has
   const sign = async (...keys: readonly Uint8Array[]): Promise<Uint8Array> => new SeatKeeper(port).onSign(writeSeats(null, keys, new Uint8Array(16)), 'leader');
   await expect(sign(voters.third, voters.self, voters.leader)).resolves.toBeDefined();
   await expect(sign(voters.self, voters.leader, keyOf(4))).rejects.toThrow('not that of all voters');
+});
+
+test('F-12: a gateway waits for a majority of good signatures, and for no voter that is silent', async () => {
+  const keys = [1, 2, 3, 4, 5].map((number) => crypto.signKey(new Uint8Array(32).fill(number)));
+  const seats = readSeats(crypto, null, writeSeats(null, [1, 2, 3, 4, 5].map(keyOf), new Uint8Array(16)))!;
+  const stand = { line: keyOf(6), to: keyOf(7), challenge: keyOf(8) };
+  const [silent, lying] = ['0', '1'];
+  const call = (who: string): Promise<Uint8Array> =>
+    new Promise((resolve) => {
+      const key = keys[Number(who)]!;
+      const word = encodeFields({ k: key.publicKey, s: who === lying ? new Uint8Array(64) : signStand(crypto, key, seats, stand) });
+      if (who !== silent) setTimeout(resolve, Number(who), word);
+    });
+  const port = { crypto, call, sites: () => ({ seats }), nodes: () => keys.map((_, at) => ({ aid: String(at), voter: true })) } as unknown as BorderPort;
+  expect(isBacked(crypto, seats, stand, await new SeatKeeper(port).stand(stand))).toBe(true);
 });

@@ -6,7 +6,7 @@ import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { SignKey } from '#core/crypto/crypto.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
-import { signStand, type Stand } from '#mesh/federation/backing.ts';
+import { isBacked, signStand, type Stand } from '#mesh/federation/backing.ts';
 import type { VoterWord } from '#mesh/federation/entries.ts';
 import { readSeats, type Seats, type SeatWord, signSeats, writeSeats } from '#mesh/federation/seats.ts';
 import { encodeFields, type Fields, readFields } from '#mesh/hcth/fields.ts';
@@ -77,20 +77,22 @@ export class SeatKeeper {
     return isSelf ? own(body, voter) : (await this.#port.call(voter, verb, body, ASK_MS)).slice();
   }
 
-  /** Most voters' signatures for one line; fewer where fewer answer. */
+  /** Most voters' signatures for one line, as soon as they are there; fewer where fewer answer. */
   async stand(stand: Stand): Promise<readonly SeatWord[]> {
     const seats = this.#port.sites()?.seats;
     if (seats == null) return [];
     const body = encodeFields({ l: stand.line, t: stand.to, c: stand.challenge });
     const words: SeatWord[] = [];
-    await Promise.all(
-      this.#voters.map(async (voter) => {
+    await new Promise<unknown>((enough, failed) => {
+      const asked = this.#voters.map(async (voter) => {
         const fields = readFields(await this.#ask(voter, 'site.stand', body, this.onStand).catch(() => NOTHING));
         const word = readWord(fields, seats);
         if (word !== undefined && fields.sound) words.push(word);
-      }),
-    );
-    return words;
+        if (words.length >= seats.threshold && isBacked(this.#port.crypto, seats, stand, words)) enough(null);
+      });
+      Promise.all(asked).then(enough, failed);
+    });
+    return [...words];
   }
 
   /** Whether those who speak for the mesh are its voters of today. */

@@ -2,18 +2,19 @@
  * MESH-10: two sites, each one logical node to the other. The site in the valley has three machines; the hill can reach one of
  * them only, which is its door and not its gateway. What the hill sees and what passes on its cable is one mesh with the sum of
  * what its machines have; a machine that fails inside does not show; with the line cut both go on, and what was asked
- * meanwhile is done once.
+ * meanwhile is done once. Then the valley has three voters, and its gateway is deposed.
  */
 import { expect, test } from 'vitest';
 import type { AskedAnswer, FederationAnswer } from '#agent/api/protocol.ts';
+import { BORDER_LIMITS } from '#mesh/border/limits.ts';
 import { Capture } from './lab/capture.ts';
 import type { Host } from './lab/host/host.ts';
 import { tcpDirections } from './lab/pcap.ts';
 import { record } from './lab/report.ts';
 import { waitFor } from './lab/wait-for.ts';
-import { eventsOf, nodesOf, parseDocument, robonetOk, robonetRefused } from './stage/documents.ts';
+import { eventsOf, nodesOf, parseDocument, robonetOk, robonetRefused, statusOf } from './stage/documents.ts';
 import { useLan } from './stage/lan.ts';
-import { adopt, found, waitForMembers } from './stage/mesh.ts';
+import { adopt, agentPid, found, waitForMembers } from './stage/mesh.ts';
 import { robonetProgram } from './stage/programs.ts';
 
 const VALLEY = ['southgate', 'doorstep', 'woodshed'] as const;
@@ -105,4 +106,34 @@ test('MESH-10 a node that fails inside is invisible; with the line cut both run 
   for (const request of waiting) await answered(request, 60_000);
   const begun = (await Promise.all([southgate!, doorstep!].map((host) => eventsOf(host)))).flat().filter(({ code }) => code === 'TASK_STARTED');
   expect(begun).toHaveLength(2 + waiting.length);
+});
+
+test('MESH-10, F-4, F-12 the gateway stands still and is deposed: the next one is the same peer, and awake the former one does nothing again', async () => {
+  const [hilltop, southgate, doorstep, woodshed] = ['hilltop', ...VALLEY].map((name) => lan.host(name));
+  const valley = [southgate!, doorstep!, woodshed!];
+  const waiting = { withinMs: 70_000, evidence: lan.evidence };
+  await woodshed!.powerOn();
+  await woodshed!.check(['robonet', 'agent', 'start']);
+  for (const host of [woodshed!, southgate!]) await waitForMembers(host, VALLEY, lan.evidence);
+  await robonetOk(southgate!, ['voters', 'add', 'woodshed']);
+  await robonetOk(southgate!, ['voters', 'add', 'doorstep', '--witness']);
+  const { value: gateway } = await waitFor('three voters speak for the valley', waiting, async () => {
+    for (const host of valley) expect((await federationOf(host)).self).toMatchObject({ seats: 3 });
+    const leader = (await statusOf(doorstep!)).mesh?.leader;
+    return [southgate!, woodshed!].find(({ name }) => name === leader);
+  });
+  const begun = async (): Promise<number> =>
+    (await Promise.all(valley.map((host) => eventsOf(host, 500)))).flat().filter(({ code }) => code === 'TASK_STARTED').length;
+  const [before, begunBefore, pid] = [await federationOf(hilltop!), await begun(), await agentPid(gateway)];
+  process.kill(pid!, 'SIGSTOP');
+  // The letter goes to the one that stands still, which finds it when it wakes up.
+  const tookMs = await answered(await ask(), BORDER_LIMITS.silentMsMax - BORDER_LIMITS.pingMs).finally(() => process.kill(pid!, 'SIGCONT'));
+  record({ useCase: 'MESH-10', what: 'from the freezing of the gateway to an answer of the next one', measuredMs: Math.round(tookMs), promisedMs: null });
+  await waitFor('the former gateway follows', waiting, async () => ![null, gateway.name].includes((await statusOf(gateway)).mesh!.leader));
+  await answered(await ask(), 60_000);
+  expect(await begun()).toBe(begunBefore + 2);
+  const [{ sites }, events] = [await federationOf(hilltop!), await eventsOf(hilltop!)];
+  expect(sites.map(({ aid }) => aid)).toEqual(before.sites.map(({ aid }) => aid));
+  expect(events.filter(({ code }) => code === 'SITE_BROKE' || code === 'SITE_DIFFERS')).toEqual([]);
+  for (const name of VALLEY) expect(JSON.stringify([sites, events])).not.toContain(name);
 });

@@ -26,7 +26,10 @@ const askedSite = z.strictObject({
 /** See the header. */
 export const siteDocuments = {
   federation: documentOf('federation', {
-    self: z.strictObject({ aid, fingerprint }).nullable().describe('this mesh, as others see it; null before it has an identity outside'),
+    self: z
+      .strictObject({ aid, fingerprint, seats: z.int().describe('how many voters have a key that speaks for it') })
+      .nullable()
+      .describe('this mesh, as others see it; null before it has an identity outside'),
     gateway: text.nullable().describe('the node that is at the border now; never told outside'),
     sites: z.array(
       z.strictObject({
