@@ -57,6 +57,17 @@ async function turnsOf(host: Host, { id }: CommandView): Promise<readonly number
   return (await eventsOf(host)).flatMap(({ code, at, data }) => (code === 'COMMAND_TURN' && data['request'] === id ? [at] : []));
 }
 
+/** The first drill as a host's audit verifies it: who asked, who approved, what each target did. */
+async function expectDrillOnRecord(host: Host): Promise<void> {
+  await waitFor(`${host.name} verifies the record of the drill`, { withinMs: 20_000, evidence: lan.evidence }, async () => {
+    const { commands } = await robonetOk<{ readonly commands: readonly CommandView[] }>(host, ['audit']);
+    const drill = commands.find(({ reason }) => reason === 'first try');
+    expect(drill).toMatchObject({ by: { name: 'one' }, phase: 'done', outcomes: VOTERS.map((name) => ({ name, result: 'done' })) });
+    expect(drill?.decisions.filter(({ approves }) => approves).length).toBeGreaterThanOrEqual(4);
+    return true;
+  });
+}
+
 describe('a command that takes approval', () => {
   test('TASK-08 is seen by its approvers, and runs in rolling order once enough have approved', async () => {
     const [one, two] = [lan.host('one'), lan.host('two')];
@@ -78,6 +89,7 @@ describe('a command that takes approval', () => {
     expect(turns.map((at) => at.length)).toEqual([1, 1, 1, 1, 1]);
     expect(turns.flat()).toEqual(turns.flat().toSorted((a, b) => a - b));
     expect(await turnsOf(lan.host('guest'), command)).toEqual([]);
+    for (const name of NAMES) await expectDrillOnRecord(lan.host(name));
   });
 
   test('TASK-08 runs nowhere after one veto', async () => {
@@ -155,6 +167,7 @@ describe('evictions', () => {
     await waitFor('five has the record of what was decided without it', { withinMs: 30_000, evidence: lan.evidence }, recorded);
     await one!.powerCut();
     const audit = await recorded();
+    await expectDrillOnRecord(five!);
     // Off during the vote, and bound by it (SECU-10).
     expect((await nodesOf(five!)).map(({ name }) => name)).not.toContain('guest');
     expect(audit).toMatchObject({ by: { name: 'one' }, what: 'bar members for good: guest (stolen)' });

@@ -21,8 +21,9 @@ const NAMES = ['one', 'two', 'three', 'four', 'five'] as const;
 const AGREE_WITHIN_MS = 10_000;
 /** A change that no quorum can decide. */
 const REFUSED_WITHIN_MS = 3_000;
-/** Each of the two bad lines of MESH-07, at least. A minute each, as in the use case, was watched by hand and showed the same. */
-const WATCHED_MS = 30_000;
+/** The two minutes of MESH-07: frames are lost for the first part, at least; the link is one-way for all the rest. */
+const WATCHED_MS = 120_000;
+const LOSSY_MS = 30_000;
 const LOSSY_LEADER_MS = 10_000;
 
 const all = (): readonly Host[] => NAMES.map((name) => lan.host(name));
@@ -160,11 +161,11 @@ test('MESH-07 30 % loss, then a one-way link: at most one other leader in two mi
     return true;
   });
   record({ useCase: 'MESH-07', what: '30 % loss: shown as unstable', measuredMs: Math.round(shown.elapsedMs), promisedMs: null });
-  await new Promise((resolve) => setTimeout(resolve, Math.max(0, since + WATCHED_MS - Date.now())));
+  await delay(Math.max(0, since + LOSSY_MS - Date.now()));
   expect(await loss.count()).toBeGreaterThan(100);
   await loss.heal();
   const deaf = await lan.lab.oneWay(bad, leader);
-  await new Promise((resolve) => setTimeout(resolve, WATCHED_MS));
+  await delay(since + WATCHED_MS - Date.now());
   expect(await deaf.count()).toBeGreaterThan(10);
   for (const host of watchers) {
     const events = (await eventsOf(host, 500)).filter(({ at }) => at >= since);
@@ -181,7 +182,7 @@ test('MESH-07 30 % loss, then a one-way link: at most one other leader in two mi
     return now;
   });
   expect(after.attempt).toBeLessThanOrEqual(2);
-});
+}, 240_000);
 
 test('MESH-07 30 % loss at the leader, then nobody hears it: one other takes over, never beside it, and no write is lost or doubled', async () => {
   const leader = await leaderNow();

@@ -35,6 +35,12 @@ test('MESH-08 of two voters the survivor says what is missing, reads on, and ref
   const [one, two] = [lan.host('one'), lan.host('two')];
   const here = ['robonet', 'run', '--on', 'one'];
   const task = (await one.check([...here, '--detach', '--', 'sleep', '240'])).trim();
+  await waitFor('it says what it can lose, and what would help', { withinMs: 20_000, evidence: lan.evidence }, async () => {
+    const { stdout, stderr } = await one.run(['robonet', 'voters']);
+    expect(stdout + stderr).toMatch(/2 voters, can lose none.*a laptop will do/s);
+    expect((await one.run(['robonet', 'status'])).stdout).toContain('2 voters, can lose none');
+    return true;
+  });
   await two.powerCut();
   await waitFor('it says why', { withinMs: 30_000, evidence: lan.evidence }, async () => {
     const { problems } = await statusOf(one);
