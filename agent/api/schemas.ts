@@ -39,6 +39,7 @@ export const requestSchemas = {
     name: meshName,
     admission: z.enum(ADMISSION_MODES),
     trustProfile: z.enum(['lab', 'home', 'fleet']),
+    timing: z.enum(['lan', 'sdcard']).optional(),
   }),
   join: z.discriminatedUnion('mode', [
     z.strictObject({ mode: z.literal('token'), token: z.string().min(8).max(4_096), peers: z.array(address).max(64) }),

@@ -4,6 +4,9 @@ import { commandsFinding } from '#agent/doctor/commands.ts';
 import { type Attempt, type Examination, examine } from '#agent/doctor/examine.ts';
 import { reach } from '#agent/doctor/reach.ts';
 import type { AgentSighting } from '#agent/discovery/discovery.ts';
+import { World } from '#test/kit/small-world.ts';
+import { meshOfNodes } from '#test/kit/worlds.ts';
+import { KeyRegistry } from '#test/sim/crypto/sim-crypto.ts';
 
 const sighting: AgentSighting = {
   properties: { meshTag: null, state: 'member', name: 'b', fingerprint: 'BBBB-BBBB-BBBB-BBBB', protocolVersion: 1, agentVersion: '1', pending: null },
@@ -51,6 +54,19 @@ describe('doctor', () => {
   ])('says what commands are confined with, where there are hierarchies for %j', (names, level, words) => {
     const places = names.map((name) => ({ folder: `/sys/fs/cgroup/${name}`, controllers: [name] }));
     expect(commandsFinding({ kind: 'own-user', places })).toMatchObject({ level, text: expect.stringContaining(words) });
+  });
+
+  it('C-74: holds the disk of a voter, and its links to other voters, against the times of the mesh', () => {
+    const member = meshOfNodes(new World(new KeyRegistry().port()), 2, 1)[0]!.swarm!.status();
+    const { fingerprint } = member.nodes.find(({ self }) => !self)!;
+    const at = (timing: 'lan' | 'sdcard', voter: boolean, fsyncMs: number, linkMs: number): readonly string[] => {
+      const status = { ...member, mesh: { ...member.mesh!, timing }, nodes: member.nodes.map((node) => ({ ...node, voter })) };
+      return texts({ status, disk: { ...healthy.disk, fsyncMs }, attempts: [{ ...attempt, fingerprint, linkMs }] }, 'timing');
+    };
+    expect(at('lan', true, 150, 1)).toEqual([expect.stringMatching(/^notice: .*fsync of 150 ms$/)]);
+    expect(at('lan', true, 4, 80)).toEqual([expect.stringMatching(/^notice: .*round trip of 80 ms$/)]);
+    expect(at('sdcard', true, 150, 80)).toEqual([expect.stringMatching(/^ok: /)]);
+    expect(at('lan', false, 150, 80)).toEqual([]);
   });
 
   it('names each interface and why it was passed over', () => {

@@ -9,6 +9,7 @@ import type { Reach } from '#agent/doctor/reach.ts';
 import { formatHostPort } from '#core/terminal/address.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
+import { TIMING_PROFILES, timingFaults } from '#mesh/consensus/config/timing.ts';
 import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
 import type { InterfaceVerdict } from '#provisioner/discover/interfaces.ts';
 
@@ -56,11 +57,23 @@ const FREE_BYTES_MIN = 64 * 1024 * 1024;
 
 /** All findings, in the order in which the questions build on each other. */
 export function examine(facts: Examination): readonly Finding[] {
-  return [...interfaces(facts), ...multicast(facts), ...peers(facts), ...mesh(facts), ...versions(facts), ...machine(facts)];
+  return [...interfaces(facts), ...multicast(facts), ...peers(facts), ...mesh(facts), ...timing(facts), ...versions(facts), ...machine(facts)];
 }
 
 function finding(check: string, subject: string, level: FindingLevel, text: string, next: string | null = null): Finding {
   return { check, subject, level, text, next };
+}
+
+/** One of several voters holds its disk and its links against the times of the mesh (C-74). One measurement: a hint, and no alarm. */
+function timing({ status, disk, attempts }: Examination): readonly Finding[] {
+  const voters = status?.nodes.filter(({ voter }) => voter) ?? [];
+  if (status?.mesh == null || disk.fsyncMs === null || voters.length < 2 || !voters.some(({ self }) => self)) return [];
+  const profile = status.mesh.timing;
+  const trips = attempts.filter(({ fingerprint }) => voters.some((voter) => voter.fingerprint === fingerprint)).map(({ linkMs }) => linkMs ?? 0);
+  const faults = timingFaults(TIMING_PROFILES[profile], { fsyncMs: Math.round(disk.fsyncMs), roundTripMs: Math.round(Math.max(0, ...trips)) });
+  if (faults.length === 0) return [finding('timing', profile, 'ok', 'disk and links of this voter are fast enough for it')];
+  const next = 'Where it stays so, leaders change for nothing: give the vote to a faster machine (`robonet voters add NODE`, `robonet voters remove NODE`).';
+  return [finding('timing', profile, 'notice', `this voter was too slow just now: ${faults.join('; ')}`, next)];
 }
 
 function interfaces({ verdicts }: Examination): readonly Finding[] {

@@ -39,6 +39,7 @@ const healthy: StatusView = {
     name: 'home',
     admission: 'approve',
     trustProfile: 'home',
+    timing: 'sdcard',
     quorum: 1,
     voters: 1,
     leader: 'a',

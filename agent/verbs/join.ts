@@ -12,7 +12,7 @@ import { readTextFile } from '#core/node/read-text-file.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { printable } from '#core/terminal/table.ts';
 import { meshNameFault } from '#mesh/admission/names.ts';
-import { ADMISSION_MODES, TRUST_PROFILES } from '#mesh/admission/roles.ts';
+import { ADMISSION_MODES, TIMINGS, TRUST_PROFILES, usualTiming } from '#mesh/admission/roles.ts';
 import type { FoundOptions, JoinOptions } from '#mesh/swarm/views.ts';
 
 const TOKEN_BYTES_MAX = 4_096;
@@ -28,6 +28,7 @@ export async function initMesh(invocation: Invocation, context: VerbContext): Pr
     name: invocation.argument(0) ?? '',
     admission: oneOf(ADMISSION_MODES, invocation.text('admission')),
     trustProfile: oneOf(TRUST_PROFILES, invocation.text('trustProfile')),
+    timing: TIMINGS.find((name) => name === invocation.text('timing')),
   };
   const unfit = meshNameFault(options.name);
   if (unfit !== undefined) throw new Fault('RN-CLI-001', `a mesh cannot be called '${printable(options.name)}': ${unfit}`, { next: 'Choose another name.' });
@@ -35,7 +36,7 @@ export async function initMesh(invocation: Invocation, context: VerbContext): Pr
     return sayWould(
       context,
       ...(await firstSteps(invocation, context)),
-      `found the mesh ${options.name} with this node as its only voter (admission ${options.admission}, trust profile ${options.trustProfile})`,
+      `found the mesh ${options.name} with this node as its only voter (admission ${options.admission}, trust profile ${options.trustProfile}, timing ${options.timing ?? usualTiming(options.trustProfile)})`,
     );
   const client = await runningAgent(invocation, context);
   const status = await client.call('init', options, { signal: context.signal });

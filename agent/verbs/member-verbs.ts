@@ -3,7 +3,7 @@ import { agentSilent, nodeArgument, noStartOption, parseCount, peerOption, refus
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
-import { ADMISSION_MODES, TRUST_PROFILES } from '#mesh/admission/roles.ts';
+import { ADMISSION_MODES, TIMINGS, TRUST_PROFILES } from '#mesh/admission/roles.ts';
 
 /** See the header. */
 export const memberVerbs: readonly VerbSpec[] = [
@@ -19,11 +19,13 @@ export const memberVerbs: readonly VerbSpec[] = [
         default: 'approve',
       },
       { flags: '--trust-profile <profile>', text: 'how fast trust grows', choices: TRUST_PROFILES, default: 'home' },
+      { flags: '--timing <profile>', text: 'a dead leader is replaced in 1-2 s (lan), or in 3-6 s (sdcard: the default outside a lab)', choices: TIMINGS },
       noStartOption,
       dryRunOption,
     ],
     examples: [
       ['robonet init home', 'a mesh of one; others join by invitation or approval'],
+      ['robonet init rack --timing lan', 'all voters will have cables and fast disks'],
       ['robonet init lab --admission token --trust-profile lab', 'for experiments'],
     ],
     exits: [agentSilent, [EXIT.failed, 'this node already belongs to a mesh']],

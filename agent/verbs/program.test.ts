@@ -70,6 +70,7 @@ const mesh = {
   name: 'home',
   admission: 'approve',
   trustProfile: 'home',
+  timing: 'sdcard',
   quorum: 1,
   voters: 1,
   leader: 'rn1aaaa',
@@ -818,13 +819,18 @@ describe('other verbs', () => {
 
   it.each([
     [['repair'], 'cellar, NOT this node'],
-    [['follow', 'cellar'], 'follow only what you have done yourself'],
+    [['follow', 'BBBB-BBBB-BBBB-BBBB'], 'follow only what you have done yourself'],
   ])('voters %j shows its plan, and does nothing until that is confirmed', async (words, warning) => {
     expect((await robonet('voters', ...words, '--dry-run')).out).toContain(warning);
     expect((await robonet('voters', ...words)).err).toContain('--confirm 0a0b0c0d');
     expect((await robonet('voters', ...words, '--confirm', 'ffffffff')).err).toContain('RN-ACT-005');
     expect((await robonet('voters', ...words, '--confirm', '0a0b0c0d', '--json')).code).toBe(0);
     expect(calls.map(([, request]) => request)).toMatchObject([null, null, null, null, '0a0b0c0d'].map((plan) => ({ plan })));
+  });
+
+  it('voters follow knows who was meant, and asks nobody else', async () => {
+    const { code, err } = await robonet('voters', 'follow', 'atic');
+    expect([code, err, calls]).toEqual([65, expect.stringContaining('did you mean attic?'), []]);
   });
 
   it('voters add --witness says what comes of it', async () => {

@@ -1,6 +1,7 @@
 /** `voters repair`, `voters follow`: the way out of a lost quorum. Both show their plan, and have a person confirm it. */
 import { clientFor } from '#agent/verbs/connection.ts';
 import { confirmed } from '#agent/verbs/do-act.ts';
+import { findNode } from '#agent/verbs/show-node.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -55,7 +56,7 @@ function repairLines({ why, heir, lost, survivors, silent, entries, undecided, s
 /** `robonet voters follow NODE`. */
 export async function followLog(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
-  const node = invocation.argument(0) ?? '';
+  const node = findNode(await clientFor(invocation).call('status', {}, { signal }), invocation.argument(0) ?? '').aid;
   const call = (plan: string | null): Promise<FollowPlan> => clientFor(invocation).call('follow-log', { node, plan }, { signal, timeoutMs: ANSWER_MS });
   const plan = await call(null);
   output.line(`plan ${plan.id}: take the log of ${printable(plan.from)} in the place of this node's`, ...followLines(plan));

@@ -38,6 +38,17 @@ describe('the genesis', () => {
     );
   });
 
+  test('C-73: it names the timing where that is not the usual one, and only there', () => {
+    const signers = [{ ...identityOf('ada'), name: 'ada' }];
+    const made = (timing?: 'lan' | 'sdcard') => makeGenesis(crypto, { ...mesh.genesis, trustProfile: 'home', timing }, signers, mesh.genesis.random, WALL);
+    expect(made('lan')).toMatchObject({ mesh: { genesis: { timing: 'lan' } } });
+    expect(made()).toMatchObject({ mesh: { genesis: { timing: 'sdcard' } } });
+    expect(made('sdcard')).toEqual(made());
+    const body = { v: 1, n: 'home', f: [{ a: aidOf('ada'), n: 'ada' }], q: 1, tp: 'home', ad: 'open', r: mesh.genesis.random, at: WALL };
+    const verdicts = ['lan', 'sdcard', 'fast'].map((tm) => verifyGenesis(crypto, signedBy(encodeFields({ ...body, tm }), ['ada'])).kind);
+    expect(verdicts).toEqual(['valid', 'bad', 'bad']);
+  });
+
   test('A-1: every founder has to have signed', () => {
     const both = meshOf(['ada', 'bob']);
     expect(both.founders.map(({ aid }) => aid)).toEqual([aidOf('ada'), aidOf('bob')]);

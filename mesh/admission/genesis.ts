@@ -14,7 +14,7 @@ import { LABELS, labelled } from '#mesh/hcth/labels.ts';
 import { HCTH_LIMITS } from '#mesh/hcth/limits.ts';
 import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 import { isNodeName, meshNameFault, nodeNameOf } from './names.ts';
-import { ADMISSION_MODES, type AdmissionMode, TRUST_PROFILES, type TrustProfile } from './roles.ts';
+import { ADMISSION_MODES, type AdmissionMode, type Timing, TIMINGS, TRUST_PROFILES, type TrustProfile, usualTiming } from './roles.ts';
 
 /** Who founded a mesh, and what that machine is called. */
 export interface Founder {
@@ -30,6 +30,8 @@ export interface Genesis {
   /** Voters that must agree; more than half of the founders, at most all (protocol.md §3.1). */
   readonly quorum: number;
   readonly trustProfile: TrustProfile;
+  /** The times of elections and leases, which are safe only where all voters have the same (C-73). */
+  readonly timing: Timing;
   readonly admission: AdmissionMode;
   /** 16 bytes, so that two meshes of one name and one founder are two meshes. */
   readonly random: Uint8Array;
@@ -63,6 +65,8 @@ export interface FoundingChoices {
   readonly name: string;
   readonly admission: AdmissionMode;
   readonly trustProfile: TrustProfile;
+  /** By the trust profile where absent. */
+  readonly timing?: Timing | undefined;
   /** More than half of the founders where absent. */
   readonly quorum?: number;
 }
@@ -98,6 +102,7 @@ export function makeGenesis(
     f: signers.map(({ established, name }) => ({ a: established.aid, n: isNodeName(name) ? name : nodeNameOf(name) })),
     q: choices.quorum ?? quorumMin(signers.length),
     tp: choices.trustProfile,
+    tm: choices.timing === usualTiming(choices.trustProfile) ? undefined : choices.timing,
     ad: choices.admission,
     r: random,
     at: Math.max(0, Math.floor(wall)),
@@ -147,11 +152,15 @@ function readGenesis(body: Uint8Array): Genesis | string {
   const fields = readFields(body);
   fields.integer('v', 1, 1);
   const founders = fields.list('f', LIMITS.foundersMax).map((value) => readFounder(fields, new Fields(value)));
+  const trustProfile = fields.oneOf('tp', TRUST_PROFILES);
+  const timing = fields.optional('tm', () => fields.oneOf('tm', TIMINGS));
+  fields.require(timing !== usualTiming(trustProfile), 'field tm says what goes without saying');
   const genesis: Genesis = {
     name: fields.text('n', LIMITS.meshNameCharactersMax),
     founders,
     quorum: fields.integer('q', 0, LIMITS.foundersMax),
-    trustProfile: fields.oneOf('tp', TRUST_PROFILES),
+    trustProfile,
+    timing: timing ?? usualTiming(trustProfile),
     admission: fields.oneOf('ad', ADMISSION_MODES),
     random: fields.bytes('r', GENESIS_RANDOM_BYTES),
     foundedAt: fields.integer('at', 0, Number.MAX_SAFE_INTEGER),

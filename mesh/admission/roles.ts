@@ -38,3 +38,14 @@ export function roleLevelMax(role: Role): 0 | 1 | 2 | 3 | 4 {
       return 4;
   }
 }
+
+/** Names of the times that voters can go by; the numbers are in mesh/consensus. */
+export const TIMINGS = ['lan', 'sdcard'] as const;
+
+/** One of them. */
+export type Timing = (typeof TIMINGS)[number];
+
+/** Where the founder names none: outside a laboratory, what bears Wi-Fi and SD cards. */
+export function usualTiming(trustProfile: TrustProfile): Timing {
+  return trustProfile === 'lab' ? 'lan' : 'sdcard';
+}

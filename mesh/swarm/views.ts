@@ -3,6 +3,7 @@
  * safe to print; secrets never appear (protocol.md §2.16).
  */
 import type { Millis } from '#core/time/time.ts';
+import type { TimingProfile } from '#mesh/consensus/config/timing.ts';
 import type { BreakClass } from '#mesh/hcth/breaks.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { TrustAction } from '#mesh/trust/permissions.ts';
@@ -184,6 +185,7 @@ export interface MeshView {
   readonly name: string;
   readonly admission: AdmissionMode;
   readonly trustProfile: TrustProfile;
+  readonly timing: TimingProfile;
   readonly quorum: number;
   readonly voters: number;
   readonly leader: string | null;
@@ -278,6 +280,8 @@ export interface FoundOptions {
   readonly name: string;
   readonly admission: AdmissionMode;
   readonly trustProfile: TrustProfile;
+  /** By the trust profile where absent. */
+  readonly timing?: TimingProfile | undefined;
 }
 
 /** Options of `robonet invite`. */

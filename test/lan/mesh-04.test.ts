@@ -36,7 +36,7 @@ const lan = useLan(
   () => NAMES.map((name) => ({ name, programs: { robonet: robonetProgram() }, ext4: { path: STATE, bytes: 8 * 1024 * 1024 } })),
   async () => {
     const [one, two, three] = NAMES.map((name) => lan.host(name));
-    await found(one!, { trustProfile: 'lab', admission: 'token' });
+    await found(one!, { timing: 'lan', admission: 'token' });
     await adopt(one!, [two!, three!]);
     await waitForMembers(one!, NAMES, lan.evidence);
     for (const name of ['two', 'three']) await robonetOk(one!, ['voters', 'add', name]);
@@ -74,7 +74,7 @@ async function expectTermOver(before: { readonly term: number; readonly commitIn
 test('MESH-04 the leader loses power: another one serves writes within 3 s, and the old one follows', async () => {
   const [one, two, three] = NAMES.map((name) => lan.host(name));
   const before = (await statusOf(two!)).mesh!;
-  expect(before).toMatchObject({ leader: 'one', voters: 3, quorum: 2 });
+  expect(before).toMatchObject({ leader: 'one', voters: 3, quorum: 2, trustProfile: 'home', timing: 'lan' });
   // Some are decided before the cut, and at each of the two one is on its way when it comes, or goes to the dead leader.
   const cut = delay(100).then(() => one!.powerCut());
   const inFlight = Promise.all([two!, three!].map((host) => writeDuring(host, cut, 10)));

@@ -83,8 +83,8 @@ describe('times', () => {
       'probeMs 10 is below electionMsMin 1000: the disk would be written to for nothing',
     ]);
     expect(timingFaults(lan, { roundTripMs: 80, fsyncMs: 150 })).toEqual([
-      'heartbeatMs 100 is below 2 × the round trip of 80 ms (p99)',
-      'electionMsMin 1000 is below 10 × the fsync of 150 ms (p99)',
+      'heartbeatMs 100 is below 2 × the round trip of 80 ms',
+      'electionMsMin 1000 is below 10 × the fsync of 150 ms',
     ]);
     expect(timingFaults({ ...lan, heartbeatMs: Number.NaN })).toEqual(['heartbeatMs is NaN: it must be above 0']);
   });

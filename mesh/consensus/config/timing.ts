@@ -31,7 +31,7 @@ export const TIMING_PROFILES = {
 /** Name of a profile. */
 export type TimingProfile = keyof typeof TIMING_PROFILES;
 
-/** What was measured where the times are to be used; 99th percentiles. */
+/** What was measured where the times are to be used. */
 export interface Measured {
   readonly roundTripMs: Millis;
   readonly fsyncMs: Millis;
@@ -51,8 +51,8 @@ export function timingFaults(timing: Timing, measured: Measured | null = null): 
     faults.push(`leaseMs ${leaseMs} is above electionMsMin · (1 − ${clockErrorPercent} %) − heartbeatMs = ${leaseMsMax}: two leaders could hold it at once`);
   if (probeMs < electionMsMin) faults.push(`probeMs ${probeMs} is below electionMsMin ${electionMsMin}: the disk would be written to for nothing`);
   if (measured === null) return faults;
-  if (heartbeatMs < 2 * measured.roundTripMs) faults.push(`heartbeatMs ${heartbeatMs} is below 2 × the round trip of ${measured.roundTripMs} ms (p99)`);
-  if (electionMsMin < 10 * measured.fsyncMs) faults.push(`electionMsMin ${electionMsMin} is below 10 × the fsync of ${measured.fsyncMs} ms (p99)`);
+  if (heartbeatMs < 2 * measured.roundTripMs) faults.push(`heartbeatMs ${heartbeatMs} is below 2 × the round trip of ${measured.roundTripMs} ms`);
+  if (electionMsMin < 10 * measured.fsyncMs) faults.push(`electionMsMin ${electionMsMin} is below 10 × the fsync of ${measured.fsyncMs} ms`);
   return faults;
 }
 

@@ -269,7 +269,7 @@ export class LedgerDesk implements LedgerDoor {
     if (this.#core.mesh !== null) return this.#core.refuse(id, 'RN-MESH-004', `this node belongs to the mesh "${this.#core.mesh.mesh.genesis.name}"`);
     if (this.#core.joiner !== null) this.#core.rooms.joining.endJoin({ code: 'RN-MESH-032', text: 'a mesh was founded instead' });
     const { self } = this.#core;
-    const choices = { name: options.name, admission: options.admission, trustProfile: options.trustProfile };
+    const choices = { name: options.name, admission: options.admission, trustProfile: options.trustProfile, timing: options.timing };
     const verdict = makeGenesis(
       this.#core.crypto,
       choices,
@@ -313,7 +313,7 @@ export class LedgerDesk implements LedgerDoor {
 
   rulesOf(mesh: Mesh): ReturnType<LedgerDoor['rulesOf']> {
     const { crypto, options } = this.#core;
-    const timing = TIMING_PROFILES[options.timing ?? (mesh.genesis.trustProfile === 'lab' ? 'lan' : 'sdcard')];
+    const timing = TIMING_PROFILES[options.timing ?? mesh.genesis.timing];
     return {
       crypto,
       mesh: mesh.id,

@@ -209,6 +209,7 @@ function meshView(mesh: MeshState): Omit<MeshView, 'parting' | 'repairs'> {
     name: genesis.name,
     admission: mesh.registry.admission,
     trustProfile: genesis.trustProfile,
+    timing: genesis.timing,
     quorum: mesh.log.quorum,
     voters: [...mesh.registry.members.values()].filter((member) => member.voter).length,
     leader: mesh.log.leader === null ? null : (mesh.member(mesh.log.leader)?.name ?? mesh.log.leader),

@@ -13,6 +13,7 @@ export interface FoundingOptions {
   readonly name?: string;
   readonly admission?: 'approve' | 'closed' | 'token' | 'open';
   readonly trustProfile?: 'home' | 'lab' | 'fleet';
+  readonly timing?: 'lan' | 'sdcard';
 }
 
 const SEEN_WITHIN_MS = 90_000;
@@ -25,6 +26,7 @@ export async function found(host: Host, options: FoundingOptions = {}): Promise<
     options.name ?? 'homelab',
     ...(options.admission === undefined ? [] : ['--admission', options.admission]),
     ...(options.trustProfile === undefined ? [] : ['--trust-profile', options.trustProfile]),
+    ...(options.timing === undefined ? [] : ['--timing', options.timing]),
   ]);
 }
 
