@@ -97,7 +97,7 @@ describe('the ledger folded into the registry', () => {
         removals += removed.size;
         for (const text of members.keys()) expect(removed.has(text)).toBe(false);
         expect(new Set([...members.values()].map(({ name }) => name.toLowerCase())).size).toBe(members.size);
-        for (const token of tokens.values()) expect(token.usedBy.length).toBeLessThanOrEqual(token.uses);
+        for (const token of tokens.all) expect(token.usedBy.length).toBeLessThanOrEqual(token.uses);
       }),
       { numRuns: 60 },
     );
@@ -223,8 +223,8 @@ describe('the ledger folded into the registry', () => {
       for (let index = 0; index < LIMITS.tokensOpenMax - 1; index += 1) home.invite({ expiresInMs: 60_000 }, `token ${round} ${index}`);
       home.wall += 60_000;
     }
-    expect(home.registry.tokens.size).toBeLessThanOrEqual(LIMITS.tokensKeptMax);
-    expect([...home.registry.tokens.values()].some(({ madeAt }) => madeAt === WALL + 61_000)).toBe(true);
+    expect(home.registry.tokens.all.length).toBeLessThanOrEqual(LIMITS.tokensKeptMax);
+    expect(home.registry.tokens.all.some(({ madeAt }) => madeAt === WALL + 61_000)).toBe(true);
   });
 
   test('A-28: a mesh of 1 024 members admits no further one', () => {

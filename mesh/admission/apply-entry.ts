@@ -20,6 +20,7 @@ import {
   isNameTaken,
   type Member,
   memberOf,
+  openTokenCount,
   type Registry,
   removalOf,
   removalWords,
@@ -32,6 +33,7 @@ import {
 import { sealRotations } from './seal-rotations.ts';
 import { lesserRole } from './roles.ts';
 import { NO_SCORES } from './score-report.ts';
+import { TokenTable } from './token-table.ts';
 
 /** What of a committed entry matters here. */
 export interface CommittedEntry {
@@ -95,7 +97,7 @@ export function foundRegistry(mesh: Mesh): Registry {
     admission: mesh.genesis.admission,
     members,
     voterLogs,
-    tokens: new Map(),
+    tokens: new TokenTable(),
     removed: new Map(),
     settled: new Map(),
     scores: NO_SCORES,
@@ -209,16 +211,11 @@ function applyToken(registry: Registry, change: TokenChange, at: Millis): Applie
   const text = hex(change.tokenId);
   if (registry.tokens.has(text)) return `invitation ${text} exists already`;
   if (registry.admission === 'closed') return 'the mesh is closed';
-  const open = [...registry.tokens.values()].filter((token) => tokenStanding(token, at) === 'open').length;
+  const open = openTokenCount(registry, at);
   if (open >= LIMITS.tokensOpenMax) return `${open} invitations are open; ${LIMITS.tokensOpenMax} are allowed`;
-  const { kind: _, ...fields } = change;
-  const token: TokenState = { ...fields, text, madeAt: at, revokedAt: null, usedBy: [] };
-  const tokens = new Map(registry.tokens);
-  for (const [key, old] of registry.tokens) {
-    if (tokens.size < LIMITS.tokensKeptMax) break;
-    if (tokenStanding(old, at) !== 'open') tokens.delete(key);
-  }
-  tokens.set(text, token);
+  const { tokenId, expiresAt, uses, role, label, hardware, by } = change;
+  const token: TokenState = { tokenId, expiresAt, uses, role, label, hardware, by, text, madeAt: at, revokedAt: null, usedBy: [] };
+  const tokens = registry.tokens.trimmed(LIMITS.tokensKeptMax - 1, (old) => tokenStanding(old, at) !== 'open').with(token);
   return { registry: { ...registry, tokens }, effect: { kind: 'invited', token } };
 }
 
@@ -394,5 +391,5 @@ function withMember(registry: Registry, member: Member): Registry {
 }
 
 function withToken(registry: Registry, token: TokenState): Registry {
-  return { ...registry, tokens: new Map(registry.tokens).set(token.text, token) };
+  return { ...registry, tokens: registry.tokens.with(token) };
 }

@@ -2,14 +2,13 @@
  * Making an invitation: the secret text for its bearer, the public entry for the ledger, the key that the voters keep.
  * Pure: the caller draws the random bytes and proposes the entry; only when that is committed may the text be shown.
  */
-import { hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { assert } from '#core/errors/assert.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { Aid } from '#mesh/hcth/identity-text.ts';
 import type { TokenChange } from './entries.ts';
 import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
-import { type Registry, tokenStanding, votersOf } from './registry.ts';
+import { openTokenCount, type Registry, votersOf } from './registry.ts';
 import type { Role } from './roles.ts';
 import { encodeToken, type Token, TOKEN_ID_BYTES, TOKEN_SECRET_BYTES, tokenPsk } from './token.ts';
 
@@ -78,7 +77,7 @@ function faultOf(registry: Registry, { role, uses, expiresInMs, hardware }: Invi
     return `a validity of ${Math.round(expiresInMs / 1_000)} s is outside ${LIMITS.tokenLifeMsMin / 1_000} … ${LIMITS.tokenLifeMsMax / 1_000} s`;
   if (hardware !== null && (hardware === '' || hardware.length > LIMITS.tokenTextCharactersMax))
     return `a serial number has 1 … ${LIMITS.tokenTextCharactersMax} characters`;
-  const open = [...registry.tokens.values()].filter((token) => tokenStanding(token, wall) === 'open').length;
+  const open = openTokenCount(registry, wall);
   if (open >= LIMITS.tokensOpenMax) return `${open} invitations are open; ${LIMITS.tokensOpenMax} are allowed: revoke some with "robonet invite revoke"`;
   return undefined;
 }
@@ -87,6 +86,7 @@ function faultOf(registry: Registry, { role, uses, expiresInMs, hardware }: Invi
 export function findToken(registry: Registry, typed: string): Uint8Array | undefined {
   const wanted = typed.trim().toLowerCase();
   if (wanted.length < 4) return undefined;
-  const found = [...registry.tokens.values()].filter(({ tokenId }) => hex(tokenId).startsWith(wanted));
+  if (wanted.length === 2 * TOKEN_ID_BYTES) return registry.tokens.get(wanted)?.tokenId;
+  const found = registry.tokens.all.filter(({ text }) => text.startsWith(wanted));
   return found.length === 1 ? found[0]?.tokenId : undefined;
 }

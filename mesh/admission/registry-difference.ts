@@ -29,5 +29,5 @@ export function registryDifference(from: Registry, to: Registry, wall: Millis): 
 
 /** Open invitations that only one of the two knows. */
 function openOnly(of: Registry, other: Registry, wall: Millis): number {
-  return [...of.tokens].filter(([text, token]) => tokenStanding(token, wall) === 'open' && !other.tokens.has(text)).length;
+  return of.tokens.all.filter((token) => tokenStanding(token, wall) === 'open' && !other.tokens.has(token.text)).length;
 }

@@ -13,6 +13,7 @@ import type { AdmissionWay, VoterKeys } from './membership-record.ts';
 import { nameKey } from './names.ts';
 import type { AdmissionMode, Role } from './roles.ts';
 import type { MeshScores } from './score-report.ts';
+import type { TokenTable } from './token-table.ts';
 
 /** Why a member may do nothing until a person has confirmed it: its invitation was shown by another machine too. */
 export interface Suspension {
@@ -107,7 +108,7 @@ export interface Registry {
   /** Establishment logs of the founders and of whoever was to vote since, whose keys decide, as far as the ledger has sealed them. */
   readonly voterLogs: ReadonlyMap<AidText, Established>;
   /** By number in hexadecimal, in the order of making. */
-  readonly tokens: ReadonlyMap<string, TokenState>;
+  readonly tokens: TokenTable<TokenState>;
   readonly removed: ReadonlyMap<AidText, RemovedIdentity>;
   /** What was settled about machines, by the digest, in hexadecimal, of their boot event. */
   readonly settled: ReadonlyMap<string, SettledMachine>;
@@ -181,6 +182,13 @@ export function tokenStanding(token: TokenState, wall: Millis): 'open' | 'used' 
   if (token.revokedAt !== null) return 'revoked';
   if (wall >= token.expiresAt) return 'expired';
   return token.usedBy.length >= token.uses ? 'used' : 'open';
+}
+
+/** How many invitations are open. */
+export function openTokenCount({ tokens }: Registry, wall: Millis): number {
+  let count = 0;
+  for (const token of tokens.all) if (tokenStanding(token, wall) === 'open') count += 1;
+  return count;
 }
 
 /**

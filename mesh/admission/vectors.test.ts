@@ -88,7 +88,7 @@ describe('the vector of a whole ledger', () => {
     const { members, removed, tokens, admission } = folded.registry;
     expect([...members.values()].map(({ text, name, role, voter }) => ({ aid: text, name, role, voter }))).toEqual(ledger.members);
     expect([...removed.values()].map(({ aid, name, how }) => ({ aid: hex(aid), name, how }))).toEqual(ledger.removed);
-    expect([...tokens.values()].map(({ text, uses, usedBy, revokedAt }) => ({ id: text, uses, usedBy: usedBy.map(hex), revokedAt }))).toEqual(ledger.tokens);
+    expect(tokens.all.map(({ text, uses, usedBy, revokedAt }) => ({ id: text, uses, usedBy: usedBy.map(hex), revokedAt }))).toEqual(ledger.tokens);
     expect(admission).toBe(ledger.admission);
   });
 });

@@ -47,3 +47,17 @@ test('the form of the state is what it was: whoever changes this digest raises L
     }
   `);
 });
+
+test('invitations, too, have the form that they had: the oldest closed ones forgotten, the others in order', () => {
+  const mesh = new TestLedger(['ada']);
+  for (let at = 0; at < 1_030; at += 1) {
+    const names = { tokenId: bytesFor(`invitation ${at}`, 8), by: aidOf('ada') };
+    mesh.decide({ kind: 'token', ...names, expiresAt: 2 ** 50, uses: 1, role: 'member', label: null, hardware: null });
+    if (at % 5 !== 0) mesh.decide({ kind: 'token-revoke', ...names });
+  }
+  const bytes = encodeLedger(mesh.ledger);
+  const read = decodeLedger(mesh.ledger.registry.mesh, bytes)!;
+  expect([0, 1, 1_029].map((at) => read.registry.tokens.has(hex(bytesFor(`invitation ${at}`, 8))))).toEqual([true, false, true]);
+  expect(hex(encodeLedger(read))).toBe(hex(bytes));
+  expect(hex(crypto.sha256(bytes))).toMatchInlineSnapshot(`"1d23775e7fba1137f746f35fcdcbe204c6a2f214a3f4e1a4a865d3c5ce80895d"`);
+}, 30_000);

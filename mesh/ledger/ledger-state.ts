@@ -4,6 +4,8 @@
  */
 import { decodeStructure, encodeStructure } from '#core/msgpack/structure.ts';
 import type { Mesh } from '#mesh/admission/genesis.ts';
+import type { TokenState } from '#mesh/admission/registry.ts';
+import { TokenTable } from '#mesh/admission/token-table.ts';
 import { type Configuration, majority } from '#mesh/consensus/config/configuration.ts';
 import type { LogEntry } from '#mesh/consensus/log.ts';
 import { ENTRY_KINDS } from '#mesh/consensus/raft/config-history.ts';
@@ -21,13 +23,18 @@ const LINEAGE: ReadonlySet<string> = new Set(['genesis', 'voter', 'rotate', ENTR
 
 /** The same bytes on every node that has applied the same entries. What the genesis says is left out: everybody has that. */
 export function encodeLedger({ registry, ...rest }: Ledger): Uint8Array {
-  return encodeStructure({ ...rest, registry: { ...registry, mesh: null } });
+  const tokens = new Map(registry.tokens.all.map((token) => [token.text, token]));
+  return encodeStructure({ ...rest, registry: { ...registry, tokens, mesh: null } });
 }
 
 /** The counterpart of {@link encodeLedger}, for bytes that a digest vouches for; `undefined` where they are none. */
 export function decodeLedger(mesh: Mesh, bytes: Uint8Array): Ledger | undefined {
   const ledger = decodeStructure(bytes) as Ledger | null | undefined;
-  return ledger?.registry === undefined ? undefined : { ...ledger, registry: { ...ledger.registry, mesh } };
+  const tokens: unknown = ledger?.registry?.tokens;
+  if (ledger == null || !(tokens instanceof Map)) return undefined;
+  const all = [...tokens.values()] as TokenState[];
+  if (!all.every((token) => typeof token?.text === 'string')) return undefined;
+  return { ...ledger, registry: { ...ledger.registry, tokens: new TokenTable(all), mesh } };
 }
 
 /** Whether an entry outlives the snapshots behind it: it says who signs, is not decided yet, or is shown to machines that have no ledger. */

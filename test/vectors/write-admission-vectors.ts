@@ -142,7 +142,7 @@ function ledger(): unknown {
     entries,
     members: [...registry.members.values()].map(({ text, name, role, voter }) => ({ aid: text, name, role, voter })),
     removed: [...registry.removed.values()].map(({ aid, name, how }) => ({ aid: hex(aid), name, how })),
-    tokens: [...registry.tokens.values()].map(({ text, uses, usedBy, revokedAt }) => ({ id: text, uses, usedBy: usedBy.map(hex), revokedAt })),
+    tokens: registry.tokens.all.map(({ text, uses, usedBy, revokedAt }) => ({ id: text, uses, usedBy: usedBy.map(hex), revokedAt })),
     admission: registry.admission,
   };
 }

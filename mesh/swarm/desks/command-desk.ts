@@ -72,7 +72,7 @@ export class CommandDesk implements CommandDoor {
         return this.#core.fx.reply({
           id,
           kind: 'done',
-          value: [...mesh.registry.tokens.values()].map((token) => invitationView(token, mesh, this.#core.now.wall)),
+          value: mesh.registry.tokens.all.map((token) => invitationView(token, mesh, this.#core.now.wall)),
         });
       case 'revoke-invitation': {
         const tokenId = findToken(mesh.registry, command.tokenId);
