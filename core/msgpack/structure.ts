@@ -31,8 +31,12 @@ function write(writer: RmpWriter, value: unknown): void {
   if (value instanceof Set) return writeAll(writer, SET, [...value]);
   if (value instanceof Map) return writeAll(writer, MAP, [...value].flat(1));
   if (typeof value !== 'object') throw new TypeError(`a ${typeof value} is no state`);
-  const members = Object.entries(value).filter(([, member]) => member !== undefined);
-  writeAll(writer, OBJECT, members.sort(([a], [b]) => (a < b ? -1 : 1)).flat(1));
+  const members: unknown[] = [];
+  for (const key of Object.keys(value).sort()) {
+    const member: unknown = Reflect.get(value, key);
+    if (member !== undefined) members.push(key, member);
+  }
+  writeAll(writer, OBJECT, members);
 }
 
 function writeAll(writer: RmpWriter, what: number, items: readonly unknown[]): void {

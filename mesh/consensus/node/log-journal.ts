@@ -4,6 +4,7 @@
  */
 import type { SealedEntry } from '../log.ts';
 import { packEntry } from '../entry-codec.ts';
+import { ENTRY_KINDS } from '../raft/config-history.ts';
 import type { HardState } from '../raft/inputs.ts';
 import { NO_BASE, RaftLog } from '../raft/raft-log.ts';
 import type { StoredSnapshot } from '../snapshot/snapshot.ts';
@@ -19,12 +20,14 @@ export class LogJournal {
   #log: RaftLog;
   #hard: HardState | null;
   #hardCount = 0;
+  #lastConfig: SealedEntry | undefined;
   #writes: LedgerWrite[] = [];
 
   constructor(snapshot: StoredSnapshot | null, entries: readonly SealedEntry[], hard: HardState | null) {
     this.#snapshot = snapshot;
     this.#log = new RaftLog(snapshot?.base ?? NO_BASE, entries);
     this.#hard = hard;
+    this.#findConfig();
   }
 
   get snapshot(): StoredSnapshot | null {
@@ -37,6 +40,15 @@ export class LogJournal {
 
   get lastIndex(): number {
     return this.#log.lastIndex;
+  }
+
+  /** The newest entry behind the snapshot that says who votes. Asked for with every message, so it is not searched each time. */
+  get lastConfig(): SealedEntry | undefined {
+    return this.#lastConfig;
+  }
+
+  #findConfig(): void {
+    this.#lastConfig = this.behind(this.#log.base.index).findLast(({ entry }) => entry.kind === ENTRY_KINDS.config);
   }
 
   behind(index: number): readonly SealedEntry[] {
@@ -58,6 +70,7 @@ export class LogJournal {
   append(entries: readonly SealedEntry[]): void {
     for (const sealed of entries) {
       this.#log.append(sealed);
+      if (sealed.entry.kind === ENTRY_KINDS.config) this.#lastConfig = sealed;
       this.#writes.push({ kind: 'append', record: packEntry(sealed) });
     }
   }
@@ -66,6 +79,7 @@ export class LogJournal {
   cut(from: number): readonly SealedEntry[] {
     const gone = this.behind(from - 1);
     if (gone.length > 0) this.#log.truncate(from);
+    this.#findConfig();
     return gone;
   }
 
@@ -73,6 +87,7 @@ export class LogJournal {
   keep(snapshot: StoredSnapshot): void {
     this.#snapshot = snapshot;
     this.#log.compact(snapshot.base.index);
+    this.#findConfig();
     this.rewrite();
   }
 
@@ -80,6 +95,7 @@ export class LogJournal {
   begin(snapshot: StoredSnapshot | null, entries: readonly SealedEntry[]): void {
     this.#snapshot = snapshot;
     this.#log = new RaftLog(snapshot?.base ?? NO_BASE, entries);
+    this.#findConfig();
   }
 
   /** The whole file anew: the old one or the new one is there, whenever the power goes (P-5). */

@@ -275,8 +275,8 @@ export class MeshLog {
   /** Who votes by the newest word on the disk: for a server it counts from there on, committed or not. */
   get appended(): Configuration {
     if (this.#journal.lastIndex <= this.#log.lastIndex) return this.config;
-    const last = this.#journal.behind(this.#log.lastIndex).findLast(({ entry }) => entry.kind === ENTRY_KINDS.config);
-    if (last === undefined) return this.config;
+    const last = this.#journal.lastConfig;
+    if (last === undefined || last.entry.index <= this.#log.lastIndex) return this.config;
     // Asked for all the time, and an entry never changes.
     if (this.#lastAppended?.sealed !== last) this.#lastAppended = { sealed: last, config: decodeConfiguration(last.entry.body) };
     return this.#lastAppended.config ?? this.config;
