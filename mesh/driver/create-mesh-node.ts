@@ -809,10 +809,7 @@ class RunningNode implements MeshNode {
     const commands = this.#commands.splice(0);
     if (!this.#running || swarm === null) return;
     try {
-      const all = commands.map((command) => swarm.step(command, this.#now()));
-      const persist = all.flatMap((effects) => effects.persist);
-      if (persist.length > 0) this.#persist(persist);
-      for (const effects of all) this.#carryOut(effects);
+      this.#perform(swarm.step({ kind: 'commands', commands }, this.#now()));
       this.#alarm.set();
     } catch (error) {
       // Whoever gave them hears why, and that none of them was carried out.

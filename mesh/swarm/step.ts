@@ -95,6 +95,8 @@ export type SwarmInput =
   /** Bytes the transport still holds unsent for a connection. */
   | { readonly kind: 'backlog'; readonly connection: ConnectionId; readonly bytes: number }
   | { readonly kind: 'command'; readonly id: number; readonly command: Command }
+  /** Several, in this order, with one write for all of them (C-79). */
+  | { readonly kind: 'commands'; readonly commands: readonly { readonly id: number; readonly command: Command }[] }
   /** A question to a peer; the reply bears its number. */
   | {
       readonly kind: 'ask';

@@ -232,6 +232,9 @@ export class Swarm {
       case 'command':
         this.#core.rooms.commands.onCommand(input.id, input.command);
         break;
+      case 'commands':
+        for (const { id, command } of input.commands) this.#core.rooms.commands.onCommand(id, command);
+        break;
       case 'announce-self':
         this.#core.facts = input.facts;
         this.#core.rooms.gossip.maybeRename(this.#core.self.aid, input.facts.name);
@@ -303,6 +306,7 @@ export class Swarm {
       const reply = fx.served.shift();
       if (reply !== undefined) rooms.forwards.onServed(reply);
     }
+    rooms.secrets.endStep();
     if (this.#core.touched.size > 0) this.#collect();
     return fx.take();
   }

@@ -24,6 +24,10 @@ export class SecretDesk implements SecretDoor {
   readonly #psks = new Map<string, Uint8Array>();
   /** Since when one is kept that the log does not know: it may be on its way, or wait for approval. */
   readonly #doubtful = new Map<string, Millis>();
+  /** The disk lacks one: written once, at the end of the step (C-79). */
+  #hasNew = false;
+  /** The disk has one that opens nothing any more: that can wait (C-80). */
+  #hasStale = false;
 
   constructor(core: SwarmCore) {
     this.#core = core;
@@ -41,12 +45,17 @@ export class SecretDesk implements SecretDoor {
 
   keep(id: string, psk: Uint8Array): void {
     this.#psks.set(id, psk);
-    this.#store();
+    this.#hasNew = true;
     for (const peer of this.#core.peers.values()) if (peer.session !== null) this.#tell(peer.session, peer, [[id, psk]]);
   }
 
   forget(id: string): void {
-    if (this.#psks.delete(id)) this.#store();
+    if (this.#psks.delete(id)) this.#hasStale = true;
+  }
+
+  endStep(): void {
+    // Who has left the mesh in this step keeps nothing of it.
+    if (this.#hasNew && !this.#core.stopping) this.#store();
   }
 
   onLinkOpen(peer: Peer, session: Session): void {
@@ -56,7 +65,7 @@ export class SecretDesk implements SecretDoor {
   onVotersChanged(): void {
     const { mesh, self, peers } = this.#core;
     if (mesh?.isVoter(self.text) !== true) {
-      if (this.#psks.size === 0) return;
+      if (this.#psks.size === 0 && !this.#hasStale) return;
       this.#psks.clear();
       return this.#store();
     }
@@ -83,7 +92,7 @@ export class SecretDesk implements SecretDoor {
     if (mesh === null || !mesh.isVoter(peer.text) || !mesh.isVoter(self.text)) return;
     const { size } = this.#psks;
     for (const [id, psk] of readSecrets(body) ?? []) if (!this.#psks.has(id) && this.#psks.size < ADMISSION_LIMITS.tokensKeptMax) this.#psks.set(id, psk);
-    if (this.#psks.size !== size) this.#store();
+    if (this.#psks.size !== size) this.#hasNew = true;
   }
 
   dropExpired(): void {
@@ -94,14 +103,16 @@ export class SecretDesk implements SecretDoor {
       const since = this.#doubtful.get(id) ?? now.mono;
       if (token === undefined) this.#doubtful.set(id, since);
       else this.#doubtful.delete(id);
-      if (token === undefined ? now.mono - since <= APPROVAL_LIMITS.validityMs : now.wall < token.expiresAt) continue;
+      if (token === undefined ? now.mono - since <= APPROVAL_LIMITS.validityMs : now.wall < token.expiresAt && token.revokedAt === null) continue;
       this.#psks.delete(id);
       this.#doubtful.delete(id);
     }
-    if (this.#psks.size !== before) this.#store();
+    if (this.#psks.size !== before || this.#hasStale) this.#store();
   }
 
   #store(): void {
+    this.#hasNew = false;
+    this.#hasStale = false;
     this.#core.fx.persist({ kind: 'document', name: 'token-secrets', record: this.#psks.size === 0 ? null : encodeSecrets([...this.#psks]) });
   }
 }

@@ -43,6 +43,8 @@ export interface SecretDoor {
   /** Keep it, and tell the other voters. */
   keep(id: string, psk: Uint8Array): void;
   forget(id: string): void;
+  /** Those that came in this step go to the disk with it. */
+  endStep(): void;
   onLinkOpen(peer: Peer, session: Session): void;
   onTold(peer: Peer, body: Uint8Array): void;
   /** Newcomers get them; who votes no more has none. */
