@@ -9,6 +9,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { cpus, totalmem } from 'node:os';
 import { parseArgs } from 'node:util';
 import { runColonize } from './colonize/run.ts';
+import { measureFloor } from './decisions/floor.ts';
 import { runDecisions } from './decisions/run.ts';
 import { runFootprint } from './footprint/run.ts';
 import { runMembership } from './membership/run.ts';
@@ -65,7 +66,7 @@ for (const suite of wanted) {
   } else if (suite === 'decisions') {
     const rows = await runDecisions({ rounds: Number(values.rounds), inFlight: [1, 64, 256], measureMs: 3_000, say });
     results[suite] = rows;
-    print(decisionTable(rows));
+    print(decisionTable(rows) + measureFloor());
   } else if (suite === 'storage') {
     const rows = runStorage({ nodes: [{ peers: 1 }, { peers: 5 }, { peers: 20 }, { peers: 20, voters: 3 }], say });
     results[suite] = rows;

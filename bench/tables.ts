@@ -78,10 +78,10 @@ export function decisionTable(rows: readonly DecisionRow[]): string {
   const etcd = rows.find(({ system }) => system === 'etcd');
   return text(
     'Decisions of three voters, fsync on (medians)',
-    ['in flight', 'system', 'per second', 'CPU µs each', '× etcd', 'leader killed, ms', 'idle CPU %'].map((heading) =>
+    ['in flight', 'system', 'per second', 'CPU µs each', '× etcd', 'leader killed, ms', 'frozen, ms', 'idle CPU %'].map((heading) =>
       heading === 'system' ? { heading } : { heading, align: RIGHT },
     ),
-    rows.flatMap(({ system, loads, failoverMs, idleCpuPercent }) =>
+    rows.flatMap(({ system, loads, failoverMs, frozenMs, idleCpuPercent }) =>
       loads.map(({ inFlight, perSecond, cpuUsEach }, at) => [
         String(inFlight),
         system,
@@ -89,6 +89,7 @@ export function decisionTable(rows: readonly DecisionRow[]): string {
         String(Math.round(cpuUsEach)),
         (perSecond / (etcd?.loads[at]?.perSecond ?? Number.NaN)).toFixed(2),
         at === 0 ? String(Math.round(failoverMs)) : '',
+        at === 0 ? String(Math.round(frozenMs)) : '',
         at === 0 ? idleCpuPercent.toFixed(1) : '',
       ]),
     ),

@@ -39,12 +39,13 @@ export async function startEtcd(folder: string, electionMs: number): Promise<Dec
       await Promise.all(Array.from({ length: inFlight }, async (_, number) => worker(number)));
       return (done * 1_000) / (performance.now() - since);
     },
-    async killLeader() {
+    async loseLeader(signal) {
+      const lost = await leaderOf(clients);
       const at = Date.now();
-      children[leader]?.kill('SIGKILL');
-      const other = clients[(leader + 1) % NAMES.length] ?? fail();
+      children[lost]?.kill(signal);
+      const other = clients[(lost + 1) % NAMES.length] ?? fail();
       // What is asked while nobody leads is kept for seconds, so the question is repeated: the first answer counts.
-      return new Promise((resolve) => {
+      const tookMs = await new Promise<number>((resolve) => {
         const repeat = setInterval(() => {
           put(other, 'after').then(
             () => {
@@ -55,6 +56,8 @@ export async function startEtcd(folder: string, electionMs: number): Promise<Dec
           );
         }, REPEAT_MS);
       });
+      children[lost]?.kill('SIGCONT');
+      return tookMs;
     },
     async stop() {
       for (const client of clients) client.destroy();

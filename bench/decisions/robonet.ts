@@ -1,6 +1,8 @@
-/** Three voters, each in a process of its own. */
+/** Three voters, each in a process of its own, with the engine set as in the agent. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
+import { LONG_RUN_FLAGS } from '#agent/runtime/engine-settings.ts';
+import { ENGINE_FLAGS } from '#scripts/executable/engine-flags.ts';
 import type { Deciders } from './deciders.ts';
 import type { Order } from './voter.ts';
 
@@ -28,10 +30,15 @@ export async function startRobonet(folder: string): Promise<Deciders> {
   return {
     pids: voters.flatMap(({ child }) => child.pid ?? []),
     load: async (inFlight, ms) => Number(await told(one, { do: 'load', inFlight, ms })),
-    async killLeader() {
+    async loseLeader(signal) {
+      const name = await told(one, { do: 'leader' });
+      const lost = voters.find((_, at) => NAMES[at] === name);
+      if (lost === undefined) throw new Error('nobody leads');
       const at = Date.now();
-      one.child.kill('SIGKILL');
-      return Number(await told(others[0] ?? one, { do: 'decide-soon' })) - at;
+      lost.child.kill(signal);
+      const decidedAt = Number(await told(voters.find((voter) => voter !== lost) ?? one, { do: 'decide-soon' }));
+      lost.child.kill('SIGCONT');
+      return decidedAt - at;
     },
     stop: async () => {
       for (const { child } of voters) child.kill('SIGKILL');
@@ -41,7 +48,8 @@ export async function startRobonet(folder: string): Promise<Deciders> {
 }
 
 async function start(name: string, stateDirectory: string): Promise<Voter> {
-  const child = fork(join(import.meta.dirname, 'voter.ts'), [name, stateDirectory], { stdio: ['ignore', 'ignore', 'inherit', 'ipc'] });
+  const execArgv = [...process.execArgv, ...ENGINE_FLAGS, ...LONG_RUN_FLAGS];
+  const child = fork(join(import.meta.dirname, 'voter.ts'), [name, stateDirectory], { execArgv, stdio: ['ignore', 'ignore', 'inherit', 'ipc'] });
   return { child, port: Number(await answerOf(child)) };
 }
 

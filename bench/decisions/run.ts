@@ -17,6 +17,8 @@ export interface DecisionRow {
   readonly loads: readonly { readonly inFlight: number; readonly perSecond: number; readonly cpuUsEach: number }[];
   /** From the death of the leader to the next decision. */
   readonly failoverMs: number;
+  /** The same where it is frozen, and its connections stay. */
+  readonly frozenMs: number;
   /** Of one idle voter. */
   readonly idleCpuPercent: number;
 }
@@ -30,7 +32,9 @@ export interface DecisionOptions {
 
 /** Servers run for months: their code is compiled, their caches are filled. */
 const WARM_MS = 6_000;
-const IDLE_MS = 10_000;
+const IDLE_MS = 5_000;
+/** For a leader that was frozen to become a follower. */
+const THAW_MS = 2_000;
 
 /** Needs etcd; state lies in dist/, which is no memory disk. */
 export async function runDecisions({ rounds, inFlight, measureMs, say }: DecisionOptions): Promise<readonly DecisionRow[]> {
@@ -62,7 +66,9 @@ async function measure(system: DecisionRow['system'], voters: Deciders, inFlight
   const before = processorMs(voters.pids);
   await new Promise((resolve) => setTimeout(resolve, IDLE_MS));
   const idleCpuPercent = ((processorMs(voters.pids) - before) / IDLE_MS / voters.pids.length) * 100;
-  return { system, loads, idleCpuPercent, failoverMs: await voters.killLeader() };
+  const frozenMs = await voters.loseLeader('SIGSTOP');
+  await new Promise((resolve) => setTimeout(resolve, THAW_MS));
+  return { system, loads, idleCpuPercent, frozenMs, failoverMs: await voters.loseLeader('SIGKILL') };
 }
 
 function middle(rows: readonly DecisionRow[]): DecisionRow {
@@ -73,5 +79,11 @@ function middle(rows: readonly DecisionRow[]): DecisionRow {
     perSecond: median(rows.map((row) => row.loads[at]?.perSecond ?? Number.NaN)),
     cpuUsEach: median(rows.map((row) => row.loads[at]?.cpuUsEach ?? Number.NaN)),
   }));
-  return { ...first, loads, failoverMs: median(rows.map((row) => row.failoverMs)), idleCpuPercent: median(rows.map((row) => row.idleCpuPercent)) };
+  return {
+    ...first,
+    loads,
+    frozenMs: median(rows.map((row) => row.frozenMs)),
+    failoverMs: median(rows.map((row) => row.failoverMs)),
+    idleCpuPercent: median(rows.map((row) => row.idleCpuPercent)),
+  };
 }

@@ -11,7 +11,7 @@ export type Order =
   | { readonly do: 'found' }
   | { readonly do: 'join'; readonly token: string; readonly port: number }
   | { readonly do: 'vote'; readonly name: string }
-  | { readonly do: 'voters' }
+  | { readonly do: 'voters' | 'leader' }
   | { readonly do: 'load'; readonly inFlight: number; readonly ms: number }
   | { readonly do: 'decide-soon' };
 
@@ -24,20 +24,26 @@ await node.start();
 const invite = async (): Promise<{ readonly token: string; readonly id: string }> =>
   node.invite({ role: 'member', uses: 1, expiresInMs: 600_000, label: null }).then(({ token, tokenId }) => ({ token, id: tokenId }));
 
+/** Only what was answered as decided counts. */
 async function load(voter: MeshNode, inFlight: number, ms: number): Promise<number> {
-  const before = voter.status().mesh?.commitIndex ?? 0;
+  // As many may be open as are in flight at most.
+  for (const { tokenId, standing } of await voter.invitations()) if (standing === 'open') await voter.revokeInvitation(tokenId);
+  let done = 0;
   const since = performance.now();
   const worker = async (): Promise<void> => {
     while (performance.now() - since < ms) {
       try {
-        await voter.revokeInvitation((await invite()).id);
+        const { id } = await invite();
+        done += 1;
+        await voter.revokeInvitation(id);
+        done += 1;
       } catch {
-        await new Promise((resolve) => setTimeout(resolve, 5)); // another one was elected; what was decided counts
+        await new Promise((resolve) => setTimeout(resolve, 5)); // another one was elected
       }
     }
   };
   await Promise.all(Array.from({ length: inFlight }, worker));
-  return (((voter.status().mesh?.commitIndex ?? 0) - before) * 1_000) / (performance.now() - since);
+  return (done * 1_000) / (performance.now() - since);
 }
 
 /** Asks until it is decided; when that was. */
@@ -65,6 +71,8 @@ async function carryOut(order: Order): Promise<string | number> {
       return 0;
     case 'voters':
       return node.status().mesh?.voters ?? 0;
+    case 'leader':
+      return node.status().mesh?.leader ?? '';
     case 'load':
       return load(node, order.inFlight, order.ms);
     case 'decide-soon':
