@@ -29,7 +29,7 @@ const { values, positionals } = parseArgs({
     hosts: { type: 'string', default: '1,5,10' },
     agents: { type: 'string', default: '5,30' },
     nodes: { type: 'string', default: '50' },
-    'idle-seconds': { type: 'string', default: '60' },
+    'idle-seconds': { type: 'string' },
   },
 });
 const unknown = positionals.filter((name) => !SUITES.some((suite) => suite === name));
@@ -60,7 +60,8 @@ for (const suite of wanted) {
     results[suite] = { rows, dispatch, scatter };
     print(workTable(rows) + dispatchTable(dispatch) + scatterTable(scatter));
   } else if (suite === 'membership') {
-    const rows = await runMembership({ agents: values.agents.split(',').map(Number), rounds: Number(values.rounds), say });
+    const idleSeconds = Number(values['idle-seconds'] ?? 30);
+    const rows = await runMembership({ agents: values.agents.split(',').map(Number), rounds: Number(values.rounds), idleSeconds, say });
     results[suite] = rows;
     print(membershipTable(rows));
   } else if (suite === 'decisions') {
@@ -77,7 +78,7 @@ for (const suite of wanted) {
       arm64: 'dist/robonet-linux-arm64',
       node: process.execPath,
       starts: 15,
-      idleSeconds: Number(values['idle-seconds']),
+      idleSeconds: Number(values['idle-seconds'] ?? 60),
       say,
     });
     results[suite] = rows;

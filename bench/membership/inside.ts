@@ -1,5 +1,5 @@
 /**
- * One row of the membership benchmark, run inside the lab's namespace: `inside.ts robonet|serf AGENTS ROUNDS`. Both are asked
+ * One row of the membership benchmark, run inside the lab's namespace: `inside.ts robonet|serf AGENTS ROUNDS IDLE-SECONDS`. Both are asked
  * the same, on the same wire; prints a JSON document as its last line.
  */
 import { LAB_DIRECTORY } from '#test/lan/lab/outer-namespace.ts';
@@ -10,10 +10,10 @@ import { makeSwitch, plug, type Port, replug, sentBy, unplug } from './lan.ts';
 import { robonetCluster } from './robonet.ts';
 import { serfCluster } from './serf.ts';
 
-const IDLE_MS = 30_000;
 const CALM_MS = 5_000;
 
-const [, , system, count, rounds] = process.argv;
+const [, , system, count, rounds, idleSeconds] = process.argv;
+const IDLE_MS = 1_000 * Number(idleSeconds);
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 const say = (text: string): void => void process.stderr.write(`${system ?? ''} ${count ?? ''}: ${text}\n`);
 

@@ -22,16 +22,18 @@ export interface MembershipRow {
 export interface MembershipOptions {
   readonly agents: readonly number[];
   readonly rounds: number;
+  /** For how long idle agents are watched. */
+  readonly idleSeconds: number;
   readonly say: (line: string) => void;
 }
 
 /** Needs root, Serf, and the x64 executable in dist/. */
-export async function runMembership({ agents, rounds, say }: MembershipOptions): Promise<readonly MembershipRow[]> {
+export async function runMembership({ agents, rounds, idleSeconds, say }: MembershipOptions): Promise<readonly MembershipRow[]> {
   const rows: MembershipRow[] = [];
   for (const count of agents)
     for (const system of ['serf', 'robonet'] as const) {
       say(`membership: ${system}, ${String(count)} agents`);
-      rows.push((await measuredInLab('bench/membership/inside.ts', system, String(count), String(rounds))) as MembershipRow);
+      rows.push((await measuredInLab('bench/membership/inside.ts', system, String(count), String(rounds), String(idleSeconds))) as MembershipRow);
     }
   return rows;
 }
