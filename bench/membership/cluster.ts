@@ -13,6 +13,8 @@ export interface Cluster {
   start(port: Port): Promise<void>;
   /** It becomes a member of the cluster of the first one. */
   join(port: Port): Promise<void>;
+  /** Wait for what its join goes on to do, where there is something. */
+  settle?(port: Port): Promise<void>;
   /** SIGKILL. */
   kill(port: Port): Promise<void>;
   /** The process again, with what it has on disk; it comes back by itself or is told to. */

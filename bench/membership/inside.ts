@@ -27,7 +27,11 @@ if (first === undefined || newcomer === undefined) throw new Error('at least two
 for (const port of ports) await cluster.start(port);
 await cluster.watch(true);
 say('all run');
-for (const port of others.slice(0, -1)) await cluster.join(port);
+// One after the other: all agents share this machine's cores, and handshakes that pile up run out of time and are made again.
+for (const port of others.slice(0, -1)) {
+  await cluster.join(port);
+  await cluster.settle?.(port);
+}
 await pause(CALM_MS);
 const joinedAt = Date.now();
 const joining = cluster.join(newcomer);

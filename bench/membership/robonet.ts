@@ -75,6 +75,13 @@ export function robonetCluster(folder: string): Cluster & { clientOf(port: Port)
       const { token } = await agentOf(first).client.call('invite', { role: 'member', uses: 1, expiresInMs: 600_000, label: null });
       await agentOf(port).client.call('join', { mode: 'token', token, peers: [first.address] }, { timeoutMs: 60_000 });
     },
+    async settle(port) {
+      const since = Date.now();
+      while ((await agentOf(port).client.call('status', {})).nodes.some(({ self, link }) => !self && link !== 'open')) {
+        if (Date.now() - since > START_MS_MAX) throw new Error(`${port.name} is not linked with all the others`);
+        await new Promise((later) => setTimeout(later, 100));
+      }
+    },
     async kill(port) {
       const agent = agentOf(port);
       agent.following.abort();
