@@ -20,6 +20,8 @@ export const SWIM_LIMITS = {
   relaysMax: 64,
   /** Who heard a member directly so recently takes no other's word that it is gone. */
   heardMs: 3 * SECOND,
+  /** Who was cut off accuses nobody for so long after the first word that it hears again: links take their time to come back. */
+  returnMs: 10 * SECOND,
   /** A suspicion with all confirmations lasts so long per doubling of the mesh. */
   suspicionMsPerDoubling: 250,
   /** … and never shorter than so: the member must have time to contradict. */

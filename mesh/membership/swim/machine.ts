@@ -7,6 +7,7 @@ import type { Rng } from '#core/random/random.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import type { Directory } from './directory.ts';
 import { LocalHealth } from './health.ts';
+import { Isolation } from './isolation.ts';
 import { Judge, type MemberChange } from './judge.ts';
 import { SWIM_LIMITS as LIMITS } from './limits.ts';
 import type { SwimMessage, Update } from './messages.ts';
@@ -61,6 +62,7 @@ export class Swim {
   readonly #rng: Rng;
   readonly #table: MemberTable;
   readonly #health = new LocalHealth();
+  readonly #isolation: Isolation;
   readonly #judge: Judge;
   readonly #prober: Prober;
   readonly #relays = new Relays();
@@ -81,6 +83,7 @@ export class Swim {
     this.#rng = options.rng.fork('links');
     this.#directory = options.directory;
     this.#table = new MemberTable(options.directory, options.assumed ?? UNHEARD);
+    this.#isolation = new Isolation(now);
     this.#judge = new Judge(options.self, options.incarnation, this.#table, this.#health);
     this.#judge.members = options.directory.size;
     this.#prober = new Prober(options.rng.fork('probe'), now);
@@ -186,7 +189,7 @@ export class Swim {
   /** Verdicts become news, changes and further questions. */
   #settle(now: Millis): void {
     const { changes, unstable, news, lookInto } = this.#judge.take();
-    for (const update of news) this.#news.add(update, null);
+    for (const update of news) if (update.kind !== 'accuse' || !this.#isolation.holds(now)) this.#news.add(update, null);
     for (const id of lookInto) if (this.#watches(id) && this.#table.peek(id).own === 'nothing') this.#prober.begin(id, now, true);
     for (const change of changes) if (!this.#isHere(change.id)) this.#prober.drop(change.id);
     this.#out.changes.push(...changes);
@@ -200,7 +203,7 @@ export class Swim {
     if ('updates' in message) for (const update of message.updates) this.#onUpdate(update, from, now);
     switch (message.kind) {
       case 'probe':
-        return this.#say(from, { kind: 'ack', number: message.number, updates: this.#against(from) });
+        return this.#say(from, { kind: 'ack', number: message.number, updates: this.#against(from, now) });
       case 'ack': {
         if (this.#prober.answered(message.number, from) !== undefined) this.#health.good();
         return;
@@ -213,7 +216,7 @@ export class Swim {
         return;
       case 'digest': {
         const rows = this.#sync.answer(message, this.#directory, now);
-        if (rows !== undefined) this.#out.send.push({ to: from, message: rows });
+        if (rows !== undefined) this.#tellRows(from, rows, now);
         return;
       }
       case 'rows': {
@@ -224,7 +227,7 @@ export class Swim {
         }
         if (message.answer) {
           const buckets = message.buckets.slice(0, LIMITS.syncBucketsPerTime);
-          this.#out.send.push({ to: from, message: { kind: 'rows', buckets, rows: this.#sync.rowsOf(buckets, this.#directory), answer: false } });
+          this.#tellRows(from, { kind: 'rows', buckets, rows: this.#sync.rowsOf(buckets, this.#directory), answer: false }, now);
         }
         // Where nothing was to be learnt the two may know different members, and only the log can mend that.
         if (learnt) this.#sync.found(from, now);
@@ -245,16 +248,18 @@ export class Swim {
 
   #onHeard(from: string, now: Millis): void {
     if (!this.#directory.has(from)) return;
+    this.#isolation.heard(now);
     if (this.#prober.heard(from)) this.#health.good();
     for (const { asker, number } of this.#relays.answered(from, undefined)) this.#say(asker, { kind: 'ack', number, updates: [] });
     this.#judge.heard(from, now);
+    if (this.#isolation.holds(now) && this.#view.every((id) => this.#table.state(id) === 'up')) this.#isolation.end();
   }
 
   #onLinked(id: string, incarnation: number, now: Millis): void {
     if (!this.#directory.has(id)) return;
     this.#links.add(id);
     this.#endedAt.delete(id);
-    const against = this.#against(id);
+    const against = this.#against(id, now);
     if (this.#prober.heard(id)) this.#health.good();
     this.#judge.linked(id, incarnation, now);
     for (const number of this.#relays.numbersFor(id)) this.#say(id, { kind: 'probe', number, updates: [] });
@@ -298,7 +303,7 @@ export class Swim {
 
   #probe({ target, number, indirect }: ProbeStep, now: Millis): void {
     const linked = this.#links.has(target);
-    if (linked) this.#say(target, { kind: 'probe', number, updates: this.#against(target) });
+    if (linked) this.#say(target, { kind: 'probe', number, updates: this.#against(target, now) });
     else this.#out.dial.push(target);
     if (linked && !indirect) return;
     const able = shuffled([...this.#links], this.#rng).filter((id) => id !== target && this.#table.state(id) === 'up');
@@ -318,7 +323,10 @@ export class Swim {
     if (!refused && ended !== undefined && now - ended.at < LIMITS.heardMs && (ended.inOrder || isSlow || witnesses.length === 0))
       return this.#prober.begin(target, now);
     // A single helper that says "nor me" shows that we are not the problem; when all are silent, it may be us.
-    if (wasIndirect && witnesses.length === 0) this.#health.bad();
+    if (wasIndirect && witnesses.length === 0) {
+      this.#health.bad();
+      if (!refused) this.#isolation.unanswered(now);
+    }
     // "Nor me" after a moment of silence is no judgement; after a refused connection it is.
     this.#judge.failed(target, refused ? 'refused' : 'silent', refused ? witnesses : [], now);
     if (refused) return;
@@ -335,14 +343,14 @@ export class Swim {
     if (target === this.#self || !this.#directory.has(target)) return;
     const own = this.#relays.add(asker, number, target, now, this.#health.multiplier);
     if (own === undefined) return;
-    if (this.#links.has(target)) this.#say(target, { kind: 'probe', number: own, updates: this.#against(target) });
+    if (this.#links.has(target)) this.#say(target, { kind: 'probe', number: own, updates: this.#against(target, now) });
     else this.#out.dial.push(target);
   }
 
   /** What this member has to contradict: it is told whenever we meet. */
-  #against(id: string): readonly Update[] {
+  #against(id: string, now: Millis): readonly Update[] {
     const { state, version, accusers } = this.#table.peek(id);
-    const held = state !== 'up' || accusers.length > 0;
+    const held = (state !== 'up' || accusers.length > 0) && !this.#isolation.holds(now);
     return held && version.incarnation > 0 ? [{ kind: 'accuse', id, version, by: accusers[0] ?? this.#self }] : [];
   }
 
@@ -352,6 +360,11 @@ export class Swim {
     const news = this.#news.take(to, this.#repeatsMax);
     const updates = [...message.updates, ...news].slice(0, LIMITS.newsPerMessageMax);
     this.#out.send.push({ to, message: { ...message, updates } });
+  }
+
+  #tellRows(to: string, message: Extract<SwimMessage, { kind: 'rows' }>, now: Millis): void {
+    const rows = this.#isolation.holds(now) ? message.rows.filter(({ state }) => state !== 'down') : message.rows;
+    this.#out.send.push({ to, message: { ...message, rows } });
   }
 
   #tellNews(now: Millis): void {

@@ -108,3 +108,20 @@ it('MESH-06, M-22: after a split of five into three and two everybody is linked 
     expect(accounts[3]).toMatchObject({ decided: { count: 0 }, refused: { count: 1, newest: [{ what: 'invite' }] }, voters: { reached: 0 } });
   }
 });
+
+it('M-25: a cable that is pulled again and again makes nobody else unstable', () => {
+  const { world, machines } = mesh('loose cable', 6);
+  const [loose, ...others] = machines.toReversed();
+  for (const { events } of others) events.length = 0;
+  for (let round = 0; round < 4; round += 1) {
+    for (const other of others) {
+      world.network.block(other, loose!);
+      world.network.block(loose!, other);
+    }
+    world.run(7_000);
+    world.network.heal();
+    world.run(8_000);
+    expect(others.map((other) => seen(loose!, other))).toEqual(others.map((other) => seen(other, loose!)));
+  }
+  expect(othersTold(others, loose!, 0)).toEqual([]);
+});
