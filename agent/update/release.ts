@@ -13,6 +13,7 @@ import { promisify } from 'node:util';
 import { createGunzip } from 'node:zlib';
 import * as z from 'zod';
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
+import { ELF_HEAD_BYTES, processorOf } from '#core/bytes/elf.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { readPublicKeys, readSignature, SIGNED_HASH, signatureFault } from '#core/node/minisign.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
@@ -35,13 +36,6 @@ export interface Release {
 }
 
 const versionSchema = z.looseObject({ type: z.literal('version'), version: z.string().max(64), build: z.string().max(64), packaged: z.literal(true) });
-/** Machines in the head of an ELF file, by the names that Node gives them. */
-const MACHINES: ReadonlyMap<number, string> = new Map([
-  [62, 'x64'],
-  [183, 'arm64'],
-  [3, '32-bit x86'],
-  [40, '32-bit ARM'],
-]);
 
 /** Who vouches for a release. */
 export interface Vouched {
@@ -135,9 +129,8 @@ async function isGzip(file: string): Promise<boolean> {
 }
 
 async function checkMachine(file: string, executable: string): Promise<void> {
-  const head = await firstBytes(executable, 20);
-  if (head.readUInt32BE(0) !== 0x7f454c46) throw new Fault('RN-AGENT-024', `${file} is no executable for Linux`);
-  const machine = MACHINES.get(head.readUInt16LE(18)) ?? 'another processor';
+  const machine = processorOf(await firstBytes(executable, ELF_HEAD_BYTES));
+  if (machine === undefined) throw new Fault('RN-AGENT-024', `${file} is no executable for Linux`);
   if (machine !== process.arch) throw new Fault('RN-AGENT-024', `${file} is for ${machine}, and this machine is ${process.arch}`);
 }
 

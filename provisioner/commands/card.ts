@@ -11,7 +11,7 @@ import type { OptionSpec, VerbContext } from '#core/node/command-line/verb.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
 import { DAY } from '#core/time/time.ts';
 import { findAgentImages } from '#provisioner/agents/agent-images.ts';
-import { openImage } from '#provisioner/image/open-image.ts';
+import { expectImage, openImage } from '#provisioner/image/open-image.ts';
 import { imageKindOf, machineOf, personalise } from '#provisioner/image/personalise.ts';
 import { useTool } from '#provisioner/image/tools.ts';
 import type { Seed } from '#provisioner/seed/seed.ts';
@@ -67,6 +67,8 @@ export async function makeCards(invocation: Invocation, context: VerbContext): P
     sayWould(context, ...would);
     return EXIT.ok;
   }
+  // A slip of the person is no news for the mesh.
+  await expectImage(image);
   await mkdir(folder, { recursive: true });
   const work = await mkdtemp(join(folder, '.card-'));
   const kept: Session[] = [];

@@ -5,6 +5,7 @@
 import { mkdtemp, open, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { ELF_HEAD_BYTES, processorOf } from '#core/bytes/elf.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { executablePath } from '#provisioner/plan/paths.ts';
 import { unitText } from '#provisioner/plan/unit.ts';
@@ -28,15 +29,12 @@ export interface AssembleOptions {
 /** Where the agent's own unit goes. */
 const UNIT_PATH = '/etc/systemd/system/robonet.service';
 
-/** Machines in the head of an ELF file. */
-const MACHINES = { amd64: 62, arm64: 183 } as const;
-
 /** A fault where this executable would not run on the recipe's boards, which could not say why. */
 export async function expectAgentFor({ id, architecture }: Recipe, agent: string): Promise<void> {
   const file = await open(agent);
   try {
-    const machine = (await file.read(Buffer.alloc(20), 0, 20, 0)).buffer.readUInt16LE(18);
-    const found = Object.entries(MACHINES).find(([, number]) => number === machine)?.[0] ?? 'another processor';
+    const processor = processorOf((await file.read(Buffer.alloc(ELF_HEAD_BYTES))).buffer) ?? 'another system';
+    const found = processor === 'x64' ? 'amd64' : processor;
     if (found !== architecture) throw new Fault('RN-PROV-026', `the agent is for ${found}, and the image ${id} is for ${architecture}`);
   } finally {
     await file.close();

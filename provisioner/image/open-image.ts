@@ -12,10 +12,15 @@ const UNPACKERS: readonly (readonly [ending: string, tool: string])[] = [
   ['.gz', 'gzip'],
 ];
 
-/** Copy or unpack the image to `disk`, after comparing it with the checksum beside it. */
-export async function openImage(image: string, disk: string, signal: AbortSignal): Promise<void> {
+/** A fault where there is no such file. */
+export async function expectImage(image: string): Promise<void> {
   if (!existsSync(image) || !(await stat(image)).isFile())
     throw new Fault('RN-PROV-073', `there is no image ${image}`, { next: '`provision image raspberry-pi` builds one.' });
+}
+
+/** Copy or unpack the image to `disk`, after comparing it with the checksum beside it. */
+export async function openImage(image: string, disk: string, signal: AbortSignal): Promise<void> {
+  await expectImage(image);
   const told = existsSync(`${image}.sha256`) ? (await readFile(`${image}.sha256`, 'utf8')).trim().split(/\s+/)[0] : undefined;
   if (told !== undefined && told !== (await sha256Of(image)))
     throw new Fault('RN-PROV-073', `${basename(image)} is not what ${basename(image)}.sha256 says: it was cut, damaged or changed`);

@@ -99,6 +99,8 @@ test('an image that is cut or altered is told to its writer and to the mesh', as
   await serverHears(/for porch: the image was cut/);
   expect((await write(reader, 'porch', 'altered.img')).stderr).toContain('cut, damaged or changed');
   await serverHears(/for porch: altered.img is not what/);
+  expect((await write(reader, 'porch', 'typo.img')).stderr).toContain('there is no image');
+  expect((await textsAt('laptop', 'CARD_FAILED')).join(), 'a mistyped name is not').not.toContain('typo.img');
 });
 
 test('a member cannot fill the events of others with reports', async () => {

@@ -1,0 +1,18 @@
+/** What the head of an executable for Linux says (System V ABI, "ELF Header"). */
+
+/** So many bytes of its beginning are needed. */
+export const ELF_HEAD_BYTES = 20;
+
+const MACHINES: ReadonlyMap<number, string> = new Map([
+  [62, 'x64'],
+  [183, 'arm64'],
+  [3, '32-bit x86'],
+  [40, '32-bit ARM'],
+]);
+
+/** The processor that it is for, by Node's name where the agent runs on it, else in words; undefined for what is no such executable. */
+export function processorOf(head: Uint8Array): string | undefined {
+  const view = new DataView(head.buffer, head.byteOffset, head.byteLength);
+  if (head.length < ELF_HEAD_BYTES || view.getUint32(0) !== 0x7f454c46) return undefined;
+  return MACHINES.get(view.getUint16(18, true)) ?? 'another processor';
+}
