@@ -10,7 +10,7 @@ import { agent, dist, run, startAgent } from '#test/bin/executables.ts';
 
 const goals = { executableBytesMax: 110e6, startFactorMax: 5, commandFactorMax: 4, residentKibMax: 70 * 1024, unsharedKibMax: 30 * 1024, idleCpuPercentMax: 1 };
 /** The goal is 200 ms to the first log line where bare Node starts in 34 ms: 5.9 times. These factors are below it. */
-const startRuns = 9;
+const startRuns = 45;
 /** Ten seconds after its start the agent gives back what only the start needed (agent/runtime/heap-care.ts), and V8 tidies up after that for eight more. */
 const settleMs = 22_000;
 const idleMs = 5000;
