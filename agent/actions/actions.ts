@@ -35,7 +35,6 @@ export interface ActionsOptions {
   readonly machine?: Machine;
 }
 
-/** See the header. */
 export class Actions {
   readonly #performers: Readonly<Record<ActionName, Performer>>;
 

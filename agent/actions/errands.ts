@@ -5,7 +5,6 @@ import type { Orderable } from './orderable.ts';
 const PATH_HERE = /^[\w./][\w./+@=-]{0,299}$/;
 const PATH_THERE = /^(?=.{2,300}$)(\/[\w.+@=-]+)+$/;
 
-/** See the header. */
 export const ERRANDS = [
   {
     name: 'run-script',

@@ -11,7 +11,6 @@ export interface Ran {
   readonly text: string;
 }
 
-/** See the header. */
 export interface Machine {
   readonly hasSystemd: boolean;
   readonly boot: string;

@@ -50,7 +50,6 @@ export interface ActAnswer {
 
 type Mesh = Pick<MeshNode, 'status' | 'request' | 'act' | 'policy'>;
 
-/** See the header. */
 export async function order(mesh: Mesh, actions: Actions, { action: typed, words, needs, on, reason, dryRun }: ActRequest): Promise<ActAnswer> {
   const action = actionOf(typed) ?? unknownAction(typed);
   const fault = wordsFault(action, words);

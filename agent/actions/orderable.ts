@@ -1,7 +1,6 @@
 /** The declaration of a verb that has machines do something: what it takes, gives, needs and risks, and how people say it. Pure. */
 import { type OperationName, operationOf, type Risk } from '#mesh/approvals/catalogue.ts';
 
-/** See the header. */
 export interface Orderable {
   readonly name: string;
   /** What the mesh approves; it has the class of risk. Null for what takes no more rights than everybody on that machine has. */

@@ -9,7 +9,6 @@ export interface Action extends Orderable {
   readonly isPart?: true;
 }
 
-/** See the header. */
 export const ACTIONS = [
   {
     name: 'reboot',

@@ -11,7 +11,6 @@ const POLL_MS = SECOND / 2;
 /** The agent would end over its own turn. */
 const OWN = 'robonet.service';
 
-/** See the header. */
 export function restartService(machine: Machine): Performer {
   return machine.hasSystemd ? bySystemd(machine) : byScript(machine);
 }

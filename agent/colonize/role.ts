@@ -3,7 +3,6 @@ import { existsSync } from 'node:fs';
 import type { EventRecord } from '#mesh/swarm/views.ts';
 import { COLONIZE } from './skill.ts';
 
-/** See the header. */
 export class ColonizeRole {
   readonly #folder: string;
   #isOn: boolean;

@@ -2,7 +2,6 @@
 import type { Finding } from '#agent/doctor/report.ts';
 import type { Confinement } from '#agent/tasks/walls/this-machine.ts';
 
-/** See the header. */
 export function commandsFinding(here: Confinement): Finding {
   const finding = (text: string, next: string | null = null): Finding => ({
     check: 'commands',

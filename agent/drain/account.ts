@@ -23,7 +23,6 @@ export const accountSchema = z.strictObject({
   more: z.int().min(0),
 });
 
-/** See the header. */
 export type DrainAccount = z.infer<typeof accountSchema>;
 /** A task that runs there, or whose result is nowhere else. */
 export type HeldTask = z.infer<typeof heldTask>;

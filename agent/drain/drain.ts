@@ -26,7 +26,6 @@ export interface DrainParts {
   readonly log: Log;
 }
 
-/** See the header. */
 export class Drain {
   readonly #parts: DrainParts;
   #stage: DrainStage = 'tasks';

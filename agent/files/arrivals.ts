@@ -17,7 +17,6 @@ export interface Piece {
   readonly data: Uint8Array;
 }
 
-/** See the header. */
 export class Arrivals {
   readonly #folder: string;
 

@@ -44,7 +44,6 @@ export type FileVerb = keyof typeof MESSAGES;
 type QuestionOf<Verb extends FileVerb> = z.infer<(typeof MESSAGES)[Verb]['question']>;
 type AnswerOf<Verb extends FileVerb> = z.infer<(typeof MESSAGES)[Verb]['answer']>;
 
-/** See the header. */
 export class Transfers {
   readonly #mesh: Pick<MeshNode, 'status' | 'request'>;
   readonly #arrivals: Arrivals;

@@ -1,7 +1,6 @@
 /** What takes a while is found out once for all who ask meanwhile, and for as long afterwards as it took: who asks without end keeps this machine busy half of the time at most. */
 import { QUESTION_LIMITS as LIMITS } from './limits.ts';
 
-/** See the header. */
 export class Fresh<Value> {
   /** What is being found out, or was just now. */
   readonly #known = new Map<string, Promise<Value>>();

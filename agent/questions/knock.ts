@@ -8,7 +8,7 @@ import { QUESTION_LIMITS as LIMITS } from './limits.ts';
 const SSH = 'SSH-';
 const GREETING = 'SSH-2.0-robonet_knocks\r\n';
 
-/** See the header; comes when nothing is open any more. */
+/** Comes when nothing is open any more. */
 export function answersAt(host: string, port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host, port });

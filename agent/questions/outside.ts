@@ -37,7 +37,6 @@ export interface Seen {
   readonly open: readonly number[];
 }
 
-/** See the header. */
 export class Outside {
   readonly #mesh: Pick<MeshNode, 'status' | 'request' | 'linkedHost'>;
   readonly #places = new Places(LIMITS.knocksMax);

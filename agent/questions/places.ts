@@ -1,6 +1,5 @@
 /** So many at one time, the others in their order. */
 
-/** See the header. */
 export class Places {
   #free: number;
   readonly #waiting: (() => void)[] = [];

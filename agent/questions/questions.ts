@@ -52,7 +52,6 @@ export type Outcome =
 /** What questions need of the mesh. */
 export type AskedMesh = Pick<MeshNode, 'status' | 'ping' | 'request' | 'linkedHost'>;
 
-/** See the header. */
 export class Questions {
   readonly #mesh: AskedMesh;
   readonly #facts: FactsRoot;

@@ -4,7 +4,6 @@ import { USAGE_QUESTIONS } from './declarations/usage.ts';
 import { WATCH_QUESTIONS } from './declarations/watch.ts';
 import type { Question } from './question.ts';
 
-/** See the header. */
 export const QUESTIONS = [...MACHINE_QUESTIONS, ...USAGE_QUESTIONS, ...WATCH_QUESTIONS] as const;
 
 /** The name of a question. */

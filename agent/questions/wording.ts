@@ -9,7 +9,6 @@ const VALUES = [
   /\b(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun|Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)\b(?=[ ,]+(?:[A-Z][a-z]{2} +)?#)/g,
 ];
 
-/** See the header. */
 export function wordingOf(text: string): string {
   return VALUES.reduce((rest, value) => rest.replace(value, '#'), text).replace(/#(?:[\s:.,/+-]*#)+/g, '#');
 }

@@ -32,7 +32,6 @@ export interface DrainsOptions {
   readonly log: Log;
 }
 
-/** See the header. */
 export class Drains {
   readonly handlers: Pick<ApiHandlers, 'drain' | 'drain-view'>;
   readonly #options: DrainsOptions;

@@ -4,7 +4,6 @@
  */
 import { setFlagsFromString } from 'node:v8';
 
-/** See the header. */
 export const LONG_RUN_FLAGS: readonly string[] = [
   // When many large messages begin to come in, most of their objects outlive the first, small nursery. From then on the engine would make all like
   // them among the old ones, and collect those once a second for 30 ms, which every call under way waits for.

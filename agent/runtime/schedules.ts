@@ -19,7 +19,6 @@ export interface ScheduleKeeperOptions {
   readonly log: Log;
 }
 
-/** See the header. */
 export class ScheduleKeeper {
   readonly handlers: Pick<ApiHandlers, 'schedule-draft' | 'schedule-add' | 'schedules' | 'schedule' | 'schedule-run' | 'schedule-dismiss' | 'schedule-remove'>;
   readonly #options: ScheduleKeeperOptions;

@@ -37,7 +37,6 @@ export interface WorkOptions {
 /** The methods of the local API that are about tasks. */
 export type WorkHandlers = Pick<ApiHandlers, 'run' | 'run-all' | 'place-set' | 'ask' | 'task-read' | 'task-write' | 'task-cancel' | 'tasks'>;
 
-/** See the header. */
 export class Work {
   readonly handlers: WorkHandlers;
   readonly #options: WorkOptions;

@@ -11,7 +11,6 @@ import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import { type Draft, timingOf } from './schedule.ts';
 import { nextTime } from './timing.ts';
 
-/** See the header. */
 export function draftOf(steps: Graph, mesh: Pick<MeshNode, 'status' | 'policy'>, now: Millis): Draft {
   const status = mesh.status();
   const { needs = [], on = [] } = stepOf(steps, 'query') ?? {};

@@ -13,7 +13,6 @@ export type Due =
   /** An order whose time was missed by too much. */
   | { readonly kind: 'missed'; readonly at: Millis };
 
-/** See the header. */
 export function dueOf(timing: Timing, isOrder: boolean, served: Millis, now: Millis): Due {
   // A clock that was far ahead would keep everything waiting until it is that late again.
   const from = served - now > LIMITS.setBackMsMax ? now : served;

@@ -6,7 +6,6 @@ import { type Graph, type Step, stepOf } from '#agent/sentences/graph.ts';
 import { SCHEDULE_LIMITS as LIMITS } from './limits.ts';
 import type { RunEnd } from './schedule.ts';
 
-/** See the header. */
 export function judge(steps: Graph, gathered: Gathered): RunEnd {
   const { answered, found, anomalies, failed, silent } = concludeFrom(steps, gathered);
   const tell = stepOf(steps, 'tell');

@@ -33,7 +33,7 @@ export interface Found {
   readonly damage: string | null;
 }
 
-/** See the header. Throws the fault of a disk that does not keep it. */
+/** Throws the fault of a disk that does not keep it. */
 export class ScheduleFile {
   readonly #path: string;
   readonly #kept = new Map<string, Uint8Array>();

@@ -28,7 +28,6 @@ export interface SchedulesOptions {
   readonly log: Log;
 }
 
-/** See the header. */
 export class Schedules {
   readonly #options: SchedulesOptions;
   readonly #ways: Ways;

@@ -8,10 +8,8 @@ import { SCHEDULE_LIMITS as LIMITS } from './limits.ts';
 /** In the order of JavaScript's weeks. */
 export const WEEKDAYS = ['sunday', 'monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday'] as const;
 
-/** See the header. */
 export type Weekday = (typeof WEEKDAYS)[number];
 
-/** See the header. */
 export type Timing =
   | { readonly kind: 'interval'; readonly minutes: number }
   /** `at`: `HH:MM`. */

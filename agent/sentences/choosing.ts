@@ -2,7 +2,6 @@
 import type { Graph, Step } from './graph.ts';
 import type { Heard } from './hear.ts';
 
-/** See the header. */
 export function choosing({ needs, on, questions, conditions, rank }: Heard): Graph {
   const steps: Step[] = [{ kind: 'query', needs: [...needs].sort(), on: [...on].sort() }];
   if (questions.size > 0) steps.push({ kind: 'scatter', questions: [...questions] }, { kind: 'gather' });

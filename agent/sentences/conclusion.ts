@@ -16,7 +16,6 @@ export interface Absent {
   readonly why: string;
 }
 
-/** See the header. */
 export interface Conclusion {
   readonly answered: readonly { readonly question: string; readonly answers: readonly Answered[] }[];
   /** Nodes that fit; null where the graph does not ask which. */
@@ -27,7 +26,6 @@ export interface Conclusion {
   readonly silent: readonly Absent[];
 }
 
-/** See the header. */
 export function concludeFrom(graph: Graph, gathered: Gathered): Conclusion {
   const answered = [...gathered].map(([question, outcomes]) => ({ question, answers: outcomes.filter((outcome) => outcome.kind === 'answered') }));
   const absent = (kind: 'failed' | 'silent'): readonly Absent[] => [

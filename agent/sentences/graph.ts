@@ -15,7 +15,6 @@ export interface Condition {
   readonly value: number;
 }
 
-/** See the header. */
 export type Step =
   /** All that follows happens at these times. */
   | { readonly kind: 'schedule'; readonly timing: Timing }

@@ -78,7 +78,6 @@ const CHANGES: readonly (readonly [nearest: OperationName, words: string])[] = [
   ['policy-set', 'close set change rename move copy write edit approve deny allow configure create rotate promote migrate'],
 ];
 
-/** See the header. */
 export class Lexicon {
   readonly verbs: Verbs;
   readonly #meanings = new Map<string, Meaning>();

@@ -6,7 +6,7 @@ export interface Match {
   readonly rest: readonly string[];
 }
 
-/** See the header; the first way in which all words fit. */
+/** The first way in which all words fit. */
 export function matchForm(form: string, words: readonly string[], isName: (word: string) => boolean): Match | undefined {
   return match(form.split(' '), words, isName);
 }

@@ -5,7 +5,6 @@ import type { Millis } from '#core/time/time.ts';
 import { type Graph, stepOf } from './graph.ts';
 import { BUILT_IN, named } from './verbs.ts';
 
-/** See the header. */
 export interface Outlook {
   /** Before any condition is looked at. */
   readonly targets: readonly string[];

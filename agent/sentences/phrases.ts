@@ -8,7 +8,6 @@ export interface Phrase {
   readonly meaning: Meaning | undefined;
 }
 
-/** See the header. */
 export function phrasesOf(words: readonly string[], lexicon: Lexicon): readonly Phrase[] {
   const small = words.map((word) => word.toLowerCase());
   const phrases: Phrase[] = [];

@@ -7,7 +7,6 @@ import { meaningsOf, phrasesOf } from './phrases.ts';
 import { type Reading, unclear } from './reading.ts';
 import { wordFault } from './word-fault.ts';
 
-/** See the header. */
 export function readQuestion(words: readonly string[], lexicon: Lexicon): Reading {
   const phrases = phrasesOf(words, lexicon);
   const fault = wordFault(phrases, lexicon);

@@ -17,7 +17,6 @@ import { wordsOf } from './words.ts';
 /** Marks that are no words, and say something all the same ("< 4 cores", "!attic"), or were meant for a shell. */
 const SIGN = /[<>&|$`]|!(?=\w)|(?<=\s)\.(?=\d)/;
 
-/** See the header. */
 export function readSentence(sentence: string, lexicon: Lexicon): Reading {
   const words = wordsOf(sentence);
   if (words.length > LIMITS.wordsMax) return unclear(`these are ${String(words.length)} words; can you say it with ${String(LIMITS.wordsMax)}?`);

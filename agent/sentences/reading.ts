@@ -1,7 +1,6 @@
 /** What can come of a sentence. */
 import type { Graph } from './graph.ts';
 
-/** See the header. */
 export type Reading =
   | { readonly kind: 'graph'; readonly graph: Graph }
   | { readonly kind: 'unknown'; readonly word: string; readonly suggestion: string | null }

@@ -6,7 +6,6 @@ import type { Question } from '#agent/questions/question.ts';
 import { QUESTIONS } from '#agent/questions/registry.ts';
 import type { Risk } from '#mesh/approvals/catalogue.ts';
 
-/** See the header. */
 export interface Verbs {
   readonly questions: readonly Question[];
   readonly orders: readonly Orderable[];

@@ -43,7 +43,6 @@ interface Asker {
   readonly reject: (fault: Fault) => void;
 }
 
-/** See the header. */
 export class Dispatcher {
   readonly #parts: Parts;
   readonly #file: QueueFile;

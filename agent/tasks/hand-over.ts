@@ -6,7 +6,6 @@ import { mostTrusted, notAnswered, type Peers } from './peers.ts';
 import type { Shelf } from './shelf.ts';
 import { isOver, type TaskView } from './task.ts';
 
-/** See the header. */
 export class HandOver {
   readonly #peers: Peers;
   readonly #shelf: Shelf;

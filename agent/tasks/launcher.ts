@@ -17,7 +17,6 @@ interface Parts {
   readonly isDraining: () => boolean;
 }
 
-/** See the header. */
 export class Launcher {
   readonly #peers: Peers;
   readonly #runner: Runner;

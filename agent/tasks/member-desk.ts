@@ -26,7 +26,6 @@ interface Parts {
 
 type Handlers = { readonly [Verb in TaskVerb]: (question: QuestionOf<Verb>, from: string) => Promise<AnswerOf<Verb>> | AnswerOf<Verb> };
 
-/** See the header. */
 export class MemberDesk {
   readonly #parts: Parts;
   readonly #handlers: Handlers;

@@ -13,7 +13,6 @@ const LATELY_MS: Millis = 250;
 /** What tasks need of the mesh. */
 export type TaskMesh = Pick<MeshNode, 'status' | 'request' | 'record'>;
 
-/** See the header. */
 export class Peers {
   readonly mesh: TaskMesh;
   #seen: { readonly status: StatusView; readonly at: Millis } | null = null;

@@ -46,7 +46,6 @@ export function queuePath(folder: string): string {
   return `${folder}.queue`;
 }
 
-/** See the header. */
 export class QueueFile {
   readonly #path: string;
   readonly #log: Log;

@@ -19,7 +19,6 @@ interface Running {
   ending: { readonly state: TaskEnd; readonly reason: string } | null;
 }
 
-/** See the header. */
 export class Runner {
   readonly #findWall: () => Promise<Wall>;
   readonly #skills: Skills;

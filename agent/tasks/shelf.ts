@@ -17,7 +17,6 @@ import { Transcript } from './transcript.ts';
 const FILE = /^([0-9a-f]{16})\.task$/;
 const HEAD_BYTES_MAX = 128 * 1024;
 
-/** See the header. */
 export class Shelf {
   readonly #folder: string;
   readonly #log: Log;

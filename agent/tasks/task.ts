@@ -81,7 +81,7 @@ export function copyOf(view: TaskView, now: Millis): Task {
   return new Task({ ...view, state: view.state === 'waiting' ? 'waiting' : 'running', startedAt: Math.min(view.startedAt, now) });
 }
 
-/** See the header. Whoever waits for more output, or for the end, is woken by it. */
+/** Whoever waits for more output, or for the end, is woken by it. */
 export class Task {
   /** Settles when it is over. */
   readonly over: Promise<void>;

@@ -69,7 +69,6 @@ export interface TaskReading {
   readonly output: string;
 }
 
-/** See the header. */
 export class Tasks {
   readonly desk: MemberDesk;
   readonly handOver: HandOver;

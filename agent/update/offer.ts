@@ -21,7 +21,6 @@ export const offerSchema = z.strictObject({
   signature: z.string().max(SIGNATURE_BYTES_MAX),
 });
 
-/** See the header. */
 export type Offer = z.infer<typeof offerSchema>;
 
 /** One that a node has. */

@@ -22,7 +22,6 @@ const MESSAGES = {
 /** What nodes ask each other about releases. */
 export type ReleaseVerb = keyof typeof MESSAGES;
 
-/** See the header. */
 export class Passing {
   readonly #node: Pick<MeshNode, 'status' | 'request' | 'record'>;
   readonly #stateDirectory: string;

@@ -18,7 +18,6 @@ const PLACED_NAME = 'pushed';
 
 const pushedSchema = z.strictObject({ offer: offerSchema, expected: z.enum(['nothing', 'membership', 'peers']) });
 
-/** See the header. */
 export type Pushed = z.infer<typeof pushedSchema>;
 
 /** Have it put in place before the next start. */

@@ -17,7 +17,6 @@ const POLL_MS = 500;
 /** A machine that says that it goes off is gone within this. */
 const GONE_MS_MAX = 2 * MINUTE;
 
-/** See the header. */
 export async function actOnNodes(action: ActionName, invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const on = invocation.texts('on');
   const needs = invocation.texts('needs').join(',');

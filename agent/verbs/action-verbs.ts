@@ -17,7 +17,6 @@ const EXAMPLES: Readonly<Partial<Record<ActionName, NonNullable<VerbSpec['exampl
   ],
 };
 
-/** See the header. */
 export const actionVerbs: readonly VerbSpec[] = ACTIONS.filter((action: Action) => action.isPart !== true).map(({ name, summary, input, needs, done }) => ({
   name,
   summary,

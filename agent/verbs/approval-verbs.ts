@@ -20,7 +20,6 @@ function parseQuorum(text: string): Parsed<number | null> {
   return /^\d{1,3}$/.test(text) ? parsed(Number(text)) : problem(`'${text}' is neither a number of voters nor "default"`);
 }
 
-/** See the header. */
 export const approvalVerbs: readonly VerbSpec[] = [
   {
     name: 'requests',

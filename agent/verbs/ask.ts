@@ -16,7 +16,6 @@ import { SECOND } from '#core/time/time.ts';
 
 const SLACK_MS = 3 * SECOND;
 
-/** See the header. */
 export async function askNodes(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const { output, signal } = context;
   const name = invocation.argument(0) ?? '';

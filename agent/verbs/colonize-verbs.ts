@@ -2,7 +2,6 @@
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 
-/** See the header. */
 export const colonizeVerb: VerbSpec = {
   name: 'colonize',
   summary: 'which nodes take in new machines by themselves; let this one',

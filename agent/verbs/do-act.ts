@@ -27,7 +27,6 @@ export interface OrderedPlan {
   readonly found: readonly Found[] | null;
 }
 
-/** See the header. */
 export async function actBySentence(
   { client, sentence, id, steps, meant, gathered, found }: OrderedPlan,
   invocation: Invocation,

@@ -22,7 +22,6 @@ export interface ScheduledPlan {
   readonly steps: Graph;
 }
 
-/** See the header. */
 export async function keepSchedule({ client, sentence, id, steps }: ScheduledPlan, invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const { output, signal } = context;
   const draft = await client.call('schedule-draft', { steps }, { signal });

@@ -18,7 +18,6 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 
-/** See the header. */
 export async function doSentence(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const { output, signal } = context;
   const client = clientFor(invocation);

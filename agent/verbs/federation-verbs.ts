@@ -25,7 +25,6 @@ function parseDoor(text: string): Parsed<string> {
   return place.kind === 'problem' ? place : parsed(formatHostPort(place.value.host, place.value.port ?? BORDER_PORT_DEFAULT));
 }
 
-/** See the header. */
 export const federationVerb: VerbSpec = {
   name: 'federation',
   summary: 'other meshes: each is one peer, whatever is behind it',

@@ -3,7 +3,6 @@ import { agentSilent, machineFailed, machineOptions, notApproved } from '#agent/
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 
-/** See the header. */
 export const fileVerb: VerbSpec = {
   name: 'file',
   summary: 'fetch a file from a node, or put one on nodes',

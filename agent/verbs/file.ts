@@ -29,7 +29,6 @@ function placeOf(text = ''): { readonly node: string | null; readonly path: stri
   throw new Fault('RN-CLI-001', `'${text}' is not NODE:/WHOLE/PATH`);
 }
 
-/** See the header. */
 export async function getFile(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const { node, path } = placeOf(invocation.argument(0));
   if (node === null) throw new Fault('RN-CLI-001', 'from which node? Say NODE:/WHOLE/PATH');
@@ -103,7 +102,6 @@ async function fetchPieces(
   }
 }
 
-/** See the header. */
 export async function putFile(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const { node, path } = placeOf(invocation.argument(1));
   if (node !== null && invocation.flag('all')) throw new Fault('RN-CLI-001', `on ${node}, or on all nodes? Leave out the one or the other`);

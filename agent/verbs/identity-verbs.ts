@@ -6,7 +6,6 @@ import { dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command
 
 const nextKeyOption: OptionSpec = { flags: '--next-key <file>', text: 'file with the next key or an escrow file, - for standard input' };
 
-/** See the header. */
 export const identityVerb: VerbSpec = {
   name: 'identity',
   summary: "this node's own identity, its keys, and taking one back",

@@ -2,7 +2,6 @@
 import { BUILT_IN, signaturesOf } from '#agent/sentences/verbs.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 
-/** See the header. */
 export function listVerbs({ output }: VerbContext): undefined {
   const verbs = signaturesOf(BUILT_IN);
   output.document('verbs', { verbs });

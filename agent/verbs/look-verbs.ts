@@ -4,7 +4,6 @@ import { agentSilent, nodeArgument, parseCount, peerOption, refused } from '#age
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 
-/** See the header. */
 export const lookVerbs: readonly VerbSpec[] = [
   {
     name: 'status',

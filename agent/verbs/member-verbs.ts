@@ -5,7 +5,6 @@ import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
 import { ADMISSION_MODES, TIMINGS, TRUST_PROFILES } from '#mesh/admission/roles.ts';
 
-/** See the header. */
 export const memberVerbs: readonly VerbSpec[] = [
   {
     name: 'init',

@@ -8,7 +8,6 @@ const scheduleArgument: ArgumentSpec = { form: '<schedule>', text: 'its number, 
 const unknown = [EXIT.badInput, 'no such schedule on this node'] as const;
 const notWell = [EXIT.failed, 'the last run failed, or has something to tell'] as const;
 
-/** See the header. */
 export const scheduleVerb: VerbSpec = {
   name: 'schedule',
   summary: 'what this node does again and again, when next, and how it went',

@@ -27,7 +27,6 @@ export function planWords(steps: Graph): string {
   return steps.map((step) => stepWords(step).replaceAll(/ +/g, ' ')).join('; ');
 }
 
-/** See the header. */
 export async function listSchedules(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const schedules = await clientFor(invocation).call('schedules', {}, { signal });
   output.document('schedules', { schedules });

@@ -55,7 +55,6 @@ const serviceVerbs: readonly VerbSpec[] = [
   },
 ];
 
-/** See the header. */
 export const selfVerbs: readonly VerbSpec[] = [
   {
     name: 'agent',

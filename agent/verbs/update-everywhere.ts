@@ -8,7 +8,6 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { NodeView } from '#mesh/swarm/views.ts';
 
-/** See the header. */
 export async function updateEverywhere(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
   const client = clientFor(invocation);

@@ -14,7 +14,6 @@ const followOption: OptionSpec = { flags: '--follow', text: 'with --json: a docu
 const nobody = [EXIT.unavailable, 'no node has what is needed, or the agent is not running'] as const;
 const unknown = [EXIT.unavailable, 'the outcome is unknown, or the agent is not running'] as const;
 
-/** See the header. */
 export const workVerbs: readonly VerbSpec[] = [
   {
     name: 'run',

@@ -38,7 +38,6 @@ function milliseconds(times: number[], of: string): string {
   return `${median(times).toFixed(3)} ms${of}, 99 of 100 within ${(times[Math.floor(times.length * 0.99)] ?? 0).toFixed(2)} ms`;
 }
 
-/** See the header. */
 export function runWork(): readonly WorkRow[] {
   const rows: WorkRow[] = [];
   const needs = parseTerms('cores=4,memory=2G,ai-inference');

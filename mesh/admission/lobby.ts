@@ -51,7 +51,6 @@ interface Waiting {
   readonly deadline: Millis;
 }
 
-/** See the header. */
 export class Lobby {
   readonly #waiting = new Map<AidText, Waiting>();
   readonly #denied = new Map<AidText, { readonly reason: string; readonly until: Millis }>();

@@ -89,7 +89,6 @@ export interface Refused {
   readonly alarm: TokenAlarm | null;
 }
 
-/** See the header. */
 export type AdmissionDecision =
   | { readonly kind: 'admit'; readonly draft: AdmissionDraft }
   /** It is one already: nothing to commit. */

@@ -99,7 +99,6 @@ export interface Bar {
   readonly former: Member | null;
 }
 
-/** See the header. */
 export interface Registry {
   readonly mesh: Mesh;
   readonly admission: AdmissionMode;

@@ -17,7 +17,6 @@ const VOTERS_MAX = LIMITS.foundersMax;
 /** Of the owner's reason. */
 export const REPAIR_REASON_CHARACTERS_MAX = 120;
 
-/** See the header. */
 export interface RepairRecord {
   readonly heir: Established;
   /** Its membership record; empty for a founder. */

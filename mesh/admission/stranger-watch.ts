@@ -44,7 +44,6 @@ interface Group {
   announced: boolean;
 }
 
-/** See the header. */
 export class StrangerWatch {
   readonly #groups = new Map<string, Group>();
 

@@ -7,7 +7,7 @@
 const MARK_DIGITS = 7;
 const markOf = (text: string): number => Number.parseInt(text.slice(0, MARK_DIGITS), 16);
 
-/** See the header. Invariant: each mark stands where its invitation does. */
+/** Invariant: each mark stands where its invitation does. */
 export class TokenTable<Token extends { readonly text: string }> {
   readonly all: readonly Token[];
   readonly #marks: readonly number[];

@@ -24,7 +24,7 @@ function changesKeys({ kind }: Pick<Entry, 'kind'>): boolean {
   return kind === 'rotate' || kind === 'voter';
 }
 
-/** See the header. Mutable: told of every entry that is taken, in order; told twice, it knows once. */
+/** Mutable: told of every entry that is taken, in order; told twice, it knows once. */
 export class VoterLog {
   readonly #crypto: CryptoPort;
   readonly #logs = new Map<string, Established>();

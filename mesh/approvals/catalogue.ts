@@ -41,7 +41,6 @@ export type OperationName = (typeof NAMES)[number];
 const onNodes = { targets: 'some', against: false, runs: 'in-turn', person: false, own: false } as const;
 const inLog = { targets: 'none', against: false, runs: 'by-log', person: false, own: false } as const;
 
-/** See the header. */
 export const OPERATIONS: readonly Operation[] = [
   { name: 'drill', what: 'hold a drill, which changes nothing', risk: 'none', ...onNodes },
   { name: 'drain', what: 'take machines out of service', risk: 'service', ...onNodes },

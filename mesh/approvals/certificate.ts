@@ -70,7 +70,7 @@ function each(fault: (decision: Decision, evidence: CertificateEvidence) => stri
   };
 }
 
-/** See the header; in the order in which they are asked, the cheap ones first. */
+/** In the order in which they are asked, the cheap ones first. */
 export const CERTIFICATE_CHECKS: readonly CertificateCheck[] = [
   {
     rule: 'Q-4',
@@ -165,7 +165,6 @@ export const CERTIFICATE_CHECKS: readonly CertificateCheck[] = [
   },
 ];
 
-/** See the header. */
 export function verifyCertificate(evidence: CertificateEvidence): CertificateVerdict {
   for (const { code, fault } of CERTIFICATE_CHECKS) {
     const why = fault(evidence);

@@ -21,7 +21,6 @@ export interface Ripe {
   readonly set: DecisionSet;
 }
 
-/** See the header. */
 export class DecisionCollector {
   readonly #crypto: CryptoPort;
   /** By digest of the request, then by voter. */

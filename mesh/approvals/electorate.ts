@@ -11,7 +11,7 @@ export interface VoterStanding {
   readonly score: number | null;
 }
 
-/** See the header. The same on every node that has applied the same entries. */
+/** The same on every node that has applied the same entries. */
 export interface Electorate {
   readonly meshId: Uint8Array;
   /** Current voters, without those that are barred or removed. Their number is N. */

@@ -33,7 +33,6 @@ export interface VoterKnowledge {
   readonly wall: Millis;
 }
 
-/** See the header. */
 export interface VoterJudgement {
   readonly says: 'approve' | 'ask' | 'refuse';
   /** Everything that speaks against it, for people. */
@@ -43,7 +42,6 @@ export interface VoterJudgement {
 /** Level T2 (protocol.md §2.13). */
 const LEVEL_MIN = 2;
 
-/** See the header. */
 export function judgeRequest(approvals: Approvals, electorate: Electorate, state: RequestState, knows: VoterKnowledge): VoterJudgement {
   const { order } = state;
   if (order.operation === 'member-convict') return judgeEvidence(electorate, state, knows);

@@ -30,7 +30,6 @@ export interface RequestState {
   readonly outcomes: ReadonlyMap<AidText, Outcome>;
 }
 
-/** See the header. */
 export interface Approvals {
   /** By id in hexadecimal, in the order of their entries. */
   readonly requests: ReadonlyMap<string, RequestState>;

@@ -34,7 +34,7 @@ export type Turn =
   | { readonly kind: 'execute'; readonly state: RequestState; readonly fence: { readonly term: number; readonly index: number } }
   | { readonly kind: 'refuse'; readonly state: RequestState; readonly why: string };
 
-/** See the header. Commands run one at a time, in the order of their certificates; targets in the order of the request. */
+/** Commands run one at a time, in the order of their certificates; targets in the order of the request. */
 export function turnOf(approvals: Approvals, knows: ExecutorKnowledge): Turn {
   const running = runningRequest(approvals);
   if (running === undefined) return { kind: 'none' };

@@ -48,7 +48,6 @@ function passingIdentity(crypto: CryptoPort, entropy: Entropy): LocalIdentity {
   return { aid, text: aidText(aid), signKey, staticKey, established, bootObject, boot };
 }
 
-/** See the header. */
 export class BorderHost implements SessionHost {
   readonly crypto: CryptoPort;
   readonly entropy: Entropy;

@@ -27,7 +27,6 @@ import { Telling } from './telling.ts';
 /** Both ends dialled at once when their lines came up within so short a time. */
 const SIMULTANEOUS_MS: Millis = 5_000;
 
-/** See the header. */
 export class Border implements LineKeeper {
   readonly #core: BorderCore;
   readonly #host: BorderHost;

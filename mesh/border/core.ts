@@ -26,7 +26,7 @@ export interface BorderOptions {
   readonly handshakesPerSecond: number;
 }
 
-/** See the header. Mutable; owned by the border. */
+/** Mutable; owned by the border. */
 export class BorderCore {
   readonly crypto: CryptoPort;
   readonly entropy: Entropy;

@@ -9,7 +9,7 @@ import type { Session } from '#mesh/session/session.ts';
 import { BORDER_LIMITS as LIMITS } from './limits.ts';
 import type { BorderCall } from './messages.ts';
 
-/** See the header. Mutable; owned by the border. */
+/** Mutable; owned by the border. */
 export class Line {
   readonly session: Session;
   /** The site that we want to reach with it; null for one that came. */

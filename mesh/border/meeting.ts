@@ -18,7 +18,6 @@ import { encodeChallenge, encodeMeeting, encodeProof, readChallenge, readMeeting
 import type { Neighbour } from './neighbour.ts';
 import type { Applicant } from './step.ts';
 
-/** See the header. */
 export class Meetings {
   readonly #core: BorderCore;
   /** Identity of our end of all lines. */

@@ -34,7 +34,7 @@ function lettersPerSecond({ exports }: Site): number {
   return exports.some((name) => name !== SUMMARY) ? LIMITS.lettersPerSecond : (LIMITS.lettersPerHourOfStrangers * SECOND) / HOUR;
 }
 
-/** See the header. Mutable; owned by the border. */
+/** Mutable; owned by the border. */
 export class Neighbour {
   site: Site;
   readonly trust: PeerTrust;

@@ -12,7 +12,6 @@ import type { Line } from './line.ts';
 import { decodeMark, encodeMail, encodeMark, readMail } from './messages.ts';
 import type { Neighbour } from './neighbour.ts';
 
-/** See the header. */
 export class Post {
   readonly #core: BorderCore;
 

@@ -11,7 +11,6 @@ import type { Neighbour } from './neighbour.ts';
 import { heardFrom, newsFor, type SiteNews } from './news.ts';
 import type { Home } from './step.ts';
 
-/** See the header. */
 export class Telling {
   readonly #core: BorderCore;
 

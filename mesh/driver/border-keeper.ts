@@ -32,7 +32,6 @@ export interface SiteErrand {
 /** Something that one of our machines does for another mesh: its result, or why there is none. */
 export type SiteJob = (body: Uint8Array, errand: SiteErrand) => Promise<Uint8Array | 'failed' | 'unknown-outcome'>;
 
-/** See the header. */
 export class BorderKeeper {
   readonly seats: SeatKeeper;
   readonly jobs = new Map<string, SiteJob>();

@@ -10,7 +10,6 @@ import type { NodeView } from '#mesh/swarm/views.ts';
 import type { Transport } from '#mesh/transport/transport.ts';
 import type { DriverClock } from './clock.ts';
 
-/** See the header. */
 export interface BorderPort {
   readonly crypto: CryptoPort;
   readonly entropy: Entropy;

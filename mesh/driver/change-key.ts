@@ -29,7 +29,6 @@ export interface Rotated {
   readonly aid: string;
 }
 
-/** See the header. */
 export async function changeKey(node: KeyOwner, order: RotationOrder): Promise<Rotated> {
   const { keeper, swarm } = node;
   const { document, nextKey } = order;

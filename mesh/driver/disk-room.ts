@@ -16,7 +16,6 @@ export interface Room {
   readonly freeBytes: number;
 }
 
-/** See the header. */
 export class DiskRoom {
   readonly #folder: string;
   readonly #measure: (folder: string) => Room | undefined;

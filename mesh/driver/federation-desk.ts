@@ -24,7 +24,6 @@ const REQUEST_TEXT_MIN = 8;
 
 type Live = Pick<FederationView, 'applicants'> & { readonly sites: Readonly<Record<string, SiteLive>> };
 
-/** See the header. */
 export class FederationDesk implements Federation {
   readonly #port: BorderPort;
   readonly #keeper: BorderKeeper;

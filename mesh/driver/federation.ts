@@ -64,7 +64,6 @@ export interface FederationView {
   readonly asked: readonly AskedView[];
 }
 
-/** See the header. */
 export interface Federation {
   view(): Promise<FederationView>;
   /** The card of this mesh, with these addresses of its border on it. */

@@ -29,7 +29,6 @@ export interface RotationDone {
   readonly number: number;
 }
 
-/** See the header. */
 export class IdentityKeeper {
   readonly #path: string;
   readonly #crypto: CryptoPort;

@@ -23,7 +23,6 @@ export function parseNeighbours(text: string): ReadonlyMap<string, string> {
   return macs;
 }
 
-/** See the header. */
 export class NeighbourTable {
   #macs: ReadonlyMap<string, string> = new Map();
   #readAt = Number.NEGATIVE_INFINITY;

@@ -40,7 +40,6 @@ export interface Repair {
   readonly text: string;
 }
 
-/** See the header. */
 export class NodeState {
   readonly folder: string;
   /** The disk; the identity beside the records goes through it too. */

@@ -16,7 +16,6 @@ import type { BorderPort } from './border-port.ts';
 const ASK_MS = 5 * SECOND;
 const NOTHING = new Uint8Array(0);
 
-/** See the header. */
 export class SeatKeeper {
   readonly #port: BorderPort;
   #key: SignKey | null = null;

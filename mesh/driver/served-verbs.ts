@@ -16,7 +16,6 @@ interface Served {
   handler(question: unknown, from: string): unknown;
 }
 
-/** See the header. */
 export class ServedVerbs {
   readonly #port: AnswerPort;
   readonly #served = new Map<string, Served>();

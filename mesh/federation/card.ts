@@ -8,7 +8,6 @@ import { encodeFields, readFields } from '#mesh/hcth/fields.ts';
 import { FEDERATION_LIMITS as LIMITS } from './limits.ts';
 import { type SiteOrder, textsOf } from './site-order.ts';
 
-/** See the header. */
 export type SiteCard = Pick<SiteOrder, 'aid' | 'name' | 'doors'>;
 
 const PREFIX = 'rnsite1-';

@@ -21,7 +21,6 @@ export type LetterContent =
   | { readonly kind: 'done'; readonly body: Uint8Array }
   | { readonly kind: 'refused'; readonly why: LetterRefusal };
 
-/** See the header. */
 export interface Letter {
   /** All sites from the first to the last, in order. */
   readonly way: readonly Aid[];

@@ -11,7 +11,6 @@ import type { Aid } from '#mesh/hcth/identity-text.ts';
 import { LABELS, labelled } from '#mesh/hcth/labels.ts';
 import { FEDERATION_LIMITS as LIMITS } from './limits.ts';
 
-/** See the header. */
 export interface Seats {
   readonly site: Aid;
   /** 0 for the first list. */

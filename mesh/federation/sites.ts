@@ -53,7 +53,6 @@ export interface Errand {
   readonly index: number;
 }
 
-/** See the header. */
 export interface Sites {
   /** Who speaks for this mesh, and how that came about; null for one that has no identity outside yet. */
   readonly seats: Seats | null;

@@ -19,7 +19,6 @@ export interface LinkHead {
   readonly sent: Position;
 }
 
-/** See the header. */
 export interface CheckpointRoot {
   readonly root: Uint8Array;
   readonly links: number;

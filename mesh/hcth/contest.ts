@@ -25,7 +25,7 @@ export interface Holder {
   readonly macs: readonly string[];
 }
 
-/** See the header. The first holder is the incumbent, the second came later. */
+/** The first holder is the incumbent, the second came later. */
 export interface ContestNotice {
   readonly aid: Aid;
   readonly establishment: readonly EstablishmentEvent[];

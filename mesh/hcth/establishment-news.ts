@@ -10,7 +10,6 @@ import { type Established, extendEstablishment, verifyEstablishment } from './es
 import { LABELS } from './labels.ts';
 import { objectDigest } from './signed-object.ts';
 
-/** See the header. */
 export type EstablishmentNews =
   | { readonly kind: 'nothing' }
   | { readonly kind: 'extended'; readonly established: Established }

@@ -21,7 +21,6 @@ export function readFields(bytes: Uint8Array): Fields {
   return new Fields(decoded.kind === 'ok' ? decoded.value : undefined);
 }
 
-/** See the header. */
 export class Fields {
   readonly #map: ReadonlyMap<string, RmpValue>;
   readonly #read = new Set<string>();

@@ -14,7 +14,6 @@ import type { SignedObject } from './signed-object.ts';
 const OBJECTS_MAX = 16;
 const WHY_CHARACTERS_MAX = 160;
 
-/** See the header. */
 export interface KeptPiece {
   readonly class: BreakClass;
   /** Whom it is about. */

@@ -23,7 +23,6 @@ export type PastHead = { readonly kind: 'head'; readonly head: Uint8Array } | { 
 /** The outcome of applying a peer's VOID. */
 export type VoidOutcome = { readonly kind: 'applied'; readonly lost: number } | { readonly kind: 'refused'; readonly why: string };
 
-/** See the header. */
 export class LinkChain {
   readonly incarnation: number;
   readonly nonce: Uint8Array;

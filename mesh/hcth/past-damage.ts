@@ -20,7 +20,6 @@ export interface PastPlace {
   readonly number: number;
 }
 
-/** See the header. */
 export interface PastDamage {
   readonly kind: DamageKind;
   /** Entries in front of it in the stored log. */

@@ -15,7 +15,6 @@ import type { SignedObject } from './signed-object.ts';
 export const CHECKPOINTS_KEPT = 2;
 const TRUST_BYTES_MAX = 65_536;
 
-/** See the header. */
 export interface PeerRecord {
   readonly aid: Aid;
   readonly establishment: readonly EstablishmentEvent[];

@@ -21,7 +21,7 @@ import { decodeStatement } from './statement-log.ts';
 /** What kind of place was used twice: the label under which both objects were signed. */
 export type ProofKind = 'rotation' | 'statement' | 'checkpoint';
 
-/** See the header. The two objects are in the order of their digests, so that one contradiction is one proof. */
+/** The two objects are in the order of their digests, so that one contradiction is one proof. */
 export interface EquivocationProof {
   readonly aid: Aid;
   readonly kind: ProofKind;

@@ -25,7 +25,7 @@ import { repaired } from './repaired.ts';
 import { isSpecialVote } from './vote-args.ts';
 import { firstVoices, followVoters, grantVoices, silence, type Voices } from './voices.ts';
 
-/** See the header. A value, replaced and never changed. */
+/** A value, replaced and never changed. */
 export interface Ledger {
   readonly registry: Registry;
   readonly approvals: Approvals;

@@ -18,7 +18,6 @@ export interface CommandPolicy {
   readonly person: boolean;
 }
 
-/** See the header. */
 export interface PolicyView {
   readonly admission: AdmissionMode;
   readonly voters: number;
@@ -33,7 +32,6 @@ const OFFERED: ReadonlySet<OperationName> = new Set([
   'quorum-set', 'policy-set', 'token-voter',
 ]); // prettier-ignore
 
-/** See the header. */
 export function policyView(ledger: Ledger): PolicyView {
   const { registry, approvals } = ledger;
   const voters = electorateOf(ledger).voters.length;

@@ -17,7 +17,7 @@ interface Repaired {
   readonly voices: Voices;
 }
 
-/** See the header; the reason where the entry cannot be one. */
+/** The reason where the entry cannot be one. */
 export function repaired(
   crypto: CryptoPort,
   before: Repaired,

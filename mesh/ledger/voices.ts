@@ -4,7 +4,7 @@
  */
 import type { AidText } from '#mesh/hcth/identity-text.ts';
 
-/** See the header. A value, replaced and never changed. */
+/** A value, replaced and never changed. */
 export interface Voices {
   readonly heard: ReadonlySet<AidText>;
   /** Whom the mesh has given a vote, whether or not it has caught up with the log and votes already. */

@@ -57,7 +57,6 @@ interface Line {
 
 const BEGUN_TIMES = 16;
 
-/** See the header. */
 export class WorkQueue {
   readonly #runningPerOwnerMax: number;
   readonly #lines = new Map<string, Line>();

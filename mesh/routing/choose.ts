@@ -58,7 +58,6 @@ const WORDS: Readonly<Record<keyof Merits, string>> = {
   nearness: 'it is this node: nothing travels',
 };
 
-/** See the header. */
 export function choose(nodes: readonly NodeFacts[], request: Request): Choice {
   const fitting = nodes.filter((node) => fits(node, request.needs));
   if (fitting.length === 0) return { ranked: [], fitting: 0, deciding: null, misses: nearestMisses(nodes, request.needs) };

@@ -18,7 +18,6 @@ export interface Sighting {
 /** What a key of the other side turns out to be. */
 export type Recognized = { readonly kind: 'replayed'; readonly first: Sighting } | { readonly kind: 'reflected' };
 
-/** See the header. */
 export class HandshakeMemory {
   readonly #completed = new Map<string, Sighting>();
   readonly #own = new Set<string>();

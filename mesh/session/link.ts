@@ -22,7 +22,6 @@ export interface LinkStart {
   readonly recorded: boolean;
 }
 
-/** See the header. */
 export class Link {
   readonly sending: LinkChain;
   readonly receiving: LinkChain;

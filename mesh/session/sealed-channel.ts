@@ -11,7 +11,6 @@ import type { Frame, FrameFields } from '#mesh/wire/header.ts';
 import { MESSAGE_TYPE } from '#mesh/wire/message-type.ts';
 import { SESSION_LIMITS as LIMITS } from './limits.ts';
 
-/** See the header. */
 export class SealedChannel {
   readonly #states: TransportStates;
   #sentCheckpoints = 0;

@@ -28,7 +28,6 @@ import { Opening, type OpeningPort } from './opening.ts';
 import type { SealedChannel } from './sealed-channel.ts';
 import { TokenBucket } from './token-bucket.ts';
 
-/** See the header. */
 export class Session implements SessionHandle, OpeningPort {
   readonly id: number;
   readonly initiator: boolean;

@@ -97,7 +97,7 @@ function printable(text: string): string {
 /** What a waiting machine may send. */
 export const LOBBY_RATE: LevelRate = { framesPerSecond: 2, bytesPerSecond: 8_192 };
 
-/** See the header. Mutable; owned by the swarm. */
+/** Mutable; owned by the swarm. */
 export class SwarmCore {
   readonly crypto: CryptoPort;
   readonly entropy: Entropy;

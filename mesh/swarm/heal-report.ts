@@ -32,7 +32,6 @@ export interface HealedSide {
   readonly dropped: readonly Deed[];
 }
 
-/** See the header. */
 export interface HealReport {
   readonly from: Millis;
   readonly until: Millis;

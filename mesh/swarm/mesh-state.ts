@@ -18,7 +18,6 @@ import { type AppliedLedger, applyToLedger, electorateOf, foundLedger, type Ledg
 import { decodeLedger } from '#mesh/ledger/ledger-state.ts';
 import { encodeMessage } from '#mesh/wire/codec.ts';
 
-/** See the header. */
 export class MeshState {
   readonly mesh: Mesh;
   #log: MeshLog;

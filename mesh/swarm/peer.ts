@@ -23,7 +23,7 @@ import type { SlotMeter } from '#mesh/trust/slot-meter.ts';
 import type { BreakClass } from '#mesh/hcth/breaks.ts';
 import type { Capabilities, Condition } from './views.ts';
 
-/** See the header. Mutable state, owned by the swarm. */
+/** Mutable state, owned by the swarm. */
 export class Peer {
   readonly aid: Aid;
   readonly text: AidText;

@@ -13,7 +13,6 @@ import type { Accept, HandshakePayload, Hello, HelloMode, LinkMessage, ResumeBlo
 import type { RefusalCode } from '#mesh/wire/refusal.ts';
 import type { SwarmCore } from './core.ts';
 
-/** See the header. */
 export class NodeHost implements SessionHost {
   readonly crypto: CryptoPort;
   readonly entropy: Entropy;

@@ -8,7 +8,6 @@ const NUMBER_MAX = 0x3fff_ffff;
 const SLOTS_MIN = 64;
 
 /**
- * See the header.
  * Invariants: at most half of the slots are taken; a number lies in the slot of its low bits; `#numbers` is 0 where a slot
  * is free.
  */

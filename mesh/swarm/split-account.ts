@@ -29,7 +29,7 @@ export interface Deeds {
   readonly newest: readonly Deed[];
 }
 
-/** See the header. Times are those of the node's own wall clock. */
+/** Times are those of the node's own wall clock. */
 export interface SplitAccount {
   readonly from: Millis;
   readonly until: Millis;

@@ -58,7 +58,6 @@ import { TurnDesk } from './desks/turn-desk.ts';
 import { ViewDesk } from './desks/view-desk.ts';
 import { VoterDesk } from './desks/voter-desk.ts';
 
-/** See the header. */
 export class Swarm {
   readonly #core: SwarmCore;
 

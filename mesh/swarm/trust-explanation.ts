@@ -9,7 +9,6 @@ import type { SwarmCore } from './core.ts';
 import type { Peer } from './peer.ts';
 import type { KeptEvidence } from './views.ts';
 
-/** See the header. */
 export interface TrustAccount {
   /** Where the listed events begin, in a sentence. */
   readonly beginning: string;

@@ -25,7 +25,7 @@ export interface TrustReading {
   readonly breaks: Readonly<Partial<Record<BreakClass, number>>>;
 }
 
-/** See the header. Owned by the record of one peer. */
+/** Owned by the record of one peer. */
 export class PeerTrust {
   readonly profile: TrustProfile;
   #history: TrustHistory;

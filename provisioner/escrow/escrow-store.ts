@@ -39,7 +39,6 @@ export function escrowFolder(env: Readonly<Record<string, string | undefined>>):
   return join(base, 'robonet', 'escrow');
 }
 
-/** See the header. */
 export class EscrowStore {
   readonly folder: string;
   readonly #crypto = createNodeCrypto();

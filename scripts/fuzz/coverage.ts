@@ -7,7 +7,7 @@ import { type Profiler, Session } from 'node:inspector';
 /** Bytes of source that ran, by function. */
 export type Ran = ReadonlyMap<string, Uint8Array>;
 
-/** See the header. Invariant: `#seen` holds, for every watched function that ever ran, which of its bytes did. */
+/** Invariant: `#seen` holds, for every watched function that ever ran, which of its bytes did. */
 export class Coverage {
   readonly #session = new Session();
   readonly #isWatched: (url: string) => boolean;

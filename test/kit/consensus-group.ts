@@ -56,7 +56,6 @@ export class Seat {
   }
 }
 
-/** See the header. */
 export class Group {
   now = 10_000;
   readonly seats: Seat[];

@@ -16,7 +16,6 @@ export interface Printed {
   readonly err: string;
 }
 
-/** See the header. */
 export interface FakeAgent {
   /** What was asked of it, in order. */
   readonly calls: (readonly [ApiMethod, unknown])[];

@@ -14,7 +14,6 @@ import { decisionOf } from '#test/kit/electorates.ts';
 import { bytesFor, crypto, identityOf } from '#test/kit/identities.ts';
 import { aidOf, meshOf, WALL } from '#test/kit/meshes.ts';
 
-/** See the header. */
 export class TestLedger {
   ledger: Ledger;
   readonly entries: SealedEntry[] = [];

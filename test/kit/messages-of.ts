@@ -10,7 +10,6 @@ export interface Entry {
   readonly payload: Uint8Array;
 }
 
-/** See the header. */
 export function messagesOf(frame: Pick<Frame, 'type' | 'channel' | 'flags'>, plaintext: Uint8Array): readonly Entry[] | Refused {
   const batch = new BatchReader();
   const refusal = batch.read(frame, plaintext);

@@ -62,7 +62,6 @@ export interface OutlawOptions {
   readonly refusal?: (peer: PeerIdentity) => Turned;
 }
 
-/** See the header. */
 export class Outlaw<Target extends { readonly address: Address } = WorldNode> {
   readonly session: Session;
   readonly messages: SessionMessage[] = [];

@@ -83,7 +83,6 @@ export class TestSite {
   }
 }
 
-/** See the header. */
 export class SiteWorld {
   readonly crypto: CryptoPort;
   readonly meshes: TestSite[] = [];

@@ -14,7 +14,6 @@ export interface DiskFault {
   readonly half?: boolean;
 }
 
-/** See the header. */
 export class FaultyDisk {
   readonly calls: DiskCalls;
   /** Whether the fault has happened. */

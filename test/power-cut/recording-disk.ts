@@ -21,7 +21,6 @@ export type DiskOperation =
 const { O_APPEND, O_CREAT, O_DIRECTORY } = fs.constants;
 const BOOT_ID = fs.readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim();
 
-/** See the header. */
 export class RecordingDisk {
   readonly operations: DiskOperation[] = [];
   readonly calls: DiskCalls;

@@ -26,7 +26,6 @@ export type Pledge =
   | { readonly kind: 'leaving'; readonly aid: string }
   | { readonly kind: 'left'; readonly aid: string };
 
-/** See the header. */
 export class Recording {
   readonly name: string;
   readonly folder: string;

@@ -34,7 +34,6 @@ export interface Report {
 const crypto = createNodeCrypto();
 const FAILURES_MAX = 20;
 
-/** See the header. */
 export async function replay(recording: Recording, effort: Effort): Promise<Report> {
   const { operations } = recording.disk;
   const states = new CrashStates();

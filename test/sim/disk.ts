@@ -34,7 +34,6 @@ export const EMPTY_DISK: DiskImage = {
 type Unconfirmed =
   { readonly file: 'peers'; readonly key: string; readonly record: Uint8Array | null } | { readonly file: 'statements'; readonly record: Uint8Array };
 
-/** See the header. */
 export class Disk {
   ledger: Uint8Array[];
   readonly documents: Map<DocumentName, Uint8Array>;

@@ -53,7 +53,6 @@ interface Known {
   checkpoints: SignedObject[];
 }
 
-/** See the header. */
 export class Liar implements OutlawStage<Machine> {
   readonly crypto;
   readonly entropy;

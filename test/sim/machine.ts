@@ -222,7 +222,6 @@ export interface Beginning {
   readonly timing: TimingProfile | undefined;
 }
 
-/** See the header. */
 export class Machine {
   readonly index: number;
   readonly name: string;

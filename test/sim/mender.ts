@@ -30,7 +30,6 @@ export function withPlan(world: World, machine: Machine, command: Planned): Plan
   return { ...command, plan: (answerTo(world, machine, command) as { readonly id: string } | undefined)?.id ?? null };
 }
 
-/** See the header. */
 export class Mender {
   /** Where the quorum was repaired. */
   heir: Machine | undefined;

@@ -14,7 +14,6 @@ import type { World } from './world.ts';
 /** The same command is not given twice within so long. */
 const PATIENCE_MS: Millis = 14_000;
 
-/** See the header. */
 export class Owner {
   readonly story: string[];
   /** Commands given, by kind. */

@@ -24,7 +24,6 @@ const tokenFields = {
   usedBy: z.array(aid),
 };
 
-/** See the header. */
 export const decisionDocuments = {
   event: documentOf('event', {
     at: wall,

@@ -3,7 +3,6 @@ import * as z from 'zod';
 import { closed } from './mesh.ts';
 import { aid, count, documentOf, fingerprint, flag, name, text, wall } from './shared.ts';
 
-/** See the header. */
 export const identityDocuments = {
   identity: documentOf('identity', {
     aid,

@@ -83,7 +83,6 @@ const step = z.strictObject({
 });
 
 const ping = z.strictObject({ count, minMs: z.number(), medianMs: z.number(), maxMs: z.number() });
-/** See the header. */
 export const lookDocuments = {
   status: documentOf('status', statusFields).describe('`status`, `init`, `join`'),
   nodes: documentOf('nodes', {

@@ -3,7 +3,6 @@ import * as z from 'zod';
 import { count, documentOf, flag, name, text } from './shared.ts';
 
 const release = z.strictObject({ version: text, build: text });
-/** See the header. */
 export const programDocuments = {
   blink: documentOf('blink', { name: text, signs: text.describe('what there is to see') }).describe('`blink NODE`'),
   'update-everywhere': documentOf('update-everywhere', {

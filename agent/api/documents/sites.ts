@@ -23,7 +23,6 @@ const askedSite = z.strictObject({
     .describe('of a command that has ended'),
 });
 
-/** See the header. */
 export const siteDocuments = {
   federation: documentOf('federation', {
     self: z

@@ -59,7 +59,6 @@ const scheduleFields = {
   told: z.strictObject({ since: wall, text }).nullable().describe('stands in `robonet status` until a run ends well or `schedule dismiss`'),
 };
 
-/** See the header. */
 export const workDocuments = {
   schedule: documentOf('schedule', { ...scheduleFields, ...found }).describe(
     '`schedule show`, `schedule run`, `schedule remove`, `schedule dismiss`, `do` with a schedule',

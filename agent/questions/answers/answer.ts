@@ -3,7 +3,6 @@ import type { FactsRoot } from '#agent/hardware/facts/facts-root.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { Row } from '../question.ts';
 
-/** See the header. */
 export interface Around {
   readonly facts: FactsRoot;
   readonly mesh: Pick<MeshNode, 'status' | 'ping'>;

@@ -12,7 +12,7 @@ export interface Listener {
 /** States of such sockets in `/proc/net`. */
 const LISTENS = { tcp: '0A', udp: '07' } as const;
 
-/** See the header; those that only this machine itself can reach are left out. */
+/** Those that only this machine itself can reach are left out. */
 export function listenersOf(facts: Pick<FactsRoot, 'text'>): readonly Listener[] {
   return (['tcp', 'udp'] as const).flatMap((kind) =>
     [`/proc/net/${kind}`, `/proc/net/${kind}6`]

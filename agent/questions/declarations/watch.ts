@@ -2,7 +2,6 @@
 import { SECOND } from '#core/time/time.ts';
 import type { Question } from '../question.ts';
 
-/** See the header. */
 export const WATCH_QUESTIONS = [
   {
     name: 'ping',

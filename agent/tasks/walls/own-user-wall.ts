@@ -36,7 +36,7 @@ function endProcesses(isMeant: (user: number) => boolean): boolean {
   return found;
 }
 
-/** See the header; exported for its test, which ends nobody's commands with a `first` user of its own. */
+/** Exported for its test, which ends nobody's commands with a `first` user of its own. */
 export function ownUserWall(first = USER_FIRST): Wall {
   const taken = new Set<number>();
   return (order) => {

@@ -47,7 +47,7 @@ export async function openSystemdWall(): Promise<Wall> {
   return systemdWall;
 }
 
-/** See the header; exported for its test. */
+/** Exported for its test. */
 export function systemdWall(order: TaskOrder): Confined {
   // Whoever knows the number of a task may read it, and the names of units are no secret.
   const unit = `robonet-task-${createHash('sha256').update(order.id).digest('hex').slice(0, 16)}.service`;

@@ -8,7 +8,6 @@ const TEXT_BYTES_MAX = 65_536;
 const NAME_BYTES_MAX = 64;
 const LIST_MAX = 4_096;
 
-/** See the header. */
 export const payloadShape: Shape<Payload> = {
   write(writer, payload) {
     writer.arrayHead(6);

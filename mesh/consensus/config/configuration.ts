@@ -18,7 +18,6 @@ export interface Learner {
   readonly incarnation: number;
 }
 
-/** See the header. */
 export interface Configuration {
   readonly voters: readonly ServerId[];
   readonly learners: readonly Learner[];

@@ -4,7 +4,6 @@
  */
 import type { Millis } from '#core/time/time.ts';
 
-/** See the header. */
 export interface Timing {
   /** A leader speaks at least so often. ≥ 2 × the 99th percentile of round trips; raise it where heartbeats crowd a slow network. */
   readonly heartbeatMs: Millis;

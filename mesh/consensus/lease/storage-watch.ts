@@ -21,7 +21,6 @@ interface Waiting {
   readonly at: Millis;
 }
 
-/** See the header. */
 export class StorageWatch {
   fullness: Fullness = 'ample';
   #waiting: Waiting[] = [];

@@ -41,7 +41,7 @@ export function keptIn(crypto: CryptoPort, { bytes }: StoredSnapshot): readonly 
 /** Signature and framing of an entry in the journal. */
 const RECORD_HEAD_BYTES = 128;
 
-/** See the header. Mutable; owned by the log of one node. */
+/** Mutable; owned by the log of one node. */
 export class BelievedLog {
   readonly #origin: LogOrigin;
   #snapshot: OpenSnapshot | null = null;

@@ -36,7 +36,7 @@ export type HistoryStep =
   | { readonly kind: 'covered'; readonly peer: string }
   | { readonly kind: 'replace'; readonly parting: Parting };
 
-/** See the header. Mutable; owned by the log of one node. */
+/** Mutable; owned by the log of one node. */
 export class HistoryWatch {
   readonly #options: HistoryWatchOptions;
   #other: { readonly history: OtherHistory; readonly askedAt: Millis } | null = null;

@@ -14,7 +14,7 @@ import { packHardState, packSnapshotPieces } from './stored-log.ts';
 /** Hard states in the journal before it is written anew with one. */
 const HARD_RECORDS_MAX = 1_024;
 
-/** See the header. Mutable; owned by the log of one node. */
+/** Mutable; owned by the log of one node. */
 export class LogJournal {
   #snapshot: StoredSnapshot | null;
   #log: RaftLog;

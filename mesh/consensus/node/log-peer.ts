@@ -17,7 +17,7 @@ interface Source {
   readonly bytesMax: number;
 }
 
-/** See the header. Mutable; lives as long as the link. */
+/** Mutable; lives as long as the link. */
 export class LogPeer {
   commit: number;
   fetchedAt: Millis = Number.NEGATIVE_INFINITY;

@@ -45,7 +45,6 @@ const UNKNOWN_STATE = 'this version does not understand its state';
 /** What the machine sends fits into the smallest frame that a member accepts. */
 const MACHINE_LIMITS = { ...RAFT_LIMITS, appendBytesMax: 3_000, snapshotPieceBytes: 3_000 };
 
-/** See the header. */
 export class MeshLog {
   readonly #options: MeshLogOptions;
   readonly #limits: Omit<typeof MACHINE_LIMITS, keyof SnapshotPace> & SnapshotPace;

@@ -62,7 +62,7 @@ export interface OwnHistory {
   keysAfter(count: number): LogKeyPort;
 }
 
-/** See the header. Mutable; owned by the log of one node. */
+/** Mutable; owned by the log of one node. */
 export class OtherHistory {
   readonly from: string;
   /** Behind the common part, in order. */

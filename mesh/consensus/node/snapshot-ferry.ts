@@ -8,7 +8,7 @@ type Piece = Extract<LogMessage, { kind: 'snapshot' }>;
 /** What stands around a piece in its message. */
 const HEAD_BYTES = 64;
 
-/** See the header. Mutable; owned by the log of one node. */
+/** Mutable; owned by the log of one node. */
 export class SnapshotFerry {
   #packed: { readonly of: StoredSnapshot; readonly bytes: Uint8Array } | null = null;
   #incoming: { readonly index: number; readonly bytes: Uint8Array; offset: number } | null = null;

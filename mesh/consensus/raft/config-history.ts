@@ -21,7 +21,7 @@ interface Step {
   readonly config: Configuration;
 }
 
-/** See the header. Never empty: the first step is that of the base. */
+/** Never empty: the first step is that of the base. */
 export class ConfigHistory {
   #steps: Step[];
 

@@ -38,7 +38,6 @@ export interface ConsensusView {
   readonly caughtUp: readonly ServerId[];
 }
 
-/** See the header. */
 export class ConsensusMachine {
   readonly #node: RaftNode;
 

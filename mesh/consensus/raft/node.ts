@@ -82,7 +82,7 @@ export interface Leading {
 const NOTHING_TO_SEND = new Uint8Array(0);
 const NOTHING: ConsensusOutput = { write: null, send: [], restore: null, committed: [], answers: [], events: [] };
 
-/** See the header. Mutable; owned by the machine. */
+/** Mutable; owned by the machine. */
 export class RaftNode {
   readonly options: ConsensusOptions;
   readonly self: ServerId;

@@ -7,7 +7,6 @@ import type { Millis } from '#core/time/time.ts';
 /** `probe`: one message at a time until the logs meet; `stream`: as many as may be in flight; `snapshot`: in pieces. */
 export type Pace = 'probe' | 'stream' | 'snapshot';
 
-/** See the header. */
 export class Progress {
   pace: Pace = 'probe';
   /** Agreed and on its disk. */

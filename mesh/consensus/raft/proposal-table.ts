@@ -14,7 +14,7 @@ export function proposalText(key: ProposalKey): string {
   return `${hex(key.aid)}/${key.incarnation}/${key.request}`;
 }
 
-/** See the header. In the order of application; the oldest are forgotten. */
+/** In the order of application; the oldest are forgotten. */
 export class ProposalTable {
   readonly #applied = new Map<string, number>();
 

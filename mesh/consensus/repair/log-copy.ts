@@ -23,7 +23,7 @@ export type CopyOptions = Pick<MeshLogOptions, 'crypto' | 'mesh' | 'founded' | '
 /** What a part led to. `stale`: it is not the one that is wanted. */
 export type Copied = 'more' | 'stale' | 'whole' | { readonly why: string };
 
-/** See the header. Mutable. */
+/** Mutable. */
 export class LogCopy implements WholeLog {
   snapshot: OpenSnapshot | null = null;
   entries: SealedEntry[] = [];

@@ -11,7 +11,6 @@ export interface RepairMark {
   readonly heir: Uint8Array;
 }
 
-/** See the header. */
 export interface Standing {
   readonly kind: 'standing';
   /** It wants to hear ours. */

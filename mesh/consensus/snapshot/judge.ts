@@ -38,7 +38,7 @@ export interface JudgeOptions<Keys extends SignerKeys> {
   readonly lineage: (content: SnapshotContent) => Keys | string;
 }
 
-/** See the header; the reason where it does not hold. */
+/** The reason where it does not hold. */
 export function judgeSnapshot<Keys extends SignerKeys>(options: JudgeOptions<Keys>, packed: Uint8Array): Judged<Keys> | string {
   const { crypto, lineage, proofEntriesMax } = options;
   const parts = unpackSnapshot(packed);

@@ -15,7 +15,6 @@ export interface StateWord {
   readonly signature: Uint8Array;
 }
 
-/** See the header. */
 export interface NamedState {
   readonly index: number;
   /** States of different forms are not compared. */

@@ -31,7 +31,7 @@ export interface Candidate {
 /** What became of a candidate: the log has named it, with the entry that did; or another state in its place. */
 export type Settled = { readonly kind: 'same' | 'other'; readonly candidate: Candidate; readonly by: SealedEntry };
 
-/** See the header. Mutable; owned by one log. */
+/** Mutable; owned by one log. */
 export class SnapshotTaker {
   readonly #crypto: CryptoPort;
   #asked: { readonly index: number; readonly config: Configuration; readonly proposals: Uint8Array } | null = null;

@@ -5,7 +5,6 @@
  */
 import { type Configuration, quorumOf, type ServerId } from '../config/configuration.ts';
 
-/** See the header. */
 export class VoteRecovery {
   readonly #answered = new Set<ServerId>();
   #floor = 0;

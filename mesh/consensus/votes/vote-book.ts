@@ -7,7 +7,6 @@ import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { ServerId } from '../config/configuration.ts';
 import type { SignedVote } from './signed-vote.ts';
 
-/** See the header. */
 export class VoteBook {
   readonly #newest = new Map<ServerId, SignedVote>();
 

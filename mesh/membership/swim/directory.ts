@@ -4,7 +4,6 @@
  */
 import { SWIM_LIMITS as LIMITS } from './limits.ts';
 
-/** See the header. */
 export class Directory {
   readonly #rings: readonly (readonly string[])[];
   readonly #ids: ReadonlySet<string>;

@@ -5,7 +5,6 @@
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { SWIM_LIMITS as LIMITS } from './limits.ts';
 
-/** See the header. */
 export class Isolation {
   #heardAt: Millis;
   #until: Millis = Number.NEGATIVE_INFINITY;

@@ -30,7 +30,6 @@ export interface Verdicts {
   readonly lookInto: string[];
 }
 
-/** See the header. */
 export class Judge {
   readonly #self: string;
   readonly #table: MemberTable;

@@ -56,7 +56,6 @@ export interface SwimOutput {
   view: readonly string[] | null;
 }
 
-/** See the header. */
 export class Swim {
   readonly #self: string;
   readonly #rng: Rng;

@@ -13,7 +13,6 @@ interface Item {
   sent: number;
 }
 
-/** See the header. */
 export class News {
   readonly #items = new Map<string, Item>();
 

@@ -50,7 +50,6 @@ export interface ProbeFailure {
   readonly isSlow: boolean;
 }
 
-/** See the header. */
 export class Prober {
   readonly #rng: Rng;
   readonly #rounds = new Map<string, Round>();

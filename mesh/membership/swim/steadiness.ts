@@ -13,7 +13,6 @@ interface Answers {
   late: readonly boolean[];
 }
 
-/** See the header. */
 export class Steadiness {
   readonly #answers = new Map<string, Answers>();
 

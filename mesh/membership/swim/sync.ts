@@ -13,7 +13,6 @@ import type { MemberTable } from './table.ts';
 type Digest = Extract<SwimMessage, { kind: 'digest' }>;
 type Rows = Extract<SwimMessage, { kind: 'rows' }>;
 
-/** See the header. */
 export class Sync {
   readonly #table: MemberTable;
   readonly #rng: Rng;

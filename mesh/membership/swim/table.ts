@@ -44,7 +44,6 @@ export interface Assumption {
 /** A member is down until something of it is heard. */
 export const UNHEARD: Assumption = { version: VERSION_NONE, state: 'down' };
 
-/** See the header. */
 export class MemberTable {
   readonly #assumed: Assumption;
   readonly #rows = new Map<string, Row>();

@@ -30,7 +30,6 @@ import type { Command, Refusal } from '../step.ts';
 import type { AdmissionRequest, InviteOptions } from '../views.ts';
 import type { AdmissionDoor } from '../doors/admission.ts';
 
-/** See the header. */
 export class AdmissionDesk implements AdmissionDoor {
   readonly #core: SwarmCore;
   /** Second users of invitations that were reported; each once. */

@@ -24,7 +24,6 @@ import { SWARM_LIMITS as LIMITS } from '../limits.ts';
 import type { MeshState } from '../mesh-state.ts';
 import type { ApprovalDoor } from '../doors/approvals.ts';
 
-/** See the header. */
 export class ApprovalDesk implements ApprovalDoor {
   readonly #core: SwarmCore;
   readonly #collector: DecisionCollector;

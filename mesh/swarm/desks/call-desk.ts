@@ -24,7 +24,6 @@ const SELF_REQUEST_VERBS = new Set([LEAVE_VERB, COMMAND_VERB, SPLIT_VERB]);
 /** How the verbs begin by which voters see to the border of their mesh. */
 const SITE_VERB = 'site.';
 
-/** See the header. */
 export class CallDesk implements CallDoor {
   readonly #core: SwarmCore;
   /** Who called last, in which of its frames, and at what level: the calls of a frame have the rights with which it came. */

@@ -17,7 +17,6 @@ import type { Command } from '../step.ts';
 import { accountFor } from '../trust-explanation.ts';
 import type { CommandDoor } from '../doors/talk.ts';
 
-/** See the header. */
 export class CommandDesk implements CommandDoor {
   readonly #core: SwarmCore;
 

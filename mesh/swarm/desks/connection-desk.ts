@@ -19,7 +19,6 @@ import type { ConnectionDoor } from '../doors/links.ts';
 /** How the runner says that the host is there and nobody listens. */
 const REFUSED = 'ECONNREFUSED';
 
-/** See the header. */
 export class ConnectionDesk implements ConnectionDoor {
   readonly #core: SwarmCore;
   #nextDial = -1;

@@ -21,7 +21,6 @@ import type { ContestView } from '../views.ts';
 
 const CONTEST_PREFIX = 'contest-';
 
-/** See the header. */
 export class ContestDesk implements ContestDoor {
   readonly #core: SwarmCore;
   readonly #contests = new Map<AidText, Contest>();

@@ -49,7 +49,6 @@ function fullness(mesh: MeshState | null, kind: string): Refusal | undefined {
   };
 }
 
-/** See the header. */
 export class DecisionDesk implements DecisionDoor {
   readonly #core: SwarmCore;
   #request = 0;

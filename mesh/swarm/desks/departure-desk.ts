@@ -20,7 +20,6 @@ function waiting(text: string): Pick<Member, 'aid' | 'text' | 'fingerprint' | 'n
   return aid === undefined ? undefined : { aid, text: aidText(aid), fingerprint: fingerprintOf(aid), name: fingerprintOf(aid) };
 }
 
-/** See the header. */
 export class DepartureDesk implements DepartureDoor {
   readonly #core: SwarmCore;
 

@@ -29,7 +29,6 @@ interface Conviction {
   readonly place: string;
 }
 
-/** See the header. */
 export class EvidenceDesk implements EvidenceDoor {
   readonly #core: SwarmCore;
   /** One proof per identity: a second one could not make it worse. */

@@ -21,7 +21,6 @@ interface Survey {
   readonly done: (answers: ReadonlyMap<AidText, Standing>) => void;
 }
 
-/** See the header. */
 export class FenceDesk implements FenceDoor {
   readonly #core: SwarmCore;
   /** Of everybody linked the repair that it goes by: none, until it says so. */

@@ -29,7 +29,6 @@ interface Copying {
   until: Millis;
 }
 
-/** See the header. */
 export class FollowDesk implements FollowDoor {
   readonly #core: SwarmCore;
   #copying: Copying | null = null;

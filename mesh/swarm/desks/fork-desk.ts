@@ -12,7 +12,6 @@ import type { MeshState } from '../mesh-state.ts';
 import type { ForkDoor } from '../doors/log.ts';
 import type { PartingView } from '../views.ts';
 
-/** See the header. */
 export class ForkDesk implements ForkDoor {
   readonly #core: SwarmCore;
   /** Ends of other histories that were told of. */

@@ -32,7 +32,6 @@ interface Asked {
   readonly lost: boolean;
 }
 
-/** See the header. */
 export class ForwardDesk implements ForwardDoor {
   readonly #core: SwarmCore;
   readonly #asked = new Map<number, Asked>();

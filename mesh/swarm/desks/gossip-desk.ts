@@ -26,7 +26,6 @@ import type { Peer } from '../peer.ts';
 import type { Condition } from '../views.ts';
 import type { GossipDoor } from '../doors/talk.ts';
 
-/** See the header. */
 export class GossipDesk implements GossipDoor {
   readonly #core: SwarmCore;
   #factsSerial = 0;

@@ -22,7 +22,6 @@ import type { Capabilities, ConditionKind } from '../views.ts';
 /** What a voter must not have: it has to remember, and to be there. */
 const UNSOUND: ReadonlySet<ConditionKind> = new Set(['under-voltage', 'storage-read-only', 'storage-worn', 'storage-filling']);
 
-/** See the header. */
 export class GrowthDesk implements GrowthDoor {
   readonly #core: SwarmCore;
   #nextAt: Millis;

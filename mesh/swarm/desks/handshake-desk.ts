@@ -27,7 +27,6 @@ const SIMULTANEOUS_MS: Millis = 5_000;
 
 const OVERTAKEN = turned('DUP_CONN', 'this node has become a member meanwhile');
 
-/** See the header. */
 export class HandshakeDesk implements HandshakeDoor {
   readonly #core: SwarmCore;
 

@@ -20,7 +20,6 @@ import { SWARM_LIMITS as LIMITS } from '../limits.ts';
 import type { Peer } from '../peer.ts';
 import type { HistoryDoor } from '../doors/history.ts';
 
-/** See the header. */
 export class HistoryDesk implements HistoryDoor {
   readonly #core: SwarmCore;
 

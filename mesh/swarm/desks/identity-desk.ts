@@ -27,7 +27,6 @@ import type { IdentityDoor } from '../doors/history.ts';
 import type { MeshState } from '../mesh-state.ts';
 import type { ConnectionId } from '../step.ts';
 
-/** See the header. */
 export class IdentityDesk implements IdentityDoor {
   readonly #core: SwarmCore;
   /** Sessions under a replaced key, and when they end; a member says goodbye by itself before that. */

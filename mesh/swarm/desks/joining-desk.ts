@@ -23,7 +23,6 @@ import type { Refusal } from '../step.ts';
 import type { JoinOptions } from '../views.ts';
 import type { JoiningDoor } from '../doors/admission.ts';
 
-/** See the header. */
 export class JoiningDesk implements JoiningDoor {
   readonly #core: SwarmCore;
 

@@ -21,7 +21,6 @@ interface Heard {
   readonly since: Millis;
 }
 
-/** See the header. */
 export class LeaderWatchDesk implements LeaderWatchDoor {
   readonly #core: SwarmCore;
   /** Requests that voters were told of, by number, until the log has them. */

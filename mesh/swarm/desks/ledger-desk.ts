@@ -34,7 +34,6 @@ import { MeshState } from '../mesh-state.ts';
 import type { FoundOptions } from '../views.ts';
 import type { LedgerDoor, StoredLedger } from '../doors/log.ts';
 
-/** See the header. */
 export class LedgerDesk implements LedgerDoor {
   readonly #core: SwarmCore;
   readonly #queue: LogOutput[] = [];

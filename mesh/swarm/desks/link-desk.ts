@@ -20,7 +20,6 @@ import type { LinkDoor } from '../doors/links.ts';
 /** Refusals of a handshake that say "not here" or "not yet"; every join has some (M-24). */
 const HARMLESS: ReadonlySet<RefusalCode> = new Set(['DUP_CONN', 'QUORUM_UNREACHABLE']);
 
-/** See the header. */
 export class LinkDesk implements LinkDoor {
   readonly #core: SwarmCore;
   #nextPing = 1;

@@ -20,7 +20,6 @@ import type { LobbyDoor } from '../doors/admission.ts';
 
 const LOBBY_ANCHOR_LABEL = labelled('HCTH1:lobby');
 
-/** See the header. */
 export class LobbyDesk implements LobbyDoor {
   readonly #core: SwarmCore;
 

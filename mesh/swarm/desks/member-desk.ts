@@ -24,7 +24,6 @@ import { SWARM_LIMITS as LIMITS } from '../limits.ts';
 import { Peer } from '../peer.ts';
 import type { MemberDoor } from '../doors/links.ts';
 
-/** See the header. */
 export class MemberDesk implements MemberDoor {
   readonly #core: SwarmCore;
   #storedCache = '';

@@ -34,7 +34,6 @@ interface Asked extends Wish {
   void: string | null;
 }
 
-/** See the header. */
 export class OrderDesk implements OrderDoor {
   readonly #core: SwarmCore;
   /** Asked for here in this run, by number. */

@@ -24,7 +24,6 @@ import type { PastDoor } from '../doors/history.ts';
 /** Names of evidence files about stored histories; one per report, so that each is judged once. */
 const PREFIX = 'past-';
 
-/** See the header. */
 export class PastDesk implements PastDoor {
   readonly #core: SwarmCore;
   readonly #intake = new NewsIntake();

@@ -16,7 +16,6 @@ import type { Peer } from '../peer.ts';
 import type { PresenceDoor } from '../doors/links.ts';
 import type { EventRecord, Liveness } from '../views.ts';
 
-/** See the header. */
 export class PresenceDesk implements PresenceDoor {
   readonly #core: SwarmCore;
   readonly #rate: number;

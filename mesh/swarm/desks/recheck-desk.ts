@@ -12,7 +12,6 @@ import type { SwarmCore } from '../core.ts';
 import type { Peer } from '../peer.ts';
 import type { RecheckDoor } from '../doors/history.ts';
 
-/** See the header. */
 export class RecheckDesk implements RecheckDoor {
   readonly #core: SwarmCore;
   /** What to do with the verdict where no connection waits for it. */

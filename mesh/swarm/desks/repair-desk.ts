@@ -24,7 +24,6 @@ type Answers = ReadonlyMap<AidText, Standing>;
 
 const STALLED = 'enough voters can be reached, and they have elected nobody for long: too few of them count, or agree about who votes';
 
-/** See the header. */
 export class RepairDesk implements RepairDoor {
   readonly #core: SwarmCore;
 

@@ -10,7 +10,6 @@ import { SWARM_LIMITS as LIMITS } from '../limits.ts';
 import type { MeshState } from '../mesh-state.ts';
 import type { ScoreDoor } from '../doors/log.ts';
 
-/** See the header. */
 export class ScoreDesk implements ScoreDoor {
   readonly #core: SwarmCore;
   #serial = 0;

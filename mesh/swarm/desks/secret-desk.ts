@@ -18,7 +18,6 @@ import type { SecretDoor } from '../doors/admission.ts';
 
 type Secrets = readonly (readonly [id: string, psk: Uint8Array])[];
 
-/** See the header. */
 export class SecretDesk implements SecretDoor {
   readonly #core: SwarmCore;
   readonly #psks = new Map<string, Uint8Array>();

@@ -17,7 +17,6 @@ import type { SwarmCore } from '../core.ts';
 import { NewsIntake } from '../news-intake.ts';
 import type { SelfDoor } from '../doors/history.ts';
 
-/** See the header. */
 export class SelfDesk implements SelfDoor {
   readonly #core: SwarmCore;
   readonly #told = new NewsIntake();

@@ -25,7 +25,6 @@ import type { AsideReason } from '../step.ts';
 /** What `status` shows where nobody can prove it to this machine. */
 const SAID_TO_BE_COPY = 'the others say that the owner has settled that this machine is the copy; if that is so, `robonet leave` makes it a new one';
 
-/** See the header. */
 export class SettlementDesk implements SettlementDoor {
   readonly #core: SwarmCore;
   /** Later runs of copies, by the digest of their boot event: what continues a run that the ledger names. */

@@ -20,7 +20,6 @@ interface Away {
   readonly index: number;
 }
 
-/** See the header. */
 export class SplitDesk implements SplitDoor {
   readonly #core: SwarmCore;
   readonly #away = new Map<AidText, Away>();

@@ -22,7 +22,6 @@ import type { StatementDoor } from '../doors/history.ts';
 /** Statements that promise something are on the disk before anybody hears of them; the others are not waited for. */
 const DURABLE: ReadonlySet<StatementKind> = new Set(['vote', 'approve', 'accuse', 'report']);
 
-/** See the header. */
 export class StatementDesk implements StatementDoor {
   readonly #core: SwarmCore;
   #tip: StatementTip;

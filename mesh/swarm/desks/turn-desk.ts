@@ -39,7 +39,6 @@ const AFTER = '.after';
 const RESULTS = ['done', 'failed', 'refused'] as const;
 const BUSY = 'too many calls are under way here';
 
-/** See the header. */
 export class TurnDesk implements TurnDoor {
   readonly #core: SwarmCore;
   #taken: Taken;

@@ -19,7 +19,6 @@ import { liveView } from '../request-answer.ts';
 import type { BarredView, ClosedView, MeshView, NodeState, NodeView, StatusView, TrustView } from '../views.ts';
 import type { ViewDoor } from '../doors/talk.ts';
 
-/** See the header. */
 export class ViewDesk implements ViewDoor {
   readonly #core: SwarmCore;
 

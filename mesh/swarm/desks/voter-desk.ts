@@ -22,7 +22,6 @@ import type { Refusal } from '../step.ts';
 /** Commands that change the configuration of the log. */
 const OURS: ReadonlySet<string> = new Set(['voter-add', 'voter-remove', 'quorum-set']);
 
-/** See the header. */
 export class VoterDesk implements VoterDoor {
   readonly #core: SwarmCore;
   #wakeAt: Millis = NEVER;

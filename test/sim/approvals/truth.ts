@@ -56,7 +56,6 @@ export interface Belief {
 
 const VALIDITY_MS = 600_000;
 
-/** See the header. */
 export class Truth {
   readonly requests = new Map<string, TrueRequest>();
   /** Digest, then voter. */

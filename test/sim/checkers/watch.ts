@@ -12,7 +12,6 @@ export interface Violation {
   readonly at: Millis;
 }
 
-/** See the header. */
 export class Watch {
   readonly #world: World;
   readonly #checkers: readonly Checker[];

@@ -25,7 +25,6 @@ interface Open {
   to: number;
 }
 
-/** See the header. */
 export class Clients {
   readonly calls: Open[] = [];
   readonly counts = { answered: 0, retried: 0 };

@@ -12,7 +12,6 @@ import type { StoredSnapshot } from '#mesh/consensus/snapshot/snapshot.ts';
 
 const BLANK: HardState = { term: 0, vote: null, commit: 0, damagedSince: null };
 
-/** See the header. */
 export class ServerDisk {
   hard: HardState = BLANK;
   snapshot: StoredSnapshot | null = null;

@@ -25,7 +25,6 @@ export interface Judgement {
 /** Positions looked at before a setting is given up. */
 const POSITIONS_MAX = 200_000;
 
-/** See the header. */
 export function judge(calls: readonly Call[]): Judgement {
   const byKey = new Map<string, Call[]>();
   for (const call of calls) {

@@ -17,7 +17,6 @@ export interface Weather {
   readonly latePerMille: number;
 }
 
-/** See the header. */
 export class LossyNetwork {
   weather: Weather;
   readonly counts = { sent: 0, lost: 0, doubled: 0, late: 0, cut: 0 };

@@ -56,7 +56,6 @@ export function makePersona(crypto: CryptoPort, number: number): Persona {
   return { number, aid, id: aidText(aid), signKey: crypto.signKey(crypto.sha256(utf8(`key ${number}`))) };
 }
 
-/** See the header. */
 export class Server {
   readonly persona: Persona;
   readonly disk = new ServerDisk();

@@ -20,7 +20,6 @@ export function encodeOperation(operation: Operation): Uint8Array {
   return utf8(JSON.stringify(operation));
 }
 
-/** See the header. */
 export class Settings {
   readonly #values = new Map<string, number>();
   /** Changes with every operation and its place; equal histories have equal sums. */

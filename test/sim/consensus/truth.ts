@@ -22,7 +22,6 @@ export interface Violation {
   readonly at: Millis;
 }
 
-/** See the header. */
 export class Truth {
   readonly violations: Violation[] = [];
   readonly meshId: Uint8Array;

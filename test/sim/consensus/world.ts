@@ -27,7 +27,6 @@ const INBOX_MAX = 500;
 /** Steps of one trace; a world that wants more goes round in circles. */
 const STEPS_MAX = 2_000_000;
 
-/** See the header. */
 export class ConsensusWorld {
   now: Millis = 0;
   readonly options: ConsensusTrace;

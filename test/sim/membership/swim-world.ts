@@ -41,7 +41,6 @@ const BACKOFF_MS_MAX = 30_000;
 /** A link that neither end keeps is closed after so long. */
 const IDLE_LINK_MS = 30_000;
 
-/** See the header. */
 export class SwimWorld {
   readonly nodes = new Map<string, SwimNode>();
   readonly options: SwimWorldOptions;

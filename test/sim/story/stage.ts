@@ -16,7 +16,6 @@ import { Truth } from '../truth.ts';
 import { World } from '../world.ts';
 import { Unreadable } from './sentence.ts';
 
-/** See the header. */
 export class Stage {
   readonly world: World;
   readonly backUps = new Map<Machine, DiskImage>();
