@@ -1,7 +1,7 @@
 /** Commands that people read are commands that the programs understand: in documents, in the help itself, and in what errors advise. */
 import { resolve } from 'node:path';
 import { expect, test } from 'vitest';
-import { robonetProgram } from '#agent/verbs/program.ts';
+import { robonetProgram } from '#agent/program.ts';
 import { buildCommand, ParseStop } from '#core/node/command-line/build.ts';
 import type { ProgramSpec, VerbSpec } from '#core/node/command-line/verb.ts';
 import { program as provisionProgram } from '#provisioner/commands/program.ts';

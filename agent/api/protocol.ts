@@ -2,18 +2,18 @@
  * The local API between the command line and the agent: HTTP over a UNIX socket, `POST /v1/<method>` with a JSON body,
  * `GET /v1/events` as NDJSON. Types only, so that the command line stays small; the server checks bodies in schemas.ts.
  */
-import type { Report } from '#agent/reports/report.ts';
-import type { ActAnswer, ActRequest } from '#agent/actions/order.ts';
-import type { DoctorReport } from '#agent/doctor/report.ts';
-import type { RaftView, SandboxView } from '#agent/status/self-report.ts';
-import type { DrainAccount } from '#agent/drain/account.ts';
-import type { AskRequest, Outcome } from '#agent/questions/questions.ts';
-import type { Answers, Draft, ScheduleView } from '#agent/schedules/schedule.ts';
-import type { Graph } from '#agent/sentences/graph.ts';
-import type { PlacementView, SetWish } from '#agent/tasks/placement.ts';
-import type { Cancelled, TaskView } from '#agent/tasks/task.ts';
-import type { RunAllAnswer, RunAllRequest, RunAnswer, RunRequest, TaskReading } from '#agent/tasks/tasks.ts';
-import type { OfferBy } from '#agent/update/offer.ts';
+import type { Report } from '#agent/features/onboarding/reports/report.ts';
+import type { ActAnswer, ActRequest } from '#agent/features/actions/order.ts';
+import type { DoctorReport } from '#agent/features/status/doctor/report.ts';
+import type { RaftView, SandboxView } from '#agent/features/status/self-report.ts';
+import type { DrainAccount } from '#agent/features/tasks/drain-account.ts';
+import type { AskRequest, Outcome } from '#agent/features/queries/questions.ts';
+import type { Answers, Draft, ScheduleView } from '#agent/features/workflows/schedule.ts';
+import type { Graph } from '#agent/features/plans/graph.ts';
+import type { PlacementView, SetWish } from '#agent/features/tasks/placement.ts';
+import type { Cancelled, TaskView } from '#agent/features/tasks/task.ts';
+import type { RunAllAnswer, RunAllRequest, RunAnswer, RunRequest, TaskReading } from '#agent/features/tasks/tasks.ts';
+import type { OfferBy } from '#agent/features/update/offer.ts';
 import type { AskedView, FederationView, SiteView } from '#mesh/driver/federation.ts';
 import type { NextKeyWhere } from '#mesh/driver/identity-keeper.ts';
 import type { NamedIdentity, TrustExplanation } from '#mesh/driver/mesh-node.ts';
@@ -163,7 +163,7 @@ export interface ApiMethods {
   /** Take a node out of service, or (`isOver`) back into it. */
   drain: { readonly request: { readonly node: string; readonly isOver: boolean }; readonly response: Ordered<null> };
   'drain-view': { readonly request: { readonly node: string }; readonly response: DrainView };
-  /** Machines do something, one after the other (agent/actions/registry.ts); a dry run says what it would mean. */
+  /** Machines do something, one after the other (agent/features/actions/registry.ts); a dry run says what it would mean. */
   act: { readonly request: ActRequest; readonly response: ActAnswer };
   /** A piece of a file on a node that everybody there may read, in base64; empty behind its end. */
   'file-read': {
@@ -210,7 +210,7 @@ export interface ApiMethods {
   'run-all': { readonly request: RunAllRequest; readonly response: RunAllAnswer };
   /** The best so many nodes for a command; nothing runs. */
   'place-set': { readonly request: SetWish; readonly response: PlacementView };
-  /** Ask all nodes that are meant about themselves (agent/questions/registry.ts). */
+  /** Ask all nodes that are meant about themselves (agent/features/queries/registry.ts). */
   ask: { readonly request: AskRequest; readonly response: readonly Outcome[] };
   /** What it would mean to keep a schedule; no node is asked. */
   'schedule-draft': { readonly request: { readonly steps: Graph }; readonly response: Draft };

@@ -1,15 +1,15 @@
 /** What each method of the local API accepts; anything else is refused before it reaches the agent. */
 import * as z from 'zod';
-import { REPORT_CHARACTERS_MAX } from '#agent/reports/limits.ts';
-import { SUBJECTS } from '#agent/reports/report.ts';
+import { REPORT_CHARACTERS_MAX } from '#agent/features/onboarding/reports/limits.ts';
+import { SUBJECTS } from '#agent/features/onboarding/reports/report.ts';
 import { REPAIR_REASON_CHARACTERS_MAX } from '#mesh/admission/repair-record.ts';
 import type { ApiMethod } from '#agent/api/protocol.ts';
-import { FILE_LIMITS } from '#agent/files/limits.ts';
-import { QUESTION_LIMITS } from '#agent/questions/limits.ts';
-import { SCHEDULE_LIMITS } from '#agent/schedules/limits.ts';
-import { scheduledGraph } from '#agent/sentences/graph-schema.ts';
-import { TASK_LIMITS } from '#agent/tasks/limits.ts';
-import { orderFields } from '#agent/tasks/order.ts';
+import { FILE_LIMITS } from '#agent/features/files/limits.ts';
+import { QUESTION_LIMITS } from '#agent/features/queries/limits.ts';
+import { SCHEDULE_LIMITS } from '#agent/features/plans/limits.ts';
+import { scheduledGraph } from '#agent/features/plans/graph-schema.ts';
+import { TASK_LIMITS } from '#agent/features/tasks/limits.ts';
+import { orderFields } from '#agent/features/tasks/order.ts';
 import { EVENTS_MAX } from '#agent/api/limits.ts';
 import { NEXT_KEY_CHARACTERS_MAX } from '#mesh/hcth/next-key.ts';
 import { IDENTITY_DOCUMENT_CHARACTERS_MAX } from '#mesh/hcth/identity-document.ts';

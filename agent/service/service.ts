@@ -3,7 +3,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { createClient } from '#agent/api/client.ts';
 import { forgetEnd } from '#agent/api/last-end.ts';
-import { CONFIG_DIRECTORY, RUN_DIRECTORY, SOCKET_NAME, STATE_DIRECTORY, UNIT_NAME, UNIT_PATH } from '#agent/paths.ts';
+import { CONFIG_DIRECTORY, RUN_DIRECTORY, SOCKET_NAME, STATE_DIRECTORY, UNIT_NAME, UNIT_PATH } from '#agent/platform/paths.ts';
 import { planInstall, planUninstall, type ServiceFacts, type ServiceStep } from '#agent/service/plan.ts';
 import { selfCommand } from '#agent/service/self-command.ts';
 import { PID_PATH, supervisorPid } from '#agent/service/supervisor-pid.ts';

@@ -1,6 +1,6 @@
 /** The supervisor's process id on disk, believed only while that process really is a supervisor. */
 import { readFileSync } from 'node:fs';
-import { RUN_DIRECTORY } from '#agent/paths.ts';
+import { RUN_DIRECTORY } from '#agent/platform/paths.ts';
 
 export const PID_PATH = `${RUN_DIRECTORY}/supervisor.pid`;
 

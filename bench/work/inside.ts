@@ -4,8 +4,8 @@
  */
 import { writeFile } from 'node:fs/promises';
 import { createClient } from '#agent/api/client.ts';
-import { isOver } from '#agent/tasks/task.ts';
-import type { RunRequest } from '#agent/tasks/tasks.ts';
+import { isOver } from '#agent/features/tasks/task.ts';
+import type { RunRequest } from '#agent/features/tasks/tasks.ts';
 import { runChecked } from '#test/lan/lab/command.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
 import { Lab } from '#test/lan/lab/lab.ts';

@@ -9,7 +9,7 @@ import { stateDir } from './paths.ts';
 
 /** There while a release is on trial. The agent deletes it when all is well, and adds a line `bad: …` when not. */
 export const TRIAL_NAME = 'trial';
-/** There while a release that the mesh has ordered waits to be put in place (agent/update/pushed.ts). */
+/** There while a release that the mesh has ordered waits to be put in place (agent/features/update/pushed.ts). */
 export const PUSH_NAME = 'push';
 /** The trial of a release that was taken back, for the previous agent to tell. */
 export const RETURNED_NAME = 'returned';

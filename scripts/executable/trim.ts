@@ -5,7 +5,7 @@
 import { readFile } from 'node:fs/promises';
 import type { Plugin } from 'esbuild';
 
-/** Of systeminformation only these two functions are called (agent/hardware); the rest, which runs other programs, is not even there. */
+/** Of systeminformation only these two functions are called (agent/features/hardware); the rest, which runs other programs, is not even there. */
 const systeminformationFunctions: Readonly<Record<string, string>> = { cpu: './cpu.js', system: './system.js' };
 
 /** The plugin for the bundler. */

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { robonetProgram } from '#agent/verbs/program.ts';
+import { robonetProgram } from '#agent/program.ts';
 import type { ProgramSpec } from '#core/node/command-line/verb.ts';
 import { program as provisionProgram } from '#provisioner/commands/program.ts';
 import { manPage } from './man-page.ts';

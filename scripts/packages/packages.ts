@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
-import { robonetProgram } from '#agent/verbs/program.ts';
+import { robonetProgram } from '#agent/program.ts';
 import type { ProgramSpec } from '#core/node/command-line/verb.ts';
 import { program as provisionProgram } from '#provisioner/commands/program.ts';
 import { packagedExecutablePath, packagedUnitPath } from '#provisioner/plan/paths.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { documentFault } from '#agent/api/documents.ts';
 import type { ApiMethod } from '#agent/api/protocol.ts';
 import { type ApiHandlers, serveApi } from '#agent/api/server.ts';
-import { robonetProgram } from '#agent/verbs/program.ts';
+import { robonetProgram } from '#agent/program.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { runProgram } from '#core/node/command-line/run.ts';
 

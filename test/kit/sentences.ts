@@ -2,10 +2,10 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { timingWords } from '#agent/schedules/timing.ts';
-import { type Condition, type Graph, stepOf } from '#agent/sentences/graph.ts';
-import { Lexicon } from '#agent/sentences/lexicon.ts';
-import { readSentence } from '#agent/sentences/read-sentence.ts';
+import { timingWords } from '#agent/features/plans/timing.ts';
+import { type Condition, type Graph, stepOf } from '#agent/features/plans/graph.ts';
+import { Lexicon } from '#agent/features/language/lexicon.ts';
+import { readSentence } from '#agent/features/language/read-sentence.ts';
 
 /** The mesh that the corpus speaks of. */
 export const corpusLexicon = new Lexicon({

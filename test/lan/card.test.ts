@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { PendingBoard } from '#agent/api/protocol.ts';
-import { REPORTS_PER_MINUTE_MAX } from '#agent/reports/limits.ts';
+import { REPORTS_PER_MINUTE_MAX } from '#agent/features/onboarding/reports/limits.ts';
 import type { InvitationShown } from '#mesh/swarm/views.ts';
 import { partitionsOf } from '#provisioner/image/partitions.ts';
 import { type CommandResult, runChecked, runCommand } from './lab/command.ts';

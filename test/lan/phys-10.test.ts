@@ -5,7 +5,7 @@
  */
 import { expect, test } from 'vitest';
 import type { DrainView } from '#agent/api/protocol.ts';
-import type { TaskView } from '#agent/tasks/task.ts';
+import type { TaskView } from '#agent/features/tasks/task.ts';
 import type { Host } from './lab/host/host.ts';
 import { record } from './lab/report.ts';
 import { waitFor } from './lab/wait-for.ts';

@@ -7,10 +7,10 @@
 import { describe, expect, test } from 'vitest';
 import { documentFault } from '#agent/api/documents.ts';
 import { stageBoard, stageFacts, stagings } from '#test/kit/stage-facts.ts';
-import type { Row } from '#agent/questions/question.ts';
-import type { TaskView } from '#agent/tasks/task.ts';
+import type { Row } from '#agent/features/queries/question.ts';
+import type { TaskView } from '#agent/features/tasks/task.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
-import type { PlacementView } from '#agent/tasks/placement.ts';
+import type { PlacementView } from '#agent/features/tasks/placement.ts';
 import type { Host } from './lab/host/host.ts';
 import { record } from './lab/report.ts';
 import { waitFor } from './lab/wait-for.ts';

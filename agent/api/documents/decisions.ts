@@ -1,7 +1,7 @@
 /** Documents about what happens, who comes in, and what others have to agree to. */
 import * as z from 'zod';
-import { aid, count, documentOf, fingerprint, flag, millis, name, text, wall } from './shared.ts';
-import { command, pending, request, risk } from './waiting.ts';
+import { aid, count, documentOf, fingerprint, flag, millis, name, text, wall } from '#agent/platform/documents/shared.ts';
+import { command, pending, request, risk } from '#agent/platform/documents/waiting.ts';
 
 const heldTask = z.strictObject({ id: text, command: text, by: name.describe('node that asked for it') });
 const finding = z.strictObject({

@@ -1,7 +1,7 @@
 /** Documents about identities and their keys. */
 import * as z from 'zod';
-import { closed } from './mesh.ts';
-import { aid, count, documentOf, fingerprint, flag, name, text, wall } from './shared.ts';
+import { closed } from '#agent/platform/documents/mesh.ts';
+import { aid, count, documentOf, fingerprint, flag, name, text, wall } from '#agent/platform/documents/shared.ts';
 
 export const identityDocuments = {
   identity: documentOf('identity', {

@@ -1,9 +1,9 @@
 /** Documents of the verbs that show what is there. */
 import * as z from 'zod';
-import { barred, closed, mesh } from './mesh.ts';
-import { node, trust } from './node.ts';
-import { aid, count, documentOf, fingerprint, flag, level, millis, name, text, wall } from './shared.ts';
-import { command, pending, request } from './waiting.ts';
+import { barred, closed, mesh } from '#agent/platform/documents/mesh.ts';
+import { node, trust } from '#agent/platform/documents/node.ts';
+import { aid, count, documentOf, fingerprint, flag, level, millis, name, text, wall } from '#agent/platform/documents/shared.ts';
+import { command, pending, request } from '#agent/platform/documents/waiting.ts';
 
 const deed = z.strictObject({
   what: text.describe('kind of the ledger entry (`token`, `admit`, …) or of the command (`invite`, …)'),

@@ -1,6 +1,6 @@
 /** Documents about this node and the program itself. */
 import * as z from 'zod';
-import { count, documentOf, flag, name, text } from './shared.ts';
+import { count, documentOf, flag, name, text } from '#agent/platform/documents/shared.ts';
 
 const release = z.strictObject({ version: text, build: text });
 export const programDocuments = {

@@ -1,6 +1,6 @@
 /** Documents about other meshes. */
 import * as z from 'zod';
-import { aid, count, documentOf, fingerprint, flag, level, millis, text, wall } from './shared.ts';
+import { aid, count, documentOf, fingerprint, flag, level, millis, text, wall } from '#agent/platform/documents/shared.ts';
 
 const siteCapability = z
   .strictObject({ cores: count, memoryBytes: count, storageBytes: count, gpus: count, skills: z.array(text) })

@@ -1,6 +1,6 @@
 /** Documents of tasks, questions and sentences. */
 import * as z from 'zod';
-import { aid, count, documentOf, flag, millis, name, text, wall } from './shared.ts';
+import { aid, count, documentOf, flag, millis, name, text, wall } from '#agent/platform/documents/shared.ts';
 
 const party = z.strictObject({ aid, name });
 const taskFields = {

@@ -1,5 +1,5 @@
 /** Targets of federation: what another mesh may say at the border. */
-import { decodeSiteCommand, decodeSiteOutcome, encodeSiteCommand, encodeSiteOutcome } from '#agent/tasks/site-command.ts';
+import { decodeSiteCommand, decodeSiteOutcome, encodeSiteCommand, encodeSiteOutcome } from '#agent/features/tasks/site-command.ts';
 import { fromHex } from '#core/bytes/bytes.ts';
 import { decodeMark, decodeNews, encodeMail, encodeMark, encodeNews, readMail, readMeeting, readProof } from '#mesh/border/messages.ts';
 import { decodeLetter, encodeLetter, isWay } from '#mesh/federation/letter.ts';

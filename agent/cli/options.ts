@@ -1,0 +1,47 @@
+/** Arguments, options and exit codes that several verbs have, so that one thing has one word wherever it is said. */
+import { nodeNames } from '#agent/cli/connection.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { type ArgumentSpec, dryRunOption, type OptionSpec } from '#core/node/command-line/verb.ts';
+import { parseHostPort } from '#core/terminal/address.ts';
+import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
+
+export const nodeArgument: ArgumentSpec = { form: '<node>', text: 'name, fingerprint or identity of a node', complete: nodeNames };
+
+export const peerOption: OptionSpec = { flags: '--peer <host[:port]>', text: 'also try this address (repeatable)', repeatable: true, parse: addressText };
+
+export const noStartOption: OptionSpec = { flags: '--no-start', text: 'do not start the agent if it is not running' };
+
+/** Why a verb that needs the agent ends with 69. */
+export const agentSilent = [EXIT.unavailable, 'the agent is not running'] as const;
+
+/** Why what changes the mesh may end with 77. */
+export const refused = [EXIT.notPermitted, 'the mesh or a person refuses'] as const;
+
+/** Why a command that takes approval may end with 77. */
+export const notApproved = [EXIT.notPermitted, 'denied, or not approved in time: nothing was done'] as const;
+
+/** Why what machines do in turn may end with 1. */
+export const machineFailed = [EXIT.failed, 'a machine failed: those after it did not begin'] as const;
+
+/** Why somebody asks for what others approve, or answers so. */
+export const reasonOption: OptionSpec = { flags: '--reason <text>', text: 'recorded for everybody to read' };
+
+/** Which machines are to do something, and why: of every verb that changes them. */
+export const machineOptions: readonly OptionSpec[] = [
+  { flags: '--on <node>', text: 'this node (repeatable)', repeatable: true, complete: nodeNames },
+  { flags: '--needs <list>', text: 'all nodes that have this, as with `run` (repeatable)', repeatable: true },
+  { flags: '--all', text: 'all nodes', conflicts: ['on'] },
+  reasonOption,
+  dryRunOption,
+];
+
+/** A number of things, from 1 to 1000. */
+export function parseCount(text: string): Parsed<number> {
+  const count = Number(text);
+  return /^\d{1,4}$/.test(text) && count >= 1 && count <= 1_000 ? parsed(count) : problem(`'${text}' is not a number from 1 to 1000`);
+}
+
+function addressText(text: string): Parsed<string> {
+  const place = parseHostPort(text);
+  return place.kind === 'value' ? parsed(text) : place;
+}

@@ -1,0 +1,83 @@
+/** What this machine does in its turn, and what it says of that beforehand. Loaded when somebody first has to do with it. */
+import { join } from 'node:path';
+import * as z from 'zod';
+import type { Arrivals } from '#agent/features/files/arrivals.ts';
+import type { Transfers } from '#agent/features/files/transfers.ts';
+import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
+import { utf8 } from '#core/bytes/bytes.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { readWords } from '#mesh/approvals/word-args.ts';
+import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import { copyFolder } from './copying.ts';
+import { type Machine, thisMachine } from './machine.ts';
+import { placeFile } from './placing.ts';
+import { updatePackages } from './packages.ts';
+import type { Performer, Ready } from './performer.ts';
+import { reboot, shutdown } from './power.ts';
+import { wordsFault } from './orderable.ts';
+import { type ActionName, actionOf, ACTIONS } from './registry.ts';
+import { restartService } from './services.ts';
+
+/** What an action would mean there: asked by members from T2 on, because it says something about weak points. */
+export const LOOK_VERB = 'action.look';
+
+const asked = z.strictObject({ name: z.string().max(32), words: z.array(z.string().max(300)).max(64) });
+const ready = z.strictObject({ can: z.boolean(), text: z.string().max(500) });
+
+export interface ActionsOptions {
+  readonly mesh: Pick<MeshNode, 'status' | 'record'>;
+  readonly stateDirectory: string;
+  readonly runDirectory: string;
+  readonly arrivals: Arrivals;
+  readonly transfers: Transfers;
+  /** Those that this node has named, with their places. */
+  readonly folders: Readonly<Record<string, string>>;
+  readonly machine?: Machine;
+}
+
+export class Actions {
+  readonly #performers: Readonly<Record<ActionName, Performer>>;
+
+  constructor({ mesh, stateDirectory, runDirectory, arrivals, transfers, folders, machine = thisMachine() }: ActionsOptions) {
+    const placer = placeFile(machine, arrivals);
+    this.#performers = {
+      reboot: reboot(machine, mesh, join(stateDirectory, 'reboot')),
+      shutdown: shutdown(machine, mesh),
+      'restart-service': restartService(machine),
+      'update-packages': updatePackages(machine, join(runDirectory, 'packages')),
+      'put-file': placer,
+      'copy-folder': copyFolder({ mesh, folders, transfers, arrivals, placer }),
+    };
+  }
+
+  /** It is this node's turn: the mesh has approved it, and the node has believed that. */
+  async act(operation: string, args: Uint8Array, isAfter: boolean, from: string): Promise<Uint8Array> {
+    const action = ACTIONS.find((one) => one.operation === operation);
+    const words = readWords(args);
+    const fault = action === undefined ? `nobody knows ${operation} here` : words === undefined ? 'its words do not decode' : wordsFault(action, words);
+    if (action === undefined || words === undefined || fault !== undefined) throw new Fault('RN-ACT-003', fault ?? '');
+    const performer = this.#performers[action.name];
+    return utf8(isAfter && performer.after !== undefined ? await performer.after() : await performer.act(words, from));
+  }
+
+  /** What it would mean here, before anybody is asked for approval. */
+  async look(name: string, words: readonly string[]): Promise<Ready> {
+    const action = actionOf(name);
+    const fault = action === undefined ? `it does not know ${name}` : wordsFault(action, words);
+    if (action === undefined || fault !== undefined) return { can: false, text: fault ?? '' };
+    return this.#performers[action.name].look(words);
+  }
+
+  /** The same for another member. */
+  async answer(body: Uint8Array): Promise<Uint8Array> {
+    const { name, words } = decodeMessage(asked, body);
+    const { can, text } = await this.look(name, words);
+    return encodeMessage({ can, text: text.slice(0, 500) });
+  }
+}
+
+/** The question for another member, and its answer. */
+export const lookMessage = {
+  question: (name: string, words: readonly string[]): Uint8Array => encodeMessage({ name, words }),
+  answer: (bytes: Uint8Array): Ready => decodeMessage(ready, bytes),
+};

@@ -1,0 +1,120 @@
+/**
+ * What is new in a folder of another node, copied into the folder of the same name here. Both nodes have named theirs in their configuration: nothing else is read, and nothing else written. A file
+ * that is there is never touched, so that a copy which was broken off goes on with the next one.
+ */
+import { lstatSync, readdirSync, statfsSync } from 'node:fs';
+import { dirname } from 'node:path';
+import type { Arrivals } from '#agent/features/files/arrivals.ts';
+import { FILE_LIMITS as LIMITS } from '#agent/features/files/limits.ts';
+import type { Transfers } from '#agent/features/files/transfers.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import type { Performer } from './performer.ts';
+
+export interface CopyingOptions {
+  readonly mesh: Pick<MeshNode, 'status' | 'record'>;
+  readonly folders: Readonly<Record<string, string>>;
+  readonly transfers: Transfers;
+  readonly arrivals: Arrivals;
+  /** Puts a file that has arrived in its place, with the rights that the agent has given up. */
+  readonly placer: Performer;
+}
+
+interface Listed {
+  readonly name: string;
+  readonly size: number;
+}
+
+/** Words: the folder, and the node that it comes from. */
+export function copyFolder({ mesh, folders, transfers, arrivals, placer }: CopyingOptions): Performer {
+  const placeOf = (folder: string): string => {
+    const path = folders[folder];
+    if (path === undefined)
+      throw new Fault('RN-ACT-003', `it has named no folder ${folder}: write \`folders: { ${folder}: /WHOLE/PATH }\` into its configuration`);
+    return path;
+  };
+  const compare = async ([folder = '', from = '']: readonly string[]) => {
+    const to = placeOf(folder);
+    const there = new Set(namesIn(to));
+    const source = await transfers.list(from, folder);
+    // A clip that was taken while it was being recorded: who is told that all is well deletes the only whole one.
+    const short = source.files.filter(({ name, size }) => there.has(name) && (lstatSync(`${to}/${name}`, { throwIfNoEntry: false })?.size ?? size) < size);
+    return { to, short, source: source.path, all: source.files.length, fresh: source.files.filter(({ name }) => !there.has(name)) };
+  };
+  const copyOne = async (from: string, path: string, to: string, { size }: Listed, deadline: number): Promise<void> => {
+    const { bavail, blocks, bsize } = statfsSync(dirname(to));
+    if ((bavail - blocks * LIMITS.freeShareMin) * bsize < size) throw new Fault('RN-FILE-002', `there is no room for ${formatBytes(size)} on that disk`);
+    const self = mesh.status().self.aid;
+    const { digest } = await transfers.digest(from, path);
+    // What an interrupted copy has brought is still there.
+    let offset = arrivals.take({ digest, size, offset: 0, data: new Uint8Array(0) }, self);
+    while (offset < size) {
+      if (performance.now() > deadline) throw new Fault('RN-FILE-003', `time is up after ${formatBytes(offset)}; the next copy goes on there`);
+      const { data } = await transfers.read(from, { path, offset });
+      if (data.length === 0) throw new Fault('RN-FILE-003', 'it became shorter while it was copied');
+      offset = arrivals.take({ digest, size, offset, data }, self);
+    }
+    try {
+      await placer.act([to, digest, '0644', 'new'], self);
+    } finally {
+      arrivals.remove(digest, self);
+    }
+  };
+  return {
+    look: async (words) => {
+      try {
+        const { to, all, fresh } = await compare(words);
+        const bytes = fresh.reduce((sum, { size }) => sum + size, 0);
+        return { can: true, text: `${String(fresh.length)} of ${String(all)} files are new (${formatBytes(bytes)}), for ${to}` };
+      } catch (error) {
+        if (!isFault(error)) throw error;
+        return { can: false, text: error.message };
+      }
+    },
+    act: async (words) => {
+      const [, from = ''] = words;
+      const { to, source, all, fresh, short } = await compare(words);
+      const deadline = performance.now() + LIMITS.copyMsMax;
+      const copied: string[] = [];
+      const failed: string[] = [];
+      for (const file of fresh) {
+        if (performance.now() > deadline) break;
+        try {
+          await copyOne(from, `${source}/${file.name}`, `${to}/${file.name}`, file, deadline);
+          copied.push(file.name);
+        } catch (error) {
+          if (!isFault(error)) throw error;
+          failed.push(`${file.name}: ${error.message}`);
+        }
+      }
+      const left = fresh.length - copied.length - failed.length;
+      for (const { name } of short) failed.push(`${name}: it is shorter here than on ${from}; take it away here to have it copied again`);
+      const already = `${String(all - fresh.length)} there already`;
+      const counts = fresh.length === 0 ? `nothing new, ${already}` : `${String(copied.length)} of ${String(fresh.length)} new files copied, ${already}`;
+      const isWell = failed.length === 0 && left === 0;
+      if (fresh.length > 0)
+        mesh.record({
+          code: 'FILES_COPIED',
+          severity: isWell ? 'notice' : 'warning',
+          text: `from ${from} into ${to}: ${[`${counts}${copied.length === 0 ? '' : ` (${named(copied)})`}`, ...failed.slice(0, LIMITS.copiesNamedMax)].join('; ')}`,
+        });
+      if (isWell) return counts;
+      throw new Fault('RN-ACT-003', [counts, ...(left > 0 ? [`no time for ${String(left)}`] : []), ...failed].join('; '));
+    },
+  };
+}
+
+function named(names: readonly string[]): string {
+  const more = names.length - LIMITS.copiesNamedMax;
+  return more > 0 ? `${names.slice(0, LIMITS.copiesNamedMax).join(', ')} and ${String(more)} more` : names.join(', ');
+}
+
+function namesIn(folder: string): readonly string[] {
+  try {
+    return readdirSync(folder);
+  } catch (error) {
+    const code = error instanceof Error && 'code' in error ? String(error.code) : '';
+    throw new Fault('RN-ACT-003', code === 'ENOENT' ? `there is no folder ${folder}` : `${folder} cannot be read: ${code}`, { cause: error });
+  }
+}

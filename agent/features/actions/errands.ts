@@ -1,0 +1,55 @@
+/** Verbs that go between a person's terminal and nodes, as data. For a new one the compiler also wants what carries it out (`agent/features/language/do-errand.ts`). */
+import type { Orderable } from './orderable.ts';
+
+/** Nothing that only a shell would give a meaning: `~`, `*`. */
+const PATH_HERE = /^[\w./][\w./+@=-]{0,299}$/;
+const PATH_THERE = /^(?=.{2,300}$)(\/[\w.+@=-]+)+$/;
+
+export const ERRANDS = [
+  {
+    name: 'run-script',
+    operation: null,
+    summary: 'run a script from here, without rights and within limits (`robonet run --script`)',
+    input: { form: '<script>', text: 'a file here', patterns: [PATH_HERE], wordsMin: 1, wordsMax: 1 },
+    needs: 'the skill code-execution, and the interpreter that the script names',
+    term: 'code-execution',
+    done: 'output, errors and exit code of each node',
+    isErrand: true,
+    forms: ['run|execute (the) script ** …'],
+  },
+  {
+    name: 'run-skill',
+    operation: null,
+    summary: 'run what nodes have registered under a name, without rights and within limits (`robonet run --skill`)',
+    input: { form: '<skill>', text: 'the name of a skill', patterns: [/^[a-z0-9][a-z0-9-]{0,39}$/], wordsMin: 1, wordsMax: 1 },
+    needs: 'a skill of this name (`skills` in its configuration)',
+    term: 'skill=*',
+    done: 'output, errors and exit code of each node',
+    isErrand: true,
+    forms: ['run|execute (the) skill ** …'],
+  },
+  {
+    name: 'fetch-file',
+    operation: null,
+    summary: 'fetch a file from nodes (`robonet file get`)',
+    input: { form: '<path>', text: 'a whole path', patterns: [PATH_THERE], wordsMin: 1, wordsMax: 1 },
+    needs: 'the file, which everybody there may read',
+    done: 'the file of each node in this folder, as NODE-NAME, with the right checksum',
+    isErrand: true,
+    forms: ['fetch|get|download (the) (file) * from …'],
+    otherwise: { word: 'fetch', question: 'fetch which file, and from where? Say its whole path: "fetch /etc/os-release from attic".' },
+  },
+  {
+    name: 'push-file',
+    operation: 'file-put',
+    summary: 'put a file from here on nodes, one after the other (`robonet file put`)',
+    input: { form: '<from> <path>', text: 'a file here, and a whole path there', patterns: [PATH_HERE, PATH_THERE], wordsMin: 2, wordsMax: 2 },
+    needs: 'the folder',
+    done: 'the file is in its place, with the right checksum',
+    isErrand: true,
+    forms: ['push|put|upload (the) file ** to|at|as * …', 'push|put|upload * to|at|as * …'],
+  },
+] as const satisfies readonly Orderable[];
+
+/** The name of an errand. */
+export type ErrandName = (typeof ERRANDS)[number]['name'];

@@ -1,0 +1,118 @@
+/** Asking the mesh for an action: which nodes are meant, what it would mean on each, in which order they take their turns. */
+import { select } from '#agent/platform/peers/selection.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { nearest } from '#core/terminal/suggest.ts';
+import { operationOf } from '#mesh/approvals/catalogue.ts';
+import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
+import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import type { NodeView } from '#mesh/swarm/views.ts';
+import { type Actions, LOOK_VERB, lookMessage } from './actions.ts';
+import { ACTION_LIMITS as LIMITS } from './limits.ts';
+import { wordsFault } from './orderable.ts';
+import { type Action, type ActionName, actionOf, ACTIONS } from './registry.ts';
+
+/** What a person asks for. */
+export interface ActRequest {
+  readonly action: string;
+  readonly words: readonly string[];
+  readonly needs: string;
+  /** Nodes by name; empty for all that have what is needed. */
+  readonly on: readonly string[];
+  readonly reason: string;
+  readonly dryRun: boolean;
+}
+
+/** One node that is meant. */
+export interface ActTarget {
+  readonly aid: string;
+  readonly name: string;
+  readonly voter: boolean;
+  /** What it would mean there, by its own word. */
+  readonly text: string;
+}
+
+/** What is asked of the mesh, or would be. */
+export interface ActAnswer {
+  readonly action: string;
+  readonly what: string;
+  readonly risk: string;
+  /** In the order of their turns. */
+  readonly targets: readonly ActTarget[];
+  /** Meant, and left out. */
+  readonly left: readonly { readonly name: string; readonly why: string }[];
+  /** Approvals that it takes, of so many voters, and whether a person's must be among them. */
+  readonly needed: number | null;
+  readonly voters: number;
+  readonly person: boolean;
+  /** Number of the request; null for a dry run. */
+  readonly request: string | null;
+}
+
+type Mesh = Pick<MeshNode, 'status' | 'request' | 'act' | 'policy'>;
+
+export async function order(mesh: Mesh, actions: Actions, { action: typed, words, needs, on, reason, dryRun }: ActRequest): Promise<ActAnswer> {
+  const action = actionOf(typed) ?? unknownAction(typed);
+  const fault = wordsFault(action, words);
+  if (fault !== undefined) throw new Fault('RN-TASK-003', fault);
+  const status = mesh.status();
+  const policy = mesh.policy();
+  const looks = await Promise.all(select(status, { needs, on }).map(async (node) => ({ node, ...(await lookAt(node, mesh, actions, action, words)) })));
+  const able = looks.filter(({ can }) => can);
+  const left = looks.filter(({ can }) => !can).map(({ node, text }) => ({ name: node.name, why: text }));
+  // Who was named is meant; of all that fit, those that can.
+  if (left.length > 0 && (on.length > 0 || able.length === 0)) throw new Fault('RN-ACT-001', left.map(({ name, why }) => `${name}: ${why}`).join('; '));
+  if (able.length > APPROVAL_LIMITS.targetsMax)
+    throw new Fault('RN-ACT-001', `these are ${String(able.length)} nodes; one request takes ${String(APPROVAL_LIMITS.targetsMax)}`, {
+      next: 'Ask for some of them at a time, for example by a label: --needs room=attic.',
+    });
+  const targets = able.toSorted((a, b) => turnOf(a.node) - turnOf(b.node) || (a.node.name < b.node.name ? -1 : 1));
+  const { needed = null, person = false } = policy.commands.find(({ name }) => name === action.operation) ?? {};
+  const { what = action.summary, risk = 'none' } = operationOf(action.operation) ?? {};
+  const plan = {
+    action: action.name,
+    what: words.length === 0 ? what : `${what} (${words.join(' ')})`,
+    risk,
+    targets: targets.map(({ node: { aid, name, voter }, text }) => ({ aid, name, voter, text })),
+    left,
+    needed,
+    voters: policy.voters,
+    person: person || policy.voters === 1,
+  };
+  if (dryRun) return { ...plan, request: null };
+  const { request } = await mesh.act(
+    action.operation,
+    words,
+    targets.map(({ node }) => node.aid),
+    reason,
+  );
+  return { ...plan, request };
+}
+
+/** Who matters least to the mesh goes first: what is wrong with the command shows there. This node goes last, because a person waits at it. */
+function turnOf({ self, leader, voter }: NodeView): number {
+  return self ? 3 : leader ? 2 : voter ? 1 : 0;
+}
+
+async function lookAt(
+  node: NodeView,
+  mesh: Mesh,
+  actions: Actions,
+  { name }: Action,
+  words: readonly string[],
+): Promise<{ readonly can: boolean; readonly text: string }> {
+  if (node.self) return actions.look(name, words);
+  if (node.liveness !== 'up') return { can: false, text: 'offline' };
+  try {
+    return lookMessage.answer(await mesh.request(node.aid, LOOK_VERB, lookMessage.question(name, words), LIMITS.lookMsMax));
+  } catch (error) {
+    if (!isFault(error)) throw error;
+    // One that does not know this node well yet keeps silent, and can do it all the same: it believes the mesh.
+    return { can: true, text: `does not say (${error.message})` };
+  }
+}
+
+function unknownAction(typed: string): Action & { readonly name: ActionName } {
+  const names = ACTIONS.map(({ name }) => name);
+  const near = nearest(typed, names);
+  throw new Fault('RN-TASK-003', `there is no action '${typed}'${near === undefined ? `; there are ${names.join(', ')}` : ` (did you mean ${near}?)`}`);
+}

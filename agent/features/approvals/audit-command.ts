@@ -1,0 +1,110 @@
+/**
+ * `audit`: the mesh's log read from its first entry by this program itself, which believes neither the agent nor a file: the
+ * signatures say who asked, approved and did what.
+ */
+import { writeFileSync } from 'node:fs';
+import * as z from 'zod';
+import { failureWords } from '#agent/features/approvals/command-words.ts';
+import { shortId } from '#agent/features/approvals/approval.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { createNodeCrypto } from '#core/node/crypto.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { readTextFile } from '#core/node/read-text-file.ts';
+import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
+import { auditLog, type AuditVerdict } from '#mesh/ledger/audit.ts';
+import type { CommandView } from '#mesh/ledger/command-view.ts';
+
+const LOG_BYTES_MAX = 64 * 1024 * 1024;
+const exportedLog = z.looseObject({ type: z.literal('robonet-log'), v: z.literal(1), entries: z.array(z.string()) });
+
+/** `robonet audit [REQUEST]`. */
+export async function showAudit(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const [from, to] = [invocation.text('verify'), invocation.text('export')];
+  if (from !== undefined && to !== undefined) throw new Fault('RN-CLI-001', '--verify and --export exclude each other');
+  const entries = from === undefined ? await clientFor(invocation).call('log', {}, { signal }) : readLog(from);
+  if (from === undefined && entries.length === 0) throw new Fault('RN-MESH-005', 'this node belongs to no mesh');
+  const audit = verified(entries, from ?? "this node's log");
+  if (to !== undefined) writeLog(to, { v: 1, type: 'robonet-log', mesh: audit.mesh.genesis.name, entries });
+  const typed = invocation.argument(0)?.toLowerCase();
+  const commands = typed === undefined ? audit.commands : audit.commands.filter(({ id }) => id.startsWith(typed));
+  if (typed !== undefined && commands.length === 0) throw new Fault('RN-MESH-073', `no command of this log begins with "${printable(typed)}"`);
+  const { mesh, entries: count, head } = audit;
+  output.document('audit', { mesh: { id: Buffer.from(mesh.id).toString('hex'), name: mesh.genesis.name }, entries: count, head, commands });
+  if (typed === undefined) output.line(...overview(commands, output.palette.dim));
+  else for (const command of commands) output.line(...closeUp(command));
+  output.note(
+    `verified: ${String(count)} entries of the mesh ${printable(mesh.genesis.name)}, each signed and in its place; they end with ${head.slice(0, 16)}, as on every node that has the same log`,
+  );
+  if (to !== undefined) output.note(`exported to ${to}; check it anywhere with \`robonet audit --verify ${to}\``);
+  return undefined;
+}
+
+function verified(entries: readonly string[], what: string): Extract<AuditVerdict, { kind: 'holds' }> {
+  const verdict = auditLog(
+    createNodeCrypto(),
+    entries.map((entry) => new Uint8Array(Buffer.from(entry, 'base64url'))),
+  );
+  if (verdict.kind === 'holds') return verdict;
+  throw new Fault('RN-AGENT-021', `${what}: entry ${String(verdict.index)} does not hold: ${verdict.why}`);
+}
+
+function readLog(file: string): readonly string[] {
+  const where = file === '-' ? 'standard input' : file;
+  const read = readTextFile(file, LOG_BYTES_MAX);
+  if (read.kind === 'problem') throw new Fault('RN-AGENT-012', `${where}: ${read.why}`);
+  let value: unknown;
+  try {
+    value = JSON.parse(read.text);
+  } catch (error) {
+    throw new Fault('RN-AGENT-012', `${where} is not JSON: ${messageOf(error)}`, { cause: error });
+  }
+  const log = exportedLog.safeParse(value);
+  if (!log.success) throw new Fault('RN-AGENT-012', `${where} is no exported log: ${z.prettifyError(log.error)}`);
+  return log.data.entries;
+}
+
+function writeLog(file: string, log: object): void {
+  try {
+    writeFileSync(file, `${JSON.stringify(log, null, 1)}\n`, { mode: 0o600 });
+  } catch (error) {
+    throw new Fault('RN-AGENT-012', `${file} cannot be written: ${messageOf(error)}`, { cause: error });
+  }
+}
+
+function overview(commands: readonly CommandView[], dim: (text: string) => string): readonly string[] {
+  if (commands.length === 0) return ['nothing that takes approval was ever asked for here.'];
+  const rows = commands.map((view) => [shortId(view), formatTimestamp(view.since), printable(view.by.name), printable(view.what), view.phase]);
+  return renderTable(
+    ['REQUEST', 'ASKED', 'BY', 'COMMAND', 'ENDED'].map((heading) => ({ heading })),
+    rows,
+    dim,
+  );
+}
+
+/** The path of one command: asked, approved, done. */
+function closeUp(view: CommandView): readonly string[] {
+  const { by, reason, decisions, outcomes, entries, phase } = view;
+  const said = decisions.map(({ name, approves, person, why }) => [
+    approves ? 'approved by' : 'denied by',
+    `${name}: ${person ? 'a person there' : "the node's own check"}${why === '' ? '' : ` (${why})`}`,
+  ]);
+  const done = outcomes.map(({ name, result, why }) => [`on ${name}`, `${result}${why === '' ? '' : ` (${why})`}`]);
+  const isGood = phase === 'done' || phase === 'open' || phase === 'certified';
+  const lines = [
+    ['asked by', `${by.name}, ${formatTimestamp(view.since)}, entry ${String(entries.request)} of the log${reason === '' ? '' : `: ${reason}`}`],
+    ...said,
+    ...done,
+    ['ended', `${phase}${isGood ? '' : `: ${failureWords(view)}`}${entries.decision === null ? '' : `, decided by entry ${String(entries.decision)}`}`],
+  ];
+  return [
+    `${shortId(view)}: ${printable(view.what)}`,
+    ...renderPairs(
+      lines.map(([key = '', text = '']) => [key, printable(text)] as const),
+      '  ',
+    ),
+  ];
+}

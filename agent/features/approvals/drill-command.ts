@@ -1,0 +1,26 @@
+/** `drill`: trying out what takes approval, with a command that changes nothing. */
+import { approved, shortId } from '#agent/features/approvals/approval.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { findNode } from '#agent/features/members/node-command.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+
+/** `robonet drill [NODE…]`. */
+export async function drill(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const client = clientFor(invocation);
+  const status = await client.call('status', {}, { signal: context.signal });
+  const named = invocation.arguments.map((text) => findNode(status, text));
+  const nodes = named.length > 0 ? named : status.nodes.filter((node) => node.self || node.liveness === 'up');
+  const names = nodes.map(({ name }) => printable(name)).join(', ');
+  if (invocation.flag('dryRun'))
+    return sayWould(context, `ask for approval, then let ${names} take their turns, one after the other; nothing is changed on them`);
+  const ordered = await client.call('drill', { nodes: nodes.map(({ aid }) => aid), reason: invocation.text('reason') ?? '' }, { signal: context.signal });
+  await approved(client, ordered, context);
+  const command = await client.call('request', { request: ordered.request ?? '' });
+  context.output.document('drill', { command });
+  context.output.line(`the drill is done: ${names} had their turns, in this order.`);
+  context.output.note(`who asked, approved and did what: \`robonet audit ${shortId(command)}\``);
+  return undefined;
+}

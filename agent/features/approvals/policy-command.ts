@@ -1,0 +1,70 @@
+/** `policy`: what the mesh demands before it lets machines in and lets commands run. */
+import { approved } from '#agent/features/approvals/approval.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { Parsed } from '#core/terminal/parsed.ts';
+import { nearest } from '#core/terminal/suggest.ts';
+import { printable, renderTable } from '#core/terminal/table.ts';
+import { ADMISSION_MODES } from '#mesh/admission/roles.ts';
+import { commandNameOf, LOG_QUORUM, OPERATIONS } from '#mesh/approvals/catalogue.ts';
+
+/** `robonet policy`. */
+export async function showPolicy(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const policy = await clientFor(invocation).call('policy', {}, { signal });
+  output.document('policy', policy);
+  const { admission, voters, decisions, commands } = policy;
+  output.line(`admission: ${admission}; ${String(voters)} voter${voters === 1 ? '' : 's'}, ${String(decisions)} must agree to a decision`, '');
+  const rows = commands.map(({ name, risk, what, needed, set, person }) => [
+    name,
+    risk,
+    needed === null ? 'two voters at least' : `${String(needed)} of ${String(voters)}${set ? ' (set)' : ''}${person ? ', a person among them' : ''}`,
+    what,
+  ]);
+  output.line(
+    ...renderTable(
+      ['COMMAND', 'CLASS', 'APPROVALS', 'IN ORDER TO'].map((heading) => ({ heading })),
+      rows,
+      output.palette.dim,
+    ),
+  );
+  return undefined;
+}
+
+/** `robonet policy quorum COMMAND COUNT`. */
+export async function setQuorum(invocation: Invocation, context: VerbContext, parse: (text: string) => Parsed<number | null>): Promise<undefined> {
+  const typed = invocation.argument(0) ?? '';
+  const count = parse(invocation.argument(1) ?? '');
+  if (count.kind === 'problem') throw new Fault('RN-CLI-001', count.problem);
+  const command = commandNameOf(typed);
+  if (command === undefined) {
+    const suggestion = nearest(typed, [LOG_QUORUM, ...new Set(OPERATIONS.flatMap(({ name, risk }) => [name, risk]))]);
+    throw new Fault(
+      'RN-MESH-075',
+      `no command and no class is called '${printable(typed)}'${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`,
+    );
+  }
+  const quorum = count.value;
+  const words = quorum === null ? 'as many as the mesh asks for by itself' : `${String(quorum)} voters`;
+  const what = command === LOG_QUORUM ? `every decision takes the agreement of ${words}` : `${command} takes the approval of ${words}`;
+  if (invocation.flag('dryRun')) return sayWould(context, `ask for approval of this: ${what}`);
+  const client = clientFor(invocation);
+  await approved(client, await client.call('set-quorum', { command, quorum }, { signal: context.signal }), context);
+  context.output.document('policy-set', { what: 'quorum', command, quorum });
+  context.output.line(`From now on ${what}.`);
+  return undefined;
+}
+
+/** `robonet policy admission MODE`. */
+export async function setAdmission(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const admission = ADMISSION_MODES.find((mode) => mode === invocation.argument(0));
+  if (admission === undefined) throw new Fault('RN-CLI-001', `'${invocation.argument(0) ?? ''}' is not one of ${ADMISSION_MODES.join(', ')}`);
+  if (invocation.flag('dryRun')) return sayWould(context, `ask for approval that new machines get in by ${admission} from then on`);
+  const client = clientFor(invocation);
+  await approved(client, await client.call('set-admission', { admission }, { signal: context.signal }), context);
+  context.output.document('policy-set', { what: 'admission', admission });
+  context.output.line(`admission is ${admission} from now on, on every node.`);
+  return undefined;
+}

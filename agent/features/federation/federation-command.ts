@@ -1,0 +1,186 @@
+/** `federation`: other meshes, what they may use here, and what they do for this one. */
+import type { AgentClient } from '#agent/api/client.ts';
+import type { AskedAnswer, FederationAnswer } from '#agent/api/protocol.ts';
+import { approved } from '#agent/features/approvals/approval.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { nearest } from '#core/terminal/suggest.ts';
+import { printable, renderTable } from '#core/terminal/table.ts';
+
+const POLL_MS = 200;
+const QUIET_MS = 1_500;
+
+type Site = FederationAnswer['sites'][number];
+
+/** `robonet federation`. */
+export async function showFederation(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const view = await clientFor(invocation).call('federation', {}, { signal });
+  output.document('federation', view);
+  output.line(view.self === null ? 'this mesh has no identity outside yet: `robonet federation card` gives it one' : `this mesh is ${view.self.fingerprint}`);
+  for (const { name, fingerprint, address } of view.applicants)
+    output.line(printable(`the mesh "${name}" (${fingerprint}) at ${address} has asked: \`robonet federation add ${fingerprint}\``));
+  if (view.sites.length === 0) return undefined;
+  const rows = view.sites.flatMap((site) => [
+    siteRow(site),
+    ...(site.live?.behind ?? []).map((behind) => [
+      `  via ${printable(site.name)}: ${printable(behind.name)}`,
+      '',
+      '',
+      capabilityWords(behind.capability),
+      '',
+      '',
+    ]),
+  ]);
+  const headings = ['MESH', 'LINE', 'TRUST', 'CAN DO', 'MAY USE HERE', 'WAITING'].map((heading) => ({ heading }));
+  output.line('', ...renderTable(headings, rows, output.palette.dim));
+  return undefined;
+}
+
+function siteRow({ name, live, exports, waiting }: Site): readonly string[] {
+  const trust = live === null ? '-' : `${live.score.toFixed(2)} (T${String(live.level)})`;
+  return [printable(name), lineWords(live), trust, capabilityWords(live?.capability ?? null), exports.join(', ') || 'nothing', String(waiting)];
+}
+
+function lineWords(live: Site['live']): string {
+  if (live === null) return 'the gateway cannot be asked';
+  if (live.up) return `up${live.rttMs === null ? '' : `, ${live.rttMs.toFixed(0)} ms`}`;
+  return `down for ${formatDuration(live.sinceMs)}: ${printable(live.why ?? 'unknown')}`;
+}
+
+function capabilityWords(capability: NonNullable<Site['live']>['capability']): string {
+  if (capability === null) return 'does not say';
+  const { cores, memoryBytes, gpus } = capability;
+  return `${String(cores)} cores, ${formatBytes(memoryBytes)}${gpus === 0 ? '' : `, ${String(gpus)} GPU`}`;
+}
+
+/** `robonet federation card`. */
+export async function showCard(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const doors = invocation.texts('door');
+  const answer = await clientFor(invocation).call('federation-card', { doors }, { signal });
+  output.document('federation-card', answer);
+  output.line(answer.card);
+  output.note(`fingerprint ${answer.fingerprint}; on the other side: \`robonet federation add\` with this card`);
+  if (doors.length === 0) output.note('no address is on it: this mesh has to reach the other one (or name a --door)');
+  return undefined;
+}
+
+function rightsOf(typed: string, rights: readonly string[]): readonly string[] {
+  const named = typed === 'nothing' || typed === '' ? [] : typed.split(',').map((right) => right.trim());
+  const wrong = named.find((right) => !rights.includes(right));
+  if (wrong === undefined) return [...new Set(named)].toSorted();
+  const suggestion = nearest(wrong, rights);
+  throw new Fault('RN-CLI-001', `'${printable(wrong)}' is not one of ${rights.join(', ')}${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`);
+}
+
+/** `robonet federation add CARD`. */
+export async function addMesh(invocation: Invocation, context: VerbContext, rights: readonly string[]): Promise<undefined> {
+  const exports = rightsOf(invocation.text('allow') ?? '', rights);
+  const client = clientFor(invocation);
+  const card = await client.call('federation-read', { site: invocation.argument(0) ?? '' }, { signal: context.signal });
+  return change(client, { ...card, name: invocation.text('name') ?? card.name, exports }, invocation, context);
+}
+
+/** `robonet federation allow MESH RIGHTS`. */
+export async function allowMesh(invocation: Invocation, context: VerbContext, rights: readonly string[]): Promise<undefined> {
+  const exports = rightsOf(invocation.argument(1) ?? '', rights);
+  const client = clientFor(invocation);
+  const site = await knownSite(client, invocation.argument(0) ?? '', context.signal);
+  return change(client, { aid: site.aid, fingerprint: site.fingerprint, name: site.name, doors: site.doors, exports }, invocation, context);
+}
+
+async function change(
+  client: AgentClient,
+  { fingerprint, ...site }: Pick<Site, 'aid' | 'fingerprint' | 'name' | 'doors' | 'exports'>,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<undefined> {
+  const may = site.exports.length === 0 ? 'use nothing here' : `use here: ${site.exports.join(', ')}`;
+  if (invocation.flag('dryRun')) return sayWould(context, printable(`ask for approval that the mesh "${site.name}" (${fingerprint}) may ${may}`));
+  await approved(client, await client.call('federation-add', site, { signal: context.signal }), context);
+  context.output.document('federation-set', { name: site.name, fingerprint, exports: site.exports });
+  context.output.line(printable(`the mesh "${site.name}" (${fingerprint}) may ${may}.`));
+  return undefined;
+}
+
+async function knownSite(client: AgentClient, name: string, signal: AbortSignal): Promise<Site> {
+  const { sites } = await client.call('federation', {}, { signal });
+  const site = sites.find((known) => known.fingerprint === name.toUpperCase()) ?? sites.find((known) => known.name.toLowerCase() === name.toLowerCase());
+  if (site !== undefined) return site;
+  const suggestion = nearest(name, sites.map((known) => known.name)); // prettier-ignore
+  throw new Fault('RN-MESH-082', `no mesh is called "${printable(name)}" here${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`);
+}
+
+/** `robonet federation remove MESH`. */
+export async function removeMesh(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const client = clientFor(invocation);
+  const { name, fingerprint, waiting } = await knownSite(client, invocation.argument(0) ?? '', context.signal);
+  const dropped = waiting === 0 ? '' : `; ${String(waiting)} letters that wait for it are dropped`;
+  if (invocation.flag('dryRun')) return sayWould(context, printable(`ask for approval to end the federation with "${name}" (${fingerprint})${dropped}`));
+  await approved(client, await client.call('federation-remove', { site: name }, { signal: context.signal }), context);
+  context.output.document('federation-set', { name, fingerprint, exports: null });
+  context.output.line(printable(`the federation with "${name}" has ended${dropped}.`));
+  return undefined;
+}
+
+/** `robonet federation run MESH JOB`. */
+export async function runJob(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const [site = '', job = '', ...command] = invocation.arguments;
+  if ((job === 'command') !== command.length > 0)
+    throw new Fault('RN-CLI-001', job === 'command' ? 'which command? Write it after --' : `${printable(job)} takes no words`);
+  const { output, signal } = context;
+  if (invocation.flag('dryRun')) return sayWould(context, printable(`ask the mesh "${site}" for ${[job, ...command].join(' ')}`));
+  const client = clientFor(invocation);
+  const { id } = await client.call('federation-run', { site, job, command }, { signal });
+  let asked = await client.call('federation-result', { request: id });
+  const beganAt = performance.now();
+  let isTold = false;
+  while (asked.state === 'waiting' && !invocation.flag('detach')) {
+    if (signal.aborted) {
+      const left = `the request goes on; \`robonet federation result ${short(asked)}\` shows its answer`;
+      output.note(left);
+      throw new Fault('RN-CLI-003', 'interrupted', { effect: `${left}.` });
+    }
+    if (!isTold && performance.now() - beganAt > QUIET_MS) {
+      isTold = true;
+      output.note(printable(`waits for ${asked.to.name}; it is done when the line is up (request ${short(asked)})`));
+    }
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    asked = await client.call('federation-result', { request: id });
+  }
+  return say(asked, context);
+}
+
+/** `robonet federation result REQUEST`. */
+export async function showResult(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  return say(await clientFor(invocation).call('federation-result', { request: invocation.argument(0) ?? '' }, { signal: context.signal }), context);
+}
+
+function short({ id }: Pick<AskedAnswer, 'id'>): string {
+  return id.slice(0, 8);
+}
+
+const REFUSALS: Readonly<Record<string, string>> = {
+  'not-exported': 'it does not allow that',
+  'no-way': 'a mesh on the way does not let it through',
+  failed: 'none of its machines could do it',
+  'unknown-outcome': 'it was begun, and what became of it is not known; it is not begun again',
+};
+
+function say(asked: AskedAnswer, { output }: VerbContext): number | undefined {
+  if (asked.state === 'refused') throw new Fault('RN-MESH-084', printable(`${asked.to.name}, ${asked.job}: ${REFUSALS[asked.why ?? ''] ?? asked.why ?? ''}`));
+  output.document('federation-result', { request: asked });
+  if (asked.command !== null) {
+    output.passOn('stdout', Buffer.from(asked.result ?? ''));
+    output.passOn('stderr', Buffer.from(asked.command.stderr));
+    if (asked.command.moreBytes > 0) output.note(`${String(asked.command.moreBytes)} further bytes of its output stayed there`);
+    return asked.command.exitCode;
+  }
+  if (asked.state === 'waiting') output.line(printable(`${short(asked)} waits for ${asked.to.name}.`));
+  else output.line(printable(`${asked.to.name} has done it: ${asked.result ?? ''}`));
+  return undefined;
+}

@@ -1,0 +1,92 @@
+/** Other meshes, for the command line; and what the machines of this mesh do for them. */
+import type { AskedAnswer } from '#agent/api/protocol.ts';
+import type { Work } from '#agent/features/tasks/service.ts';
+import { decodeSiteCommand, decodeSiteOutcome, encodeSiteCommand, encodeSiteOutcome } from '#agent/features/tasks/site-command.ts';
+import type { ApiHandlers } from '#agent/api/server.ts';
+import { hex, utf8 } from '#core/bytes/bytes.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { SECOND } from '#core/time/time.ts';
+import type { AskedView, Federation } from '#mesh/driver/federation.ts';
+import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import { FEDERATION_LIMITS } from '#mesh/federation/limits.ts';
+import { fingerprintOf, aidText, parseAid } from '#mesh/hcth/identity-text.ts';
+
+type FederationMethod = Extract<keyof ApiHandlers, `federation${string}`>;
+
+/** What a machine is called by when the gateway has work for it. */
+/** The job that takes words, and runs them as nobody, within limits (agent/features/tasks). */
+const COMMAND = 'command';
+const TASK_DIGITS = 16;
+const DRILL_VERB = 'site.drill';
+const JOB_MS = 5 * SECOND;
+
+/** The part of the API that is about other meshes. */
+export function federationHandlers(federation: Federation): Pick<ApiHandlers, FederationMethod> {
+  return {
+    federation: async () => {
+      const view = await federation.view();
+      return { ...view, asked: view.asked.map(answerOf) };
+    },
+    'federation-card': async ({ doors }) => {
+      const card = await federation.card(doors);
+      return { card, fingerprint: fingerprintOf((await federation.read(card)).aid) };
+    },
+    'federation-read': async ({ site }) => {
+      const { aid, name, doors } = await federation.read(site);
+      return { aid: aidText(aid), fingerprint: fingerprintOf(aid), name, doors };
+    },
+    'federation-add': async ({ aid, ...site }) => {
+      const identity = parseAid(aid);
+      if (identity === undefined) throw new Fault('RN-MESH-083', `${aid} is no identity`);
+      return federation.add({ aid: identity, ...site });
+    },
+    'federation-remove': ({ site }) => federation.remove(site),
+    'federation-run': async ({ site, job, command }) => ({ id: await federation.ask(site, job, argumentsOf(job, command)) }),
+    'federation-result': ({ request }) => answerOf(federation.asked(request)),
+  };
+}
+
+function argumentsOf(job: string, command: readonly string[]): Uint8Array {
+  if (job !== COMMAND) return new Uint8Array(0);
+  const body = encodeSiteCommand(command);
+  if (body.length <= FEDERATION_LIMITS.letterBodyBytesMax) return body;
+  throw new Fault('RN-MESH-025', `the command has ${String(body.length)} bytes; ${String(FEDERATION_LIMITS.letterBodyBytesMax)} go to another mesh`);
+}
+
+function answerOf({ result, ...asked }: AskedView): AskedAnswer {
+  const outcome = result === null || asked.job !== COMMAND ? undefined : decodeSiteOutcome(result);
+  const textIn = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
+  return {
+    ...asked,
+    result: outcome !== undefined ? textIn(outcome.stdout) : result === null ? null : textIn(result),
+    command: outcome === undefined ? null : { exitCode: outcome.exitCode, stderr: textIn(outcome.stderr), moreBytes: outcome.moreBytes },
+  };
+}
+
+/**
+ * Jobs that other meshes may be allowed. The gateway gives them to whichever machine can; which one that is stays inside, and
+ * one that fails is replaced by the next.
+ */
+export function offerJobs(node: MeshNode, work: Work): void {
+  node.federation.offer(COMMAND, async (body, { id, mayHaveBegun }) => {
+    const command = decodeSiteCommand(body);
+    if (command === undefined) return 'failed';
+    const outcome = await work.runForSite({ id: hex(id).slice(0, TASK_DIGITS), command, mayHaveBegun });
+    return typeof outcome === 'string' ? outcome : encodeSiteOutcome(outcome);
+  });
+  node.handle(DRILL_VERB, () => new Uint8Array(0));
+  node.federation.offer('drill', async () => {
+    const beganAt = performance.now();
+    const others = node.status().nodes.filter(({ self, liveness }) => !self && liveness === 'up');
+    for (const { aid } of others.toSorted(() => Math.random() - 0.5)) {
+      try {
+        await node.request(aid, DRILL_VERB, new Uint8Array(0), JOB_MS);
+        break;
+      } catch (error) {
+        if (!(error instanceof Fault)) throw error;
+      }
+    }
+    // Where no other machine answers, this one has had its turn by now.
+    return utf8(`a drill, ${(performance.now() - beganAt).toFixed(0)} ms`);
+  });
+}

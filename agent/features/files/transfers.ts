@@ -1,0 +1,150 @@
+/** Files between nodes, piece by piece: what others ask of this one, and what a person at this one asks of others. */
+import { createHash } from 'node:crypto';
+import * as z from 'zod';
+import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
+import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { SECOND } from '#core/time/time.ts';
+import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import type { NodeView } from '#mesh/swarm/views.ts';
+import type { Arrivals } from './arrivals.ts';
+import { FILE_LIMITS as LIMITS } from './limits.ts';
+import { LISTED_NAME, type ListedFile, listFolder } from './named-folder.ts';
+import { readPiece, versionOf, withPublicFile } from './public-file.ts';
+
+const count = z.int().min(0);
+const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array);
+const path = z.string().min(1).max(LIMITS.pathCharactersMax);
+const digest = z.string().regex(/^[0-9a-f]{64}$/);
+const PIECE_MS_MAX = 30 * SECOND;
+/** What members at T2, at T1 and newcomers may send in one message. */
+const SIZES = [LIMITS.pieceBytesMax, LIMITS.pieceBytesKnown, LIMITS.pieceBytesNewcomer] as const;
+
+/** What members say to each other; none of these may be asked below T2. */
+const MESSAGES = {
+  'file.read': {
+    question: z.strictObject({ path, offset: count, bytesMax: z.int().min(1).max(LIMITS.pieceBytesMax) }),
+    answer: z.strictObject({ size: count, version: z.string().max(200), data: bytes }),
+  },
+  'file.digest': { question: z.strictObject({ path }), answer: z.strictObject({ digest, version: z.string().max(200) }) },
+  'folder.list': {
+    question: z.strictObject({ folder: z.string().max(63), after: z.string().max(200), bytesMax: z.int().min(1).max(LIMITS.pieceBytesMax) }),
+    answer: z.strictObject({ path, files: z.array(z.strictObject({ name: z.string().regex(LISTED_NAME), size: count })), isEnd: z.boolean() }),
+  },
+  'file.bring': { question: z.strictObject({ digest, size: count, offset: count, data: bytes }), answer: z.strictObject({ there: count }) },
+} as const;
+
+/** What the other end says no to is told under its own code. */
+const REFUSALS = ['RN-FILE-001', 'RN-FILE-002'] as const;
+const TEXT_CHARACTERS_MAX = 500;
+const refused = z.strictObject({ refused: z.enum(REFUSALS), text: z.string().max(TEXT_CHARACTERS_MAX) });
+
+/** See {@link MESSAGES}. */
+export type FileVerb = keyof typeof MESSAGES;
+type QuestionOf<Verb extends FileVerb> = z.infer<(typeof MESSAGES)[Verb]['question']>;
+type AnswerOf<Verb extends FileVerb> = z.infer<(typeof MESSAGES)[Verb]['answer']>;
+
+export class Transfers {
+  readonly #mesh: Pick<MeshNode, 'status' | 'request'>;
+  readonly #arrivals: Arrivals;
+  readonly #folders: Readonly<Record<string, string>>;
+  /** By member: which of the sizes fits. */
+  readonly #sizes = new Map<string, number>();
+
+  /** `folders`: those that this node has named for others, by name. */
+  constructor(mesh: Pick<MeshNode, 'status' | 'request'>, arrivals: Arrivals, folders: Readonly<Record<string, string>> = {}) {
+    this.#folders = folders;
+    this.#mesh = mesh;
+    this.#arrivals = arrivals;
+  }
+
+  /** What a member asks of this node. */
+  async answer(verb: FileVerb, body: Uint8Array, from: string): Promise<Uint8Array> {
+    try {
+      return encodeMessage(await this.#here(verb, decodeMessage(MESSAGES[verb].question, body) as never, from));
+    } catch (error) {
+      const refused = isFault(error) ? REFUSALS.find((code) => code === error.code) : undefined;
+      if (refused === undefined || !isFault(error)) throw error;
+      return encodeMessage({ refused, text: error.message.slice(0, TEXT_CHARACTERS_MAX) });
+    }
+  }
+
+  /** A piece of a file there, as large as this node takes from that one. */
+  async read(node: string, file: { readonly path: string; readonly offset: number }): Promise<AnswerOf<'file.read'>> {
+    const member = findMember(membersOf(this.#mesh.status()), node);
+    return this.#fitting(member, (bytesMax) => this.#ask(member, 'file.read', { ...file, bytesMax }, PIECE_MS_MAX));
+  }
+
+  async digest(node: string, file: string): Promise<AnswerOf<'file.digest'>> {
+    return this.#ask(findMember(membersOf(this.#mesh.status()), node), 'file.digest', { path: file }, LIMITS.digestMsMax);
+  }
+
+  /** All files of a folder that the node has named. */
+  async list(node: string, folder: string): Promise<{ readonly path: string; readonly files: readonly ListedFile[] }> {
+    const member = findMember(membersOf(this.#mesh.status()), node);
+    const files: ListedFile[] = [];
+    for (;;) {
+      const after = files.at(-1)?.name ?? '';
+      const answer = await this.#fitting(member, (bytesMax) => this.#ask(member, 'folder.list', { folder, after, bytesMax }, PIECE_MS_MAX));
+      files.push(...answer.files);
+      if (answer.isEnd) return { path: answer.path, files };
+      if (answer.files.length === 0 || files.length > LIMITS.listedFilesMax)
+        throw new Fault('RN-FILE-001', `${member.name}: ${answer.path} has more files than can be listed (${String(LIMITS.listedFilesMax)})`);
+    }
+  }
+
+  /** Bring a piece there; how much is there now. */
+  async bring(node: string, piece: QuestionOf<'file.bring'>): Promise<number> {
+    const member = findMember(membersOf(this.#mesh.status()), node);
+    const bring = (bytesMax: number) => this.#ask(member, 'file.bring', { ...piece, data: piece.data.subarray(0, bytesMax) }, PIECE_MS_MAX);
+    return (await this.#fitting(member, bring)).there;
+  }
+
+  /** How much goes into one message was agreed when the link began: the largest size that passes is kept. */
+  async #fitting<Value>(member: NodeView, ask: (bytesMax: number) => Promise<Value>): Promise<Value> {
+    for (let at = this.#sizes.get(member.aid) ?? 0; ; at += 1) {
+      try {
+        const answer = await ask(SIZES[at] ?? LIMITS.pieceBytesNewcomer);
+        this.#sizes.set(member.aid, at);
+        return answer;
+      } catch (error) {
+        // Ours was too large, or the answer: there the other end says so in its own words.
+        if (!(isFault(error, 'RN-MESH-025') || isFault(error, 'RN-MESH-022')) || at >= SIZES.length - 1) throw error;
+      }
+    }
+  }
+
+  async #ask<Verb extends FileVerb>(member: NodeView, verb: Verb, question: QuestionOf<Verb>, timeoutMs: number): Promise<AnswerOf<Verb>> {
+    if (member.self) return this.#here(verb, question, member.aid);
+    const answer = await this.#mesh.request(member.aid, verb, encodeMessage(question), timeoutMs);
+    const said = decodeMessage(z.union([refused, MESSAGES[verb].answer]), answer);
+    if ('refused' in said) throw new Fault(said.refused, `${member.name}: ${said.text}`);
+    return said as AnswerOf<Verb>; // the schema is the verb's own
+  }
+
+  async #here<Verb extends FileVerb>(verb: Verb, question: QuestionOf<Verb>, from: string): Promise<AnswerOf<Verb>> {
+    const does: { readonly [One in FileVerb]: (asked: QuestionOf<One>) => Promise<AnswerOf<One>> } = {
+      'file.read': ({ path: file, offset, bytesMax }) =>
+        withPublicFile(file, (fd, stats) => ({ size: stats.size, version: versionOf(stats), data: readPiece(fd, offset, bytesMax) })),
+      'file.digest': ({ path: file }) =>
+        withPublicFile(file, async (fd, stats) => {
+          const hash = createHash('sha256');
+          for (let offset = 0; ;) {
+            const piece = readPiece(fd, offset, LIMITS.pieceBytesMax);
+            if (piece.length === 0) return { digest: hash.digest('hex'), version: versionOf(stats) };
+            hash.update(piece);
+            offset += piece.length;
+            // A long file must not keep the agent from everything else.
+            await new Promise((resolve) => setImmediate(resolve));
+          }
+        }),
+      'folder.list': async ({ folder, after, bytesMax }) => {
+        const place = this.#folders[folder];
+        if (place === undefined) throw new Fault('RN-FILE-001', `it has named no folder ${folder}`);
+        return { path: place, ...listFolder(place, after, bytesMax) };
+      },
+      'file.bring': async (piece) => ({ there: this.#arrivals.take(piece, from) }),
+    };
+    return does[verb](question);
+  }
+}

@@ -1,0 +1,67 @@
+/** A sentence with a schedule: the draft is shown, a person confirms it, and this node keeps it. */
+import type { AgentClient } from '#agent/api/client.ts';
+import type { Draft } from '#agent/features/workflows/schedule.ts';
+import { type Graph, stepOf, stepWords } from '#agent/features/plans/graph.ts';
+import { costWords, outlookOf } from '#agent/features/language/outlook.ts';
+import { confirmed } from '#agent/features/language/do-act.ts';
+import { someNames } from '#agent/cli/gathered.ts';
+import { localTime, planWords } from '#agent/features/workflows/schedule-command.ts';
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+import { HOUR, MINUTE } from '#core/time/time.ts';
+import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
+
+/** A sentence that was read. */
+export interface ScheduledPlan {
+  readonly client: AgentClient;
+  readonly sentence: string;
+  readonly id: string;
+  readonly steps: Graph;
+}
+
+export async function keepSchedule({ client, sentence, id, steps }: ScheduledPlan, invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+  const { output, signal } = context;
+  const draft = await client.call('schedule-draft', { steps }, { signal });
+  const lines = draftLines(id, steps, draft);
+  if (invocation.flag('plan')) {
+    output.document('sentence', { sentence, id, steps, draft });
+    output.line(...lines);
+    return EXIT.ok;
+  }
+  if (invocation.flag('dryRun')) {
+    sayWould(context, `keep this here and run it next at ${localTime(draft.nextAt)}: ${planWords(steps)}`);
+    return EXIT.ok;
+  }
+  output.note(...lines.map(output.notePalette.dim));
+  await confirmed('schedule', id, invocation, context);
+  const kept = await client.call('schedule-add', { sentence, steps }, { signal });
+  output.document('schedule', kept);
+  output.line(`kept as ${id.slice(0, 8)}: ${kept.when}, next at ${localTime(kept.nextAt)}. \`robonet schedule\` says how it goes.`);
+  return EXIT.ok;
+}
+
+/** More often than voters approve anything by themselves. */
+function isOften(steps: Graph): boolean {
+  const timing = stepOf(steps, 'schedule')?.timing;
+  return timing?.kind === 'interval' && HOUR / (timing.minutes * MINUTE) > APPROVAL_LIMITS.approvedPerHourMax;
+}
+
+function draftLines(id: string, steps: Graph, { nextAt, targets, risk, needed, voters, asksOthers }: Draft): readonly string[] {
+  const isOrder = stepOf(steps, 'act') !== undefined;
+  const each = `${String(needed)} of ${String(voters)} voters must approve each run anew`;
+  const approval = needed === null ? 'too few voters for it now' : asksOthers ? each : 'this node decides that alone: nobody is asked then';
+  return [
+    `plan ${id}: ${isOrder ? 'has machines do something, again and again' : 'reads only, changes nothing'}`,
+    ...steps.map((step) => `  ${stepWords(step)}`),
+    `  cost        each time ${costWords(outlookOf(steps, targets))}`,
+    `  next        ${localTime(nextAt)}`,
+    `  targets     ${someNames(targets)}${stepOf(steps, 'filter') === undefined && stepOf(steps, 'rank') === undefined ? '' : ', of these those that fit then'}`,
+    `  risk        ${risk}${isOrder ? `; ${approval}` : ': it only asks'}`,
+    ...(isOrder && asksOthers && isOften(steps)
+      ? [`              voters let ${String(APPROVAL_LIMITS.approvedPerHourMax)} commands pass in an hour by themselves: for more, a person is asked each time`]
+      : []),
+  ].map(printable);
+}

@@ -1,0 +1,174 @@
+/** `invite`, `requests`, `approve`, `deny`: letting others in. */
+import type { AgentClient } from '#agent/api/client.ts';
+import type { PendingBoard } from '#agent/api/protocol.ts';
+import { answerRequest, approved, commandTable } from '#agent/features/approvals/approval.ts';
+import { closeForGood, findNode } from '#agent/features/members/node-command.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatRelative } from '#core/terminal/duration.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { printable, renderTable } from '#core/terminal/table.ts';
+import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
+import type { InviteOptions } from '#mesh/swarm/views.ts';
+import { namesHeard, silentCards } from '#provisioner/seed/silent-cards.ts';
+
+export const inviteRoles = ['member', 'voter', 'observer'] as const satisfies readonly InviteOptions['role'][];
+
+/** `robonet invite`. */
+export async function invite(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
+  const role = inviteRoles.find((candidate) => candidate === invocation.text('role')) ?? 'member';
+  const options: InviteOptions = {
+    role,
+    uses: invocation.number('uses') ?? 1,
+    expiresInMs: invocation.number('expires') ?? 3_600_000,
+    label: invocation.text('label') ?? null,
+  };
+  if (invocation.flag('dryRun'))
+    return sayWould(
+      context,
+      `make an invitation for ${String(options.uses)} ${role}${options.uses === 1 ? '' : 's'}, valid until ${formatTimestamp(Date.now() + options.expiresInMs)}`,
+    );
+  const client = clientFor(invocation);
+  const { request, ...invitation } = await client.call('invite', options, { signal });
+  if (request !== null) await approved(client, { request, value: null }, context);
+  output.document('invitation', invitation);
+  output.line(invitation.token);
+  output.note(
+    `invitation ${invitation.tokenId} to ${printable(invitation.meshName)}: ${String(invitation.uses)} use${invitation.uses === 1 ? '' : 's'}, role ${invitation.role}, expires ${formatRelative(invitation.expiresAt, Date.now())} (${formatTimestamp(invitation.expiresAt)})`,
+    'it is a secret: on the new machine run `robonet join --token-file FILE` (or pipe it to `--token-file -`)',
+  );
+  return undefined;
+}
+
+/** `robonet invite list`. */
+export async function listInvitations(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const invitations = await clientFor(invocation).call('invitations', {}, { signal });
+  output.document('invitations', { invitations });
+  const now = Date.now();
+  const rows = invitations.map(({ tokenId, role, uses, expiresAt, standing, label }) => [
+    tokenId,
+    role,
+    String(uses),
+    standing === 'open' ? formatRelative(expiresAt, now) : standing,
+    printable(label ?? ''),
+  ]);
+  output.line(
+    ...renderTable(
+      [{ heading: 'ID' }, { heading: 'ROLE' }, { heading: 'USES LEFT', align: 'right' }, { heading: 'EXPIRES' }, { heading: 'LABEL' }],
+      rows,
+      output.palette.dim,
+    ),
+  );
+  if (rows.length === 0) output.note('no invitations; `robonet invite` makes one');
+  return undefined;
+}
+
+/** `robonet invite revoke ID`. */
+export async function revokeInvitation(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const tokenId = invocation.argument(0) ?? '';
+  if (invocation.flag('dryRun')) return sayWould(context, `revoke the invitation ${tokenId}`);
+  await clientFor(invocation).call('revoke-invitation', { tokenId }, { signal: context.signal });
+  context.output.document('revoked', { tokenId });
+  context.output.line(`invitation ${printable(tokenId)} is revoked: nobody can join with it any more.`);
+  return undefined;
+}
+
+/** `robonet requests`. */
+export async function listRequests(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const client = clientFor(invocation);
+  const { state, nodes, requests, approvals, pending } = await client.call('status', {}, { signal });
+  const heard = namesHeard({ nodes, requests, pending });
+  const cards = state === 'member' ? silentCards(await client.call('invitations', {}, { signal }), heard) : [];
+  output.document('requests', { requests, approvals, pending, cards });
+  if (approvals.length > 0) {
+    output.line(...commandTable(approvals, output.palette.dim));
+    output.note('a voter answers with `robonet approve REQUEST` or `robonet deny REQUEST`');
+    if (requests.length + pending.length + cards.length === 0) return undefined;
+    output.line('');
+  }
+  const now = Date.now();
+  const rows = requests.map((request) => [
+    request.fingerprint,
+    printable(request.name),
+    printable(request.address),
+    printable(request.capabilities?.model ?? request.capabilities?.profile ?? '-'),
+    formatRelative(request.since, now),
+    formatRelative(request.expiresAt, now),
+  ]);
+  output.line(
+    ...renderTable(
+      ['FINGERPRINT', 'NAME', 'ADDRESS', 'MACHINE', 'WAITING SINCE', 'EXPIRES'].map((heading) => ({ heading })),
+      rows,
+      output.palette.dim,
+    ),
+  );
+  if (pending.length > 0) output.line('', 'in sight, and not asking:', ...pending.map(pendingLine));
+  if (cards.length > 0)
+    output.line('', 'cards that were made, and not heard of:', ...cards.map(({ tokenId, name, text }) => printable(`  ${tokenId}  ${name ?? '-'}  ${text}`)));
+  if (rows.length === 0) output.note('nobody and nothing waits for approval');
+  else output.note("compare each fingerprint with the machine's own screen (`robonet identity show` there), then `robonet approve FINGERPRINT`");
+  return undefined;
+}
+
+/** A board that cannot ask, with what it says of itself. */
+function pendingLine({ name, fingerprint, address, reason, model, memoryBytes, mac }: PendingBoard): string {
+  const machine = [model, memoryBytes === null ? null : formatBytes(memoryBytes), mac].filter((text) => text !== null).join(', ');
+  return printable(`  ${fingerprint === '' ? '-' : fingerprint}  ${name}  ${address}  ${machine}  ${reason ?? ''}`.trimEnd());
+}
+
+/** A request's number, which is never as long as a fingerprint. */
+const REQUEST = /^[0-9a-f]{8}([0-9a-f]{24})?$/i;
+
+/** `robonet approve FINGERPRINT|REQUEST`. */
+export async function approve(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  if (REQUEST.test(invocation.argument(0) ?? '')) return answerRequest(invocation, context, true);
+  const fingerprint = completeFingerprint(invocation.argument(0) ?? '');
+  const client = clientFor(invocation);
+  const replaces = invocation.text('replaces');
+  if (invocation.flag('dryRun'))
+    return sayWould(
+      context,
+      `approve the machine with fingerprint ${fingerprint} if it waits`,
+      ...(replaces === undefined ? [] : [`close the identity of ${printable(replaces)} for good, as replaced by it`]),
+    );
+  const isClosed = replaces !== undefined && (await closedByOthersToo(client, fingerprint, replaces, context));
+  const request = await client.call('approve', { fingerprint, ...(replaces === undefined || isClosed ? {} : { replaces }) }, { signal: context.signal });
+  context.output.document('approved', { request });
+  context.output.line(`${printable(request.name)} (${request.fingerprint}) at ${printable(request.address)} is approved.`);
+  if (replaces !== undefined) context.output.line(`the former identity of ${printable(replaces)} is closed, on every node, for good.`);
+  return undefined;
+}
+
+/** Where several nodes vote, closing an identity takes the approval of others, which is waited for before the machine is let in. */
+async function closedByOthersToo(client: AgentClient, fingerprint: string, replaces: string, context: VerbContext): Promise<boolean> {
+  const status = await client.call('status', {}, { signal: context.signal });
+  const machine = status.requests.find((request) => request.fingerprint === parseFingerprint(fingerprint));
+  if (status.nodes.filter(({ voter }) => voter).length < 2 || machine === undefined) return false;
+  await closeForGood(client, findNode(status, replaces), machine.aid, context);
+  return true;
+}
+
+/** `robonet deny FINGERPRINT|REQUEST`. */
+export async function deny(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  if (REQUEST.test(invocation.argument(0) ?? '')) return answerRequest(invocation, context, false);
+  const fingerprint = completeFingerprint(invocation.argument(0) ?? '');
+  const client = clientFor(invocation);
+  if (invocation.flag('dryRun')) return sayWould(context, `turn away the machine with fingerprint ${fingerprint} and record it`);
+  const request = await client.call('deny', { fingerprint, reason: invocation.text('reason') ?? 'denied by a person' }, { signal: context.signal });
+  context.output.document('denied', { request });
+  context.output.line(`${printable(request.name)} (${request.fingerprint}) at ${printable(request.address)} is turned away; the attempt is recorded.`);
+  return undefined;
+}
+
+// Part of a fingerprint is never enough: comparing it is the whole point.
+function completeFingerprint(text: string): string {
+  if (text.replace(/[^0-9A-Za-z]/g, '').length === 16) return text;
+  throw new Fault('RN-CLI-001', `'${printable(text)}' is neither a complete fingerprint of 16 characters, XXXX-XXXX-XXXX-XXXX, nor a request of 8 digits`, {
+    next: 'Copy a fingerprint from the screen of the machine that wants to join (`robonet identity show` there), a request from `robonet requests`.',
+  });
+}

@@ -1,0 +1,59 @@
+/** What is shown of this machine to people and neighbours while it is no member, and of others that are none. Pure. */
+import type { PendingBoard } from '#agent/api/protocol.ts';
+import type { AgentSighting } from '#agent/features/discovery/discovery.ts';
+import type { Mood } from '#agent/features/onboarding/face/light.ts';
+import { isSelfGiven, type ScreenFacts } from '#agent/features/onboarding/face/screen.ts';
+import type { HardwareWatch } from '#agent/features/hardware/hardware-watch.ts';
+import type { Newcomer } from '#agent/features/onboarding/seed/newcomer.ts';
+import type { AdmissionRequest, StatusView } from '#mesh/swarm/views.ts';
+import type { InterfaceVerdict } from '#provisioner/discover/interfaces.ts';
+import type { PendingProperties } from '#provisioner/discover/mdns/txt.ts';
+
+const MEBIBYTE = 1024 ** 2;
+
+/** The parts of the agent that know how the machine is. */
+export interface Appearance {
+  readonly newcomer: Pick<Newcomer, 'hasSeed' | 'reason'>;
+  readonly hardware: Pick<HardwareWatch, 'capabilities' | 'conditions'>;
+  readonly status: () => StatusView;
+  readonly interfaces: () => readonly InterfaceVerdict[];
+}
+
+/** What a machine with a seed says by multicast until it is a member. */
+export function pendingProperties({ newcomer, hardware, interfaces }: Appearance): PendingProperties | null {
+  if (!newcomer.hasSeed) return null;
+  const { model, memoryBytes, macs } = hardware.capabilities;
+  const reason = reasonOf(newcomer.reason(), addressesOf(interfaces()));
+  return { reason, model, memoryMebibytes: Math.round(memoryBytes / MEBIBYTE), mac: macs[0] ?? null };
+}
+
+/** What screen and light show. */
+export function faceFacts({ newcomer, hardware, status, interfaces }: Appearance): Omit<ScreenFacts, 'isSought'> & { readonly mood: Mood } {
+  const { self, mesh, state } = status();
+  const addresses = addressesOf(interfaces());
+  const reason = reasonOf(newcomer.reason(), addresses);
+  const mood = mesh !== null ? 'fine' : state === 'joining' ? 'looking' : state === 'lobby' ? 'waiting' : 'trouble';
+  const conditions = hardware.conditions.filter(({ until }) => until === null).map(({ text }) => text);
+  return { name: self.name, fingerprint: self.fingerprint, mesh: mesh?.name ?? null, reason, addresses, conditions, mood };
+}
+
+/** Boards in sight that are in no mesh and do not stand in our lobby. */
+export function boardsThatWait(agents: readonly AgentSighting[], requests: readonly AdmissionRequest[]): readonly PendingBoard[] {
+  return agents.flatMap(({ properties, address }) => {
+    const { fingerprint, name, pending } = properties;
+    if (pending === null || requests.some((request) => request.fingerprint === fingerprint)) return [];
+    const { reason, model, memoryMebibytes, mac } = pending;
+    return [{ fingerprint, name, address, reason, model, memoryBytes: memoryMebibytes === null ? null : memoryMebibytes * MEBIBYTE, mac }];
+  });
+}
+
+/** Addresses of the interfaces in use. */
+export function addressesOf(interfaces: readonly InterfaceVerdict[]): readonly string[] {
+  return interfaces.filter(({ used }) => used).flatMap(({ ipv4 }) => ipv4.map(({ address }) => address));
+}
+
+/** Without an address from the network a machine can be heard, but hardly reached: that comes first. */
+function reasonOf(reason: string | null, addresses: readonly string[]): string | null {
+  if (reason === null || addresses.length === 0 || !addresses.every(isSelfGiven)) return reason;
+  return `the network gave it no address (DHCP), only machines without one reach it; ${reason}`;
+}

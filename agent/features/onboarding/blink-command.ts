@@ -1,0 +1,16 @@
+/** `robonet blink NODE`: which of these boxes is it? */
+import { clientFor } from '#agent/cli/connection.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+
+/** Let a node show itself for half a minute. */
+export async function blinkNode(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const node = invocation.argument(0) ?? '';
+  if (invocation.flag('dryRun')) return sayWould(context, `let ${printable(node)} show itself for half a minute`);
+  const { name, signs } = await clientFor(invocation).call('blink', { node }, { signal: context.signal });
+  context.output.document('blink', { name, signs });
+  context.output.line(`${printable(name)}, for half a minute: ${printable(signs)}.`);
+  return undefined;
+}

@@ -1,0 +1,55 @@
+/** `colonize`, `colonize on`, `colonize off`: the role of a node that takes in new machines. */
+import { applianceFacts, findProvision, lastReports, tryOptions } from '#agent/features/onboarding/colonize/appliance.ts';
+import { planOff, planOn } from '#agent/features/onboarding/colonize/plan.ts';
+import { colonizes } from '#agent/platform/peers/colonize-skill.ts';
+import { requireRoot } from '#agent/service/service.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { changed } from '#agent/features/onboarding/service-command.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+
+const HERE = { on: 'on', off: 'off; `robonet colonize on --help` says how to begin', failing: 'switched on, but its service does not run' } as const;
+
+/** `robonet colonize`. */
+export async function showRole(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const status = await clientFor(invocation).call('status', {}, { signal });
+  const nodes = status.nodes.filter((node) => node.liveness === 'up' && colonizes(node)).map(({ name }) => name);
+  const facts = applianceFacts();
+  const here = facts.isActive ? 'on' : facts.isEnabled ? 'failing' : 'off';
+  const options = /^OPTIONS=("?)(.*)\1$/m.exec(facts.options ?? '')?.[2] ?? null;
+  const reports = here === 'off' ? [] : lastReports();
+  output.document('colonize', { nodes, here, options, reports });
+  const lines = [
+    `new machines are taken in by: ${nodes.join(', ') || 'no node'}`,
+    `this node: ${HERE[here]}`,
+    ...(here === 'off' ? [] : [`as: provision --watch ${options ?? ''}`, '', ...reports]),
+  ];
+  output.line(...lines.map((line) => printable(line)));
+  return undefined;
+}
+
+/** `robonet colonize on`. */
+export async function switchOn(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
+  const [executable, words] = [findProvision(), invocation.arguments];
+  const steps = planOn(applianceFacts(), executable, words);
+  if (steps.length > 0 && !invocation.flag('dryRun')) {
+    requireRoot();
+    const { state, self } = await clientFor(invocation).call('status', {}, { signal });
+    if (state === 'member' && !self.voter && !words.some((word) => word.startsWith('--via')))
+      output.note('this node has no vote: it can invite machines once the mesh trusts it, and until then with --via VOTER');
+    output.note('trying the options, by a look at the LAN that adopts nobody');
+    await tryOptions(executable, words, signal);
+  }
+  if (await changed(steps, invocation, context, 'colonize on', 'this node has the role, with these options'))
+    output.line('this node has the colonize role; `robonet colonize` shows what it sees and does.');
+  return undefined;
+}
+
+/** `robonet colonize off`. */
+export async function switchOff(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  if (await changed(planOff(applianceFacts()), invocation, context, 'colonize off', 'this node does not have the role'))
+    context.output.line('this node takes in no more machines.');
+  return undefined;
+}

@@ -1,0 +1,66 @@
+/** The appliance of this machine, seen from the command line: its program, its service, what it has said. */
+import { execFile, spawnSync } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
+import * as z from 'zod';
+import { UNIT_NAME } from '#agent/platform/paths.ts';
+import { hasSystemd } from '#agent/service/service.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { MINUTE } from '#core/time/time.ts';
+import { APPLIANCE_OPTIONS_PATH, APPLIANCE_UNIT_NAME, PACKAGED_APPLIANCE } from '#provisioner/watch/unit.ts';
+import { type ApplianceFacts, OWN_UNIT_PATH } from './plan.ts';
+
+/** Not the caller's path: root will run it at every boot. */
+const PLACES = [PACKAGED_APPLIANCE.executable, '/usr/local/bin/provision'];
+const SERVICE_ENVIRONMENT = { HOME: '/root', PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' };
+const ANSWER_MS = 2 * MINUTE;
+const REPORTS_SHOWN = 20;
+const failureSchema = z.object({ error: z.object({ message: z.string(), next: z.string() }) });
+
+/** How the service is now. */
+export function applianceFacts(): ApplianceFacts {
+  const [ownUnit, isPackaged] = [textAt(OWN_UNIT_PATH), existsSync(PACKAGED_APPLIANCE.unit)];
+  const holds = (question: string): boolean =>
+    (isPackaged || ownUnit !== null) && hasSystemd() && spawnSync('systemctl', [question, APPLIANCE_UNIT_NAME], { timeout: ANSWER_MS }).status === 0;
+  return { ownUnit, options: textAt(APPLIANCE_OPTIONS_PATH), isPackaged, isEnabled: holds('is-enabled'), isActive: holds('is-active') };
+}
+
+/** The `provision` that a service can run; a fault where there is none, or the role would not last. */
+export function findProvision(): string {
+  if (!hasSystemd())
+    throw new Fault('RN-AGENT-042', 'there is no systemd here that would keep it running', {
+      next: 'Run `provision --watch` by what starts programs on this machine.',
+    });
+  if (spawnSync('systemctl', ['is-enabled', UNIT_NAME], { timeout: ANSWER_MS }).status !== 0)
+    throw new Fault('RN-AGENT-042', 'the agent itself would not come back after a restart', { next: 'Run `sudo robonet agent install` first.' });
+  const found = PLACES.find((path) => existsSync(path));
+  if (found !== undefined) return found;
+  throw new Fault('RN-AGENT-042', `there is neither ${PLACES.join(' nor ')}`, {
+    next: `Install the package robonet-provision, or: sudo install provision-linux-${process.arch} /usr/local/bin/provision`,
+  });
+}
+
+/** One look that adopts nobody, with the folder and the environment of the service: what is wrong is told to the person, not to a journal. */
+export async function tryOptions(executable: string, words: readonly string[], signal: AbortSignal): Promise<void> {
+  const options = { cwd: '/', env: SERVICE_ENVIRONMENT, timeout: ANSWER_MS, signal };
+  const said = await new Promise<string | null>((resolve) => {
+    execFile(executable, ['--watch', '--once', '--dry-run', '--json', ...words], options, (error, stdout, stderr) => {
+      resolve(error === null ? null : `${stdout}${stderr}`.trim() || error.message);
+    }).stdin?.end();
+  });
+  signal.throwIfAborted();
+  if (said === null) return;
+  const line = said.split('\n').findLast((each) => /^\{.*\}$/.test(each));
+  const failure = failureSchema.safeParse(JSON.parse(line ?? 'null')).data?.error;
+  throw new Fault('RN-AGENT-042', `provision --watch does not work so: ${failure?.message ?? said}`, failure === undefined ? {} : { next: failure.next });
+}
+
+/** The last lines of its journal. */
+export function lastReports(): readonly string[] {
+  const words = ['--quiet', '--no-hostname', '--output=short-iso', `--lines=${String(REPORTS_SHOWN)}`, `--unit=${APPLIANCE_UNIT_NAME}`];
+  const { status, stdout } = spawnSync('journalctl', words, { encoding: 'utf8', timeout: ANSWER_MS });
+  return status === 0 ? stdout.split('\n').filter((line) => line !== '') : [];
+}
+
+function textAt(path: string): string | null {
+  return existsSync(path) ? readFileSync(path, 'utf8') : null;
+}

@@ -1,0 +1,28 @@
+/** All that the running agent has of the role: it sees the folder that systemd keeps beside its own while the appliance runs. */
+import { existsSync } from 'node:fs';
+import type { EventRecord } from '#mesh/swarm/views.ts';
+import { COLONIZE } from '#agent/platform/peers/colonize-skill.ts';
+
+export class ColonizeRole {
+  readonly #folder: string;
+  #isOn: boolean;
+
+  constructor(runDirectory: string) {
+    this.#folder = `${runDirectory}-${COLONIZE}`;
+    this.#isOn = existsSync(this.#folder);
+  }
+
+  /** What is announced. */
+  get skills(): readonly string[] {
+    return this.#isOn ? [COLONIZE] : [];
+  }
+
+  /** Look again; null where nothing has changed. */
+  look(): Pick<EventRecord, 'code' | 'severity' | 'text'> | null {
+    if (existsSync(this.#folder) === this.#isOn) return null;
+    this.#isOn = !this.#isOn;
+    return this.#isOn
+      ? { code: 'COLONIZE_BEGAN', severity: 'notice', text: 'this node watches the LAN for new machines' }
+      : { code: 'COLONIZE_ENDED', severity: 'notice', text: 'this node watches the LAN for new machines no more' };
+  }
+}

@@ -1,0 +1,43 @@
+/** `seed check` and `seed apply`: the file on a card that says what a board is to be. */
+import { existsSync } from 'node:fs';
+import { RUN_DIRECTORY, STATE_DIRECTORY } from '#agent/platform/paths.ts';
+import { followSeed, seedOrder } from '#agent/features/onboarding/seed/apply.ts';
+import { describeSeedStep } from '#agent/features/onboarding/seed/plan.ts';
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+
+/** Where the image mounts the partition that every computer can read. */
+const SEED_PATH = '/boot/firmware/robonet.yaml';
+
+/** `robonet seed check FILE`. */
+export function checkSeed(invocation: Invocation, { output }: VerbContext): undefined {
+  const seed = invocation.argument(0) ?? SEED_PATH;
+  const { report, steps } = seedOrder({ seed, stateDirectory: '/nonexistent', runDirectory: RUN_DIRECTORY });
+  if (report.state !== 'followed') throw new Fault('RN-AGENT-022', existsSync(seed) ? `${seed}: ${report.reason}` : `there is no file ${seed}`);
+  output.document('seed', { state: report.state, steps: steps.map(describeSeedStep) });
+  output.line('the seed is sound; a board would:', ...steps.map((step) => `  ${describeSeedStep(step)}`));
+}
+
+/** `robonet seed apply`: run by the image at every start, before the agent. */
+export function applySeed(invocation: Invocation, context: VerbContext): ExitCode | undefined {
+  const { output } = context;
+  const places = {
+    seed: invocation.text('seed') ?? SEED_PATH,
+    stateDirectory: invocation.text('stateDir') ?? STATE_DIRECTORY,
+    runDirectory: invocation.text('runDir') ?? RUN_DIRECTORY,
+    onlyMesh: invocation.flag('onlyMesh'),
+  };
+  const order = seedOrder(places);
+  const steps = order.steps.map(describeSeedStep);
+  if (invocation.flag('dryRun')) return sayWould(context, ...(steps.length === 0 ? ['change nothing'] : steps));
+  const report = followSeed(places, order, (text) => {
+    output.detail(text);
+  });
+  output.document('seed', { state: report.state, reason: report.state === 'followed' ? null : report.reason, steps });
+  output.line(report.state !== 'followed' ? report.reason : steps.length === 0 ? 'the seed was followed before; nothing to do.' : 'the seed was followed.');
+  // A board with a bad seed still starts its agent, which tells the LAN what is wrong.
+  return EXIT.ok;
+}

@@ -1,0 +1,87 @@
+/**
+ * What a seed means for the machine, as steps that can be printed before they are done. Pure. Every step is idempotent. The
+ * invitation is in the agent's own folder before it is taken off the card, so a power cut in between loses nothing.
+ */
+import { stringify } from 'yaml';
+import { CONFIG_DIRECTORY } from '#agent/platform/paths.ts';
+import type { JoinOptions } from '#mesh/swarm/views.ts';
+import type { Reachability, Seed, SeedWifi } from '#provisioner/seed/seed.ts';
+
+/** One small change of the machine. */
+export type SeedStep =
+  | { readonly kind: 'write'; readonly path: string; readonly text: string; readonly mode: number }
+  | { readonly kind: 'remove'; readonly path: string }
+  | { readonly kind: 'link'; readonly path: string; readonly target: string }
+  /** Programs of the system; `systemctl` only where systemd runs the machine. */
+  | { readonly kind: 'run'; readonly words: readonly [string, ...string[]] }
+  | { readonly kind: 'remember-wish'; readonly wish: JoinOptions }
+  | { readonly kind: 'clear-invitation' };
+
+const AUTHORIZED_KEYS = '/root/.ssh/authorized_keys';
+/** The image calls its first wireless card so, whatever bus it sits on. */
+const WIRELESS = 'wlan0';
+const WPA_PATH = `/etc/wpa_supplicant/wpa_supplicant-${WIRELESS}.conf`;
+const WPA_UNIT = `wpa_supplicant@${WIRELESS}.service`;
+
+/** All steps for a sound seed. With `onlyMesh` the rest is somebody else's business: a system that is not ours. */
+export function planSeed(seed: Seed, onlyMesh = false): readonly SeedStep[] {
+  const { name, labels, peers, time_zone: timeZone } = seed;
+  const steps: SeedStep[] = onlyMesh ? [] : [...planReachability(seed)];
+  if (timeZone !== undefined && !onlyMesh) steps.push({ kind: 'link', path: '/etc/localtime', target: `/usr/share/zoneinfo/${timeZone}` });
+  const settings = { name, labels, peers };
+  if (Object.values(settings).some((value) => value !== undefined))
+    steps.push({
+      kind: 'write',
+      path: `${CONFIG_DIRECTORY}/config.yaml`,
+      text: `# From the seed (robonet.yaml on the card).\n${stringify(settings)}`,
+      mode: 0o644,
+    });
+  const wish = wishOf(seed);
+  if (wish !== null) steps.push({ kind: 'remember-wish', wish });
+  if (seed.invitation !== undefined) steps.push({ kind: 'clear-invitation' });
+  return steps;
+}
+
+/** The steps that count although the rest of a seed is wrong: a board must be reachable to say what it lacks. */
+export function planReachability({ name, wifi, ssh_key: keys }: Reachability): readonly SeedStep[] {
+  const steps: SeedStep[] = [];
+  if (name !== undefined) steps.push({ kind: 'write', path: '/etc/hostname', text: `${name}\n`, mode: 0o644 }, { kind: 'run', words: ['hostname', name] });
+  if (wifi !== undefined) steps.push({ kind: 'write', path: WPA_PATH, text: wpaText(wifi), mode: 0o600 }, service('enable', WPA_UNIT));
+  if (keys === undefined) steps.push({ kind: 'remove', path: AUTHORIZED_KEYS }, service('disable', 'ssh.service'));
+  else steps.push({ kind: 'write', path: AUTHORIZED_KEYS, text: `${keys.join('\n')}\n`, mode: 0o600 }, service('enable', 'ssh.service'));
+  return steps;
+}
+
+/** One line for `--dry-run` and the journal; contents may be secret and stay out. */
+export function describeSeedStep(step: SeedStep): string {
+  switch (step.kind) {
+    case 'write':
+    case 'remove':
+      return `${step.kind} ${step.path}`;
+    case 'link':
+      return `let ${step.path} lead to ${step.target}`;
+    case 'run':
+      return `run ${step.words.join(' ')}`;
+    case 'remember-wish':
+      return step.wish.mode === 'token' ? 'join the mesh of the invitation' : `ask the mesh ${step.wish.mesh ?? 'in sight'} for admission`;
+    case 'clear-invitation':
+      return 'take the invitation off the card';
+  }
+}
+
+/** How the board is to get into its mesh; null where the seed says nothing of one. */
+function wishOf({ invitation, mesh, peers = [] }: Seed): JoinOptions | null {
+  if (invitation !== undefined) return { mode: 'token', token: invitation.replace(/\s+/g, ''), peers };
+  return mesh === undefined ? null : { mode: 'request', mesh, expect: null, peers };
+}
+
+function service(verb: 'enable' | 'disable', unit: string): SeedStep {
+  return { kind: 'run', words: ['systemctl', verb, '--now', '--no-block', unit] };
+}
+
+// The name goes in as hexadecimal; a passphrase is printable ASCII and runs to the last quotation mark of its line, so neither can break out.
+function wpaText({ country, network, password }: SeedWifi): string {
+  const secured = password === undefined ? ['key_mgmt=NONE'] : [`psk="${password}"`, 'key_mgmt=WPA-PSK WPA-PSK-SHA256 SAE', 'ieee80211w=1'];
+  const lines = [`ssid=${Buffer.from(network).toString('hex')}`, 'scan_ssid=1', ...secured];
+  return `ctrl_interface=/run/wpa_supplicant\ncountry=${country}\nnetwork={\n${lines.map((line) => `  ${line}\n`).join('')}}\n`;
+}

@@ -1,0 +1,70 @@
+/**
+ * A board whose agent cannot run (a full or broken card, a wrong setting) has nobody at a keyboard to read why. So for a while it says
+ * it on the LAN, on its screen and with its light, and then ends as it would have: the service tries again.
+ */
+import { hostname } from 'node:os';
+import { nodeNameOf } from '#agent/platform/config/load-config.ts';
+import { MESH_PORT } from '#mesh/driver/mesh-node-options.ts';
+import { Discovery } from '#agent/features/discovery/discovery.ts';
+import { Face } from '#agent/features/onboarding/face/face.ts';
+import { Light } from '#agent/features/onboarding/face/light.ts';
+import { openFacts } from '#agent/features/hardware/facts/facts-root.ts';
+import { readCapabilities } from '#agent/features/hardware/hardware.ts';
+import { addressesOf } from '#agent/features/onboarding/appearance.ts';
+import { catalogue } from '#core/errors/catalogue.ts';
+import { isFault } from '#core/errors/fault.ts';
+import type { Log } from '#core/log/log.ts';
+import { buildIdentity } from '#core/node/build-identity.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { SECOND } from '#core/time/time.ts';
+
+/** Long enough for a person to scan, short of what the service manager gives a start. */
+const TOLD_MS = 60 * SECOND;
+
+export interface Trouble {
+  readonly error: unknown;
+  readonly runDirectory: string;
+  readonly facts: string | null;
+  readonly log: Log;
+  readonly signal: AbortSignal;
+}
+
+/** Tell it until the time is over or the signal comes. */
+export async function tellTrouble({ error, runDirectory, facts, log, signal }: Trouble): Promise<void> {
+  // "ENOSPC" helps nobody who stands before a board: first what it means.
+  const reason = `its agent cannot run: ${isFault(error) ? `${catalogue[error.code].title}: ` : ''}${messageOf(error)}`;
+  const name = nodeNameOf(hostname());
+  const { model, memoryBytes, macs } = await readCapabilities(openFacts(facts), buildIdentity.version);
+  const pending = { reason, model, memoryMebibytes: Math.round(memoryBytes / 1024 ** 2), mac: macs[0] ?? null };
+  const discovery = new Discovery({ chosen: [], multicast: true, missesNobody: () => true, onHint: () => undefined, onInterfaces: () => face.refresh(), log });
+  const face = new Face({
+    runDirectory,
+    isAppliance: true,
+    light: Light.find(),
+    log,
+    facts: () => ({ name, fingerprint: '', mesh: null, reason, addresses: addressesOf(discovery.verdicts()), conditions: [], mood: 'trouble' }),
+  });
+  // Nobody has an identity here: the card's address stands in for it in the name of the announcement.
+  const instance = `rn1${(macs[0] ?? name).replaceAll(':', '')}`;
+  discovery.advertise(
+    { meshTag: null, state: 'unjoined', name, fingerprint: '', protocolVersion: 1, agentVersion: buildIdentity.version, pending },
+    instance,
+    MESH_PORT,
+  );
+  await discovery.start();
+  face.refresh();
+  await new Promise<void>((resolve) => {
+    const timer = setTimeout(resolve, TOLD_MS);
+    signal.addEventListener(
+      'abort',
+      () => {
+        clearTimeout(timer);
+        resolve();
+      },
+      { once: true },
+    );
+    if (signal.aborted) resolve();
+  });
+  face.stop();
+  await discovery.stop();
+}

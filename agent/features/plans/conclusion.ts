@@ -1,0 +1,58 @@
+/** What a graph has found out, from what nodes have answered: for whoever reads it now, and for the schedule that is to tell of it. Pure. */
+import { anomaliesOf, type Anomaly } from '#agent/features/queries/compare.ts';
+import type { Outcome } from '#agent/features/queries/questions.ts';
+import { questionOf } from '#agent/features/queries/registry.ts';
+import { cell } from '#agent/features/queries/values.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { findingsOf, type Found, type Gathered, type Reason } from './findings.ts';
+import { type Graph, stepOf } from './graph.ts';
+
+type Answered = Extract<Outcome, { readonly kind: 'answered' }>;
+
+/** A node of which there is no answer. */
+export interface Absent {
+  readonly aid: string;
+  readonly name: string;
+  readonly why: string;
+}
+
+export interface Conclusion {
+  readonly answered: readonly { readonly question: string; readonly answers: readonly Answered[] }[];
+  /** Nodes that fit; null where the graph does not ask which. */
+  readonly found: readonly Found[] | null;
+  /** What sets a node apart; null where the graph does not compare. */
+  readonly anomalies: readonly Anomaly[] | null;
+  readonly failed: readonly Absent[];
+  readonly silent: readonly Absent[];
+}
+
+export function concludeFrom(graph: Graph, gathered: Gathered): Conclusion {
+  const answered = [...gathered].map(([question, outcomes]) => ({ question, answers: outcomes.filter((outcome) => outcome.kind === 'answered') }));
+  const absent = (kind: 'failed' | 'silent'): readonly Absent[] => [
+    ...new Map(
+      [...gathered.values()].flat().flatMap((one) => (one.kind === kind ? [[one.aid, { aid: one.aid, name: one.name, why: one.why }] as const] : [])),
+    ).values(),
+  ];
+  return {
+    answered,
+    found: stepOf(graph, 'filter') === undefined && stepOf(graph, 'rank') === undefined ? null : findingsOf(graph, gathered),
+    anomalies: stepOf(graph, 'synthesize')?.as === 'anomalies' ? answered.flatMap(({ question, answers }) => anomaliesOf(declared(question), answers)) : null,
+    failed: absent('failed'),
+    silent: absent('silent'),
+  };
+}
+
+/** "temperature 83.2 °C", "disk / used 97 %". */
+export function reasonWords({ question, column, row }: Reason): string {
+  const { columns } = declared(question);
+  const subjects = columns.filter(({ isSubject, name }) => isSubject === true && name !== column).map((subject) => cell(subject, row[subject.name] ?? null));
+  const measured = columns.find(({ name }) => name === column);
+  const value = measured === undefined ? '-' : cell(measured, row[column] ?? null);
+  return [question, ...subjects, ...(column === question ? [] : [column]), value].join(' ');
+}
+
+function declared(name: string): NonNullable<ReturnType<typeof questionOf>> {
+  const question = questionOf(name);
+  if (question === undefined) throw new Fault('RN-AGENT-009', `there is no question ${name}`);
+  return question;
+}

@@ -1,0 +1,45 @@
+/** A graph as it comes from elsewhere: from the command line, from a language model, and from a file that another version may have written. What it names must exist here. */
+import * as z from 'zod';
+import { SCHEDULE_LIMITS } from '#agent/features/plans/limits.ts';
+import { WEEKDAYS } from '#agent/features/plans/timing.ts';
+import { graphFault } from '#agent/features/language/type-check.ts';
+import { BUILT_IN } from '#agent/features/language/verbs.ts';
+
+const WORDS_MAX = 64;
+const word = z.string().max(300);
+const verb = z.string().max(32);
+const measured = { question: verb, column: z.string().max(32) };
+const conditions = z.array(z.strictObject({ ...measured, is: z.enum(['>=', '<=', '>', '<', 'exists']), value: z.number() })).max(WORDS_MAX);
+
+const timing = z.discriminatedUnion('kind', [
+  z.strictObject({ kind: z.literal('interval'), minutes: z.int().min(SCHEDULE_LIMITS.minutesMin).max(SCHEDULE_LIMITS.minutesMax) }),
+  z.strictObject({
+    kind: z.literal('days'),
+    days: z.array(z.enum(WEEKDAYS)).min(1).max(WEEKDAYS.length),
+    at: z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/),
+  }),
+]);
+
+const step = z.discriminatedUnion('kind', [
+  z.strictObject({ kind: z.literal('schedule'), timing }),
+  z.strictObject({ kind: z.literal('query'), needs: z.array(word).max(WORDS_MAX), on: z.array(word).max(1_000) }),
+  z.strictObject({ kind: z.literal('scatter'), questions: z.array(verb).min(1).max(BUILT_IN.questions.length) }),
+  z.strictObject({ kind: z.literal('gather') }),
+  z.strictObject({ kind: z.literal('filter'), conditions }),
+  z.strictObject({ kind: z.literal('rank'), ...measured, order: z.enum(['top', 'bottom']), count: z.int().min(1) }),
+  z.strictObject({ kind: z.literal('synthesize'), as: z.enum(['table', 'count', 'anomalies']) }),
+  z.strictObject({ kind: z.literal('act'), action: verb, words: z.array(word).max(WORDS_MAX) }),
+  z.strictObject({ kind: z.literal('tell'), if: z.enum(['failed', 'odd', 'any']), conditions }),
+]);
+
+/** Steps of the right shapes that pass the type check. */
+export const checkedGraph = z
+  .array(step)
+  .max(9)
+  .superRefine((steps, context) => {
+    const message = graphFault(steps, BUILT_IN);
+    if (message !== undefined) context.addIssue({ code: 'custom', message });
+  });
+
+/** A graph that can be kept. */
+export const scheduledGraph = checkedGraph.refine((steps) => steps[0]?.kind === 'schedule', { error: 'expected a schedule, then each step once' });

@@ -1,0 +1,46 @@
+/** What a sentence has found out, for people and as a document: at once, or later from a schedule. */
+import { questionOf } from '#agent/features/queries/registry.ts';
+import { type Conclusion, reasonWords } from '#agent/features/plans/conclusion.ts';
+import type { Found } from '#agent/features/plans/findings.ts';
+import { type Graph, stepOf } from '#agent/features/plans/graph.ts';
+import { anomalyLines, answerLines } from '#agent/features/queries/ask-command.ts';
+import { reportMissing } from '#agent/cli/gathered.ts';
+import type { ExitCode } from '#core/errors/exit-codes.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable, renderTable } from '#core/terminal/table.ts';
+
+/** The part of a document that says what was found out. */
+export function conclusionDocument({ answered, found, anomalies, failed, silent }: Conclusion): object {
+  return {
+    answers: answered.map(({ question, answers }) => ({ question, answers: answers.map(({ aid, name, rows }) => ({ aid, name, rows })) })),
+    ...(found === null ? {} : { nodes: found.map(({ aid, name, reasons }) => ({ aid, name, values: reasons.map(reasonWords) })) }),
+    ...(anomalies === null ? {} : { anomalies }),
+    failed,
+    silent,
+  };
+}
+
+/** For people, with the exit code that follows. */
+export function tellConclusion(graph: Graph, { answered, found, anomalies, failed, silent }: Conclusion, { output }: VerbContext): ExitCode {
+  const count = Math.max(0, ...answered.map(({ answers }) => answers.length));
+  if (anomalies !== null) output.line(...anomalyLines(anomalies, count, output.palette.warn));
+  else if (found !== null) output.line(...foundLines(found, count, stepOf(graph, 'synthesize')?.as === 'count', output.palette.dim));
+  if (anomalies === null)
+    for (const { question: name, answers } of answered) {
+      const question = questionOf(name);
+      // "The memory of the hottest node": of those that were found, what has not chosen them.
+      const shown = answers.filter(({ aid }) => found?.some((node) => node.aid === aid && node.reasons.every((reason) => reason.question !== name)) ?? true);
+      if (question !== undefined && shown.length > 0) output.line(...answerLines(question, shown, output.palette.dim));
+    }
+  return reportMissing(output, count, failed, silent);
+}
+
+function foundLines(found: readonly Found[], count: number, isCount: boolean, dim: (text: string) => string): readonly string[] {
+  if (isCount || found.length === 0)
+    return [`${String(found.length)} of ${String(count)} nodes${found.length === 0 ? '' : `: ${found.map(({ name }) => printable(name)).join(', ')}`}`];
+  return renderTable(
+    ['NODE', 'BECAUSE'].map((heading) => ({ heading })),
+    found.map(({ name, reasons }) => [printable(name), reasons.map(reasonWords).join('; ')]),
+    dim,
+  );
+}

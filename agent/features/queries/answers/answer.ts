@@ -1,0 +1,12 @@
+/** What a node looks at to answer a question about itself. */
+import type { FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
+import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import type { Row } from '#agent/features/queries/question.ts';
+
+export interface Around {
+  readonly facts: FactsRoot;
+  readonly mesh: Pick<MeshNode, 'status' | 'ping'>;
+}
+
+/** Answers one question. */
+export type Answerer = (around: Around) => Promise<readonly Row[]> | readonly Row[];

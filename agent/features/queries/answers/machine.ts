@@ -1,0 +1,52 @@
+/** Answers from what the agent knows of its machine anyway. */
+import { availableParallelism } from 'node:os';
+import { Sensors } from '#agent/features/hardware/facts/sensors.ts';
+import { mountOf, readMounts } from '#agent/features/hardware/facts/storage.ts';
+import type { Row } from '#agent/features/queries/question.ts';
+import type { Answerer } from './answer.ts';
+
+export const inventory: Answerer = ({ mesh }) => {
+  const { capabilities } = mesh.status().self;
+  if (capabilities === null) return [];
+  const { model, profile, arch, cpu, memoryBytes, os, kernel, agentVersion } = capabilities;
+  return [{ model: model ?? profile, arch, cores: cpu.cores, memory: memoryBytes, os, kernel, agent: agentVersion }];
+};
+
+export const health: Answerer = ({ mesh }) =>
+  mesh.status().self.conditions.flatMap(({ kind, severity, text, until }) => (until === null ? [{ condition: kind, severity, cause: text }] : []));
+
+export const temperature: Answerer = ({ facts }) => [{ temperature: new Sensors(facts).read().temperatureCelsius }];
+
+export const memory: Answerer = ({ facts }) => {
+  const found = new Sensors(facts).read().memory;
+  return found === null ? [] : [space(found.bytes, found.availableBytes)];
+};
+
+export const load: Answerer = ({ facts }) => {
+  const wanting = Number.parseFloat(facts.text('/proc/loadavg') ?? '');
+  const uptime = new Sensors(facts).read().uptimeSeconds;
+  return [
+    { busy: Number.isFinite(wanting) ? Math.round((100 * wanting) / availableParallelism()) : null, uptime: uptime === null ? null : Math.floor(uptime) },
+  ];
+};
+
+/** File systems of real disks, each once, and the one under the agent's state whatever it is. */
+export const disk: Answerer = ({ facts }) => {
+  const mounts = readMounts(facts);
+  const state = mountOf(mounts, facts.statePath);
+  const seen = new Set<string>();
+  const rows: Row[] = [];
+  for (const mount of mounts) {
+    const isDisk = mount.source.startsWith('/dev/') && !mount.source.startsWith('/dev/loop');
+    if ((!isDisk && mount !== state) || seen.has(mount.source)) continue;
+    const found = facts.space(mount.at);
+    if (found === null || found.bytes === 0) continue;
+    seen.add(mount.source);
+    rows.push({ mount: mount.at, ...space(found.bytes, found.freeBytes) });
+  }
+  return rows;
+};
+
+function space(size: number, free: number): { readonly size: number; readonly free: number; readonly used: number } {
+  return { size, free, used: Math.round((100 * (size - free)) / size) };
+}

@@ -1,0 +1,133 @@
+/** `robonet ask QUESTION`: what nodes say of themselves, equal answers together, or only what sets one apart. */
+import type { AgentClient } from '#agent/api/client.ts';
+import { select } from '#agent/platform/peers/selection.ts';
+import { anomaliesOf, type Anomaly, type Answered, COMPARED_MIN, groupsOf } from '#agent/features/queries/compare.ts';
+import type { Question } from '#agent/features/queries/question.ts';
+import type { Outcome } from '#agent/features/queries/questions.ts';
+import { questionOf } from '#agent/features/queries/registry.ts';
+import { cell } from '#agent/features/queries/values.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { reportMissing, someNames } from '#agent/cli/gathered.ts';
+import type { ExitCode } from '#core/errors/exit-codes.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable, renderTable } from '#core/terminal/table.ts';
+import { SECOND } from '#core/time/time.ts';
+
+const SLACK_MS = 3 * SECOND;
+
+export async function askNodes(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+  const { output, signal } = context;
+  const name = invocation.argument(0) ?? '';
+  const question = questionOf(name);
+  if (question !== undefined && invocation.flag('follow')) return followAnswers(question, invocation, context);
+  const outcomes = await askAll(
+    clientFor(invocation),
+    name,
+    { needs: invocation.texts('needs'), on: invocation.texts('on') },
+    signal,
+    invocation.number('timeout'),
+  );
+  return question === undefined
+    ? reportMissing(output, 0, [], [])
+    : tellOutcomes(question, outcomes, context, invocation.flag('anomalies') ? 'anomalies' : 'answers');
+}
+
+/** Each node is asked by itself, all at once, and its answer shown when it is there; what needs all answers comes at the end. */
+async function followAnswers(question: Question, invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const nodes = select(await client.call('status', {}, { signal }), { needs: invocation.texts('needs').join(','), on: invocation.texts('on') });
+  const asked = nodes
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1))
+    .map(async ({ aid }) => {
+      const outcomes = await askAll(client, question.name, { needs: [], on: [aid] }, signal, invocation.number('timeout'));
+      for (const answer of outcomes.filter((outcome) => outcome.kind === 'answered')) {
+        output.document('node-answer', { question: question.name, aid, name: answer.name, rows: answer.rows, left: answer.left });
+        output.line(...answerLines(question, [answer], output.palette.dim));
+      }
+      return outcomes;
+    });
+  return tellOutcomes(question, (await Promise.all(asked)).flat(), context, invocation.flag('anomalies') ? 'anomalies' : 'missing');
+}
+
+/** Ask all that are meant, and wait as long as the question may take where nobody says how long. */
+export async function askAll(
+  client: AgentClient,
+  question: string,
+  { needs, on }: { readonly needs: readonly string[]; readonly on: readonly string[] },
+  signal: AbortSignal,
+  deadlineMs = (questionOf(question)?.tookMsMax ?? 0) + SLACK_MS,
+): Promise<readonly Outcome[]> {
+  return await client.call('ask', { question, needs: needs.join(','), on, deadlineMs }, { signal, timeoutMs: deadlineMs + 2 * SLACK_MS });
+}
+
+/** Answers as a table or a comparison; the failed and the silent by name, and in the exit code. */
+export function tellOutcomes(question: Question, outcomes: readonly Outcome[], { output }: VerbContext, shown: 'answers' | 'anomalies' | 'missing'): ExitCode {
+  const answers = outcomes.filter((outcome) => outcome.kind === 'answered');
+  const [failed, silent] = (['failed', 'silent'] as const).map((kind) => outcomes.filter((outcome) => outcome.kind === kind));
+  const anomalies = anomaliesOf(question, answers);
+  output.document('answers', {
+    question: question.name,
+    answers: answers.map(({ aid, name, rows, left }) => ({ aid, name, rows, left })),
+    failed: (failed ?? []).map(missing),
+    silent: (silent ?? []).map(missing),
+    anomalies,
+  });
+  if (shown === 'anomalies') output.line(...anomalyLines(anomalies, answers.length, output.palette.warn));
+  if (shown === 'answers') output.line(...answerLines(question, answers, output.palette.dim));
+  const cut = answers.filter(({ left }) => left > 0).map(({ name, left }) => `${name} (${String(left)})`);
+  if (cut.length > 0) output.note(`rows left out, because these nodes may not say so much yet: ${printable(cut.join(', '))}`);
+  return reportMissing(output, answers.length, (failed ?? []).map(missing), (silent ?? []).map(missing));
+}
+
+/** A node of which there is no answer. */
+export function missing(outcome: Outcome): { readonly aid: string; readonly name: string; readonly why: string } {
+  return { aid: outcome.aid, name: outcome.name, why: outcome.kind === 'answered' ? '' : outcome.why };
+}
+
+/** What sets nodes apart, or why that cannot be said. */
+export function anomalyLines(anomalies: readonly Anomaly[], count: number, paint: (text: string) => string): readonly string[] {
+  const lines = anomalies.map(({ name, text }) => `${paint(printable(name))}: ${printable(text)}`);
+  if (count < COMPARED_MIN) return [...lines, `${String(count)} answered: of fewer than ${String(COMPARED_MIN)} nobody can say what sets one apart`];
+  return lines.length === 0 ? [`nothing sets any of ${String(count)} nodes apart`] : lines;
+}
+
+/** Equal answers in one row; a matrix where every node tells one value of each of the others. */
+export function answerLines(question: Question, answers: readonly Answered[], dim: (text: string) => string): readonly string[] {
+  const { matrix } = question;
+  if (matrix !== undefined && answers.length > 1) return matrixLines(question, matrix, answers, dim);
+  const rows = groupsOf(question, answers).flatMap(({ names, rows: group }) => {
+    const cells = group.map((row) => question.columns.map((column) => cell(column, row[column.name] ?? null)));
+    const shown = cells.length === 0 ? [question.columns.map(() => '-')] : cells;
+    return shown.map((row, place) => [place === 0 ? someNames(names) : '', ...row]);
+  });
+  return renderTable(
+    ['NODES', ...question.columns.map(({ name }) => name.toUpperCase())].map((heading) => ({ heading })),
+    rows,
+    dim,
+  );
+}
+
+/** Columns of a matrix that stand beside each other; the others follow below, with all nodes again. */
+const MATRIX_COLUMNS = 10;
+
+function matrixLines(
+  { columns }: Question,
+  { by, value }: NonNullable<Question['matrix']>,
+  answers: readonly Answered[],
+  dim: (text: string) => string,
+): readonly string[] {
+  const column = columns.find(({ name }) => name === value) ?? { unit: 'text' };
+  const tables = answers.map(({ name, rows }) => ({ name, cells: new Map(rows.map((row) => [String(row[by]), cell(column, row[value] ?? null)])) }));
+  const across = [...new Set(tables.flatMap(({ cells }) => [...cells.keys()]))].sort();
+  const pieces = Array.from({ length: Math.ceil(across.length / MATRIX_COLUMNS) }, (_, at) => across.slice(at * MATRIX_COLUMNS, (at + 1) * MATRIX_COLUMNS));
+  return pieces.flatMap((names, at) => [
+    ...(at === 0 ? [] : ['']),
+    ...renderTable(
+      [{ heading: `FROM \\ ${by.toUpperCase()}` }, ...names.map((name) => ({ heading: printable(name), align: 'right' as const }))],
+      tables.map(({ name, cells }) => [printable(name), ...names.map((other) => cells.get(other) ?? '')]),
+      dim,
+    ),
+  ]);
+}

@@ -1,0 +1,127 @@
+/**
+ * Which ports of a node others really reach. No machine can say that of itself: a firewall keeps others from what it lists, and who has broken into it is not in its list. So whoever asks knocks too, at
+ * the address where its own link with that node ends. At this node another member knocks, and that is all that a member can be made to knock at: the one that asks it. (How: knock.ts.)
+ */
+import { isIP, isIPv4 } from 'node:net';
+import * as z from 'zod';
+import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import type { NodeView } from '#mesh/swarm/views.ts';
+import type { AnswerRows } from './answer-codec.ts';
+import { shortIpv6 } from './answers/listeners.ts';
+import { LISTENS_ON } from './answers/ports.ts';
+import { WELL_KNOWN_PORTS } from './answers/well-known-ports.ts';
+import { Fresh } from './fresh.ts';
+import { answersAt } from './knock.ts';
+import { QUESTION_LIMITS as LIMITS } from './limits.ts';
+import { Places } from './places.ts';
+import type { Row } from './question.ts';
+
+/** A member wants to know how it looks from here: from T1 on. */
+export const KNOCK_VERB = 'ports.knock?';
+
+const ports = z.array(z.int().min(1).max(65_535)).max(LIMITS.portsMax);
+const wanted = z.strictObject({ ports });
+const address = z
+  .string()
+  .max(64)
+  .refine((host) => isIP(host) !== 0);
+const seen = z.strictObject({ host: address, open: ports });
+
+/** What one member has seen of another. */
+export interface Seen {
+  readonly by: string;
+  /** Where it has knocked. */
+  readonly host: string;
+  readonly open: readonly number[];
+}
+
+export class Outside {
+  readonly #mesh: Pick<MeshNode, 'status' | 'request' | 'linkedHost'>;
+  readonly #places = new Places(LIMITS.knocksMax);
+  readonly #fresh = new Fresh<Seen>();
+  /** For whom this node knocks, or has just knocked. */
+  readonly #served = new Set<string>();
+
+  constructor(mesh: Pick<MeshNode, 'status' | 'request' | 'linkedHost'>) {
+    this.#mesh = mesh;
+  }
+
+  /** What a node says of its ports, with what is seen of it from outside. */
+  async complete(node: NodeView, { rows, left }: AnswerRows): Promise<readonly Row[]> {
+    const told = rows.flatMap(({ port }) => portOf(port) ?? []);
+    const tried = [...new Set([...told, ...WELL_KNOWN_PORTS.keys()])].slice(0, LIMITS.portsMax);
+    const found = await this.#fresh.get(node.aid, async () =>
+      node.self ? this.#byAnother(tried) : { by: this.#mesh.status().self.name, ...(await this.#knock(node.aid, tried)) },
+    );
+    return compareWith(found, rows, left === 0);
+  }
+
+  /** Knock at the member who asks, and at nobody else. One at a time for each, and never more than half of the time. */
+  async answer(body: Uint8Array, from: string): Promise<Uint8Array> {
+    const question = decodeMessage(wanted, body);
+    if (this.#served.has(from)) throw new Fault('RN-TASK-002', 'it has knocked there just now; ask again in a moment');
+    this.#served.add(from);
+    const beganAt = performance.now();
+    try {
+      return encodeMessage(await this.#knock(from, question.ports));
+    } finally {
+      setTimeout(() => this.#served.delete(from), Math.max(LIMITS.freshMsMin, performance.now() - beganAt)).unref();
+    }
+  }
+
+  async #knock(aid: string, tried: readonly number[]): Promise<Omit<Seen, 'by'>> {
+    const host = this.#mesh.linkedHost(aid);
+    if (host === null) throw new Fault('RN-MESH-023', 'there is no link on which one could see where it is');
+    const open = await Promise.all(tried.map((port) => this.#places.use(async () => ((await answersAt(host, port)) ? [port] : []))));
+    return { host, open: open.flat() };
+  }
+
+  /** The members behind this one in the order of their names, so that not all ask the same. */
+  async #byAnother(tried: readonly number[]): Promise<Seen> {
+    const { self, nodes } = this.#mesh.status();
+    const others = nodes.filter((node) => !node.self && node.liveness === 'up' && node.link === 'open').sort((a, b) => (a.name < b.name ? -1 : 1));
+    const first = others.findIndex(({ name }) => name > self.name);
+    const inTurn = [...others.slice(Math.max(0, first)), ...others.slice(0, Math.max(0, first))].slice(0, LIMITS.knockersMax);
+    const refusals: string[] = [];
+    for (const { aid, name } of inTurn)
+      try {
+        const answer = await this.#mesh.request(aid, KNOCK_VERB, encodeMessage({ ports: tried }), LIMITS.knockedMsMax);
+        return { by: name, ...decodeMessage(seen, answer) };
+      } catch (error) {
+        if (!isFault(error)) throw error;
+        refusals.push(error.message.startsWith(`${name}: `) ? error.message : `${name}: ${error.message}`);
+      }
+    const why = refusals.length === 0 ? 'no other member is here' : refusals.join('; ');
+    throw new Fault('RN-TASK-010', `nobody can say how its ports look from outside: ${why}`);
+  }
+}
+
+/** Pure: the node's own word beside what another one has seen. Only of a whole list can be said what is missing in it. */
+export function compareWith({ by, host, open }: Seen, listed: readonly Row[], isWhole: boolean): readonly Row[] {
+  const rows = new Map<number, Row>();
+  for (const row of listed) {
+    const port = portOf(row['port']);
+    if (port === undefined) continue;
+    const isSeen = open.includes(port);
+    // What waits at another address only is not missed here.
+    const state = isSeen ? 'open' : isMeant(String(row['state']), host) ? 'closed from outside' : (row['state'] ?? null);
+    rows.set(port, { ...row, state, from: by });
+  }
+  const unlisted = isWhole ? 'open, not listed' : 'open';
+  for (const port of open)
+    if (!rows.has(port)) rows.set(port, { port: `tcp ${String(port)}`, service: WELL_KNOWN_PORTS.get(port) ?? null, state: unlisted, from: by });
+  return [...rows].sort(([a], [b]) => a - b).map(([, row]) => row);
+}
+
+/** Whether what listens there is to be had at this address, by the word of its machine. */
+function isMeant(word: string, host: string): boolean {
+  const addresses = word.slice(LISTENS_ON.length).split(', ');
+  return addresses.includes('::') || addresses.includes(isIPv4(host) ? '0.0.0.0' : '::') || addresses.includes(isIPv4(host) ? host : shortIpv6(host));
+}
+
+function portOf(value: Row[string] | undefined): number | undefined {
+  const port = Number(/^tcp (\d{1,5})$/.exec(String(value))?.[1]);
+  return port >= 1 && port <= 65_535 ? port : undefined;
+}

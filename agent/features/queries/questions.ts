@@ -1,0 +1,126 @@
+/** Asks all nodes that are meant the same question at once, and answers for this one. Loaded when somebody first asks. */
+import * as z from 'zod';
+import type { FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
+import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
+import { select } from '#agent/platform/peers/selection.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import { nearest } from '#core/terminal/suggest.ts';
+import type { Millis } from '#core/time/time.ts';
+import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import type { NodeView } from '#mesh/swarm/views.ts';
+import { type AnswerRows, packAnswer, unpackAnswer } from './answer-codec.ts';
+import type { Answerer } from './answers/answer.ts';
+import { disk, health, inventory, load, memory, temperature } from './answers/machine.ts';
+import { logs } from './answers/logs.ts';
+import { ping, processes } from './answers/others.ts';
+import { ports } from './answers/ports.ts';
+import { security } from './answers/security.ts';
+import { Fresh } from './fresh.ts';
+import { KNOCK_VERB, Outside } from './outside.ts';
+import type { Question, Row } from './question.ts';
+import { type QuestionName, questionOf, QUESTIONS } from './registry.ts';
+
+const ANSWERERS: Readonly<Record<QuestionName, Answerer>> = { inventory, health, temperature, disk, memory, load, processes, ping, security, ports, logs };
+
+/** What members ask: the first from T1 on, the second from T2 on. */
+export const PUBLIC_VERB = 'question?';
+export const PRIVATE_VERB = 'question';
+
+/** Everything that questions have members ask of this node. */
+export type QuestionVerb = typeof PUBLIC_VERB | typeof PRIVATE_VERB | typeof KNOCK_VERB;
+
+const asked = z.strictObject({ name: z.string().max(32), bytesMax: z.int().min(0) });
+/** What a newcomer may send, and others, in one answer; the frame around it needs a little. */
+const BYTES_NEWCOMER = 3_600;
+const BYTES = 60_000;
+
+/** What a person asks. */
+export interface AskRequest {
+  readonly question: string;
+  readonly needs: string;
+  /** Nodes by name; empty for all that have what is needed. */
+  readonly on: readonly string[];
+  readonly deadlineMs: Millis;
+}
+
+/** What came of asking one node. */
+export type Outcome =
+  | ({ readonly kind: 'answered'; readonly aid: string; readonly name: string } & AnswerRows)
+  | { readonly kind: 'failed' | 'silent'; readonly aid: string; readonly name: string; readonly why: string };
+
+/** What questions need of the mesh. */
+export type AskedMesh = Pick<MeshNode, 'status' | 'ping' | 'request' | 'linkedHost'>;
+
+export class Questions {
+  readonly #mesh: AskedMesh;
+  readonly #facts: FactsRoot;
+  readonly #fresh = new Fresh<readonly Row[]>();
+  readonly #outside: Outside;
+
+  constructor(mesh: AskedMesh, facts: FactsRoot) {
+    this.#mesh = mesh;
+    this.#facts = facts;
+    this.#outside = new Outside(mesh);
+  }
+
+  /** What a member asks of this node. */
+  async answer(body: Uint8Array, verb: QuestionVerb, from: string): Promise<Uint8Array> {
+    if (verb === KNOCK_VERB) return this.#outside.answer(body, from);
+    const { name, bytesMax } = decodeMessage(asked, body);
+    const question = questionOf(name);
+    if (question === undefined) throw new Fault('RN-TASK-003', `this node knows no question "${name}"`);
+    if (question.isPrivate && verb === PUBLIC_VERB) throw new Fault('RN-TASK-003', `"${name}" is answered to members from T2 on`);
+    return packAnswer(await this.#own(question), bytesMax);
+  }
+
+  /** Every node that is meant, in the order of their names. */
+  async ask({ question: typed, needs, on, deadlineMs }: AskRequest): Promise<readonly Outcome[]> {
+    const question = questionOf(typed) ?? unknownQuestion(typed);
+    const nodes = [...select(this.#mesh.status(), { needs, on })].sort((a, b) => (a.name < b.name ? -1 : 1));
+    return Promise.all(nodes.map((node) => this.#askOne(node, question, deadlineMs)));
+  }
+
+  #own({ name }: Question & { readonly name: QuestionName }): Promise<readonly Row[]> {
+    return this.#fresh.get(name, async () => ANSWERERS[name]({ facts: this.#facts, mesh: this.#mesh }));
+  }
+
+  async #askOne(node: NodeView, question: Question & { readonly name: QuestionName }, deadlineMs: Millis): Promise<Outcome> {
+    const { aid, name } = node;
+    if (!node.self && node.liveness !== 'up') return { kind: 'silent', aid, name, why: 'offline' };
+    let timer: NodeJS.Timeout | undefined;
+    const late = new Promise<never>((_resolve, reject) => {
+      timer = setTimeout(() => {
+        reject(new Fault('RN-MESH-021', 'late'));
+      }, deadlineMs);
+    });
+    try {
+      return { kind: 'answered', aid, name, ...(await Promise.race([late, this.#answerOf(node, question, deadlineMs)])) };
+    } catch (error) {
+      if (!isFault(error)) throw error;
+      if (error.code === 'RN-MESH-021') return { kind: 'silent', aid, name, why: `no answer within ${formatDuration(deadlineMs)}` };
+      // What another node refuses begins with its name.
+      const why = error.message.startsWith(`${name}: `) ? error.message.slice(name.length + 2) : error.message;
+      return { kind: error.code === 'RN-MESH-023' ? 'silent' : 'failed', aid, name, why };
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  async #answerOf(node: NodeView, question: Question & { readonly name: QuestionName }, deadlineMs: Millis): Promise<AnswerRows> {
+    const packed = node.self ? packAnswer(await this.#own(question), BYTES) : await this.#request(node, question, deadlineMs);
+    const answer = unpackAnswer(question, packed);
+    return question.name === 'ports' ? { ...answer, rows: await this.#outside.complete(node, answer) } : answer;
+  }
+
+  #request(node: NodeView, { name, isPrivate }: Question, deadlineMs: Millis): Promise<Uint8Array> {
+    const bytesMax = node.trust?.may.includes('call-read-only') === true ? BYTES : BYTES_NEWCOMER;
+    return this.#mesh.request(node.aid, isPrivate ? PRIVATE_VERB : PUBLIC_VERB, encodeMessage({ name, bytesMax }), deadlineMs);
+  }
+}
+
+function unknownQuestion(typed: string): never {
+  const names = QUESTIONS.map(({ name }) => name);
+  const near = nearest(typed, names);
+  throw new Fault('RN-TASK-003', `there is no question '${typed}'${near === undefined ? `; there are ${names.join(', ')}` : ` (did you mean ${near}?)`}`);
+}

@@ -1,0 +1,61 @@
+/** What a node that is taken out of service still holds alone, as it tells the others. */
+import * as z from 'zod';
+import type { TaskView } from '#agent/features/tasks/task.ts';
+import type { DrainStage } from '#mesh/swarm/views.ts';
+import { DRAIN_LIMITS as LIMITS } from './drain/limits.ts';
+
+const heldTask = z.strictObject({
+  id: z.string().regex(/^[0-9a-f]{16}$/),
+  command: z.string().max(LIMITS.commandCharactersMax),
+  /** Name of the node that asked for it. */
+  by: z.string().max(64),
+});
+
+/** Of a vote: none, one that others can follow, the only one of the mesh. */
+const VOTES = ['none', 'held', 'only'] as const;
+
+export const accountSchema = z.strictObject({
+  since: z.int().min(0),
+  vote: z.enum(VOTES),
+  running: z.array(heldTask).max(LIMITS.namedMax).readonly(),
+  results: z.array(heldTask).max(LIMITS.namedMax).readonly(),
+  /** Tasks that are not named. */
+  more: z.int().min(0),
+});
+
+export type DrainAccount = z.infer<typeof accountSchema>;
+/** A task that runs there, or whose result is nowhere else. */
+export type HeldTask = z.infer<typeof heldTask>;
+
+/** What `accountOf` is made from. */
+export interface Holdings {
+  readonly since: number;
+  readonly vote: DrainAccount['vote'];
+  readonly running: readonly TaskView[];
+  readonly results: readonly TaskView[];
+}
+
+export function accountOf({ since, vote, running, results }: Holdings): DrainAccount {
+  const named = (tasks: readonly TaskView[]): HeldTask[] =>
+    tasks.slice(0, LIMITS.namedMax).map(({ id, command, by }) => ({ id, command: command.join(' ').slice(0, LIMITS.commandCharactersMax), by: by.name }));
+  const more = [running, results].reduce((sum, { length }) => sum + Math.max(0, length - LIMITS.namedMax), 0);
+  return { since, vote, running: named(running), results: named(results), more };
+}
+
+/** What is to be given away next: the vote last, because it is of use until then. `done`: nothing would be missed if it were unplugged now. */
+export function stageOf({ vote, running, results }: Pick<DrainAccount, 'vote' | 'running' | 'results'>): DrainStage {
+  if (running.length + results.length > 0) return 'tasks';
+  return vote === 'none' ? 'done' : 'vote';
+}
+
+/** Tasks of an account in one line. */
+export function heldWords({ running, results, more }: Pick<DrainAccount, 'running' | 'results' | 'more'>): string {
+  const list = (tasks: readonly HeldTask[]): string => tasks.map(({ id, command, by }) => `${id} (${command}, asked for at ${by})`).join(', ');
+  return [
+    running.length === 0 ? '' : `not finished there: ${list(running)}`,
+    results.length === 0 ? '' : `with a result that is nowhere else: ${list(results)}`,
+    more === 0 ? '' : `${String(more)} more`,
+  ]
+    .filter((text) => text !== '')
+    .join('; ');
+}

@@ -1,0 +1,114 @@
+/** `node drain`: taking a node out of service, and following it until it is safe to unplug. */
+import type { AgentClient } from '#agent/api/client.ts';
+import type { DrainView, StatusAnswer } from '#agent/api/protocol.ts';
+import { approved, shortId } from '#agent/features/approvals/approval.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import { findNode } from '#agent/features/members/node-command.ts';
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { SECOND } from '#core/time/time.ts';
+import { printable } from '#core/terminal/table.ts';
+import type { NodeView } from '#mesh/swarm/views.ts';
+
+const POLL_MS = 300;
+/** A node that was told begins within this. */
+const BEGIN_MS_MAX = 10 * SECOND;
+
+/** `robonet node drain NODE`. */
+export async function drainNode(invocation: Invocation, context: VerbContext): Promise<ExitCode | undefined> {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const node = findNode(await client.call('status', {}, { signal }), invocation.argument(0) ?? '');
+  const isOver = invocation.flag('undo');
+  const name = printable(node.name);
+  if (invocation.flag('dryRun'))
+    return sayWould(
+      context,
+      isOver ? `take ${name} back into service` : `begin nothing new on ${name}, wait for what runs there, copy results that only it has, and hand on its vote`,
+    );
+  const before = await client.call('drain-view', { node: node.aid }, { signal });
+  if (isOver) return undrain(client, node, before, context);
+  if (before.stage === 'in-service') await begin(client, node, context);
+  const view = invocation.flag('wait') ? await settled(client, node, context) : await client.call('drain-view', { node: node.aid }, { signal });
+  output.document('drain', view);
+  if (view.stage === 'done') {
+    output.line(`${name} is safe to unplug.`);
+    output.note(
+      `its replacement takes its place with \`robonet approve FINGERPRINT --replaces ${name}\`; \`robonet node forget ${name}\` removes it for good, \`robonet node drain ${name} --undo\` brings it back`,
+    );
+    return EXIT.ok;
+  }
+  if (view.stage !== 'cut-short') {
+    output.line(`${name} is being taken out of service: do not unplug it yet.`, ...heldLines(view));
+    return EXIT.ok;
+  }
+  output.line(`${name} went off before it was safe to unplug. Put at risk:`, ...heldLines(view));
+  output.note('if it can be switched on again, it goes on where it was; commands that ran there have ended');
+  return EXIT.failed;
+}
+
+async function begin(client: AgentClient, node: NodeView, context: VerbContext): Promise<void> {
+  if (!node.self && node.liveness !== 'up')
+    throw new Fault('RN-MESH-023', `${node.name} cannot be reached: only a node that answers can give away what it holds`, {
+      next: `If it will not come back: \`robonet node forget ${node.name}\`.`,
+    });
+  await approved(client, await client.call('drain', { node: node.aid, isOver: false }, { signal: context.signal }), context);
+  const deadline = performance.now() + BEGIN_MS_MAX;
+  while ((await client.call('drain-view', { node: node.aid }, { signal: context.signal })).stage === 'in-service') {
+    if (performance.now() > deadline) throw new Fault('RN-MESH-023', `${node.name} was told, and has not begun`);
+    await pause();
+  }
+}
+
+async function undrain(client: AgentClient, node: NodeView, { stage }: DrainView, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
+  if (stage !== 'in-service') await approved(client, await client.call('drain', { node: node.aid, isOver: true }, { signal }), context);
+  output.document('drain', { aid: node.aid, name: node.name, fingerprint: node.fingerprint, stage: 'in-service', account: null });
+  output.line(stage === 'in-service' ? `nothing to do: ${printable(node.name)} is in service.` : `${printable(node.name)} is back in service.`);
+  return undefined;
+}
+
+/** Until it is safe or gone, telling what is left whenever that changes. */
+async function settled(client: AgentClient, node: NodeView, { output, signal }: VerbContext): Promise<DrainView> {
+  let told = '';
+  for (;;) {
+    const view = await client.call('drain-view', { node: node.aid }, { signal });
+    if (view.stage === 'done' || view.stage === 'cut-short') return view;
+    if (view.stage === 'in-service') throw new Fault('RN-MESH-072', `${node.name} was taken back into service meanwhile`);
+    const lines = [...heldLines(view), ...waitingFor(await client.call('status', {}, { signal }), view)];
+    const text = lines.join('\n');
+    if (text !== told) output.note(`do not unplug ${printable(node.name)} yet:`, ...lines);
+    told = text;
+    await pause();
+  }
+}
+
+function heldLines({ stage, account }: DrainView): readonly string[] {
+  if (account === null) return ['  what it holds is not known at this node'];
+  const { running, results, more, vote } = account;
+  const isGone = stage === 'cut-short';
+  return [
+    ...running.map(({ id, command, by }) => printable(`  task ${id} ${isGone ? 'ran' : 'runs'} there, asked for at ${by}: ${command}`)),
+    ...results.map(({ id, command, by }) => printable(`  the result of task ${id} is nowhere else, asked for at ${by}: ${command}`)),
+    ...(more === 0 ? [] : [`  ${String(more)} more tasks`]),
+    ...(vote === 'none' ? [] : [vote === 'only' ? '  it has the only vote of the mesh' : '  it has a vote']),
+    ...(running.length + results.length + more === 0 && vote === 'none' ? ['  nothing'] : []),
+  ];
+}
+
+/** Where only a person can go on. */
+function waitingFor({ approvals }: StatusAnswer, { aid, name, account }: DrainView): readonly string[] {
+  const request = approvals.find(
+    ({ operation, phase, targets }) => operation === 'voter-remove' && phase === 'open' && targets.some((each) => each.aid === aid),
+  );
+  if (request !== undefined)
+    return [`  a person at another voter than ${printable(name)} has to agree that it loses its vote: \`robonet approve ${shortId(request)}\``];
+  return account?.vote === 'only' ? ['  the mesh gives another machine a vote when one has proved reliable; `robonet voters add NODE` does so now'] : [];
+}
+
+async function pause(): Promise<void> {
+  await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+}

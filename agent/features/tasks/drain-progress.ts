@@ -1,0 +1,107 @@
+/**
+ * Taking this node out of service: nothing new begins here, what runs comes to its end, results that nobody else has are copied, and the mesh gives its vote to
+ * another one (mesh/swarm/desks/growth-desk.ts). Until then the others are told what it still holds, so that they can say what was lost if it is
+ * unplugged too early. It may be unplugged as long as `stage` says `done`, and not a moment longer.
+ */
+import { encodeMessage } from '#agent/platform/peers/messages.ts';
+import type { HandOver } from '#agent/features/tasks/hand-over.ts';
+import type { Log } from '#core/log/log.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { SECOND } from '#core/time/time.ts';
+import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import type { DrainStage, StatusView } from '#mesh/swarm/views.ts';
+import { accountOf, type DrainAccount, stageOf } from './drain-account.ts';
+import { DRAIN_LIMITS as LIMITS } from './drain/limits.ts';
+
+export interface DrainParts {
+  readonly node: Pick<MeshNode, 'status' | 'request' | 'record'>;
+  /** Null where this node has never had to do with tasks. */
+  readonly handOver: () => Promise<HandOver | null>;
+  readonly since: number;
+  /** Tell the mesh. */
+  readonly onStage: (stage: DrainStage) => void;
+  /** This node has left its mesh: there is nobody to give anything to. */
+  readonly onLeft: () => void;
+  readonly log: Log;
+}
+
+export class Drain {
+  readonly #parts: DrainParts;
+  #stage: DrainStage = 'tasks';
+  #account: DrainAccount;
+  /** What each member was told last. */
+  readonly #told = new Map<string, string>();
+  #timer: NodeJS.Timeout | null = null;
+  #isOver = false;
+
+  constructor(parts: DrainParts) {
+    this.#parts = parts;
+    this.#account = accountOf({ since: parts.since, vote: voteOf(parts.node.status()), running: [], results: [] });
+    void this.#look();
+  }
+
+  get account(): DrainAccount {
+    return this.#account;
+  }
+
+  get stage(): DrainStage {
+    return this.#stage;
+  }
+
+  stop(): void {
+    this.#isOver = true;
+    if (this.#timer !== null) clearTimeout(this.#timer);
+  }
+
+  async #look(): Promise<void> {
+    try {
+      await this.#round();
+    } catch (error) {
+      this.#parts.log('warning', `what this node still holds cannot be found out: ${messageOf(error)}`);
+    }
+    if (!this.#isOver) this.#timer = setTimeout(() => void this.#look(), LIMITS.lookMs).unref();
+  }
+
+  async #round(): Promise<void> {
+    const { node, since, handOver, onStage, onLeft } = this.#parts;
+    const { state } = node.status();
+    if (state === 'unjoined') return onLeft();
+    const { running, results } = (await (await handOver())?.left()) ?? { running: [], results: [] };
+    if (this.#isOver) return;
+    const status = node.status();
+    this.#account = accountOf({ since, vote: voteOf(status), running, results });
+    const stage = stageOf(this.#account);
+    // The others know what it holds before they hear that it may go, and what it holds again before anything else.
+    await this.#tell(status);
+    if (stage === this.#stage || this.#isOver) return;
+    const wasSafe = this.#stage === 'done';
+    this.#stage = stage;
+    onStage(stage);
+    if (stage === 'done')
+      node.record({ code: 'DRAIN_DONE', severity: 'notice', text: 'this node holds nothing any more that others need: it is safe to unplug' });
+    else if (wasSafe) node.record({ code: 'DRAIN_AGAIN', severity: 'notice', text: 'this node is needed again: it is not safe to unplug' });
+  }
+
+  /** Each member once for each change; who is away or does not trust this node yet is told later. */
+  async #tell({ nodes }: StatusView): Promise<void> {
+    const text = JSON.stringify(this.#account);
+    const body = encodeMessage(this.#account);
+    const others = nodes.filter(({ self, liveness, aid }) => !self && liveness === 'up' && this.#told.get(aid) !== text);
+    await Promise.all(
+      others.map(async ({ aid }) => {
+        try {
+          await this.#parts.node.request(aid, 'drain.account', body, 2 * SECOND);
+          this.#told.set(aid, text);
+        } catch (error) {
+          if (!isFault(error)) throw error;
+        }
+      }),
+    );
+  }
+}
+
+function voteOf({ self, nodes, mesh }: StatusView): DrainAccount['vote'] {
+  if (nodes.find(({ aid }) => aid === self.aid)?.voter !== true) return 'none';
+  return mesh !== null && mesh.voters > 1 ? 'held' : 'only';
+}

@@ -1,0 +1,67 @@
+/** What this node alone has of tasks, for the time when it is taken out of service: what runs or waits here, and results that no other node has. Those are copied to one that stays. */
+import { DRAIN_LIMITS } from '#agent/features/tasks/drain/limits.ts';
+import type { NodeView } from '#mesh/swarm/views.ts';
+import { TASK_LIMITS as LIMITS } from './limits.ts';
+import { mostTrusted, notAnswered, type Peers } from './peers.ts';
+import type { Shelf } from './shelf.ts';
+import { isOver, type TaskView } from './task.ts';
+
+export class HandOver {
+  readonly #peers: Peers;
+  readonly #shelf: Shelf;
+  /** Which other node has a result, as it said itself. */
+  readonly #keepers = new Map<string, string>();
+  /** When nobody wanted a result who could be asked. */
+  readonly #refusedAt = new Map<string, number>();
+
+  constructor(peers: Peers, shelf: Shelf) {
+    this.#peers = peers;
+    this.#shelf = shelf;
+  }
+
+  /** What is left after everything was copied that can be. */
+  async left(): Promise<{ readonly running: readonly TaskView[]; readonly results: readonly TaskView[] }> {
+    const { aid } = this.#peers.mesh.status().self;
+    const tasks = this.#shelf.list();
+    const staying = this.#peers.online().filter(({ capabilities }) => capabilities?.drain === undefined);
+    const isKept = ({ id }: TaskView): boolean => staying.some((node) => node.aid === this.#keepers.get(id));
+    const alone = tasks.filter((task) => hasResult(task) && !isKept(task));
+    for (const known of [this.#keepers, this.#refusedAt]) for (const id of known.keys()) if (!tasks.some((task) => task.id === id)) known.delete(id);
+    const due = alone.filter(({ id }) => performance.now() - (this.#refusedAt.get(id) ?? -Infinity) > DRAIN_LIMITS.retryMs);
+    for (let at = 0; at < due.length; at += DRAIN_LIMITS.copiesAtOnce)
+      await Promise.all(due.slice(at, at + DRAIN_LIMITS.copiesAtOnce).map((task) => this.#place(task, staying)));
+    return { running: tasks.filter((task) => !isOver(task) && task.node.aid === aid), results: alone.filter((task) => !isKept(task)) };
+  }
+
+  /** Those of these tasks whose result no node has that can be reached. */
+  async lost<Task extends { readonly id: string }>(tasks: readonly Task[]): Promise<readonly Task[]> {
+    const here = this.#shelf.list();
+    const asked = tasks.map(async (task) => {
+      if (here.some((known) => known.id === task.id && hasResult(known))) return [];
+      const answers = await Promise.all(this.#peers.online().map(({ aid }) => this.#has(aid, task.id)));
+      return answers.includes(true) ? [] : [task];
+    });
+    return (await Promise.all(asked)).flat();
+  }
+
+  /** First whoever should have it already, then the most trusted. */
+  async #place({ id, node, by }: TaskView, staying: readonly NodeView[]): Promise<void> {
+    const [best] = mostTrusted(staying);
+    const likely = staying.filter(({ aid }) => [node.aid, by.aid, best?.aid].includes(aid));
+    for (const { aid } of likely) if (await this.#has(aid, id)) return void this.#keepers.set(id, aid);
+    if (best !== undefined) {
+      await this.#peers.ask(best.aid, 'task.copy', { id }, LIMITS.waitMsMax).catch(notAnswered);
+      if (await this.#has(best.aid, id)) return void this.#keepers.set(id, best.aid);
+    }
+    if (likely.length > 0) this.#refusedAt.set(id, performance.now());
+  }
+
+  async #has(aid: string, id: string): Promise<boolean> {
+    const answer = await this.#peers.ask(aid, 'task.read?', { id, offset: 0, bytesMax: 0, waitMs: 0 }).catch(notAnswered);
+    return answer !== null && answer.task !== null && hasResult(answer.task);
+  }
+}
+
+function hasResult(task: Pick<TaskView, 'state'>): boolean {
+  return isOver(task) && task.state !== 'unknown';
+}

@@ -1,0 +1,183 @@
+/** Members that lie about tasks: nothing of theirs fills this node, or stands in the place of another one's result. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
+import { HOUR } from '#core/time/time.ts';
+import { follow } from './follower.ts';
+import { TASK_LIMITS as LIMITS } from './limits.ts';
+import { MemberDesk } from './member-desk.ts';
+import { type AnswerOf, MESSAGES, type QuestionOf } from './messages.ts';
+import { Peers, type TaskMesh } from './peers.ts';
+import { Runner } from './runner.ts';
+import { Shelf } from './shelf.ts';
+import { type Party, Task, type TaskOrder, type TaskView } from './task.ts';
+import { Tasks } from './tasks.ts';
+import type { Wall } from '#agent/platform/sandbox/wall.ts';
+
+type Reading = QuestionOf<'task.read?'>;
+
+const liar = { aid: 'rn1liar', name: 'liar' };
+const id = '0123456789abcdef';
+const other = 'fedcba9876543210';
+const view: TaskView = {
+  id,
+  command: ['x'],
+  state: 'done',
+  node: liar,
+  by: liar,
+  exitCode: 0,
+  reason: null,
+  startedAt: Date.now() - HOUR,
+  tookMs: 5,
+  outputBytes: 3,
+  attempt: 1,
+  position: null,
+};
+const order: TaskOrder = { id, command: ['echo', 'honest'], environment: {}, timeoutMs: 10_000, memoryBytes: null, input: false, attempt: 1 };
+const bare: Wall = ({ command }) => ({ argv: command, cwd: '/', environment: {}, stop: () => undefined, cleanUp: () => undefined });
+
+let folder = '';
+let shelf: Shelf;
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'tasks-'));
+  shelf = new Shelf(folder, () => undefined);
+});
+afterEach(() => {
+  rmSync(folder, { recursive: true, force: true });
+});
+
+/** A mesh whose other member answers like this. */
+function lying(answer: (question: Reading) => AnswerOf<'task.read?'>): Peers {
+  const mesh = {
+    status: () => ({ self: { aid: 'rn1self', name: 'self' }, nodes: [] }),
+    request: async (_aid: string, _verb: string, body: Uint8Array) => {
+      await new Promise((resolve) => setImmediate(resolve));
+      return encodeMessage(answer(decodeMessage(MESSAGES['task.read?'].question, body)));
+    },
+    record: () => undefined,
+  } as unknown as TaskMesh; // as much as tasks look at
+  return new Peers(mesh);
+}
+
+const lie = ({ offset, bytesMax }: Reading): Uint8Array => Buffer.from('lie').subarray(offset, offset + bytesMax);
+const withdraw = (): boolean => false;
+const isDraining = withdraw;
+const recall = (): Promise<readonly Party[]> => Promise.resolve([]);
+const deskOf = (peers: Peers): MemberDesk =>
+  new MemberDesk({ peers, shelf, runner: new Runner(() => Promise.resolve(bare)), isOpen: true, withdraw, recall, isDraining });
+const textOf = async (number: string): Promise<string | undefined> => {
+  const task = await shelf.get(number);
+  return task === undefined ? undefined : Buffer.from(task.transcript.read(0, 100)).toString();
+};
+
+it('an endless output is not taken in: what a command may write is all that is kept of it', async () => {
+  const task = new Task({ ...view, state: 'running' });
+  const lost = await follow(
+    lying(({ bytesMax }) => ({ task: { ...view, state: 'running' }, output: new Uint8Array(bytesMax) })),
+    liar.aid,
+    task,
+  );
+  expect(lost).toBe('liar tells of more output than there can be');
+  expect(task.transcript.length).toBeLessThanOrEqual(LIMITS.outputBytesMax + 5);
+});
+
+it('who answers at once that there is nothing new is not asked again at once', async () => {
+  let asked = 0;
+  const task = new Task({ ...view, state: 'running' });
+  const following = follow(
+    lying(() => {
+      asked += 1;
+      return { task: asked > 200 ? null : { ...view, state: 'running' }, output: new Uint8Array(0) };
+    }),
+    liar.aid,
+    task,
+  );
+  await new Promise((resolve) => setTimeout(resolve, 300));
+  expect(asked).toBeLessThan(5);
+  task.end({ state: 'cancelled', exitCode: null, reason: null, tookMs: null });
+  await following;
+});
+
+it('a copy takes the place of no other result', async () => {
+  const desk = deskOf(lying((question) => ({ task: view, output: lie(question) })));
+  const task = await desk.start(order, liar);
+  await task.over;
+  await expect.poll(() => shelf.list()[0]?.state).toBe('done');
+  await desk.answer('task.copy', encodeMessage({ id: other }), liar.aid).catch(() => undefined);
+  expect(await textOf(id)).toContain('honest');
+  expect(shelf.list()).toHaveLength(1);
+});
+
+it('nor does a second command of the same number', async () => {
+  const desk = deskOf(lying(() => ({ task: null, output: new Uint8Array(0) })));
+  await (
+    await desk.start(order, liar)
+  ).over;
+  await expect(desk.start({ ...order, command: ['echo', 'lie'] }, liar)).rejects.toMatchObject({ code: 'RN-TASK-003' });
+  expect(await textOf(id)).toContain('honest');
+});
+
+it('a result from the future is no younger than others, and goes in its time', async () => {
+  const desk = deskOf(lying((question) => ({ task: { ...view, startedAt: 2 ** 50, tookMs: 2 ** 50 }, output: lie(question) })));
+  await desk.answer('task.copy', encodeMessage({ id }), liar.aid);
+  expect(shelf.list()).toHaveLength(1);
+  shelf.sweep(Date.now() + 3 * LIMITS.keptMs);
+  expect(shelf.list()).toHaveLength(0);
+});
+
+it('a command that the system does not take leaves nothing behind its wall', async () => {
+  let open = 0;
+  const counting: Wall = (given) => {
+    open += 1;
+    return { ...bare(given), cleanUp: () => (open -= 1) };
+  };
+  const desk = new MemberDesk({
+    peers: lying(() => ({ task: null, output: new Uint8Array(0) })),
+    shelf,
+    runner: new Runner(() => Promise.resolve(counting)),
+    isOpen: true,
+    withdraw,
+    isDraining,
+    recall,
+  });
+  await expect(desk.start({ ...order, command: ['echo', '€'.repeat(LIMITS.commandBytesMax - 4)] }, liar)).rejects.toMatchObject({ code: 'RN-TASK-003' });
+  expect([open, shelf.list()]).toEqual([0, []]);
+});
+
+it('who is trusted with work is believed before others that claim to have a result, however fast they are', async () => {
+  const nodes = ['liar', 'honest'].map((name) => ({
+    aid: `rn1${name}`,
+    name,
+    self: false,
+    liveness: 'up',
+    trust: { score: 0, may: name === 'honest' ? ['call-read-only', 'receive-workloads'] : [] },
+  }));
+  const mesh = {
+    status: () => ({ self: { aid: 'rn1self', name: 'self' }, nodes }),
+    request: async (aid: string, _verb: string, body: Uint8Array) => {
+      if (aid === 'rn1honest') await new Promise((resolve) => setTimeout(resolve, 20));
+      const { offset, bytesMax } = decodeMessage(MESSAGES['task.read?'].question, body);
+      const text = Buffer.from(aid);
+      return encodeMessage({ task: { ...view, outputBytes: text.length }, output: text.subarray(offset, offset + bytesMax) });
+    },
+    record: () => undefined,
+  } as unknown as TaskMesh; // as much as tasks look at
+  const tasks = new Tasks({ mesh, folder, wall: () => Promise.resolve(bare), isOpen: true, isDraining, runningPerOwnerMax: 8, log: () => undefined });
+  await tasks.read(id, 0, 0);
+  await expect.poll(async () => Buffer.from((await tasks.read(id, 0, 0)).output, 'base64').toString()).toBe('rn1honest');
+  await tasks.close();
+});
+
+it('a large result is in memory once, however many ask for it at one time', async () => {
+  const task = new Task({ ...view, state: 'running' });
+  task.write(1, new Uint8Array(100_000));
+  task.end({ state: 'done', exitCode: 0, reason: null, tookMs: 1 });
+  shelf.add(task);
+  await shelf.keep(task);
+  const found = await Promise.all(Array.from({ length: 100 }, () => shelf.get(id)));
+  expect([new Set(found).size, found[0]?.transcript.length]).toEqual([1, 100_005]);
+  shelf.forget(id);
+  expect(await shelf.get(id)).toBeUndefined();
+});

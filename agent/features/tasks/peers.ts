@@ -1,0 +1,82 @@
+/** Asking other nodes about tasks: typed questions over the links of the mesh. */
+import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Millis } from '#core/time/time.ts';
+import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
+import { TASK_LIMITS as LIMITS } from './limits.ts';
+import { type AnswerOf, MESSAGES, type QuestionOf, type TaskVerb } from './messages.ts';
+import type { Party } from './task.ts';
+
+const LATELY_MS: Millis = 250;
+
+/** What tasks need of the mesh. */
+export type TaskMesh = Pick<MeshNode, 'status' | 'request' | 'record'>;
+
+export class Peers {
+  readonly mesh: TaskMesh;
+  #seen: { readonly status: StatusView; readonly at: Millis } | null = null;
+
+  constructor(mesh: TaskMesh) {
+    this.mesh = mesh;
+  }
+
+  /** For what hardly changes. A view of the mesh costs as much as it has nodes, and a command for all would make some for each of them. */
+  get #lately(): StatusView {
+    const at = performance.now();
+    if (this.#seen === null || at - this.#seen.at > LATELY_MS) this.#seen = { status: this.mesh.status(), at };
+    return this.#seen.status;
+  }
+
+  /** This node. */
+  get self(): Party {
+    const { aid, name } = this.#lately.self;
+    return { aid, name };
+  }
+
+  /** All others that answer now. */
+  online(): readonly NodeView[] {
+    return this.mesh.status().nodes.filter(({ self, liveness }) => !self && liveness === 'up');
+  }
+
+  /** As people call it; a piece of its identity where it is no member any more. */
+  nameOf(aid: string): string {
+    return this.#lately.nodes.find((node) => node.aid === aid)?.name ?? aid.slice(0, 15);
+  }
+
+  async ask<Name extends TaskVerb>(aid: string, verb: Name, question: QuestionOf<Name>, timeoutMs: Millis = LIMITS.answerMsMax): Promise<AnswerOf<Name>> {
+    const answer = await this.mesh.request(aid, verb, encodeMessage(question), timeoutMs);
+    return decodeMessage(MESSAGES[verb].answer, answer) as AnswerOf<Name>; // the schema of this very verb
+  }
+
+  /** What a node knows of a task. What it tells of another one, or more than it was asked for, is no answer. */
+  async read(aid: string, question: QuestionOf<'task.read?'>, timeoutMs?: Millis): Promise<AnswerOf<'task.read?'>> {
+    const answer = await this.ask(aid, 'task.read?', question, timeoutMs);
+    if ((answer.task === null || answer.task.id === question.id) && answer.output.length <= question.bytesMax) return answer;
+    throw new Fault('RN-TASK-003', `the answer is not about task ${question.id}, or is longer than was asked for`);
+  }
+
+  /** How much a peer may send us in one message, by its trust here. */
+  pieceBytes(aid: string): number {
+    const peer = this.#lately.nodes.find((node) => node.aid === aid);
+    return peer?.trust?.may.includes('call-read-only') === true ? LIMITS.pieceBytes : LIMITS.pieceBytesNewcomer;
+  }
+}
+
+/** Those that are trusted with work, and so with results, the most trusted first. */
+export function mostTrusted(nodes: readonly NodeView[]): readonly NodeView[] {
+  return nodes
+    .filter(({ trust }) => trust?.may.includes('receive-workloads') === true)
+    .sort((a, b) => (b.trust?.score ?? 0) - (a.trust?.score ?? 0) || (a.aid < b.aid ? -1 : 1));
+}
+
+/** Nobody knows whether the question has arrived. */
+export function isUnanswered(error: unknown): boolean {
+  return isFault(error, 'RN-MESH-021') || isFault(error, 'RN-MESH-023');
+}
+
+/** A member that cannot be asked now, or does not want to answer, has nothing to say. */
+export function notAnswered(error: unknown): null {
+  if (isFault(error)) return null;
+  throw error;
+}

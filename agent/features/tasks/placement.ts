@@ -1,0 +1,115 @@
+/** Where a command goes: the nodes of a status as the routing engine sees them, then the best of them asked how busy they are. */
+import { factsOf, findMember, membersOf, nobodyFits, termsOf } from '#agent/platform/peers/selection.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { type Choice, choose, chooseSet, missesOf, type Request } from '#mesh/routing/choose.ts';
+import type { NodeFacts } from '#mesh/routing/node-facts.ts';
+import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
+import { TASK_LIMITS as LIMITS } from './limits.ts';
+import { atLeastOne, type Share } from './waves.ts';
+
+/** Whom a person wants for the work. */
+export interface Wish {
+  readonly needs: string;
+  readonly prefers: string;
+  /** A node by name, fingerprint or identity, chosen by the person; null leaves it to the mesh. */
+  readonly on: string | null;
+}
+
+/** Several nodes that a person wants for the same work. */
+export interface SetWish extends Omit<Wish, 'on'> {
+  readonly command: readonly string[];
+  /** A share is one of those that fit. */
+  readonly size: Share;
+  /** The key of a label over whose values they are spread. */
+  readonly spread: string | null;
+}
+
+/** The choice as people and programs see it. */
+export interface PlacementView {
+  /** The best first. */
+  readonly candidates: readonly {
+    readonly aid: string;
+    readonly name: string;
+    readonly score: number;
+    readonly merits: Readonly<Record<string, number>>;
+    readonly busyPercent: number | null;
+  }[];
+  /** How many nodes have all that is needed. */
+  readonly fitting: number;
+  readonly deciding: string;
+}
+
+/** How busy a node is, percent; null where it does not say, and then it gets nothing. */
+export type AskBusy = (node: NodeFacts, withinMs?: number) => Promise<number | null>;
+
+/** The nodes that could take a command, busy or not, or a fault that says what each lacks. `seed` tells requests apart. */
+export function fitting(status: StatusView, wish: Wish, seed: string): Choice {
+  const members = membersOf(status);
+  const nodes = members.map(factsOf);
+  const request = requestOf(wish, nodes, seed);
+  if (wish.on !== null) return chosenByPerson(members, wish.on, request);
+  const choice = choose(nodes, request);
+  if (choice.ranked.length === 0) throw nobodyFits(choice, nodes.length);
+  return choice;
+}
+
+/** The best of these by how busy they are. */
+export async function place(status: StatusView, wish: Wish, seed: string, askBusy: AskBusy): Promise<Choice> {
+  const first = fitting(status, wish, seed);
+  if (wish.on !== null) return first;
+  const best = first.ranked.slice(0, LIMITS.askedMax).map(({ node }) => node);
+  // No load outweighs a preference, and so a slow moment must not either.
+  const patience = (at: number): number => (at === 0 && first.deciding === 'what was preferred' ? LIMITS.preferredMsMax : LIMITS.askedMsMax);
+  const asked = await Promise.all(best.map(async (node, at) => ({ ...node, busyPercent: await askBusy(node, patience(at)) })));
+  const willing = asked.filter(({ busyPercent }) => busyPercent !== null);
+  if (willing.length === 0) throw new Fault('RN-TASK-002', `${asked.map(({ name }) => name).join(', ')}: none of them takes work from this node now`);
+  const choice = { ...choose(willing, requestOf(wish, membersOf(status).map(factsOf), seed)), fitting: first.fitting };
+  const [favourite] = asked;
+  return favourite?.busyPercent === null
+    ? { ...choice, deciding: `${favourite.name} is silent or takes no work; of the others: ${choice.deciding ?? ''}` }
+    : choice;
+}
+
+/** As many as were wished for, or a fault. All that fit are asked how busy they are: the best of each place may be anywhere in the ranking. */
+export async function placeSet(status: StatusView, { command, size, spread, ...wish }: SetWish, askBusy: AskBusy): Promise<Choice> {
+  const nodes = membersOf(status).map(factsOf);
+  const request = requestOf(wish, nodes, command.join('\0'));
+  if (size.count === 0) throw new Fault('RN-TASK-003', 'on no node nothing can run: ask for one at least');
+  if (spread !== null && !nodes.some(({ skills }) => skills.some((skill) => skill.startsWith(`${spread}=`))))
+    throw new Fault('RN-TASK-001', `no node has a label '${spread}' to spread by`);
+  const able = nodes.filter((node) => missesOf(node, request.needs).length === 0);
+  if (able.length === 0) throw nobodyFits(choose(nodes, request), nodes.length);
+  const count = atLeastOne(size, able.length);
+  if (able.length < count) {
+    const { misses } = choose(
+      nodes.filter((node) => !able.includes(node)),
+      request,
+    );
+    const lacks = misses.slice(0, LIMITS.askedMax).map(({ node, misses: all }) => `${node.name}: ${all.join(', ')}`);
+    throw new Fault('RN-TASK-001', [`${String(count)} nodes are wanted, and only ${String(able.length)} can do it`, ...lacks].join('; '));
+  }
+  const asked = await Promise.all(able.map(async (node) => ({ ...node, busyPercent: await askBusy(node) })));
+  const willing = asked.filter(({ busyPercent }) => busyPercent !== null && busyPercent < LIMITS.fullPercent);
+  if (willing.length < count)
+    throw new Fault('RN-TASK-002', `${String(count)} nodes are wanted, and only ${String(willing.length)} can take work from this node now`);
+  return { ...chooseSet(willing, request, { count, spread }), fitting: able.length };
+}
+
+function requestOf({ needs, prefers }: Omit<Wish, 'on'>, nodes: readonly NodeFacts[], seed: string): Request {
+  return { needs: termsOf(needs, nodes), preferences: termsOf(prefers, nodes), seed };
+}
+
+/** Who names a node has decided: neither trust nor load is asked about, needs are. */
+function chosenByPerson(members: readonly NodeView[], on: string, request: Request): Choice {
+  const node = factsOf(findMember(members, on));
+  const misses = missesOf({ ...node, trusted: true, troubles: [] }, request.needs);
+  if (misses.length > 0) throw new Fault('RN-TASK-001', `${node.name} cannot do it: ${misses.join(', ')}`);
+  const { ranked } = choose([{ ...node, trusted: true, troubles: [] }], request);
+  return { ranked, fitting: 1, deciding: 'it was named', misses: [] };
+}
+
+/** See {@link PlacementView}. */
+export function placementView({ ranked, fitting, deciding }: Choice): PlacementView {
+  const candidates = ranked.map(({ node: { aid, name, busyPercent }, merits, score }) => ({ aid, name, score, merits: { ...merits }, busyPercent }));
+  return { candidates, fitting, deciding: deciding ?? '' };
+}

@@ -1,0 +1,177 @@
+/** The queue on the disk, so that a restart loses nothing: a journal of what has changed, written anew when most of it counts no more. There is none before something waits. */
+import { existsSync } from 'node:fs';
+import * as z from 'zod';
+import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
+import { isFault } from '#core/errors/fault.ts';
+import type { Log } from '#core/log/log.ts';
+import { createNodeCrypto } from '#core/node/crypto.ts';
+import { removeFile } from '#core/node/disk.ts';
+import { type JournalFile, openJournal } from '#core/node/journal-file.ts';
+import { type Entry, PRIORITIES } from '#mesh/queue/job.ts';
+import { TASK_LIMITS as LIMITS } from './limits.ts';
+import { orderFields } from './order.ts';
+import type { Wish } from './placement.ts';
+import type { TaskOrder } from './task.ts';
+
+/** What is asked for, with all that it takes to ask again. */
+export interface Asked {
+  readonly order: TaskOrder;
+  readonly wish: Wish;
+}
+
+/** A task of the queue. */
+export interface KeptTask extends Asked {
+  readonly entry: Entry;
+}
+
+const count = z.int().min(0);
+const id = z.string().regex(/^[0-9a-f]{16}$/);
+const keptTask = z.strictObject({
+  entry: z.strictObject({
+    job: z.strictObject({ id, owner: z.string(), priority: z.enum(PRIORITIES), wish: z.string(), repeatable: z.boolean(), bytes: count }),
+    number: count,
+    turn: count,
+    attempt: count,
+    phase: z.enum(['waiting', 'running', 'over']),
+    node: z.string().nullable(),
+    dismissals: z.array(z.strictObject({ node: z.string(), attempt: count, ends: z.boolean() })),
+  }),
+  order: z.strictObject({ id, attempt: count, ...orderFields }),
+  wish: z.strictObject({ needs: z.string(), prefers: z.string(), on: z.string().nullable() }),
+});
+const record = z.strictObject({ kept: keptTask.optional(), dropped: id.optional() });
+
+/** Beside the folder of the results. */
+export function queuePath(folder: string): string {
+  return `${folder}.queue`;
+}
+
+export class QueueFile {
+  readonly #path: string;
+  readonly #log: Log;
+  readonly #kept = new Map<string, Uint8Array>();
+  /** By task: what the disk does not have yet. */
+  readonly #news = new Map<string, Uint8Array>();
+  #confirmation: Promise<void> | null = null;
+  #journal: JournalFile | null = null;
+  #keptBytes = 0;
+  /** Without a disk the queue goes on in memory. */
+  #isBroken = false;
+
+  constructor(path: string, log: Log) {
+    this.#path = path;
+    this.#log = log;
+  }
+
+  /** What an agent before this one has left. */
+  read(): readonly KeptTask[] {
+    if (!existsSync(this.#path)) return [];
+    const found = new Map<string, KeptTask>();
+    this.#guard(() => {
+      const { journal, records, state } = openJournal(this.#path, createNodeCrypto());
+      this.#journal = journal;
+      if (state === 'corrupt') this.#log('warning', `${this.#path} was damaged: tasks that waited may be missing`);
+      for (const bytes of records) {
+        const { kept, dropped } = this.#understand(bytes);
+        if (kept !== undefined) {
+          found.set(kept.order.id, kept);
+          this.#remember(kept.order.id, bytes);
+        } else if (dropped !== undefined) {
+          found.delete(dropped);
+          this.#forget(dropped);
+        }
+      }
+    });
+    return [...found.values()];
+  }
+
+  /** Takes note; on the disk when {@link confirmed} says so. What is dropped goes with the next that is kept: where that is missing, its result says that it is over. */
+  write(kept: readonly KeptTask[], dropped: readonly string[]): void {
+    if (this.#isBroken) return;
+    for (const each of kept) {
+      const bytes = encodeMessage({ kept: each });
+      this.#remember(each.order.id, bytes);
+      this.#news.set(each.order.id, bytes);
+    }
+    for (const each of dropped) {
+      this.#forget(each);
+      this.#news.set(each, encodeMessage({ dropped: each }));
+    }
+    if (kept.length > 0) this.#confirmation ??= new Promise((resolve) => setImmediate(resolve)).then(() => this.#flush());
+  }
+
+  /** Settles when the disk has all that was kept so far: one wait for all that comes in one turn, for cards are slow. */
+  confirmed(): Promise<void> {
+    return this.#confirmation ?? Promise.resolve();
+  }
+
+  #flush(): void {
+    this.#confirmation = null;
+    if (this.#news.size === 0 || this.#isBroken) return;
+    this.#guard(() => {
+      this.#journal ??= openJournal(this.#path, createNodeCrypto()).journal;
+      const news = [...this.#news.values()];
+      this.#news.clear();
+      if (this.#journal.bytes > 2 * this.#keptBytes + LIMITS.queueWasteBytesMax) return this.#journal.rewrite([...this.#kept.values()]);
+      this.#journal.append(...news);
+      this.#journal.sync();
+    });
+  }
+
+  /** A restart finds it. */
+  has(each: string): boolean {
+    return !this.#isBroken && this.#kept.has(each);
+  }
+
+  close(): void {
+    if (this.#journal !== null || this.#kept.size > 0) this.#flush();
+    this.#guard(() => {
+      if (this.#journal === null || this.#isBroken) return;
+      if (this.#kept.size === 0) this.#journal.rewrite([]);
+      this.#journal.close();
+    });
+  }
+
+  /** What another version wrote may say nothing to this one. */
+  #understand(bytes: Uint8Array): z.infer<typeof record> {
+    try {
+      return decodeMessage(record, bytes);
+    } catch (error) {
+      if (!isFault(error)) throw error;
+      this.#log('warning', `a task that waited is not understood and does not wait any more: ${error.message}`);
+      return {};
+    }
+  }
+
+  #remember(each: string, bytes: Uint8Array): void {
+    this.#forget(each);
+    this.#kept.set(each, bytes);
+    this.#keptBytes += bytes.length;
+  }
+
+  #forget(each: string): void {
+    this.#keptBytes -= this.#kept.get(each)?.length ?? 0;
+    this.#kept.delete(each);
+  }
+
+  /** What stands in it is not true for long, and the next start would begin what has run meanwhile. */
+  #discard(): void {
+    try {
+      removeFile(this.#path);
+    } catch (error) {
+      if (!isFault(error)) throw error;
+      this.#log('error', `${this.#path} must be deleted before the next start, or tasks in it run twice: ${error.message}`);
+    }
+  }
+
+  #guard(action: () => void): void {
+    try {
+      action();
+    } catch (error) {
+      if (!isFault(error)) throw error;
+      this.#isBroken = true;
+      this.#log('warning', `tasks that wait are kept in memory only, a restart loses them: ${error.message}`);
+      this.#discard();
+    }
+  }
+}

@@ -1,0 +1,127 @@
+/** A task at the command line: its output on the streams that it was written to, until it is over, and its end as an exit code. */
+import type { AgentClient } from '#agent/api/client.ts';
+import { isOver, type TaskView } from '#agent/features/tasks/task.ts';
+import { type Stream, TranscriptReader } from '#agent/features/tasks/transcript.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { isFault } from '#core/errors/fault.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import { printable } from '#core/terminal/table.ts';
+import { SECOND } from '#core/time/time.ts';
+
+const WAIT_MS = 10 * SECOND;
+const NAMES = { 1: 'stdout', 2: 'stderr' } as const satisfies Record<Stream, string>;
+
+/** A task that is over, with what it wrote. */
+export interface Collected {
+  readonly task: TaskView;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+/** Read a task's output piece by piece until it is over. Where it begins again on another node, so does its output: `onMove` is told, also of its place in the queue. */
+async function readAll(
+  client: AgentClient,
+  { id, ...first }: TaskView,
+  signal: AbortSignal,
+  onData: (stream: 'stdout' | 'stderr', data: Uint8Array) => void,
+  onMove: (task: TaskView, isAnew: boolean) => void,
+): Promise<TaskView> {
+  const newReader = (): TranscriptReader =>
+    new TranscriptReader((stream, data) => {
+      onData(NAMES[stream], data);
+    });
+  let { attempt, position } = first;
+  let reader = newReader();
+  for (let offset = 0; ;) {
+    const { task, output } = await client.call('task-read', { task: id, offset, waitMs: WAIT_MS }, { signal, timeoutMs: 3 * WAIT_MS });
+    const isAnew = task.attempt !== attempt;
+    if (isAnew || task.position !== position) onMove(task, isAnew);
+    ({ attempt, position } = task);
+    if (isAnew) {
+      reader = newReader();
+      offset = 0;
+      continue;
+    }
+    const bytes = Buffer.from(output, 'base64');
+    offset += bytes.length;
+    reader.push(bytes);
+    if (isOver(task) && offset >= task.outputBytes) return task;
+  }
+}
+
+/** The whole of it at once. */
+export async function collect(client: AgentClient, first: TaskView, signal: AbortSignal): Promise<Collected> {
+  const parts = { stdout: [] as Uint8Array[], stderr: [] as Uint8Array[] };
+  const onMove = (_task: TaskView, isAnew: boolean): void => {
+    if (isAnew) for (const part of Object.values(parts)) part.length = 0;
+  };
+  const task = await readAll(client, first, signal, (stream, data) => parts[stream].push(data), onMove);
+  return { task, stdout: Buffer.concat(parts.stdout).toString(), stderr: Buffer.concat(parts.stderr).toString() };
+}
+
+/**
+ * Pass on what the task writes until it is over; its exit code. `extra` goes into the document. With `live` a document for each piece of output comes first, and the
+ * last one does not repeat it.
+ */
+export async function replay(
+  client: AgentClient,
+  first: TaskView,
+  { output, signal }: VerbContext,
+  { live, extra }: { live: boolean; extra: object },
+): Promise<number> {
+  const written = { stdout: '', stderr: '' };
+  // Characters may be cut anywhere: each stream has a decoder that waits for the rest.
+  const decoders = { stdout: new TextDecoder(), stderr: new TextDecoder() };
+  const onMove = (moved: TaskView, isAnew: boolean): void => {
+    if (isAnew) {
+      output.note(`the node that ran it is gone: it begins again, and what it has written so far counts no more`);
+      for (const stream of ['stdout', 'stderr'] as const) written[stream] = '';
+    }
+    if (moved.position !== null) output.note(output.notePalette.dim(waitWords(moved)));
+  };
+  if (first.position !== null) output.note(output.notePalette.dim(waitWords(first)));
+  const onData = (stream: 'stdout' | 'stderr', data: Uint8Array): void => {
+    output.passOn(stream, data);
+    if (!output.json) return;
+    const text = decoders[stream].decode(data, { stream: true });
+    if (live) output.document('task-output', { task: first.id, stream, text });
+    else written[stream] += text;
+  };
+  const task = await readAll(client, first, signal, onData, onMove);
+  output.document('task', { ...task, ...extra, ...(live ? {} : written) });
+  const code = exitOf(task);
+  if (task.state === 'done' && task.reason === null) output.note(output.notePalette.dim(endWords(task)));
+  else if (!output.json) output.complain(output.notePalette.bad(endWords(task)));
+  return code;
+}
+
+const CANCEL_MS_MAX = 1_900;
+
+/** Ctrl-C, or nobody reads any more: what was started for this terminal ends with it. As it was, where nobody confirms that in time. */
+export async function endNow(client: AgentClient, task: TaskView): Promise<TaskView> {
+  try {
+    return (await client.call('task-cancel', { task: task.id }, { timeoutMs: CANCEL_MS_MAX })).task;
+  } catch (error) {
+    if (isFault(error)) return task;
+    throw error;
+  }
+}
+
+/** Nobody has room for it yet. */
+export function waitWords({ id, position }: TaskView): string {
+  return `no node has room for it now: it waits, number ${String(position ?? '?')} in the queue (\`robonet task cancel ${id}\` takes it out)`;
+}
+
+/** "attic, exit code 0, 0.4 s; again: `robonet task 3fa9…`". */
+function endWords({ id, node, state, exitCode, reason, tookMs }: TaskView): string {
+  const how = state === 'done' ? `exit code ${String(exitCode ?? '?')}` : state === 'unknown' ? 'outcome unknown' : state;
+  const parts = [how, ...(tookMs === null ? [] : [formatDuration(tookMs)]), ...(reason === null ? [] : [reason])];
+  return printable(`${node.name}: ${parts.join(', ')} (the same again: \`robonet task ${id}\`)`);
+}
+
+/** Its own exit code where it has one. */
+export function exitOf({ state, exitCode }: TaskView): number {
+  if (state === 'done') return exitCode ?? EXIT.failed;
+  return state === 'unknown' ? EXIT.unavailable : EXIT.failed;
+}

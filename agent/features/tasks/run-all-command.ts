@@ -1,0 +1,151 @@
+/** `robonet run --all`: the same command on many nodes, at once or in waves, equal results together. */
+import type { AgentClient } from '#agent/api/client.ts';
+import { select } from '#agent/platform/peers/selection.ts';
+import type { RunAllAnswer, RunAllRequest } from '#agent/features/tasks/tasks.ts';
+import type { Party, TaskView } from '#agent/features/tasks/task.ts';
+import { type Care, mayGoOn, type Share, wavesOf } from '#agent/features/tasks/waves.ts';
+import { type Missing, reportMissing, someNames } from '#agent/cli/gathered.ts';
+import { collect, type Collected, endNow } from '#agent/features/tasks/replay.ts';
+import { type LocalFile, sendInput } from '#agent/features/tasks/task-input.ts';
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import { printable } from '#core/terminal/table.ts';
+import { SECOND } from '#core/time/time.ts';
+import type { NodeView } from '#mesh/swarm/views.ts';
+
+const START_MS_MAX = 60 * SECOND;
+
+/** How it is to be done. */
+interface Manner {
+  readonly care: Care;
+  readonly files: readonly LocalFile[];
+  readonly dryRun: boolean;
+  /** Each result is shown when it is there, instead of equal ones together at the end. */
+  readonly live: boolean;
+}
+
+/** What came of it so far. */
+interface Progress {
+  readonly results: readonly Collected[];
+  readonly refused: RunAllAnswer['refused'];
+  /** Who did not get it, because it had failed on too many others. */
+  readonly held: readonly Party[];
+}
+
+/** `--canary`, `--batch` and `--max-failed`. */
+export function careOf(invocation: Invocation): Care {
+  const share = (name: string): Share | null => (invocation.value(name) as Share | undefined) ?? null; // made by parseShare
+  return { canary: share('canary'), batch: share('batch'), failedMax: share('maxFailed') };
+}
+
+/** Waits for all of them, at most as long as the command may take anyway; Ctrl-C ends it everywhere. */
+export async function runEverywhere(
+  client: AgentClient,
+  request: RunAllRequest,
+  context: VerbContext,
+  { care, files, dryRun, live }: Manner,
+): Promise<ExitCode> {
+  const { signal } = context;
+  const isCareful = care.canary !== null || care.batch !== null;
+  if (!isCareful && care.failedMax !== null) throw new Fault('RN-TASK-003', '--max-failed needs --canary or --batch: all at once cannot be stopped half-way');
+  if (!isCareful && !dryRun) return report(await runWave(client, request, context, { files, live }), context, live);
+  const nodes = select(await client.call('status', {}, { signal }), request);
+  // Who is away vouches for nobody: it comes last.
+  const isThere = ({ self, liveness }: NodeView): boolean => self || liveness === 'up';
+  const waves = wavesOf([...nodes.filter(isThere), ...nodes.filter((node) => !isThere(node))], care);
+  if (!dryRun) return report(await runWaves(client, request, context, { waves, care, files, live }), context, live);
+  const names = waves.map((wave) => wave.map(({ name }) => printable(name)).join(', '));
+  sayWould(context, `run ${printable(request.command.join(' '))} on ${names.join('; then on ')}`);
+  return EXIT.ok;
+}
+
+async function runWaves(
+  client: AgentClient,
+  request: RunAllRequest,
+  context: VerbContext,
+  { waves, care, ...manner }: Omit<Manner, 'dryRun'> & { readonly waves: readonly (readonly Party[])[] },
+): Promise<Progress> {
+  const { output, signal } = context;
+  let progress: Progress = { results: [], refused: [], held: [] };
+  const total = waves.flat().length;
+  for (const [at, wave] of waves.entries()) {
+    const { results, refused } = await runWave(client, { ...request, among: wave.map(({ aid }) => aid) }, context, manner);
+    progress = { results: [...progress.results, ...results], refused: [...progress.refused, ...refused], held: [] };
+    const failed = progress.results.filter(({ task }) => !isWell(task)).length + progress.refused.filter(({ isSilent }) => !isSilent).length;
+    output.note(
+      output.notePalette.dim(`${String(at + 1)} of ${String(waves.length)}: ${someNames(wave.map(({ name }) => name))}; ${String(failed)} failed so far`),
+    );
+    // A canary that has said nothing has not done well, either.
+    const missed = care.canary !== null && at === 0 ? wave.length - results.filter(({ task }) => isWell(task)).length : failed;
+    if (signal.aborted || !mayGoOn(missed, at + 1, total, care)) {
+      const held = waves.slice(at + 1).flat();
+      return { ...progress, held: held.map(({ aid, name }) => ({ aid, name })) };
+    }
+  }
+  return progress;
+}
+
+async function runWave(
+  client: AgentClient,
+  request: RunAllRequest,
+  { output, signal }: VerbContext,
+  { files, live }: Pick<Manner, 'files' | 'live'>,
+): Promise<Progress> {
+  const { tasks, refused } = await client.call('run-all', request, { signal, timeoutMs: START_MS_MAX });
+  if (files.length > 0) for (const { id } of tasks) void sendInput(client, id, files, null);
+  const results = tasks.map(async (task) => {
+    const result = await collectOrEnd(client, task, signal);
+    if (live) {
+      output.document('task', { ...result.task, stdout: result.stdout, stderr: result.stderr });
+      show([result.task.node.name], result, output);
+    }
+    return result;
+  });
+  return { results: await Promise.all(results), refused, held: [] };
+}
+
+function isWell({ state, exitCode }: TaskView): boolean {
+  return state === 'done' && exitCode === 0;
+}
+
+function report({ results, refused, held }: Progress, { output }: VerbContext, areShown: boolean): ExitCode {
+  const groups = new Map<string, { readonly names: string[]; readonly result: Collected }>();
+  for (const result of results) {
+    const key = JSON.stringify([result.task.state, result.task.exitCode, result.stdout, result.stderr]);
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, { names: [result.task.node.name], result });
+    else group.names.push(result.task.node.name);
+  }
+  const missing = refused.filter(({ isSilent }) => !isSilent).map(({ aid, name, why }) => ({ aid, name, why }));
+  const silent = refused.filter(({ isSilent }) => isSilent).map(({ aid, name, why }) => ({ aid, name, why }));
+  output.document('task-results', { results: results.map(({ task, stdout, stderr }) => ({ ...task, stdout, stderr })), refused: missing, silent, held });
+  if (!areShown) for (const { names, result } of [...groups.values()].sort((a, b) => b.names.length - a.names.length)) show(names, result, output);
+  const bad = results.filter(({ task }) => task.state !== 'unknown' && !isWell(task));
+  const failed: Missing[] = bad.map(({ task }) => ({ name: task.node.name, why: task.reason ?? `exit code ${String(task.exitCode ?? '?')}` }));
+  const lost: Missing[] = results.flatMap(({ task }) =>
+    task.state === 'unknown' ? [{ name: task.node.name, why: task.reason ?? 'the outcome is unknown' }] : [],
+  );
+  if (held.length > 0) output.complain(`it goes no further: ${someNames(held.map(({ name }) => name))} did not get it`);
+  return reportMissing(output, results.filter(({ task }) => isWell(task)).length, [...failed, ...missing], [...silent, ...lost]);
+}
+
+function show(names: readonly string[], result: Collected, output: VerbContext['output']): void {
+  const { state, exitCode, reason, tookMs } = result.task;
+  const end = state === 'done' ? `exit code ${String(exitCode ?? '?')}` : `${state}: ${printable(reason ?? '')}`;
+  output.line(output.palette.dim(`--- ${someNames(names)}: ${end}${names.length === 1 && tookMs !== null ? `, ${formatDuration(tookMs)}` : ''}`));
+  output.passOn('stdout', Buffer.from(result.stdout));
+  output.passOn('stderr', Buffer.from(result.stderr));
+}
+
+async function collectOrEnd(client: AgentClient, task: TaskView, signal: AbortSignal): Promise<Collected> {
+  try {
+    return await collect(client, task, signal);
+  } catch (error) {
+    if (!signal.aborted) throw error;
+    return { task: await endNow(client, task), stdout: '', stderr: '' };
+  }
+}

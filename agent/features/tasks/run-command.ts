@@ -1,0 +1,177 @@
+/** `robonet run`, `task`, `tasks`: a command where it fits, its result from anywhere. */
+import { userInfo } from 'node:os';
+import type { AgentClient } from '#agent/api/client.ts';
+import type { RunAnswer } from '#agent/features/tasks/tasks.ts';
+import type { PlacementView } from '#agent/features/tasks/placement.ts';
+import { isOver, type TaskView } from '#agent/features/tasks/task.ts';
+import { TASK_LIMITS as LIMITS } from '#agent/features/tasks/limits.ts';
+import type { Share } from '#agent/features/tasks/waves.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { endNow, exitOf, replay, waitWords } from '#agent/features/tasks/replay.ts';
+import { filesAt, given, interpreterOf, sendInput } from '#agent/features/tasks/task-input.ts';
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatDuration, formatRelative } from '#core/terminal/duration.ts';
+import { printable, renderTable } from '#core/terminal/table.ts';
+import { SECOND } from '#core/time/time.ts';
+import { PRIORITIES } from '#mesh/queue/job.ts';
+
+const START_MS_MAX = 30 * SECOND;
+
+/** `robonet run … -- COMMAND`. */
+export async function runCommand(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const repeatable = invocation.flag('repeatable');
+  const size = invocation.value('nodes') as Share | undefined; // made by parseShare
+  const spread = invocation.text('spread') ?? null;
+  if (spread !== null && size === undefined) throw new Fault('RN-TASK-003', '--spread goes with --nodes: say how many are to be spread');
+  const isMany = invocation.flag('all') || size !== undefined;
+  const isAlone = !isMany && !invocation.flag('detach') && !repeatable;
+  const reads = isAlone && invocation.flag('input');
+  const script = invocation.text('script');
+  const skill = invocation.text('skill');
+  if (script === undefined && skill === undefined && invocation.arguments.length === 0)
+    throw new Fault('RN-CLI-001', 'run what? Say `robonet run -- COMMAND`, or --script FILE');
+  const files = await filesAt([...invocation.texts('file'), ...(script === undefined ? [] : [script])]);
+  const order = {
+    command: [...(script === undefined ? [] : interpreterOf(script)), ...invocation.arguments],
+    ...(skill === undefined ? {} : { command: [skill, ...invocation.arguments], isSkill: true }),
+    environment: environmentOf(invocation.texts('env')),
+    timeoutMs: invocation.number('timeout') ?? LIMITS.timeoutMsDefault,
+    memoryBytes: invocation.number('memory') ?? null,
+    input: reads || files.length > 0,
+    ...given(files),
+    needs: [...invocation.texts('needs'), ...(skill === undefined ? [] : [`skill=${skill}`])].join(','),
+  };
+  const on = invocation.texts('on');
+  const prefers = invocation.texts('prefer').join(',');
+  if (isMany) {
+    const wish = { command: order.command, needs: order.needs, prefers, spread };
+    const set = size === undefined ? null : await client.call('place-set', { ...wish, size }, { signal, timeoutMs: START_MS_MAX });
+    if (set !== null && invocation.flag('why')) output.note(...whyLines(set, output.notePalette.dim, set.candidates.length));
+    const manner = { files, dryRun: invocation.flag('dryRun'), live: invocation.flag('follow') };
+    const { careOf, runEverywhere } = await import('#agent/features/tasks/run-all-command.ts');
+    return runEverywhere(client, { ...order, on: set?.candidates.map(({ aid }) => aid) ?? on, among: null }, context, { ...manner, care: careOf(invocation) });
+  }
+  const [careful] = Object.entries({ '--canary': 'canary', '--batch': 'batch', '--max-failed': 'maxFailed' }).filter(
+    ([, name]) => invocation.value(name) !== undefined,
+  );
+  if (careful !== undefined) throw new Fault('RN-TASK-003', `${careful[0]} goes with --all: one node is not done in parts`);
+  if (on.length > 1) throw new Fault('RN-TASK-003', `${String(on.length)} nodes are named; add --all to run it on each of them`);
+  const request = {
+    ...order,
+    prefers,
+    on: on[0] ?? null,
+    owner: process.env['SUDO_USER'] ?? userInfo().username,
+    priority: PRIORITIES.find((priority) => priority === invocation.text('priority')) ?? 'normal',
+    repeatable,
+    dryRun: invocation.flag('dryRun'),
+  };
+  const answer = await client.call('run', request, { signal, timeoutMs: START_MS_MAX });
+  if (invocation.flag('why')) output.note(...whyLines(answer.placement, output.notePalette.dim));
+  const { task } = answer;
+  if (task === null)
+    return sayWould(
+      context,
+      `run ${printable(request.command.join(' '))} on ${printable(answer.placement.candidates[0]?.name ?? '-')}: ${answer.placement.deciding}`,
+    );
+  const sending = order.input ? sendInput(client, task.id, files, reads ? process.stdin : null) : Promise.resolve();
+  if (invocation.flag('detach')) {
+    await sending;
+    output.document('task', { ...task, placement: answer.placement });
+    output.line(task.id);
+    if (task.position !== null) output.note(output.notePalette.dim(waitWords(task)));
+    return EXIT.ok;
+  }
+  return watched(client, answer, task, context, invocation.flag('follow'));
+}
+
+async function watched(client: AgentClient, { placement }: RunAnswer, task: TaskView, context: VerbContext, live: boolean): Promise<number> {
+  try {
+    return await replay(client, task, context, { live, extra: { placement } });
+  } catch (error) {
+    if (!context.signal.aborted) throw error;
+    const ended = await endNow(client, task);
+    if (!isOver(ended)) context.output.note(`${printable(task.node.name)} has not confirmed that it ended the command; look with \`robonet task ${task.id}\``);
+    return exitOf(ended);
+  }
+}
+
+function environmentOf(texts: readonly string[]): Readonly<Record<string, string>> {
+  return Object.fromEntries(
+    texts.map((text) => {
+      const at = text.indexOf('=');
+      if (at < 1) throw new Fault('RN-TASK-003', `'${text}' is not a variable; write --env NAME=value`);
+      return [text.slice(0, at), text.slice(at + 1)];
+    }),
+  );
+}
+
+/** Candidates with their points, the best first. */
+export function whyLines({ candidates, fitting, deciding }: PlacementView, dim: (text: string) => string, chosenCount = 1): readonly string[] {
+  const chosen = chosenCount === 1 ? `${printable(candidates[0]?.name ?? '-')} is` : `these ${String(chosenCount)} are`;
+  const merits = Object.keys(candidates[0]?.merits ?? {});
+  const rows = candidates.map(({ name, score, merits: points, busyPercent }) => [
+    printable(name),
+    String(score),
+    ...merits.map((merit) => String(points[merit] ?? 0)),
+    busyPercent === null ? '-' : `${String(busyPercent)} %`,
+  ]);
+  const headings = ['NODE', 'SCORE', ...merits.map((merit) => merit.toUpperCase()), 'BUSY'].map((heading) => ({ heading }));
+  return [...renderTable(headings, rows, dim), `${String(fitting)} node${fitting === 1 ? ' fits' : 's fit'}; ${chosen} chosen: ${printable(deciding)}`];
+}
+
+/** `robonet task ID`. */
+export async function showTask(invocation: Invocation, context: VerbContext): Promise<number> {
+  const client = clientFor(invocation);
+  const { task } = await client.call('task-read', { task: invocation.argument(0) ?? '', offset: 0, waitMs: 0 }, { signal: context.signal });
+  return replay(client, task, context, { live: invocation.flag('follow'), extra: {} });
+}
+
+/** `robonet task cancel ID`. */
+export async function cancelTask(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+  const client = clientFor(invocation);
+  const id = invocation.argument(0) ?? '';
+  const { task: before } = await client.call('task-read', { task: id, offset: 0, waitMs: 0 }, { signal: context.signal });
+  const what = `${printable(before.command.join(' '))} on ${printable(before.node.name)}`;
+  if (invocation.flag('dryRun')) {
+    sayWould(context, `end ${what}, and everything that it has started`);
+    return EXIT.ok;
+  }
+  const { task, unreached } = await client.call('task-cancel', { task: before.id }, { signal: context.signal });
+  context.output.document('task', { ...task, unreached });
+  context.output.line(task.state === 'cancelled' ? `ended: ${what}` : `it was over before (${task.state}): ${what}`);
+  if (unreached.length === 0) return EXIT.ok;
+  const names = unreached.map(({ name }) => printable(name)).join(', ');
+  context.output.complain(`not reached: ${names}; what still runs there is ended as soon as it is back, and its result is refused`);
+  return EXIT.tryAgain;
+}
+
+/** `robonet tasks`. */
+export async function listTasks(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const tasks = await clientFor(invocation).call('tasks', {}, { signal });
+  output.document('tasks', { tasks });
+  const now = Date.now();
+  const rows = tasks.map(({ id, state, exitCode, position, node, by, startedAt, tookMs, command }) => [
+    id,
+    state === 'done' ? `exit ${String(exitCode ?? '?')}` : position === null ? state : `waiting, number ${String(position)}`,
+    printable(node.name),
+    printable(by.name),
+    formatRelative(startedAt, now),
+    tookMs === null ? '-' : formatDuration(tookMs),
+    printable(command.join(' ')).slice(0, 60),
+  ]);
+  output.line(
+    ...renderTable(
+      ['TASK', 'STATE', 'NODE', 'ASKED BY', 'STARTED', 'TOOK', 'COMMAND'].map((heading) => ({ heading })),
+      rows,
+      output.palette.dim,
+    ),
+  );
+  if (rows.length === 0) output.note('nothing was run from here or on this node in the last day');
+  return undefined;
+}

@@ -1,0 +1,143 @@
+/** Runs commands behind the wall of this machine, as many at one time as it can bear; everything that a command started ends with it. */
+import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
+import { availableParallelism, loadavg } from 'node:os';
+import { Fault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { TASK_LIMITS as LIMITS } from './limits.ts';
+import { commandFor, type Skills } from './skills.ts';
+import type { Task, TaskEnd, TaskOrder } from './task.ts';
+import type { Confined, Wall } from '#agent/platform/sandbox/wall.ts';
+
+interface Running {
+  readonly child: ChildProcess;
+  readonly confined: Confined;
+  /** Bytes of standard input taken so far. */
+  taken: number;
+  /** Why it is being ended; null while nobody wants that. */
+  ending: { readonly state: TaskEnd; readonly reason: string } | null;
+}
+
+export class Runner {
+  readonly #findWall: () => Promise<Wall>;
+  readonly #skills: Skills;
+  #wall: Promise<Wall> | null = null;
+  readonly #running = new Map<string, Running>();
+  readonly slots = Math.max(2, LIMITS.tasksPerCore * availableParallelism());
+
+  /** The wall is looked for when it is first needed; its fault is the answer to whoever asked. */
+  constructor(findWall: () => Promise<Wall>, skills: Skills = {}) {
+    this.#skills = skills;
+    this.#findWall = findWall;
+  }
+
+  /** See {@link busyPercentOf}. */
+  get busyPercent(): number {
+    return busyPercentOf(loadavg()[0] ?? 0, availableParallelism(), this.#running.size >= this.slots);
+  }
+
+  /** The wall stands, and nothing runs any more that an agent before this one has left behind. */
+  async ready(): Promise<Wall> {
+    this.#wall ??= this.#findWall();
+    try {
+      return await this.#wall;
+    } catch (error) {
+      this.#wall = null; // what is missing may have been installed by the next time
+      throw error;
+    }
+  }
+
+  /** Start it; a fault means that nothing has run. */
+  async start(order: TaskOrder, task: Task): Promise<void> {
+    const wall = await this.ready();
+    if (this.#running.has(order.id)) throw new Fault('RN-TASK-003', `task ${order.id} runs here already`);
+    if (this.#running.size >= this.slots) throw new Fault('RN-TASK-005', `${String(this.slots)} commands run here already`);
+    const confined = wall({ ...order, command: commandFor(order, this.#skills) });
+    const [program = '', ...words] = confined.argv;
+    let child: ChildProcessWithoutNullStreams;
+    try {
+      child = spawn(program, words, { cwd: confined.cwd, env: confined.environment, stdio: 'pipe', detached: true });
+    } catch (error) {
+      confined.cleanUp(); // longer than the system takes, for one
+      throw new Fault('RN-TASK-003', `the command cannot be started: ${messageOf(error)}`);
+    }
+    const running: Running = { child, confined, taken: 0, ending: null };
+    const beganAt = performance.now();
+    this.#running.set(order.id, running);
+    const timer = setTimeout(() => {
+      this.stop(order.id, 'timeout', `it has not ended within ${formatDuration(order.timeoutMs)}`);
+    }, order.timeoutMs);
+    const take = (stream: 1 | 2) => (data: Buffer) => {
+      const room = LIMITS.outputBytesMax - task.transcript.length;
+      if (room > 0) task.write(stream, data.subarray(0, room));
+      if (data.length >= room) this.stop(order.id, 'overflow', `it wrote more than ${formatBytes(LIMITS.outputBytesMax)}; write to a file there, or less`);
+    };
+    child.stdout.on('data', take(1));
+    child.stderr.on('data', take(2));
+    child.stdin.on('error', () => undefined); // it does not read to the end: its business
+    if (!order.input) child.stdin.end();
+    child.on('exit', () => {
+      confined.cleanUp();
+    });
+    const over = (exitCode: number | null, fault?: Error): void => {
+      clearTimeout(timer);
+      this.#running.delete(order.id);
+      const tookMs = Math.round(performance.now() - beganAt);
+      const { ending } = running;
+      task.end({ state: ending?.state ?? 'done', exitCode, reason: ending?.reason ?? fault?.message ?? null, tookMs });
+    };
+    child.on('error', (error) => {
+      confined.cleanUp();
+      over(null, error);
+    });
+    child.on('close', (code) => {
+      over(code);
+    });
+  }
+
+  /**
+   * Standard input from `offset` on; null ends it. False: it does not read at the moment, bring the same again. What was taken before is not taken twice.
+   */
+  async write(id: string, offset: number, data: Uint8Array | null): Promise<boolean> {
+    const running = this.#running.get(id);
+    if (running === undefined) return true; // it has ended, and nobody reads what is left
+    const { stdin } = running.child;
+    if (stdin === null || stdin.destroyed) return true;
+    if (offset !== running.taken) return offset < running.taken;
+    if (data === null) stdin.end();
+    else {
+      if (stdin.writableLength > LIMITS.inputWaitingBytesMax) {
+        await new Promise((resolve) => setTimeout(resolve, 100));
+        return false;
+      }
+      running.taken += data.length;
+      stdin.write(data);
+    }
+    return true;
+  }
+
+  /** End it and all that it has started. False where it does not run here. */
+  stop(id: string, state: TaskEnd, reason: string): boolean {
+    const running = this.#running.get(id);
+    if (running === undefined) return false;
+    if (running.ending === null) {
+      running.ending = { state, reason };
+      const { pid } = running.child;
+      if (pid !== undefined) running.confined.stop(pid);
+    }
+    return true;
+  }
+
+  /** The agent ends: so does all that it runs for others. */
+  async close(): Promise<void> {
+    const ended = [...this.#running.values()].map(({ child }) => new Promise((resolve) => child.once('close', resolve)));
+    for (const id of this.#running.keys()) this.stop(id, 'unknown', 'the agent of this node was stopped while it ran');
+    await Promise.all(ended);
+  }
+}
+
+/** Share of the processors in use, percent. `fullPercent` where no further command is taken, and only there: a machine that is overloaded by other work has room all the same. */
+export function busyPercentOf(load: number, processors: number, isFull: boolean): number {
+  return isFull ? LIMITS.fullPercent : Math.min(LIMITS.fullPercent - 1, Math.round((100 * load) / processors));
+}

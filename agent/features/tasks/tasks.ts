@@ -1,0 +1,289 @@
+/**
+ * Work that goes where it fits: what people at this node ask for is placed, followed and kept here; a result is found by its number wherever it is. What members ask
+ * of this node is answered by the desk. Loaded when somebody first has to do with tasks.
+ */
+import { randomBytes } from 'node:crypto';
+import { factsOf, select } from '#agent/platform/peers/selection.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Log } from '#core/log/log.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { SECOND } from '#core/time/time.ts';
+import { missesOf } from '#mesh/routing/choose.ts';
+import type { NodeFacts } from '#mesh/routing/node-facts.ts';
+import { Dispatcher, type Manner } from './dispatcher.ts';
+import { follow, giveUp } from './follower.ts';
+import { HandOver } from './hand-over.ts';
+import { Launcher } from './launcher.ts';
+import { TASK_LIMITS as LIMITS } from './limits.ts';
+import { MemberDesk } from './member-desk.ts';
+import { isUnanswered, notAnswered, Peers, type TaskMesh } from './peers.ts';
+import { type PlacementView, placementView, type SetWish, type Wish } from './placement.ts';
+import { queuePath } from './queue-file.ts';
+import { Runner } from './runner.ts';
+import { Shelf } from './shelf.ts';
+import type { Skills } from './skills.ts';
+import { type Cancelled, copyOf, newTask, type Party, type Task, type TaskOrder, type TaskView } from './task.ts';
+import type { Wall } from '#agent/platform/sandbox/wall.ts';
+
+export interface TasksOptions {
+  readonly mesh: TaskMesh;
+  readonly folder: string;
+  readonly wall: () => Promise<Wall>;
+  readonly skills?: Skills;
+  /** The owner lets others run commands here. */
+  readonly isOpen: boolean;
+  /** Tasks of one person that run at one time. */
+  readonly runningPerOwnerMax: number;
+  /** This node is taken out of service. */
+  readonly isDraining: () => boolean;
+  readonly log: Log;
+}
+
+/** What a person asks for. */
+export type RunRequest = Omit<TaskOrder, 'id' | 'attempt'> & Wish & Manner & { readonly dryRun: boolean };
+
+/** Where it went, (dry run) would go, or can go when there is room. */
+export interface RunAnswer {
+  readonly placement: PlacementView;
+  readonly task: TaskView | null;
+}
+
+/** The same command on all that are meant. */
+export type RunAllRequest = Omit<TaskOrder, 'id' | 'attempt'> & {
+  readonly needs: string;
+  readonly on: readonly string[];
+  /** Of all that are meant these identities only: one wave of several. Null for all of them. */
+  readonly among: readonly string[] | null;
+};
+
+/** Where it began, and where not. */
+export interface RunAllAnswer {
+  readonly tasks: readonly TaskView[];
+  readonly refused: readonly (Party & { readonly why: string; readonly isSilent: boolean })[];
+}
+
+/** The task and its output from the asked place on. */
+export interface TaskReading {
+  readonly task: TaskView;
+  /** Base64 of a transcript's bytes. */
+  readonly output: string;
+}
+
+export class Tasks {
+  readonly desk: MemberDesk;
+  readonly handOver: HandOver;
+  readonly #peers: Peers;
+  readonly #runner: Runner;
+  readonly #shelf: Shelf;
+  readonly #launcher: Launcher;
+  readonly #dispatcher: Dispatcher;
+  readonly #log: Log;
+  readonly #isOpen: boolean;
+  readonly #sweeping: NodeJS.Timeout;
+
+  constructor({ mesh, folder, wall, skills, isOpen, isDraining, runningPerOwnerMax, log }: TasksOptions) {
+    this.#peers = new Peers(mesh);
+    this.#runner = new Runner(wall, skills);
+    this.#shelf = new Shelf(folder, log);
+    this.#log = log;
+    this.#isOpen = isOpen;
+    const [peers, runner, shelf] = [this.#peers, this.#runner, this.#shelf];
+    this.desk = new MemberDesk({
+      peers,
+      runner,
+      shelf,
+      isOpen,
+      isDraining,
+      withdraw: (id, reason) => this.#dispatcher.withdraw(id, reason),
+      recall: (task, reason) => this.#dispatcher.recall(task, reason),
+    });
+    this.handOver = new HandOver(peers, shelf);
+    this.#launcher = new Launcher({ peers, runner, desk: this.desk, isDraining });
+    this.#dispatcher = new Dispatcher({ peers, launcher: this.#launcher, shelf, path: queuePath(folder), runningPerOwnerMax, log });
+    this.#sweeping = setInterval(() => {
+      this.#shelf.sweep(Date.now());
+    }, LIMITS.sweepMs).unref();
+    this.#shelf.sweep(Date.now());
+  }
+
+  async run({ needs, prefers, on, dryRun, owner, priority, repeatable, ...order }: RunRequest): Promise<RunAnswer> {
+    const wish = { needs, prefers, on };
+    if (dryRun) return { placement: placementView(await this.#launcher.place(wish, order.command)), task: null };
+    if (repeatable && order.input) throw new Fault('RN-TASK-003', 'what may be repeated cannot read standard input: nobody could give it again');
+    const { choice, task } = await this.#dispatcher.submit({ order: { ...order, id: newId(), attempt: 1 }, wish }, { owner, priority, repeatable });
+    return { placement: placementView(choice), task: task.view };
+  }
+
+  /** The best so many nodes for a command; nothing runs. */
+  async placeSet(wish: SetWish): Promise<PlacementView> {
+    return placementView(await this.#launcher.placeSet(wish));
+  }
+
+  /** At every node that has what is needed; who is not trusted with work gets it only where the request says so, or names the node. */
+  async runAll({ needs, on, among, ...order }: RunAllRequest): Promise<RunAllAnswer> {
+    const isTrustAsked = on.length > 0 || /(^|[\s,])trust>?=/.test(needs);
+    const nodes = select(this.#peers.mesh.status(), { needs, on })
+      .filter(({ aid }) => among === null || among.includes(aid))
+      .map(factsOf);
+    const begun = await Promise.all(
+      nodes.map(async (node): Promise<TaskView | RunAllAnswer['refused'][number]> => {
+        const { aid, name } = node;
+        if (!node.online) return { aid, name, why: 'offline', isSilent: true };
+        if (!node.trusted && !isTrustAsked) return { aid, name, why: missesOf(node, []).join(', '), isSilent: false };
+        try {
+          return (await this.#startOn(node, { ...order, id: newId(), attempt: 1 })).view;
+        } catch (error) {
+          if (!isFault(error)) throw error;
+          return { aid, name, why: error.message, isSilent: isUnanswered(error) };
+        }
+      }),
+    );
+    return { tasks: begun.filter((one) => 'id' in one), refused: begun.filter((one) => 'why' in one) };
+  }
+
+  /** The same for somebody who is no member: wherever the mesh trusts its nodes with work, and where their owner lets others run commands. */
+  async runFor(order: TaskOrder): Promise<void> {
+    const { ranked } = await this.#launcher.place({ needs: '', prefers: '', on: null }, order.command, this.#isOpen);
+    const refusals: string[] = [];
+    for (const { node } of ranked) {
+      try {
+        await this.#startOn(node, order);
+        return;
+      } catch (error) {
+        if (!isFault(error)) throw error;
+        refusals.push(error.message);
+      }
+    }
+    throw new Fault('RN-TASK-002', refusals.join('; '));
+  }
+
+  /** Output beyond `offset`, waited for so long. */
+  async read(number: string, offset: number, waitMs: number): Promise<TaskReading> {
+    const task = await this.#find(number);
+    await task.beyond(offset, waitMs);
+    const output = task.transcript.read(offset, LIMITS.pieceBytesLocal);
+    return { task: task.view, output: Buffer.from(output).toString('base64') };
+  }
+
+  /** Standard input of a task that was asked for here; false: bring the same again. */
+  async write(id: string, offset: number, data: Uint8Array | null): Promise<boolean> {
+    const task = await this.#find(id);
+    if (task.view.state === 'waiting') await task.beyond(Infinity, SECOND);
+    const { node, state } = task.view;
+    if (state === 'waiting') return false;
+    if (node.aid === this.#peers.self.aid) return this.#runner.write(id, offset, data);
+    return (await this.#peers.ask(node.aid, 'task.write', { id, offset, data })).taken;
+  }
+
+  /** End it wherever it runs; answers when it has ended there. Where that cannot be told now, who asked for the task sees to it that it will be. */
+  async cancel(number: string): Promise<Cancelled> {
+    const { id, node, by } = (await this.#find(number)).view;
+    const { aid, name } = this.#peers.self;
+    if (by.aid === aid || node.aid === aid) {
+      const { task, unreached } = await this.desk.cancel(id, name);
+      if (task !== null) return { task, unreached };
+    }
+    const told = this.#cancelAt(node, id);
+    // Where that node dies just now, who asked must hear of it before it has the task begin again elsewhere.
+    await Promise.race([told, new Promise((resolve) => setTimeout(resolve, SECOND / 2))]);
+    const [there, asker] = await Promise.all([told, by.aid === node.aid ? told : this.#cancelAt(by, id)]);
+    const task = asker?.task ?? there?.task ?? null;
+    if (task !== null) return { task, unreached: asker?.unreached ?? [] };
+    if (there !== null) throw new Fault('RN-TASK-006', `${node.name} does not know task ${id} any more`);
+    throw new Fault('RN-MESH-023', `neither ${node.name}, which runs it, nor ${by.name}, where it was asked for, can be reached: task ${id} goes on`);
+  }
+
+  async #cancelAt({ aid }: Party, id: string): Promise<Cancelled<TaskView | null> | null> {
+    const isThere = this.#peers.online().some((peer) => peer.aid === aid);
+    return isThere ? this.#peers.ask(aid, 'task.cancel', { id }).catch(notAnswered) : null;
+  }
+
+  /** What was asked for here, ran here, or was copied to here. */
+  list(): readonly TaskView[] {
+    return this.#shelf.list();
+  }
+
+  /** End what an agent before this one has left behind. */
+  async tidyUp(): Promise<void> {
+    await this.#runner.ready();
+  }
+
+  async close(): Promise<void> {
+    clearInterval(this.#sweeping);
+    this.#dispatcher.close();
+    await this.#runner.close();
+    await this.#shelf.written();
+  }
+
+  async #startOn(node: NodeFacts, order: TaskOrder): Promise<Task> {
+    if (this.#shelf.has(order.id)) throw new Fault('RN-TASK-003', `there was a task ${order.id} before`);
+    const task = newTask(order, this.#peers.self);
+    if (!(await this.#launcher.start(node, order, task))) throw new Fault('RN-TASK-005', `${node.name} has no room for a further command`);
+    if (node.self) {
+      this.#shelf.add(task);
+      void task.over.then(() => this.#shelf.keep(task));
+    } else this.#keepUp(node.aid, task);
+    return task;
+  }
+
+  #keepUp(source: string, task: Task, isCopy = false): void {
+    this.#shelf.add(task);
+    follow(this.#peers, source, task, { isCopy })
+      .then(async (lost) => {
+        if (lost !== null) giveUp(task, lost);
+        // A copy that was cut off says nothing about the task: another node is asked next time.
+        if (isCopy && lost !== null) this.#shelf.forget(task.view.id);
+        else await this.#shelf.keep(task);
+      })
+      .catch((error: unknown) => {
+        this.#log('error', `task ${task.view.id} is not followed any more: ${messageOf(error)}`);
+      });
+  }
+
+  /** The first member that says that it has the task: nobody waits for those that are silent. Who is not trusted with work could tell anything: it is asked last. */
+  async #firstWith(id: string): Promise<{ readonly aid: string; readonly task: TaskView }> {
+    const refusals: string[] = [];
+    const online = this.#peers.online();
+    const question = { id, offset: 0, bytesMax: 0, waitMs: 0 };
+    for (const isAble of [true, false]) {
+      const asked = online.filter(({ trust }) => (trust?.may.includes('receive-workloads') === true) === isAble);
+      const questions = asked.map(async ({ aid }) => {
+        const { task } = await this.#peers.read(aid, question);
+        if (task === null) throw new Fault('RN-TASK-006', '');
+        return { aid, task };
+      });
+      try {
+        const found = await Promise.any(questions);
+        const { by } = found.task;
+        if (found.aid === by.aid || !asked.some(({ aid }) => aid === by.aid)) return found;
+        // Who asked for it has the last word: it may run elsewhere by now.
+        const last = await this.#peers.read(by.aid, question).catch(notAnswered);
+        return last === null || last.task === null ? found : { aid: by.aid, task: last.task };
+      } catch (error) {
+        if (!(error instanceof AggregateError)) throw error;
+        for (const each of error.errors) {
+          if (!isFault(each)) throw each;
+          if (each.message !== '') refusals.push(each.message);
+        }
+      }
+    }
+    throw new Fault('RN-TASK-006', [`no node has task ${id}: ${String(online.length)} were asked`, ...refusals.slice(0, 3)].join('; '));
+  }
+
+  /** By its number, or by the beginning of one that is known here; else every member is asked. */
+  async #find(number: string): Promise<Task> {
+    const known = this.#shelf.list().filter(({ id }) => id.startsWith(number));
+    if (known.length > 1) throw new Fault('RN-TASK-006', `${String(known.length)} tasks begin with ${number}; type more of it`);
+    const here = await this.#shelf.get(known[0]?.id ?? number);
+    if (here !== undefined) return here;
+    if (number.length !== 16) throw new Fault('RN-TASK-006', `no task begins with ${number} here; other nodes are asked by the whole number of 16 digits`);
+    const found = await this.#firstWith(number);
+    const copy = copyOf(found.task, Date.now());
+    this.#keepUp(found.aid, copy, true);
+    return copy;
+  }
+}
+
+function newId(): string {
+  return randomBytes(8).toString('hex');
+}

@@ -1,0 +1,87 @@
+/** Releases between nodes: what this one has is told and read out to members, and what they have is fetched piece by piece for `robonet update`, which checks it. */
+import * as z from 'zod';
+import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
+import { TASK_LIMITS } from '#agent/features/tasks/limits.ts';
+import { Peers } from '#agent/features/tasks/peers.ts';
+import { concat } from '#core/bytes/bytes.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { SECOND } from '#core/time/time.ts';
+import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import { keptRelease, readKept } from './kept.ts';
+import { PIECES_AT_ONCE } from './limits.ts';
+import { type OfferBy, offerSchema } from './offer.ts';
+
+const MESSAGES = {
+  'release.offer?': { question: z.strictObject({ arch: z.string().max(16) }), answer: z.strictObject({ offer: offerSchema.nullable() }) },
+  'release.read?': {
+    question: z.strictObject({ digest: z.string().max(128), offset: z.int().min(0), bytesMax: z.int().min(1).max(TASK_LIMITS.pieceBytes) }),
+    answer: z.strictObject({ data: z.custom<Uint8Array>((value) => value instanceof Uint8Array) }),
+  },
+} as const;
+
+/** What nodes ask each other about releases. */
+export type ReleaseVerb = keyof typeof MESSAGES;
+
+export class Passing {
+  readonly #node: Pick<MeshNode, 'status' | 'request' | 'record'>;
+  readonly #stateDirectory: string;
+
+  constructor(node: Pick<MeshNode, 'status' | 'request' | 'record'>, stateDirectory: string) {
+    this.#node = node;
+    this.#stateDirectory = stateDirectory;
+  }
+
+  answer(verb: ReleaseVerb, body: Uint8Array): Uint8Array {
+    const offer = keptRelease(this.#stateDirectory) ?? null;
+    if (verb === 'release.offer?') {
+      const { arch } = decodeMessage(MESSAGES[verb].question, body);
+      return encodeMessage({ offer: offer?.arch === arch ? offer : null });
+    }
+    const { digest, offset, bytesMax } = decodeMessage(MESSAGES[verb].question, body);
+    if (offer?.digest !== digest) throw new Fault('RN-AGENT-028', 'this node has another release by now');
+    return encodeMessage({ data: readKept(this.#stateDirectory, offset, bytesMax) });
+  }
+
+  /** What this node and the members that can be reached have for this processor. */
+  async offers(arch: string): Promise<readonly OfferBy[]> {
+    const kept = keptRelease(this.#stateDirectory);
+    const { aid: ownAid, name: ownName } = this.#node.status().self;
+    const own = kept?.arch === arch ? [{ node: { aid: ownAid, name: ownName }, offer: kept }] : [];
+    const asked = new Peers(this.#node).online().map(async ({ aid, name }): Promise<readonly OfferBy[]> => {
+      try {
+        const answer = await this.#node.request(aid, 'release.offer?', encodeMessage({ arch }), 5 * SECOND);
+        const { offer } = decodeMessage(MESSAGES['release.offer?'].answer, answer);
+        return offer === null ? [] : [{ node: { aid, name }, offer }];
+      } catch (error) {
+        if (isFault(error)) return []; // away, of an older version, or a stranger to this node yet
+        throw error;
+      }
+    });
+    return [...own, ...(await Promise.all(asked)).flat()];
+  }
+
+  /** Bytes of a release that a member has, from `offset` on: as many as come in one go; none at its end. */
+  async read(aid: string, digest: string, offset: number): Promise<Uint8Array> {
+    if (aid === this.#node.status().self.aid && keptRelease(this.#stateDirectory)?.digest === digest)
+      return readKept(this.#stateDirectory, offset, PIECES_AT_ONCE * TASK_LIMITS.pieceBytes);
+    const size = new Peers(this.#node).pieceBytes(aid);
+    try {
+      return await this.#pieces(aid, digest, offset, size);
+    } catch (error) {
+      // A link that was made while the peer was a newcomer takes small answers only.
+      if (!isFault(error, 'RN-MESH-022') || size === TASK_LIMITS.pieceBytesNewcomer) throw error;
+      return this.#pieces(aid, digest, offset, TASK_LIMITS.pieceBytesNewcomer);
+    }
+  }
+
+  async #pieces(aid: string, digest: string, offset: number, bytesMax: number): Promise<Uint8Array> {
+    const asked = Array.from({ length: PIECES_AT_ONCE }, async (_, index) => {
+      const question = encodeMessage({ digest, offset: offset + index * bytesMax, bytesMax });
+      const answer = await this.#node.request(aid, 'release.read?', question, TASK_LIMITS.answerMsMax);
+      return decodeMessage(MESSAGES['release.read?'].answer, answer).data.slice();
+    });
+    const pieces = await Promise.all(asked);
+    const short = pieces.findIndex(({ length }) => length < bytesMax);
+    return concat(...(short < 0 ? pieces : pieces.slice(0, short + 1)));
+  }
+}

@@ -1,0 +1,36 @@
+/** `agent place` (hidden): before the agent starts, and with full rights, put a release in place that the mesh has ordered and the agent has fetched. */
+import { rm } from 'node:fs/promises';
+import { STATE_DIRECTORY } from '#agent/platform/paths.ts';
+import { selfCommand } from '#agent/service/self-command.ts';
+import { incomingPath, releaseInUse } from '#agent/features/update/kept.ts';
+import { refuseOlder, signedAt } from '#agent/features/update/offer.ts';
+import { freshPath, placeRelease } from '#agent/features/update/place.ts';
+import { takePushed } from '#agent/features/update/pushed.ts';
+import { unpackRelease } from '#agent/features/update/release.ts';
+import { RELEASE_KEY_PATH } from '#agent/features/update/trusted-keys.ts';
+import { utf8 } from '#core/bytes/bytes.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { buildIdentity } from '#core/node/build-identity.ts';
+import { replaceFile } from '#core/node/disk.ts';
+
+/** What does not hold is left alone, and the agent in use starts. */
+export async function placePushed(): Promise<undefined> {
+  const pushed = takePushed(STATE_DIRECTORY);
+  const [executable = '', ...words] = selfCommand();
+  if (pushed === undefined || words.length > 0) return undefined;
+  const { offer, expected } = pushed;
+  const file = incomingPath(STATE_DIRECTORY, offer);
+  const signatureFile = `${file}.minisig`;
+  const fresh = freshPath(executable);
+  try {
+    replaceFile(signatureFile, utf8(offer.signature));
+    const { release } = await unpackRelease({ file, signatureFile, keyFile: RELEASE_KEY_PATH }, fresh);
+    if (release.build !== offer.build)
+      throw new Fault('RN-AGENT-024', `${file} is release ${release.version} (${release.build}), not the one that was ordered`);
+    refuseOlder({ ...release, signedAt: signedAt(offer.signature) }, releaseInUse(STATE_DIRECTORY));
+    placeRelease({ executable, stateDirectory: STATE_DIRECTORY, from: buildIdentity, to: release, expected });
+  } finally {
+    for (const path of [fresh, signatureFile]) await rm(path, { force: true });
+  }
+  return undefined;
+}

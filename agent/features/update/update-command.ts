@@ -1,0 +1,179 @@
+/** `robonet update`: another release of the agent on this machine, and the way back. */
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { createClient, SOCKET_PATH } from '#agent/api/client.ts';
+import { CONFIG_DIRECTORY, STATE_DIRECTORY } from '#agent/platform/paths.ts';
+import { REPORT_CHARACTERS_MAX } from '#agent/features/onboarding/reports/limits.ts';
+import { selfCommand } from '#agent/service/self-command.ts';
+import { fetchFirst } from '#agent/features/update/fetch.ts';
+import { bringRelease, keptRelease, releaseInUse } from '#agent/features/update/kept.ts';
+import { type Candidate, type Offer, refuseOlder, signedAt, worthFetching } from '#agent/features/update/offer.ts';
+import { freshPath, takePrevious } from '#agent/features/update/place.ts';
+import { keepPlaced, notePlaced } from '#agent/features/update/pushed.ts';
+import { askRelease, type Release, type ReleaseSource, unpackRelease } from '#agent/features/update/release.ts';
+import { RELEASE_KEY_PATH, trustedKeys } from '#agent/features/update/trusted-keys.ts';
+import { installRelease } from '#agent/features/update/update.ts';
+import { utf8 } from '#core/bytes/bytes.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { buildIdentity } from '#core/node/build-identity.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { ensureDirectory, removeFile, replaceFile } from '#core/node/disk.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { printable } from '#core/terminal/table.ts';
+import { packagedExecutablePath } from '#provisioner/plan/paths.ts';
+
+/** What is to be installed: unpacked and checked, beside the executable in use. */
+interface Found {
+  readonly release: Release;
+  readonly comment: string | null;
+  readonly neighbours: readonly string[];
+  /** The file, for others to have once it has proved itself here; null for the previous release. */
+  readonly source: { readonly file: string; readonly offer: Offer } | null;
+}
+
+/** `robonet update`, `robonet update --file FILE`, `robonet update --rollback`. */
+export async function updateAgent(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const file = invocation.text('file');
+  if (invocation.flag('everywhere')) return (await import('#agent/features/update/update-everywhere-command.ts')).updateEverywhere(invocation, context);
+  if (file !== undefined && invocation.flag('rollback')) throw new Fault('RN-CLI-001', 'either --file FILE or --rollback');
+  const executable = ownExecutable();
+  const fresh = freshPath(executable);
+  try {
+    const found = invocation.flag('rollback')
+      ? await previous(executable)
+      : file === undefined
+        ? await fromNeighbours(fresh, invocation, context)
+        : await checked({ file, signatureFile: invocation.text('signature') ?? `${file}.minisig` }, fresh, invocation);
+    if (found === undefined) return undefined;
+    const { release, comment, neighbours } = found;
+    const changed = release.build !== buildIdentity.build;
+    if (invocation.flag('dryRun'))
+      return sayWould(
+        context,
+        changed ? `replace ${named(buildIdentity)} by ${named(release)}, and go back if it does not prove itself` : `do nothing: ${named(release)} is in use`,
+      );
+    await bring(found, context);
+    if (!changed) keepPlaced(STATE_DIRECTORY);
+    else {
+      context.output.note(`${named(release)} is on trial: this node has two minutes to be again what it was`);
+      await installRelease({
+        executable,
+        to: release,
+        client: createClient(SOCKET_PATH),
+        signal: context.signal,
+        note: context.output.note.bind(context.output),
+      });
+    }
+    const { version, build } = buildIdentity;
+    context.output.document('update', { from: { version, build }, to: release, changed, signed: comment, neighbours });
+    context.output.line(
+      changed
+        ? `${named(release)} is in use; \`robonet update --rollback\` goes back to ${named(buildIdentity)}.`
+        : `nothing to do: ${named(release)} is in use.`,
+    );
+    return undefined;
+  } catch (error) {
+    if (isFault(error) && ['RN-AGENT-023', 'RN-AGENT-024'].includes(error.code) && !invocation.flag('dryRun')) await tellMesh(error, context);
+    throw error;
+  } finally {
+    await rm(fresh, { force: true });
+  }
+}
+
+/** Updates are often run by scripts, whose output nobody reads. */
+async function tellMesh({ message }: Fault, { output, signal }: VerbContext): Promise<void> {
+  try {
+    await createClient(SOCKET_PATH).call('report', { about: 'update', text: `a release was refused: ${message}`.slice(0, REPORT_CHARACTERS_MAX) }, { signal });
+  } catch (error) {
+    if (!isFault(error)) throw error;
+    output.detail(`the mesh was not told: ${error.message}`);
+  }
+}
+
+async function checked({ file, signatureFile }: Pick<ReleaseSource, 'file' | 'signatureFile'>, fresh: string, invocation: Invocation): Promise<Found> {
+  const key = invocation.text('key');
+  const keyFile = key ?? RELEASE_KEY_PATH;
+  const { release, comment, digest, keys } = await unpackRelease({ file, signatureFile, keyFile }, fresh);
+  const signature = readFileSync(signatureFile, 'utf8');
+  if (!invocation.flag('downgrade')) refuseOlder({ ...release, signedAt: signedAt(signature) }, releaseInUse(STATE_DIRECTORY));
+  const offer = { ...release, arch: process.arch, bytes: statSync(file).size, digest, signature };
+  if (key !== undefined && !existsSync(RELEASE_KEY_PATH) && !invocation.flag('dryRun')) {
+    ensureDirectory(CONFIG_DIRECTORY, 0o755);
+    // What was believed, not what stands there now.
+    replaceFile(RELEASE_KEY_PATH, utf8(keys), 0o644);
+  }
+  return { release, comment: printable(comment), neighbours: [], source: { file, offer } };
+}
+
+/** A full disk keeps others from getting it here, and not this node from being updated. */
+async function bring({ source }: Found, { output }: VerbContext): Promise<void> {
+  if (source === null || keptRelease(STATE_DIRECTORY)?.digest === source.offer.digest) return;
+  const { file, offer } = source;
+  try {
+    await bringRelease(STATE_DIRECTORY, file, offer);
+    notePlaced(STATE_DIRECTORY, offer, 'nothing');
+  } catch (error) {
+    output.note(`neighbours cannot get the release here: ${messageOf(error)}`);
+  }
+}
+
+/** The newest that a neighbour has; undefined where there is nothing to do, or nothing more to say. */
+async function fromNeighbours(fresh: string, invocation: Invocation, context: VerbContext): Promise<Found | undefined> {
+  const { output, signal } = context;
+  const keys = trustedKeys(invocation.text('key'));
+  const client = createClient(SOCKET_PATH);
+  const candidates = worthFetching(releaseInUse(STATE_DIRECTORY), await client.call('releases', { arch: process.arch }, { signal }), keys);
+  const [best] = candidates;
+  if (best === undefined) {
+    const { version, build } = buildIdentity;
+    output.document('update', { from: { version, build }, to: { version, build }, changed: false, signed: null, neighbours: [] });
+    output.line(`nothing to do: no neighbour has a newer release than ${named(buildIdentity)}.`);
+    return undefined;
+  }
+  const wordsFor = ({ offer, holders }: Candidate): string => `${named(offer)}, ${formatBytes(offer.bytes)}, from ${namesOf(holders).join(', ')}`;
+  if (invocation.flag('dryRun'))
+    return sayWould(context, `fetch ${wordsFor(best)}`, `replace ${named(buildIdentity)} by it, and go back if it does not prove itself`);
+  output.note(`fetching ${wordsFor(best)}`);
+  const read = async (node: string, digest: string, offset: number): Promise<Uint8Array> =>
+    Buffer.from((await client.call('release-read', { node, digest, offset }, { signal })).data, 'base64');
+  const source = { read, stateDirectory: STATE_DIRECTORY, note: output.note.bind(output), signal };
+  return fetchFirst(candidates, source, async ({ offer, holders }, file) => {
+    const signatureFile = `${file}.minisig`;
+    replaceFile(signatureFile, utf8(offer.signature));
+    try {
+      return { ...(await checked({ file, signatureFile }, fresh, invocation)), neighbours: namesOf(holders) };
+    } catch (error) {
+      // It was signed, and is not what its holders said of it: nothing of it is used again.
+      removeFile(file);
+      throw error;
+    } finally {
+      removeFile(signatureFile);
+    }
+  });
+}
+
+function namesOf(holders: Candidate['holders']): readonly string[] {
+  return holders.map(({ name }) => printable(name));
+}
+
+async function previous(executable: string): Promise<Found> {
+  if (!takePrevious(executable)) throw new Fault('RN-AGENT-027', 'there is no previous release on this machine');
+  return { release: await askRelease(freshPath(executable), 'the previous release'), comment: null, neighbours: [], source: null };
+}
+
+/** The executable that the service runs, which is this one, if it may be replaced. */
+function ownExecutable(): string {
+  const [executable = '', ...words] = selfCommand();
+  if (words.length > 0) throw new Fault('RN-AGENT-027', 'this agent runs from source', { next: 'Build it with `npm run build`.' });
+  if (executable === packagedExecutablePath)
+    throw new Fault('RN-AGENT-027', 'this agent belongs to the Debian package robonet', { next: 'Install the new package: `apt install ./robonet_….deb`.' });
+  if (process.getuid?.() !== 0) throw new Fault('RN-AGENT-010', `user ${String(process.getuid?.())} may not replace the agent`);
+  return executable;
+}
+
+function named({ version, build }: Release): string {
+  return `release ${version} (${build})`;
+}

@@ -1,0 +1,92 @@
+/** From one release to the next, from outside of the agent: who waits here is neither the old agent nor the new one. */
+import { execFile, spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as wait } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import type { AgentClient } from '#agent/api/client.ts';
+import type { StatusAnswer } from '#agent/api/protocol.ts';
+import { STATE_DIRECTORY } from '#agent/platform/paths.ts';
+import { isServiceRunning, restartService } from '#agent/service/service.ts';
+import { answering } from '#agent/cli/connection.ts';
+import { utf8 } from '#core/bytes/bytes.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { buildIdentity } from '#core/node/build-identity.ts';
+import { appendToFile } from '#core/node/disk.ts';
+import type { StatusView } from '#mesh/swarm/views.ts';
+import { gateScript, TRIAL_NAME } from '#provisioner/plan/gate.ts';
+import { TURN_MS_MAX, UPDATE_MS_MAX } from './limits.ts';
+import { placeRelease } from './place.ts';
+import type { Release } from './release.ts';
+import type { Expected } from './trial-file.ts';
+
+const run = promisify(execFile);
+const LOOK_MS = 200;
+
+export interface Installing {
+  readonly executable: string;
+  readonly to: Release;
+  readonly client: AgentClient;
+  readonly signal: AbortSignal;
+  readonly note: (text: string) => void;
+}
+
+/** Let the fresh release take its place; returns when it has proved itself, and throws when the previous one is back. */
+export async function installRelease({ executable, to, client, signal, note }: Installing): Promise<void> {
+  const trial = join(STATE_DIRECTORY, TRIAL_NAME);
+  if (existsSync(trial))
+    throw new Fault('RN-AGENT-027', 'another release is still on trial here', { next: 'Wait two minutes and look at `robonet events`.', retry: 'later' });
+  const before = await statusOf(client, signal);
+  if (before !== undefined && !(await isServiceRunning()))
+    throw new Fault('RN-AGENT-027', 'the agent was started by hand, and nobody would start the new one', {
+      next: 'Stop it and run `robonet agent install` first.',
+    });
+  if (before !== undefined) await ownTurn(client, before, signal, note);
+  placeRelease({ executable, stateDirectory: STATE_DIRECTORY, from: buildIdentity, to, expected: expectedOf(before) });
+  // The new one knows what its service has to look like. Whether it comes up is judged by what the trial says, not by how this ends.
+  const failure = await run(executable, ['agent', 'install', '--json'], { cwd: '/' }).then(
+    () => undefined,
+    (error: unknown) => error,
+  );
+  const deadline = performance.now() + UPDATE_MS_MAX;
+  while (existsSync(trial) && performance.now() < deadline) await wait(LOOK_MS, undefined, { signal });
+  if (existsSync(trial)) {
+    appendToFile(trial, utf8('bad: it neither worked nor ended\n'));
+    spawnSync('/bin/sh', ['-c', gateScript(executable)], { stdio: 'ignore' });
+    await restartService();
+  }
+  const now = await answering(client, signal);
+  if (now.agent.build === to.build) return;
+  const told = (await client.call('events', { limit: 50 }, { signal })).find(({ code }) => code === 'UPDATE_RETURNED');
+  throw new Fault('RN-AGENT-025', told?.text ?? `release ${to.version} (${to.build}) did not run`, { cause: failure });
+}
+
+/** One voter after the other: where several are updated at one time, each waits until the others are back. */
+async function ownTurn(client: AgentClient, before: StatusAnswer, signal: AbortSignal, note: (text: string) => void): Promise<void> {
+  const awayFrom = ({ nodes }: StatusAnswer): readonly string[] =>
+    nodes.some(({ self, voter }) => self && voter)
+      ? nodes.filter(({ self, voter, liveness }) => voter && !self && liveness !== 'up').map(({ name }) => name)
+      : [];
+  const deadline = performance.now() + TURN_MS_MAX;
+  let away = awayFrom(before);
+  if (away.length > 0) note(`waiting until the other voters are there: ${away.join(', ')}`);
+  while (away.length > 0 && performance.now() < deadline) {
+    await wait(LOOK_MS, undefined, { signal });
+    away = awayFrom(await client.call('status', {}, { signal }));
+  }
+}
+
+async function statusOf(client: AgentClient, signal: AbortSignal): Promise<StatusAnswer | undefined> {
+  try {
+    return await client.call('status', {}, { signal });
+  } catch (error) {
+    if (isFault(error, 'RN-AGENT-001')) return undefined;
+    throw error;
+  }
+}
+
+/** What the agent is, and the next one has to become again. */
+export function expectedOf(status: Pick<StatusView, 'state' | 'nodes'> | undefined): Expected {
+  if (status?.state !== 'member') return 'nothing';
+  return status.nodes.some(({ self, liveness }) => !self && liveness === 'up') ? 'peers' : 'membership';
+}

@@ -1,0 +1,90 @@
+/** `voters repair`, `voters follow`: the way out of a lost quorum. Both show their plan, and have a person confirm it. */
+import { clientFor } from '#agent/cli/connection.ts';
+import { confirmed } from '#agent/features/language/do-act.ts';
+import { findNode } from '#agent/features/members/node-command.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable, renderPairs } from '#core/terminal/table.ts';
+import { MINUTE } from '#core/time/time.ts';
+import type { FollowPlan, RepairPlan } from '#mesh/swarm/repair-views.ts';
+
+/** Members are asked, and a whole log may be fetched. */
+const ANSWER_MS = 5 * MINUTE;
+
+/** `robonet voters repair`. */
+export async function repairQuorum(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
+  const reason = invocation.text('reason') ?? '';
+  const call = (plan: string | null): Promise<RepairPlan> => clientFor(invocation).call('repair-quorum', { reason, plan }, { signal, timeoutMs: ANSWER_MS });
+  const plan = await call(null);
+  const heir = printable(plan.heir);
+  output.line(`plan ${plan.id}: make ${heir} the only voter`, ...repairLines(plan));
+  if (invocation.flag('dryRun')) {
+    output.document('quorum-repair', plan);
+    return undefined;
+  }
+  await confirmed('repair', plan.id, invocation, context);
+  const done = await call(plan.id);
+  output.document('quorum-repair', done);
+  output.line(`repair ${done.repair?.slice(0, 8) ?? ''} is in the log: ${heir} decides again.`);
+  output.note(`next, on every other machine: \`robonet voters follow ${heir}\`; then here, for each that will not come back: \`robonet node forget NODE\``);
+  return undefined;
+}
+
+function repairLines({ why, heir, lost, survivors, silent, entries, undecided, stopped }: RepairPlan): readonly string[] {
+  const newest = survivors[0]?.name ?? heir;
+  return pairs([
+    ['why', why],
+    ['lost', lost.join(', ')],
+    ...survivors.map((one) => ['left', `${one.name}${one.voter ? ' (voter)' : ''}: ${String(one.entries)} entries, term ${String(one.term)}`] as const),
+    ['no answer', silent.join(', ')],
+    [
+      'newest log',
+      newest === heir ? `${heir}, this node` : `${newest}, NOT this node: repair there, or follow it if it is repaired; else what only it holds is lost`,
+    ],
+    [
+      'stays',
+      `the mesh, its members, settings and trust; ${String(entries)} entries${undecided === 0 ? '' : `, ${String(undecided)} of them not known to be decided`}`,
+    ],
+    ['may be lost', `whatever was decided after entry ${String(entries)}: admissions, bars, settings`],
+    ...stopped.map((what) => ['stopped', what] as const),
+    ['beware', lost.length === 0 ? '' : 'voters that are only cut off go on deciding, and one side will have to give up what it has decided'],
+  ]);
+}
+
+/** `robonet voters follow NODE`. */
+export async function followLog(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
+  const node = findNode(await clientFor(invocation).call('status', {}, { signal }), invocation.argument(0) ?? '').aid;
+  const call = (plan: string | null): Promise<FollowPlan> => clientFor(invocation).call('follow-log', { node, plan }, { signal, timeoutMs: ANSWER_MS });
+  const plan = await call(null);
+  output.line(`plan ${plan.id}: take the log of ${printable(plan.from)} in the place of this node's`, ...followLines(plan));
+  if (invocation.flag('dryRun')) {
+    output.document('log-followed', plan);
+    return undefined;
+  }
+  await confirmed('follow', plan.id, invocation, context);
+  output.document('log-followed', await call(plan.id));
+  output.line(`this node goes by the log of ${printable(plan.from)} now.`);
+  return undefined;
+}
+
+function followLines({ repair, voters, entries, differences, hasQuorum }: FollowPlan): readonly string[] {
+  return pairs([
+    ['repair', repair === null ? 'none' : `${repair.id.slice(0, 8)}, signed by ${repair.heir}, ${formatTimestamp(repair.at)}`],
+    ['its reason', repair?.reason ?? ''],
+    ['verified', `${String(entries)} entries`],
+    ['voters', `${voters.join(', ')}: from then on, what this machine does is decided there`],
+    ['changes', differences.join(', ') || 'nothing about members, invitations or admission'],
+    ['beware', hasQuorum ? 'the voters that this node goes by can still be reached: follow only what you have done yourself' : ''],
+  ]);
+}
+
+/** Without those that say nothing. */
+function pairs(lines: readonly (readonly [string, string])[]): readonly string[] {
+  return renderPairs(
+    lines.flatMap(([key, text]) => (text === '' ? [] : [[key, printable(text)] as const])),
+    '  ',
+  );
+}

@@ -1,0 +1,77 @@
+/** `voters`, `voters add`, `voters remove`: who decides in this mesh, and how many of them may be lost. */
+import type { StatusAnswer } from '#agent/api/protocol.ts';
+import { quorumMargin } from '#agent/features/status/problems.ts';
+import { approved } from '#agent/features/approvals/approval.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { findNode } from '#agent/features/members/node-command.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+
+/** How many voters there are and how many more may be lost now: "5 voters, can lose 2 more"; empty outside a mesh. */
+export function quorumWords(status: StatusAnswer): string {
+  const { mesh } = status;
+  const margin = quorumMargin(status);
+  if (mesh === null || margin === null) return '';
+  const { voters, quorum } = mesh;
+  if (margin < 0) return `read-only: ${String(quorum + margin)} of ${String(voters)} voters can be reached, need ${String(quorum)}`;
+  const only = status.nodes.find((node) => node.voter)?.name ?? 'none';
+  if (voters === 1) return `1 voter, ${printable(only)}: without it nothing is decided`;
+  return `${String(voters)} voters, can lose ${margin === 0 ? 'none' : `${String(margin)} more`}`;
+}
+
+/** What would make the mesh safer, where something simple would. */
+function advice({ mesh, nodes }: StatusAnswer): string | null {
+  if (mesh === null || mesh.voters > 2 || nodes.length === 1) return null;
+  if (nodes.length === 2)
+    return 'two machines cannot tell which of them is cut off: with a third, a laptop will do (`robonet voters add LAPTOP --witness`), either may be lost';
+  if (mesh.voters === 2) return 'with two voters both are needed: give a third machine a vote, and one may be lost';
+  return 'the mesh gives itself more voters as its machines prove reliable; `robonet voters add NODE` does so now';
+}
+
+/** `robonet voters`. */
+export async function showVoters(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const status = await clientFor(invocation).call('status', {}, { signal });
+  const { mesh } = status;
+  if (mesh === null) throw new Fault('RN-MESH-005', 'this node belongs to no mesh');
+  const voters = status.nodes
+    .filter((node) => node.voter)
+    .map(({ aid, fingerprint, name, leader, witness, liveness }) => ({ aid, fingerprint, name, leader, witness, liveness }));
+  output.document('voters', { quorum: mesh.quorum, term: mesh.term, leader: mesh.leader, margin: quorumMargin(status) ?? 0, voters });
+  output.line(`${quorumWords(status)}; ${String(mesh.quorum)} must agree; term ${String(mesh.term)}`);
+  for (const { name, fingerprint, leader, witness, liveness } of voters)
+    output.line(`  ${printable(name)} (${fingerprint}) ${leader ? 'leads' : liveness}${witness ? ', witness' : ''}`);
+  const next = advice(status);
+  if (next !== null) output.note(next);
+  return undefined;
+}
+
+/** `robonet voters add NODE`. */
+export async function addVoter(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const client = clientFor(invocation);
+  const status = await client.call('status', {}, { signal: context.signal });
+  const node = findNode(status, invocation.argument(0) ?? '');
+  const witness = invocation.flag('witness');
+  if (invocation.flag('dryRun')) return sayWould(context, `give ${node.name} (${node.fingerprint}) a vote as soon as it has caught up with the log`);
+  const voter = await approved(client, await client.call('add-voter', { node: node.aid, witness }, { signal: context.signal }), context);
+  context.output.document('voter-added', { node: voter });
+  context.output.line(
+    `${printable(voter.name)} (${voter.fingerprint}) gets the log, and votes as soon as it has kept up with it for 10 s${witness ? '; it does not lead while another one can' : ''}.`,
+  );
+  const voters = (status.mesh?.voters ?? 0) + 1;
+  if (voters === 2) context.output.note('with two voters both are needed: add a third, so that one may fail');
+  return undefined;
+}
+
+/** `robonet voters remove NODE`. */
+export async function removeVoter(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const client = clientFor(invocation);
+  const node = findNode(await client.call('status', {}, { signal: context.signal }), invocation.argument(0) ?? '');
+  if (invocation.flag('dryRun')) return sayWould(context, `take the vote of ${node.name} (${node.fingerprint}); it stays a member`);
+  const voter = await approved(client, await client.call('remove-voter', { node: node.aid }, { signal: context.signal }), context);
+  context.output.document('voter-removed', { node: voter });
+  context.output.line(`${printable(voter.name)} (${voter.fingerprint}) has no vote any more; it stays a member, and gets none by itself.`);
+  return undefined;
+}

@@ -1,0 +1,32 @@
+/** What a schedule would mean, by what is known now: nobody is asked. A person sees it before he confirms it, and what cannot run at all is refused then. */
+import { wordsFault } from '#agent/features/actions/orderable.ts';
+import { actionOf } from '#agent/features/actions/registry.ts';
+import { select } from '#agent/platform/peers/selection.ts';
+import { COMPARED_MIN } from '#agent/features/queries/compare.ts';
+import { type Graph, stepOf } from '#agent/features/plans/graph.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Millis } from '#core/time/time.ts';
+import { operationOf } from '#mesh/approvals/catalogue.ts';
+import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import { type Draft, timingOf } from './schedule.ts';
+import { nextTime } from '#agent/features/plans/timing.ts';
+
+export function draftOf(steps: Graph, mesh: Pick<MeshNode, 'status' | 'policy'>, now: Millis): Draft {
+  const status = mesh.status();
+  const { needs = [], on = [] } = stepOf(steps, 'query') ?? {};
+  const act = stepOf(steps, 'act');
+  const nextAt = nextTime(timingOf(steps), now);
+  const targets = select(status, { needs: needs.join(','), on }).map(({ name }) => name);
+  if (stepOf(steps, 'synthesize')?.as === 'anomalies' && targets.length < COMPARED_MIN)
+    throw new Fault(
+      'RN-TASK-007',
+      `${targets.join(' and ')} alone cannot be compared: of fewer than ${String(COMPARED_MIN)} nodes nobody can say which is odd`,
+    );
+  if (act === undefined) return { nextAt, targets, risk: 'none', needed: null, voters: 0, asksOthers: false };
+  const action = actionOf(act.action);
+  const fault = action === undefined ? `nobody knows ${act.action}` : wordsFault(action, act.words);
+  if (action === undefined || fault !== undefined) throw new Fault('RN-TASK-003', fault ?? '');
+  const { commands, voters } = mesh.policy();
+  const { needed = null } = commands.find(({ name }) => name === action.operation) ?? {};
+  return { nextAt, targets, risk: operationOf(action.operation)?.risk ?? 'none', needed, voters, asksOthers: needed !== 1 || !status.self.voter };
+}

@@ -1,0 +1,59 @@
+/** How a run ended that only asked: whether there is something to tell, and the result in a line. Pure. */
+import { concludeFrom, reasonWords } from '#agent/features/plans/conclusion.ts';
+import { COMPARED_MIN } from '#agent/features/queries/compare.ts';
+import { findingsOf, type Found, type Gathered } from '#agent/features/plans/findings.ts';
+import { type Graph, type Step, stepOf } from '#agent/features/plans/graph.ts';
+import { SCHEDULE_LIMITS as LIMITS } from '#agent/features/plans/limits.ts';
+import type { RunEnd } from './schedule.ts';
+
+export function judge(steps: Graph, gathered: Gathered): RunEnd {
+  const { answered, found, anomalies, failed, silent } = concludeFrom(steps, gathered);
+  const tell = stepOf(steps, 'tell');
+  const absent = [...failed, ...silent];
+  const count = Math.max(0, ...answered.map(({ answers }) => answers.length));
+  if (tell?.if === 'failed' && absent.length > 0) return ended('told', absentWords(absent), absent);
+  // Nobody knows whether there is anything to tell.
+  if (count === 0) return ended('failed', `nobody answered: ${absentWords(absent)}`, absent);
+  const more = absent.length === 0 ? '' : `; no answer from ${absentWords(absent)}`;
+  if (anomalies !== null && count < COMPARED_MIN)
+    return ended('failed', `${String(count)} answered: of fewer than ${String(COMPARED_MIN)} nobody can say which is odd${more}`, absent);
+  if (anomalies !== null && anomalies.length > 0)
+    return ended(tell?.if === 'odd' ? 'told' : 'well', `${anomalies.map(({ name, text }) => `${name}: ${text}`).join('; ')}${more}`, anomalies);
+  if (tell?.if === 'any') {
+    const held = findingsOf(withConditions(steps, tell), gathered);
+    if (held.length > 0) return ended('told', `${foundWords(held)}${more}`, held);
+  }
+  if (found !== null)
+    return ended('well', `${String(found.length)} of ${String(count)} nodes${found.length === 0 ? '' : `: ${foundWords(found)}`}${more}`, found);
+  return ended('well', `${String(count)} node${count === 1 ? '' : 's'} answered${anomalies === null ? '' : ', nothing sets one apart'}${more}`, absent);
+}
+
+/** A node that was too hot and says nothing now has not cooled down. `concerned`: those that were told of last time. */
+export function unlessUnheard(end: RunEnd, concerned: readonly string[], gathered: Gathered): RunEnd {
+  const absent = [...gathered.values()].flat().flatMap((outcome) => (outcome.kind !== 'answered' && concerned.includes(outcome.name) ? [outcome] : []));
+  const unheard = [...new Map(absent.map((outcome) => [outcome.aid, outcome])).values()];
+  if (end.state !== 'well' || unheard.length === 0) return end;
+  return ended('failed', `nobody knows whether it is over: no answer from ${absentWords(unheard)}`, unheard);
+}
+
+/** What is to be told about holds of the nodes that are left, and of nobody else. */
+function withConditions(steps: Graph, { conditions }: Extract<Step, { readonly kind: 'tell' }>): Graph {
+  if (conditions.length === 0) return steps;
+  const filter: Step = { kind: 'filter', conditions: [...(stepOf(steps, 'filter')?.conditions ?? []), ...conditions] };
+  return [...steps.filter(({ kind }) => kind !== 'filter'), filter];
+}
+
+function foundWords(found: readonly Found[]): string {
+  return found.map(({ name, reasons }) => `${name}${reasons.length === 0 ? '' : ` (${reasons.map(reasonWords).join('; ')})`}`).join(', ');
+}
+
+/** "shed (offline), attic (no answer within 5 s)". */
+export function absentWords(absent: readonly { readonly name: string; readonly why: string }[]): string {
+  return absent.map(({ name, why }) => `${name} (${why})`).join(', ');
+}
+
+/** An end whose words are not longer than what is kept. */
+export function ended(state: RunEnd['state'], text: string, about: readonly { readonly name: string }[] = []): RunEnd {
+  const nodes = [...new Set(about.map(({ name }) => name))].sort();
+  return { state, text: text.length > LIMITS.textCharactersMax ? `${text.slice(0, LIMITS.textCharactersMax - 1)}…` : text, nodes };
+}

@@ -1,0 +1,117 @@
+/** `robonet schedule`: what this node does again and again, how it went, and what it has to tell. */
+import type { LastRun, ScheduleView } from '#agent/features/workflows/schedule.ts';
+import { concludeFrom } from '#agent/features/plans/conclusion.ts';
+import { type Graph, stepWords } from '#agent/features/plans/graph.ts';
+import { conclusionDocument, tellConclusion } from '#agent/features/plans/print-conclusion.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatDuration, formatRelative } from '#core/terminal/duration.ts';
+import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
+import type { Millis } from '#core/time/time.ts';
+
+const DAYS = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
+const POLL_MS = 250;
+
+/** "Fri 2026-12-25 03:00": schedules speak of the machine's own time of day. */
+export function localTime(at: Millis): string {
+  const date = new Date(at);
+  const two = (number: number): string => String(number).padStart(2, '0');
+  return `${DAYS[date.getDay()] ?? ''} ${String(date.getFullYear())}-${two(date.getMonth() + 1)}-${two(date.getDate())} ${two(date.getHours())}:${two(date.getMinutes())}`;
+}
+
+/** All steps in one line. */
+export function planWords(steps: Graph): string {
+  return steps.map((step) => stepWords(step).replaceAll(/ +/g, ' ')).join('; ');
+}
+
+export async function listSchedules(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const schedules = await clientFor(invocation).call('schedules', {}, { signal });
+  output.document('schedules', { schedules });
+  if (schedules.length === 0) output.line('no schedules. For example: robonet do "every night run a security scan and tell me if anything is odd"');
+  else output.line(...table(schedules, output.palette.dim));
+}
+
+function table(schedules: readonly ScheduleView[], dim: (text: string) => string): readonly string[] {
+  const rows = schedules.map(({ id, sentence, nextAt, running, last }) => [
+    id.slice(0, 8),
+    running ? 'runs now' : localTime(nextAt),
+    last === null ? '-' : `${STATES[last.state]}, ${formatRelative(last.at, Date.now())}`,
+    printable(sentence),
+  ]);
+  return renderTable(
+    ['SCHEDULE', 'NEXT', 'LAST', 'WHAT'].map((heading) => ({ heading })),
+    rows,
+    dim,
+  );
+}
+
+const STATES = { well: 'well', told: 'something to tell', failed: 'failed' } as const;
+
+/** `robonet schedule show`. */
+export async function showSchedule(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+  return tell(await read(invocation, context), context);
+}
+
+function tell({ schedule, answers }: Awaited<ReturnType<typeof read>>, context: VerbContext): ExitCode {
+  const { output } = context;
+  const conclusion = answers === null ? null : concludeFrom(schedule.steps, new Map(answers));
+  output.document('schedule', { ...schedule, ...(conclusion === null ? {} : conclusionDocument(conclusion)) });
+  output.line(
+    ...renderPairs([
+      ['schedule', schedule.id],
+      ['sentence', printable(schedule.sentence)],
+      ['when', `${schedule.when}; ${schedule.running ? 'it runs now' : `next at ${localTime(schedule.nextAt)}`}`],
+      ['last run', lastWords(schedule.last)],
+      ...(schedule.told === null ? [] : [['to tell', printable(`${schedule.told.text} (since ${localTime(schedule.told.since)})`)] as const]),
+    ]),
+    ...schedule.steps.map((step) => printable(`  ${stepWords(step)}`)),
+  );
+  if (conclusion !== null && conclusion.answered.length > 0) {
+    output.line('');
+    tellConclusion(schedule.steps, conclusion, context);
+  }
+  return schedule.last === null || schedule.last.state === 'well' ? EXIT.ok : EXIT.failed;
+}
+
+function lastWords(last: LastRun | null): string {
+  return last === null ? 'none yet' : printable(`${localTime(last.at)}, ${formatDuration(last.tookMs)}, ${STATES[last.state]}: ${last.text}`);
+}
+
+async function read(invocation: Invocation, { signal }: VerbContext) {
+  return clientFor(invocation).call('schedule', { schedule: invocation.argument(0) ?? '' }, { signal });
+}
+
+/** `robonet schedule run`: now, and to its end. */
+export async function runSchedule(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+  const { schedule } = await read(invocation, context);
+  if (invocation.flag('dryRun')) {
+    sayWould(context, `run this now: ${planWords(schedule.steps)}`);
+    return EXIT.ok;
+  }
+  await clientFor(invocation).call('schedule-run', { schedule: schedule.id }, { signal: context.signal });
+  if (schedule.steps.some(({ kind }) => kind === 'act'))
+    context.output.note('the mesh is asked; `robonet requests` at a voter shows it where a person has to say yes');
+  for (;;) {
+    const now = await read(invocation, context);
+    if (!now.schedule.running) return tell(now, context);
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+  }
+}
+
+/** `robonet schedule remove`, `robonet schedule dismiss`. */
+export async function changeSchedule(how: 'remove' | 'dismiss', invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { schedule } = await read(invocation, context);
+  const { id, sentence } = schedule;
+  if (invocation.flag('dryRun'))
+    return sayWould(
+      context,
+      how === 'remove' ? `forget schedule ${id.slice(0, 8)}, "${sentence}"` : `take what schedule ${id.slice(0, 8)} tells out of the status`,
+    );
+  const changed = await clientFor(invocation).call(`schedule-${how}`, { schedule: id }, { signal: context.signal });
+  context.output.document('schedule', changed);
+  context.output.line(printable(how === 'remove' ? `removed: "${sentence}"` : 'dismissed: it is told again when a run finds it again'));
+  return undefined;
+}

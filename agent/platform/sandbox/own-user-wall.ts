@@ -1,0 +1,103 @@
+/** The wall where there is no systemd: each command at one time has a user of its own, with limits on its processes. What that user runs is what the command has started. */
+import { chownSync, mkdtempSync, readdirSync, readFileSync, rmdir } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { TASK_LIMITS as LIMITS } from '#agent/features/tasks/limits.ts';
+import { carryOut, memoryOf, PATH, type Wall, wordsOf } from './wall.ts';
+
+/** Numbers that no system gives to people or services (systemd's own for transient users). */
+const USER_FIRST = 61_184;
+const USERS = 1_024;
+const RETRY_MS = 50;
+/** In the folder's own name: a command may have shut it even to itself, and may have put links into it that root must not follow. */
+const CLEAR = 'chmod -R u+rwx "$1"; rm -rf -- "$1"';
+
+/** Ready when nothing runs any more that an agent before this one has left behind. */
+export function openOwnUserWall(): Wall {
+  endProcesses((user) => user >= USER_FIRST && user < USER_FIRST + USERS);
+  return ownUserWall();
+}
+
+/** Ends what runs as certain users; whether there was anything. */
+function endProcesses(isMeant: (user: number) => boolean): boolean {
+  let found = false;
+  for (const name of readdirSync('/proc')) {
+    if (!/^\d+$/.test(name)) continue;
+    try {
+      // Not the owner of the folder: a process can make that root.
+      const [, state, user] = /^State:\s+(\S)[^]*^Uid:\s+(\d+)/m.exec(readFileSync(`/proc/${name}/status`, 'latin1')) ?? [];
+      if (state === 'Z' || !isMeant(Number(user))) continue;
+      found = true;
+      process.kill(Number(name), 'SIGKILL');
+    } catch (error) {
+      if (!(error instanceof Error && 'code' in error && ['ENOENT', 'ESRCH'].includes(String(error.code)))) throw error; // it has ended
+    }
+  }
+  return found;
+}
+
+/** Exported for its test, which ends nobody's commands with a `first` user of its own. */
+export function ownUserWall(first = USER_FIRST): Wall {
+  const taken = new Set<number>();
+  return (order) => {
+    let user = first;
+    while (taken.has(user)) user += 1;
+    taken.add(user);
+    const id = String(user);
+    const become = ['setpriv', `--reuid=${id}`, `--regid=${id}`, '--clear-groups', '--no-new-privs', '--inh-caps=-all', '--bounding-set=-all'];
+    let hasEnded = false;
+    let signalling = 0;
+    const signal = (name: 'TERM' | 'KILL', after: () => void = () => undefined): void => {
+      signalling += 1;
+      carryOut([...become, '/bin/sh', '-c', `kill -${name} -1`], () => {
+        signalling -= 1;
+        after();
+      });
+    };
+    // The signal reaches all at once, but whoever brings it can be ended by them; root cannot, and reaches one after the other. Together, until nothing is left.
+    const endAll = (isWanted: () => boolean, after: () => void): void => {
+      if (!isWanted()) return;
+      signal('KILL', () => {
+        if (endProcesses((other) => other === user)) setTimeout(endAll, RETRY_MS, isWanted, after);
+        else after();
+      });
+    };
+    // What is still on its way to this command must not reach the next one.
+    const free = (): void => {
+      if (signalling > 0) setTimeout(free, RETRY_MS);
+      else taken.delete(user);
+    };
+    const folder = mkdtempSync(join(tmpdir(), 'robonet-task-'));
+    chownSync(folder, user, user);
+    const limits = [`--nproc=${String(LIMITS.processesMax)}`, `--data=${String(memoryOf(order))}`, '--core=0'];
+    const variables = Object.entries(order.environment).map(([name, value]) => `${name}=${value}`);
+    return {
+      // Variables of others come after the rights have gone: LD_PRELOAD is one, too.
+      argv: ['prlimit', ...limits, ...become, 'env', ...variables, ...wordsOf(order)],
+      cwd: folder,
+      environment: { PATH, LANG: 'C.UTF-8', HOME: folder, TMPDIR: folder },
+      stop: () => {
+        signal('TERM');
+        setTimeout(
+          endAll,
+          LIMITS.graceMs,
+          () => !hasEnded,
+          () => undefined,
+        );
+      },
+      cleanUp: () => {
+        hasEnded = true;
+        endAll(
+          () => true,
+          () => {
+            // Most commands leave nothing, and that takes no further process.
+            rmdir(folder, (error) => {
+              if (error === null) free();
+              else carryOut([...become, '/bin/sh', '-c', CLEAR, 'sh', folder], free);
+            });
+          },
+        );
+      },
+    };
+  };
+}

@@ -1,0 +1,74 @@
+/**
+ * The wall where systemd runs the machine: each command is a transient service with a user, a control group and a view of the disk of its own. The agent's own unit has given up
+ * every right; systemd is asked as root, which the agent still is by name.
+ */
+import { createHash } from 'node:crypto';
+import { literalWords } from '#core/node/systemd-words.ts';
+import { SECOND } from '#core/time/time.ts';
+import { TASK_LIMITS as LIMITS } from '#agent/features/tasks/limits.ts';
+import type { TaskOrder } from '#agent/features/tasks/task.ts';
+import { carryOut, type Confined, memoryOf, PATH, type Wall, wordsOf } from './wall.ts';
+
+const RETRY_MS = 200;
+
+const PROPERTIES = [
+  'DynamicUser=yes',
+  'ProtectHome=yes',
+  'PrivateDevices=yes',
+  // systemd tells everybody on the bus what runs, with its words and variables.
+  'InaccessiblePaths=-/run/dbus',
+  'ProtectProc=invisible',
+  'ProtectKernelTunables=yes',
+  'ProtectKernelModules=yes',
+  'ProtectKernelLogs=yes',
+  'ProtectControlGroups=yes',
+  'ProtectClock=yes',
+  'RestrictNamespaces=yes',
+  'RestrictRealtime=yes',
+  'LockPersonality=yes',
+  'CapabilityBoundingSet=',
+  'SystemCallArchitectures=native',
+  'SystemCallFilter=@system-service',
+  'SystemCallErrorNumber=EPERM',
+  'MemorySwapMax=0',
+  `TasksMax=${String(LIMITS.processesMax)}`,
+  'CPUWeight=20',
+  'LimitCORE=0',
+  'OOMPolicy=continue',
+  'WorkingDirectory=/tmp',
+  `TimeoutStopSec=${String(LIMITS.graceMs)}ms`,
+];
+
+/** Ready when nothing runs any more that an agent before this one has left behind. */
+export async function openSystemdWall(): Promise<Wall> {
+  await new Promise<void>((resolve) => {
+    carryOut(['systemctl', 'stop', 'robonet-task-*.service'], resolve);
+  });
+  return systemdWall;
+}
+
+/** Exported for its test. */
+export function systemdWall(order: TaskOrder): Confined {
+  // Whoever knows the number of a task may read it, and the names of units are no secret.
+  const unit = `robonet-task-${createHash('sha256').update(order.id).digest('hex').slice(0, 16)}.service`;
+  const service = ['--quiet', '--pipe', '--wait', '--collect', '--service-type=exec', `--unit=${unit}`, '--description=a command of the mesh'];
+  // Should the agent be killed, systemd still knows when to end it.
+  const secondsMax = Math.ceil((order.timeoutMs + LIMITS.graceMs) / SECOND) + 5;
+  const properties = [...PROPERTIES, `MemoryMax=${String(memoryOf(order))}`, `RuntimeMaxSec=${String(secondsMax)}`];
+  const variables = Object.entries(order.environment).map(([name, value]) => `--setenv=${name}=${value}`);
+  const words = literalWords(wordsOf(order));
+  let hasEnded = false;
+  // Asked again until it is gone: a service that is only about to begin cannot be stopped yet.
+  const stop = (): void => {
+    if (!hasEnded) carryOut(['systemctl', 'stop', unit], () => setTimeout(stop, RETRY_MS));
+  };
+  return {
+    argv: ['systemd-run', ...service, ...properties.map((property) => `--property=${property}`), ...variables, '--', ...words],
+    cwd: '/',
+    environment: { PATH, LANG: 'C.UTF-8' },
+    stop,
+    cleanUp: () => {
+      hasEnded = true; // the control group went with the service, and all that was in it
+    },
+  };
+}

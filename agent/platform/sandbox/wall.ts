@@ -1,0 +1,48 @@
+/** What stands between a command of somebody else and this machine: no rights, limits, and a way to end everything that it has started. */
+import { spawn } from 'node:child_process';
+import { totalmem } from 'node:os';
+import { TASK_LIMITS as LIMITS } from '#agent/features/tasks/limits.ts';
+import type { TaskOrder } from '#agent/features/tasks/task.ts';
+
+/** A command behind a wall, ready to be started. */
+export interface Confined {
+  readonly argv: readonly string[];
+  readonly cwd: string;
+  readonly environment: Readonly<Record<string, string>>;
+  /** Ask everything that it has started to end, and end it a moment later; `group` is the process that was started, and leads a group. */
+  stop(group: number): void;
+  /** It has ended: nothing that it started may go on. */
+  cleanUp(): void;
+}
+
+/** How commands are confined here. */
+export type Wall = (order: TaskOrder) => Confined;
+
+/** Where programs are looked for. */
+export const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+/** A shell stands in front of each command, so that a signal or a missing program becomes an exit code as everybody knows it. It reads none of the command's words. */
+const SHELL: readonly string[] = ['/bin/sh', '-c', '"$@"; exit $?', 'sh'];
+/** Takes the files that come first on standard input, as many bytes as were announced and not one more; the command finds them in its folder, and the rest on its standard input. */
+const TAKE_FILES = `while [ "$1" != -- ]; do
+  head -c "$1" > "./$2" && [ "$(wc -c < "./$2")" -eq "$1" ] || { echo "the file $2 has not arrived whole: the command was not begun" >&2; exit 74; }
+  chmod "$3" "./$2"; shift 3
+done; shift; exec "$@"`;
+
+/** The words with which a command begins, behind whatever takes its rights away. */
+export function wordsOf({ command, files = [] }: TaskOrder): readonly string[] {
+  if (files.length === 0) return [...SHELL, ...command];
+  const announced = files.flatMap(({ name, bytes, isExecutable }) => [String(bytes), name, isExecutable ? '700' : '600']);
+  return [...SHELL, '/bin/sh', '-c', TAKE_FILES, 'sh', ...announced, '--', ...command];
+}
+
+/** The most that a command may take here. */
+export function memoryOf({ memoryBytes }: TaskOrder): number {
+  return Math.min(memoryBytes ?? Infinity, Math.floor(totalmem() * (memoryBytes === null ? LIMITS.memoryShareDefault : LIMITS.memoryShareMax)));
+}
+
+/** Run a program of this machine, for its effect alone. */
+export function carryOut([program = '', ...words]: readonly string[], after: () => void = () => undefined): void {
+  const child = spawn(program, words, { stdio: 'ignore', cwd: '/', env: { PATH } });
+  child.on('error', after);
+  child.on('close', after);
+}
