@@ -44,7 +44,6 @@ export async function bundle(root: string, entry: string): Promise<Bundle> {
   const result = await build({ ...settings, absWorkingDir: root, entryPoints: [entry], format: 'cjs', define: identity(version, standIn) });
   const file = result.outputFiles[0];
   if (file === undefined) throw new Error(`esbuild gave no output for ${entry}`);
-  checkNarrow(file.text, entry);
   const build12 = createHash('sha256').update(file.contents).digest('hex').slice(0, standIn.length);
   return {
     text: file.text.replaceAll(standIn, build12),
@@ -73,7 +72,6 @@ export async function pieces(root: string, entry: string, { version, build: id }
   const texts = await Promise.all(
     result.outputFiles.map(async (file): Promise<[string, string]> => {
       const { code } = await transform(file.text, { format: 'cjs', platform: 'node', target: 'node24', minify: true, supported: { 'dynamic-import': false } });
-      checkNarrow(code, entry);
       return [basename(file.path), code];
     }),
   );
@@ -94,13 +92,6 @@ function renamed(texts: ReadonlyMap<string, string>): ReadonlyMap<string, string
 
 function identity(version: string, id: string): Record<string, string> {
   return { ROBONET_VERSION: JSON.stringify(version), ROBONET_BUILD: JSON.stringify(id) };
-}
-
-/** One character beyond Latin-1, and V8 keeps the whole text at two bytes each: a megabyte that every agent holds for nothing. */
-function checkNarrow(text: string, entry: string): void {
-  const wide = /[^\u0000-\u00ff]/.exec(text);
-  if (wide !== null)
-    throw new Error(`the bundle of ${entry} has ${JSON.stringify(wide[0])} in it (write it as \\uXXXX): ${text.slice(wide.index - 40, wide.index + 40)}`);
 }
 
 /** The package folders that a list of bundled files came from, sorted. */

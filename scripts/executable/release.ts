@@ -4,14 +4,13 @@
  */
 import { createHash } from 'node:crypto';
 import { mkdir, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
-import { gzip } from 'node:zlib';
+import { basename, dirname, join } from 'node:path';
 import { readRecipeTree, RECIPES_ASSET } from '#provisioner/image/recipes.ts';
 import { type Bundle, bundle, pieces } from '#scripts/executable/bundle.ts';
+import { gzipIncrementally } from '#scripts/executable/compress.ts';
 import { type NodePackage, nodeBase, pinnedNodePackage } from '#scripts/executable/node-base.ts';
 import { pageLayouts } from '#scripts/executable/page-layout.ts';
-import { type Program, writeExecutable, writeProgramBlob } from '#scripts/executable/single-executable.ts';
+import { type Program, executableTemplate, writeExecutable, writeProgramBlob } from '#scripts/executable/single-executable.ts';
 import { type Made, inputKey, madeFrom } from '#scripts/executable/stamp.ts';
 
 /** The processors we build for. */
@@ -39,11 +38,6 @@ export interface ReleaseOptions {
 
 /** A JavaScript heap beyond this, in MiB, is a fault of the agent on a small board, not a need (it idles at about 12). */
 const agentHeapMebibytesMax = 96;
-
-/** Level 6 is within 1 % of level 9 for these files at a fifth of its time. */
-const gzipLevel = 6;
-
-const compress = promisify(gzip);
 
 /** Build what is asked for; returns every output, made now or before. */
 export async function buildRelease(options: ReleaseOptions): Promise<readonly Made[]> {
@@ -97,7 +91,7 @@ async function executable(options: ReleaseOptions, recipe: string, program: Prog
     const blob = `${output}.blob-${process.pid}`;
     try {
       await writeProgramBlob(program, generator, architecture === process.arch, blob);
-      await writeExecutable(options.root, await nodeBase(base, options.progress), blob, output);
+      await writeExecutable(await executableTemplate(base, options.progress), blob, output);
     } finally {
       await rm(blob, { force: true });
     }
@@ -117,9 +111,9 @@ async function generatorFor(options: ReleaseOptions, target: NodePackage): Promi
 /** A gzip file whose bytes depend on the content alone (no name, no time). */
 async function gzipped(raw: Made): Promise<Made> {
   const path = `${raw.path}.gz`;
-  return await madeFrom(path, inputKey({ raw: raw.sha256, level: String(gzipLevel) }), async () => {
+  return await madeFrom(path, inputKey({ raw: raw.sha256 }), async () => {
     const part = `${path}.part-${process.pid}`;
-    await writeFile(part, await compress(await readFile(raw.path), { level: gzipLevel }));
+    await writeFile(part, await gzipIncrementally(await readFile(raw.path), join(dirname(path), '.stamps', `${basename(path)}.blocks`)));
     await rename(part, path);
   });
 }

@@ -3,13 +3,18 @@
  * version it is put into. The result takes nothing from its surroundings: no NODE_OPTIONS, no debugger on SIGUSR1.
  */
 import { execFile } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { chmod, copyFile, mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { transform } from 'esbuild';
 import { cutElf } from '#scripts/executable/cut-elf.ts';
 import { findDataPackage, isNeeded, slimDataPackage } from '#scripts/executable/icu-data.ts';
+import { cacheFolder, nodeBase, type NodePackage } from '#scripts/executable/node-base.ts';
+import { PLACEHOLDER_BLOB, replaceBlob } from '#scripts/executable/replace-blob.ts';
+import { inputKey, madeFrom } from '#scripts/executable/stamp.ts';
 import { stripElf } from '#scripts/executable/strip-elf.ts';
 import { ENGINE_FLAGS } from './engine-flags.ts';
 
@@ -79,18 +84,36 @@ export function withoutLanguages(executable: Buffer): Buffer {
   return cutElf(result, all.start + needed.length, all.end);
 }
 
-/** Write the executable, whole or not at all: a stripped base with the blob injected by postject, and English only. */
-export async function writeExecutable(root: string, base: string, blob: string, output: string): Promise<void> {
+/** Write the executable, whole or not at all. */
+export async function writeExecutable(template: string, blob: string, output: string): Promise<void> {
   const part = `${output}.part-${process.pid}`;
   try {
-    await writeFile(part, stripElf(await readFile(base)));
-    // Its warnings "Can't find string offset" are harmless; bin tests run what it made.
-    const postject = join(root, 'node_modules', 'postject', 'dist', 'cli.js');
-    await run(process.execPath, [postject, part, 'NODE_SEA_BLOB', blob, '--sentinel-fuse', fuse]);
-    await writeFile(part, withoutLanguages(await readFile(part)));
+    await writeFile(part, replaceBlob(readFileSync(template), readFileSync(blob)));
     await chmod(part, 0o755);
     await rename(part, output);
   } finally {
     await rm(part, { force: true });
   }
+}
+
+/** The path of a cached Node base that is stripped, has English only, and holds a placeholder blob injected by postject. */
+export async function executableTemplate(base: NodePackage, progress: (line: string) => void): Promise<string> {
+  const sources = ['./single-executable.ts', './replace-blob.ts', './strip-elf.ts', './cut-elf.ts', './icu-data.ts', 'postject/package.json'];
+  const { resolve } = createRequire(import.meta.url);
+  const key = inputKey({ base: base.integrity, recipe: sources.map((name) => readFileSync(resolve(name), 'utf8')).join('') });
+  const path = join(cacheFolder(), 'node', `${base.name}-template-${key.slice(0, 16)}`);
+  await madeFrom(path, key, async () => {
+    const part = `${path}.part-${process.pid}`;
+    try {
+      await writeFile(part, stripElf(await readFile(await nodeBase(base, progress))));
+      await writeFile(`${part}.blob`, PLACEHOLDER_BLOB);
+      // Its warnings "Can't find string offset" are harmless; bin tests run what it made.
+      await run(process.execPath, [resolve('postject/dist/cli.js'), part, 'NODE_SEA_BLOB', `${part}.blob`, '--sentinel-fuse', fuse]);
+      await writeFile(part, withoutLanguages(await readFile(part)));
+      await rename(part, path);
+    } finally {
+      for (const file of [part, `${part}.blob`]) await rm(file, { force: true });
+    }
+  });
+  return path;
 }

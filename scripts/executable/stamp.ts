@@ -3,6 +3,7 @@
  * ships an executable checks SHA256SUMS. One file per output, so that two builds at once cannot spoil each other's.
  */
 import { createHash } from 'node:crypto';
+import { createReadStream } from 'node:fs';
 import { mkdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 
@@ -33,9 +34,9 @@ export async function madeFrom(path: string, key: string, make: () => Promise<vo
   await make();
   const after = await fileState(path);
   if (after === undefined) throw new Error(`${path} was not written`);
-  const sha256 = createHash('sha256')
-    .update(await readFile(path))
-    .digest('hex');
+  const hash = createHash('sha256');
+  for await (const chunk of createReadStream(path, { highWaterMark: 2 ** 20 })) hash.update(chunk as Buffer);
+  const sha256 = hash.digest('hex');
   await mkdir(dirname(stampPath), { recursive: true });
   await writeFile(`${stampPath}.part-${process.pid}`, JSON.stringify({ key, sha256, ...after }));
   await rename(`${stampPath}.part-${process.pid}`, stampPath);

@@ -26,7 +26,7 @@ function load(name: string): unknown {
   if (known !== undefined) return known.exports;
   const piece: Piece = { exports: {} };
   loaded.set(name, piece);
-  const text = Buffer.from(getRawAsset(name)).toString('latin1');
+  const text = Buffer.from(getRawAsset(name)).toString('utf8');
   const compiled = `${name}.compiled`;
   const cachedData = assets.has(compiled) ? Buffer.from(getRawAsset(compiled)) : undefined;
   const run = compileFunction(text, parameters, { filename: name, cachedData }) as (...values: readonly unknown[]) => void;
