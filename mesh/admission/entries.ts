@@ -1,6 +1,6 @@
 /**
  * The decisions about membership, as they stand in the ledger: kind and body of every entry. Kinds and field names are the
- * protocol; a body that does not decode, or a kind that is not known, changes nothing (apply-entry.ts).
+ * protocol; unknown fields are ignored, and a malformed body changes nothing (apply-entry.ts).
  */
 import type { Millis } from '#core/time/time.ts';
 import { encodeFields, Fields, readFields } from '#mesh/hcth/fields.ts';
@@ -117,7 +117,7 @@ export function decodeChange(kind: string, body: Uint8Array): LedgerChange | und
   if (kind === 'scores') return { kind, report: body };
   const fields = readFields(body);
   const change = readChange(kind, fields);
-  return change !== undefined && fields.sound ? change : undefined;
+  return change !== undefined && fields.readable ? change : undefined;
 }
 
 function encodeBody(change: LedgerChange): Uint8Array {

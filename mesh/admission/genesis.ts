@@ -12,6 +12,7 @@ import { encodeFields, Fields, readFields } from '#mesh/hcth/fields.ts';
 import type { Aid } from '#mesh/hcth/identity-text.ts';
 import { LABELS, labelled } from '#mesh/hcth/labels.ts';
 import { HCTH_LIMITS } from '#mesh/hcth/limits.ts';
+import { MESH_VERSION_MAX } from '#mesh/wire/mesh-version.ts';
 import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 import { isNodeName, meshNameFault, nodeNameOf } from './names.ts';
 import { ADMISSION_MODES, type AdmissionMode, type Timing, TIMINGS, TRUST_PROFILES, type TrustProfile, usualTiming } from './roles.ts';
@@ -24,6 +25,8 @@ export interface Founder {
 
 /** What the founders agreed on. */
 export interface Genesis {
+  /** The mesh version at founding; the log may raise it. */
+  readonly version: number;
   readonly name: string;
   /** In the order of their signatures; all are voters. */
   readonly founders: readonly Founder[];
@@ -62,6 +65,8 @@ export interface FoundingSigner {
 
 /** The choices of `robonet init`. */
 export interface FoundingChoices {
+  /** The mesh version; 1 where absent. */
+  readonly version?: number;
   readonly name: string;
   readonly admission: AdmissionMode;
   readonly trustProfile: TrustProfile;
@@ -97,7 +102,7 @@ export function makeGenesis(
   const fault = meshNameFault(choices.name);
   if (fault !== undefined) return { kind: 'bad', why: fault };
   const body = encodeFields({
-    v: 1,
+    v: choices.version ?? 1,
     n: choices.name,
     f: signers.map(({ established, name }) => ({ a: established.aid, n: isNodeName(name) ? name : nodeNameOf(name) })),
     q: choices.quorum ?? quorumMin(signers.length),
@@ -150,12 +155,13 @@ export function meshIdOf(crypto: CryptoPort, body: Uint8Array): Uint8Array {
 
 function readGenesis(body: Uint8Array): Genesis | string {
   const fields = readFields(body);
-  fields.integer('v', 1, 1);
+  const version = fields.integer('v', 1, MESH_VERSION_MAX);
   const founders = fields.list('f', LIMITS.foundersMax).map((value) => readFounder(fields, new Fields(value)));
   const trustProfile = fields.oneOf('tp', TRUST_PROFILES);
   const timing = fields.optional('tm', () => fields.oneOf('tm', TIMINGS));
   fields.require(timing !== usualTiming(trustProfile), 'field tm says what goes without saying');
   const genesis: Genesis = {
+    version,
     name: fields.text('n', LIMITS.meshNameCharactersMax),
     founders,
     quorum: fields.integer('q', 0, LIMITS.foundersMax),

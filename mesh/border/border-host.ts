@@ -18,6 +18,7 @@ import { passingLink } from '#mesh/session/passing-link.ts';
 import { type ReqInPlace, reqOf, type ResInPlace, resOf } from '#mesh/wire/codec/call.ts';
 import type { Accept, Hello, SessionMessage } from '#mesh/wire/message.ts';
 import type { RefusalCode } from '#mesh/wire/refusal.ts';
+import { MESH_VERSION } from '#mesh/wire/mesh-version.ts';
 import { BORDER_LIMITS as LIMITS } from './limits.ts';
 
 /** What a border does about its connections. */
@@ -49,6 +50,7 @@ function passingIdentity(crypto: CryptoPort, entropy: Entropy): LocalIdentity {
 }
 
 export class BorderHost implements SessionHost {
+  readonly supportedVersion = MESH_VERSION;
   readonly crypto: CryptoPort;
   readonly entropy: Entropy;
   readonly self: LocalIdentity;

@@ -43,6 +43,11 @@ export class Fields {
     return this.fault === undefined;
   }
 
+  /** Whether every field that was read is well-formed. For formats to which newer agents may add optional fields. */
+  get readable(): boolean {
+    return this.#fault === undefined;
+  }
+
   has(name: string): boolean {
     return this.#map.has(name);
   }

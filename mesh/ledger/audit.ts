@@ -22,7 +22,7 @@ import { decodeSnapshot, type SnapshotContent, unpackSnapshot } from '#mesh/cons
 import { type CommandView, commandView, namedIn, orderWords } from './command-view.ts';
 import { governedAs, orderOf } from './governed.ts';
 import { type AppliedLedger, applyToLedger, foundLedger, type Ledger } from './ledger.ts';
-import { decodeLedger, foundedBy, LEDGER_FORM } from './ledger-state.ts';
+import { decodeLedger, foundedBy } from './ledger-state.ts';
 
 /** See the header. `broken`: the first entry that does not hold. */
 export type AuditVerdict =
@@ -71,6 +71,7 @@ export function auditLog(crypto: CryptoPort, records: readonly Uint8Array[]): Au
     last = index;
     const applied = applyToLedger(crypto, ledger, entry);
     ledger = applied.ledger;
+    if (ledger.halted !== null) return broken(`upgrade required: ${ledger.halted}`);
     if (entry.kind === ENTRY_KINDS.repair && applied.refused !== undefined) return broken(applied.refused);
     for (const view of commandsBy(crypto, applied, sealed)) commands.set(view.id, view);
   }
@@ -97,8 +98,8 @@ function openSnapshot(
   const judged = judgeSnapshot({ crypto, mesh: mesh.id, proofEntriesMax: RAFT_LIMITS.proofEntriesMax, lineage }, packed);
   if (typeof judged === 'string') return `the snapshot does not hold: ${judged}`;
   const { content, keys, stored } = judged;
-  let ledger = content.form === LEDGER_FORM ? decodeLedger(mesh, content.state) : undefined;
-  if (ledger === undefined) return 'the snapshot is of another version of this program';
+  let ledger = decodeLedger(mesh, content.state);
+  if (ledger?.halted !== null) return 'the snapshot is of another version of this program';
   for (const sealed of stored.proof) ledger = applyToLedger(crypto, ledger, sealed.entry).ledger;
   const end = stored.proof.at(-1);
   return { ledger, keys, kept: keptIn(crypto, stored), head: end?.digest ?? content.base.digest, last: end?.entry.index ?? content.base.index };

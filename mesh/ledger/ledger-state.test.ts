@@ -4,7 +4,7 @@ import { crypto, bytesFor } from '#test/kit/identities.ts';
 import { TestLedger } from '#test/kit/ledgers.ts';
 import { aidOf } from '#test/kit/meshes.ts';
 import { applyToLedger } from './ledger.ts';
-import { decodeLedger, encodeLedger, LEDGER_FORM, outlives } from './ledger-state.ts';
+import { decodeLedger, encodeLedger, outlives } from './ledger-state.ts';
 import { entriesBehind } from './shown.ts';
 
 const machines = { copy: bytesFor('copy', 32), original: bytesFor('original', 32) };
@@ -39,8 +39,8 @@ test('C-49: what outlives a snapshot: who signs, what waits, and a settlement wi
   expect(proof).toEqual(entriesBehind(ledger, (index) => entries[index - 1], settled));
 });
 
-test('the form of the state is what it was: whoever changes this digest raises LEDGER_FORM', () => {
-  expect({ form: LEDGER_FORM, digest: hex(crypto.sha256(encodeLedger(lived().ledger))) }).toMatchInlineSnapshot(`
+test('a version 1 ledger has the bytes that version 1 agents compute', () => {
+  expect({ form: lived().ledger.version, digest: hex(crypto.sha256(encodeLedger(lived().ledger))) }).toMatchInlineSnapshot(`
     {
       "digest": "49c4d81ce08fcb532f24fa5c7aecb8767523dc6dd68cf9671cfc14e19d1f21bf",
       "form": 1,

@@ -20,6 +20,7 @@ import { applySites } from '#mesh/federation/apply.ts';
 import { readSiteOrder } from '#mesh/federation/site-order.ts';
 import { NO_SITES, siteFault, type Sites, withoutSite, withSite } from '#mesh/federation/sites.ts';
 import { type AidText, aidText } from '#mesh/hcth/identity-text.ts';
+import { decodeVersionEntry, entryVersion, unsupportedVersion, VERSION_ENTRY, versionRefusal } from './entry-versions.ts';
 import { changeOf, governedAs } from './governed.ts';
 import { repaired } from './repaired.ts';
 import { isSpecialVote } from './vote-args.ts';
@@ -27,6 +28,10 @@ import { firstVoices, followVoters, grantVoices, silence, type Voices } from './
 
 /** A value, replaced and never changed. */
 export interface Ledger {
+  /** The mesh version: which entries and snapshot fields are in use. It never falls. */
+  readonly version: number;
+  /** Why this agent stopped applying entries and needs an upgrade; null normally. */
+  readonly halted: string | null;
   readonly registry: Registry;
   readonly approvals: Approvals;
   readonly voices: Voices;
@@ -57,7 +62,15 @@ export interface AppliedLedger {
 
 /** The ledger of a mesh in which nothing but its genesis has happened. */
 export function foundLedger(mesh: Mesh): Ledger {
-  return { registry: foundRegistry(mesh), approvals: NO_APPROVALS, voices: firstVoices(mesh.founders.map(({ aid }) => aidText(aid))), sites: NO_SITES };
+  const { version } = mesh.genesis;
+  return {
+    version,
+    halted: unsupportedVersion(version),
+    registry: foundRegistry(mesh),
+    approvals: NO_APPROVALS,
+    voices: firstVoices(mesh.founders.map(({ aid }) => aidText(aid))),
+    sites: NO_SITES,
+  };
 }
 
 /** Who may approve now. */
@@ -80,6 +93,8 @@ export function electorateOf({ registry, voices }: Pick<Ledger, 'registry' | 'vo
 
 /** Fold one more committed entry. */
 export function applyToLedger(crypto: CryptoPort, ledger: Ledger, entry: LedgerEntry): AppliedLedger {
+  const gated = applyVersionRules(crypto, ledger, entry);
+  if (gated !== undefined) return gated;
   if (entry.kind === ENTRY_KINDS.repair) {
     const after = repaired(crypto, ledger, entry);
     return { decided: [], approvals: [], ...(typeof after === 'string' ? { ledger, refused: after } : { ledger: { ...ledger, ...after } }) };
@@ -104,6 +119,21 @@ export function applyToLedger(crypto: CryptoPort, ledger: Ledger, entry: LedgerE
 /** An entry that repeats an earlier one under the same key: time passes, and nothing else. */
 export function skipInLedger(crypto: CryptoPort, ledger: Ledger, entry: LedgerEntry): AppliedLedger {
   return applyToLedger(crypto, ledger, { ...entry, kind: ENTRY_KINDS.noop, body: new Uint8Array(0) });
+}
+
+/** Halts at an unreadable entry, skips one that is too new for the mesh, and raises the version. Undefined for all other entries. */
+function applyVersionRules(crypto: CryptoPort, ledger: Ledger, entry: LedgerEntry): AppliedLedger | undefined {
+  const halt = (halted: string): AppliedLedger => ({ ledger: { ...ledger, halted }, decided: [], approvals: [] });
+  if (ledger.halted !== null) return halt(ledger.halted);
+  const needed = entryVersion(entry.kind);
+  if (needed === undefined) return halt(`log entry ${entry.index} has the kind "${entry.kind}", which this agent does not know`);
+  const early = versionRefusal(ledger.version, needed, entry.kind);
+  if (early !== undefined) return { ...skipInLedger(crypto, ledger, entry), refused: early.text };
+  if (entry.kind !== VERSION_ENTRY) return undefined;
+  const version = decodeVersionEntry(entry.body);
+  if (version === undefined) return halt(`log entry ${entry.index} names a mesh version that this agent cannot read`);
+  const unsupported = unsupportedVersion(version);
+  return unsupported === null ? skipInLedger(crypto, { ...ledger, version: Math.max(ledger.version, version) }, entry) : halt(unsupported);
 }
 
 interface Carried<Effect> {

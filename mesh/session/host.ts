@@ -96,6 +96,8 @@ export interface SessionHost {
   readonly crypto: CryptoPort;
   readonly entropy: Entropy;
   readonly self: LocalIdentity;
+  /** The highest mesh version this agent supports. */
+  readonly supportedVersion: number;
   /** Responder: an initiator's HELLO came. */
   onHello(session: SessionHandle, hello: Hello): HelloVerdict;
   /** Initiator: the responder's HELLO came; a refusal ends the attempt. */

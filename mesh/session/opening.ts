@@ -17,6 +17,7 @@ import { FLAG, MESSAGE_TYPE, messageTypeName } from '#mesh/wire/message-type.ts'
 import { HELLO_BYTES_MAX, PAYLOAD_BYTES_MAX_PRE_AUTH, PAYLOAD_BYTES_MAX_STRANGER } from '#mesh/wire/limits.ts';
 import type { Accept, HandshakePayload, Hello, HelloMode, Reject, ResumeBlock } from '#mesh/wire/message.ts';
 import type { RefusalCode } from '#mesh/wire/refusal.ts';
+import { advertisedVersion, helloFeatures } from '#mesh/wire/mesh-version.ts';
 import type { PeerIdentity, PeerVerdict, SessionHost, Turned, SessionHandle, SessionOptions } from './host.ts';
 import type { LinkStart } from './link.ts';
 import { LogFetch, LogServer } from './log-exchange.ts';
@@ -58,6 +59,8 @@ export class Opening {
   mode: HelloMode;
   /** Responder: the invitation that the initiator names. */
   tokenId: Uint8Array | null = null;
+  /** From the peer's HELLO, which the handshake authenticates as its prologue. */
+  peerVersion = 1;
   readonly #session: OpeningPort;
   readonly #host: SessionHost;
   readonly #options: SessionOptions;
@@ -100,7 +103,7 @@ export class Opening {
       meshTag,
       mode,
       tokenId: mode === 1 ? tokenId : null,
-      features: 0,
+      features: helloFeatures(this.#host.supportedVersion),
       random: this.#host.entropy(16),
     };
     this.#host.beganHandshake(hello.random);
@@ -233,7 +236,7 @@ export class Opening {
       versions: [PROTOCOL_VERSION],
       meshTag: verdict.answerTag,
       tokenId: null,
-      features: 0,
+      features: helloFeatures(this.#host.supportedVersion),
       random: this.#host.entropy(16),
     };
     this.#ownHello = this.#send(MESSAGE_TYPE.HELLO, encodeMessage(answer));
@@ -268,6 +271,7 @@ export class Opening {
       this.#turn('RMP_INVALID', decoded.kind === 'refused' ? decoded.why : 'not a HELLO');
       return undefined;
     }
+    this.peerVersion = advertisedVersion(decoded.message.features);
     return decoded.message;
   }
 

@@ -95,6 +95,11 @@ export class Session implements SessionHandle, OpeningPort {
     return this.#opening.tokenId;
   }
 
+  /** The highest mesh version the peer supports. Send it nothing newer. */
+  get peerVersion(): number {
+    return this.#opening.peerVersion;
+  }
+
   /** The link this session works on; null before it is open. */
   get link(): Link | null {
     return this.#link;

@@ -31,6 +31,7 @@ import { scoreNumber } from '#mesh/trust/score.ts';
 import { SlotMeter } from '#mesh/trust/slot-meter.ts';
 import { payloadBytesMaxAt } from '#mesh/wire/limits.ts';
 import type { RefusalCode } from '#mesh/wire/refusal.ts';
+import { MESH_VERSION } from '#mesh/wire/mesh-version.ts';
 import { CallTable } from './call-table.ts';
 import { EffectCollector } from './effects.ts';
 import type { Context } from './context.ts';
@@ -85,6 +86,8 @@ export interface SwarmOptions {
   readonly choosesVoters?: boolean;
   /** When snapshots of the log are taken: for laboratories; every 1 000 entries where absent. */
   readonly snapshots?: SnapshotPace;
+  /** The mesh version that this node advertises and founds meshes at: for simulating other releases. */
+  readonly supportedVersion?: number;
   /** Unfinished frames of all connections together: for laboratories; 64 MiB where absent. */
   readonly inboundBytesMax?: number;
 }
@@ -169,6 +172,11 @@ export class SwarmCore {
   get rooms(): Rooms {
     assert(this.#rooms !== null, 'the rooms are furnished before anything happens');
     return this.#rooms;
+  }
+
+  /** The highest mesh version this agent supports. */
+  get supportedVersion(): number {
+    return this.options.supportedVersion ?? MESH_VERSION;
   }
 
   /** What connections ask. */

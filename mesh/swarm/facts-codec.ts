@@ -1,6 +1,6 @@
 /**
  * What nodes tell about themselves, as gossip bodies: name and capabilities, conditions, addresses, and the machines that
- * wait at a voter. Decoders take nothing for granted: a fact outside its bounds makes the whole body unusable.
+ * wait at a voter. Decoders ignore unknown fields, conditions and address formats, which newer agents may send.
  */
 import { encodeRmp } from '#core/msgpack/encode.ts';
 import { decodeRmp } from '#core/msgpack/decode.ts';
@@ -44,11 +44,11 @@ export function encodeConditions(conditions: readonly Condition[]): Uint8Array {
   return encodeRmp(conditions.slice(0, LIST_MAX).map((condition) => ({ ...condition })));
 }
 
-/** The counterpart of {@link encodeConditions}. */
+/** Skips conditions that this agent does not know. */
 export function decodeConditions(body: Uint8Array): readonly Condition[] | undefined {
   const decoded = decodeRmp(body);
   const list = decoded.kind === 'ok' ? listOf(decoded.value, LIST_MAX) : undefined;
-  return list === undefined ? undefined : all(list, readCondition);
+  return list?.flatMap((value) => readCondition(value) ?? []);
 }
 
 /** Body of the topic ADDRESSES. */
@@ -60,7 +60,7 @@ export function encodeAddresses(addresses: readonly Address[]): Uint8Array {
 export function decodeAddresses(body: Uint8Array): readonly Address[] | undefined {
   const decoded = decodeRmp(body);
   const list = decoded.kind === 'ok' ? listOf(decoded.value, LIMITS.addressesMax) : undefined;
-  return list === undefined ? undefined : all(list, (value) => parseAddress(strOf(value, TEXT_MAX) ?? '', 0));
+  return list?.flatMap((value) => parseAddress(strOf(value, TEXT_MAX) ?? '', 0) ?? []);
 }
 
 /** Body of the topic MEMBERSHIP: who waits at this voter for approval. Without capabilities, so that all fit into one small frame. */
@@ -123,7 +123,7 @@ function readCapabilities(map: RmpMap | undefined): Capabilities | undefined {
   const storage = mapField(map, 'storage');
   const skills = texts(map, 'skills');
   const macs = texts(map, 'macs');
-  const kind = STORAGE_KINDS.find((known) => known === storage?.get('kind'));
+  const kind = STORAGE_KINDS.find((known) => known === storage?.get('kind')) ?? 'unknown';
   const drain = DRAIN_STAGES.find((known) => known === map.get('drain'));
   const words = ['agentVersion', 'arch', 'os', 'kernel', 'profile'].map((key) => strField(map, key, TEXT_MAX));
   const [agentVersion, arch, os, kernel, profile] = words;
@@ -132,8 +132,7 @@ function readCapabilities(map: RmpMap | undefined): Capabilities | undefined {
   const bytes = storage === undefined ? undefined : intField(storage, 'bytes');
   const freeBytes = storage === undefined ? undefined : intField(storage, 'freeBytes');
   if (agentVersion === undefined || arch === undefined || os === undefined || kernel === undefined || profile === undefined) return undefined;
-  if (cpu === undefined || cores === undefined || memoryBytes === undefined || kind === undefined || bytes === undefined || freeBytes === undefined)
-    return undefined;
+  if (cpu === undefined || cores === undefined || memoryBytes === undefined || bytes === undefined || freeBytes === undefined) return undefined;
   if (skills === undefined || macs === undefined) return undefined;
   return {
     agentVersion,

@@ -11,6 +11,7 @@ import { ADMISSION_LIMITS } from '#mesh/admission/limits.ts';
 import { Outlaw, type OutlawOptions } from '#test/kit/outlaw.ts';
 import type { EventRecord, Invitation } from './views.ts';
 import { World, type WorldNode, type WorldNodeOptions } from '#test/kit/small-world.ts';
+import { helloFeatures, MESH_VERSION } from '#mesh/wire/mesh-version.ts';
 
 const crypto = createNodeCrypto();
 const MAC = '02:00:00:00:00:66';
@@ -193,7 +194,7 @@ describe('a flood of strangers', () => {
       meshTag: tagOf(founder),
       mode: 2,
       tokenId: null,
-      features: 0,
+      features: helloFeatures(MESH_VERSION),
       random: new Uint8Array(16).fill(3),
     });
     let limited = 0;

@@ -44,6 +44,11 @@ export class MeshState {
     return this.#ledger;
   }
 
+  /** The mesh version. */
+  get version(): number {
+    return this.#ledger.version;
+  }
+
   get registry(): Registry {
     return this.#ledger.registry;
   }
@@ -109,7 +114,8 @@ export class MeshState {
   #fold(count: number, more: readonly SealedEntry[] = []): Ledger {
     const { state } = this.log;
     const base = state !== null && state.index <= count ? state : null;
-    let ledger = (base === null ? undefined : decodeLedger(this.mesh, base.state)) ?? foundLedger(this.mesh);
+    let ledger = base === null ? foundLedger(this.mesh) : decodeLedger(this.mesh, base.state);
+    ledger ??= { ...foundLedger(this.mesh), halted: 'this agent cannot read the stored snapshot' };
     const entries = this.log.committed.filter(({ entry }) => entry.index > (base?.index ?? 0) && entry.index <= count);
     for (const { entry } of entries) ledger = (this.log.isRepeat(entry.index) ? skipInLedger : applyToLedger)(this.#crypto, ledger, entry).ledger;
     for (const { entry } of more) ledger = applyToLedger(this.#crypto, ledger, entry).ledger;

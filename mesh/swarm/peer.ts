@@ -36,6 +36,10 @@ export class Peer {
   link: Link | null = null;
   /** Our direction of an earlier membership in this run: it goes on, or we would sign a second thing in its places. */
   formerSending: LinkChain | null = null;
+  /** The highest mesh version it advertised on its latest link; 1 before the first. */
+  version = 1;
+  /** When it first advertised that version in this run; monotonic. */
+  versionSince: Millis = 0;
   /** The open session, if any. */
   session: Session | null = null;
   /** The connection whose place in the history was decided last: only that one may open (H-39). */

@@ -26,6 +26,10 @@ export class NodeHost implements SessionHost {
     this.self = core.self;
   }
 
+  get supportedVersion(): number {
+    return this.#core.supportedVersion;
+  }
+
   helloTag(mode: HelloMode): Uint8Array {
     return this.#core.rooms.handshakes.helloTag(mode);
   }

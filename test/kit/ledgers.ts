@@ -20,8 +20,8 @@ export class TestLedger {
   readonly leader: string;
   at = WALL;
 
-  constructor(founders: readonly string[]) {
-    const mesh = meshOf(founders);
+  constructor(founders: readonly string[], version = 1) {
+    const mesh = meshOf(founders, { version });
     this.ledger = foundLedger(mesh);
     this.leader = founders[0] ?? '';
     this.append('genesis', mesh.bytes);

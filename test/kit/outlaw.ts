@@ -23,6 +23,7 @@ import { HEADER_BYTES_COVERED } from '#mesh/wire/limits.ts';
 import type { Accept, HelloMode, ResumeBlock, SessionMessage } from '#mesh/wire/message.ts';
 import { labelled } from '#mesh/hcth/labels.ts';
 import type { WorldNode } from '#test/kit/small-world.ts';
+import { MESH_VERSION } from '#mesh/wire/mesh-version.ts';
 
 /** Where an outlaw lives. */
 export interface OutlawStage<Target extends { readonly address: Address }> {
@@ -182,6 +183,7 @@ export class Outlaw<Target extends { readonly address: Address } = WorldNode> {
     const self = this.self;
     const refuse = { kind: 'refuse', code: 'NOT_PERMITTED', why: 'an outlaw only calls' } as const;
     return {
+      supportedVersion: MESH_VERSION,
       crypto,
       entropy,
       self,

@@ -72,6 +72,7 @@ export interface WorldNodeOptions {
   readonly rates?: readonly LevelRate[];
   readonly inboundBytesMax?: number;
   readonly snapshots?: SnapshotPace;
+  readonly supportedVersion?: number;
 }
 
 /** So soon that whatever is told of a mesh is told across snapshots. */
@@ -81,7 +82,7 @@ const SNAPSHOTS: SnapshotPace = { captureEntries: 7, keptEntriesMax: 2 };
 export class WorldNode {
   readonly name: string;
   readonly address: Address;
-  readonly options: WorldNodeOptions;
+  options: WorldNodeOptions;
   identity: Identity;
   swarm: Swarm | null = null;
   disk: Disk = { ledger: [], peers: new Map(), documents: new Map(), statements: [], incarnation: 0, evidence: new Map(), boots: [] };
@@ -223,6 +224,7 @@ export class World {
         evidence: [...node.disk.evidence].map(([name, record]) => ({ name, record })),
         ownBoots: node.disk.boots,
         handshakesPerSecond: 20,
+        ...(node.options.supportedVersion === undefined ? {} : { supportedVersion: node.options.supportedVersion }),
         ...(node.options.levelFloor === undefined ? {} : { levelFloor: node.options.levelFloor }),
         // Stories about one voter stay stories about one voter, however long they are.
         choosesVoters: node.options.choosesVoters ?? false,

@@ -5,6 +5,7 @@ import { FrameReader } from '#mesh/wire/frame-reader.ts';
 import { encodeFrame } from '#mesh/wire/header.ts';
 import { MESSAGE_TYPE } from '#mesh/wire/message-type.ts';
 import type { Hello } from '#mesh/wire/message.ts';
+import { helloFeatures, MESH_VERSION } from '#mesh/wire/mesh-version.ts';
 
 /** The body of a HELLO that is right, but for the changes. */
 export function helloBody(changes: Partial<Hello> = {}): Uint8Array {
@@ -15,7 +16,7 @@ export function helloBody(changes: Partial<Hello> = {}): Uint8Array {
     meshTag: new Uint8Array(8),
     mode: 2,
     tokenId: null,
-    features: 0,
+    features: helloFeatures(MESH_VERSION),
     random: new Uint8Array(16),
     ...changes,
   });

@@ -13,6 +13,7 @@ import type { LogEntry, ProposalKey } from '#mesh/consensus/log.ts';
 import type { Answer } from '#mesh/consensus/raft/inputs.ts';
 import { proposalText } from '#mesh/consensus/raft/proposal-table.ts';
 import type { AidText } from '#mesh/hcth/identity-text.ts';
+import { entryVersion, versionRefusal } from '#mesh/ledger/entry-versions.ts';
 import type { SwarmCore } from '../core.ts';
 import { SWARM_LIMITS as LIMITS } from '../limits.ts';
 import type { MeshState } from '../mesh-state.ts';
@@ -79,7 +80,8 @@ export class DecisionDesk implements DecisionDoor {
 
   enter(entry: EntryText, done: Done, evenContested = false): void {
     const { mesh } = this.#core;
-    const fault = this.#fault(mesh, evenContested) ?? fullness(mesh, entry.kind);
+    const fault =
+      this.#fault(mesh, evenContested) ?? fullness(mesh, entry.kind) ?? versionRefusal(mesh?.version ?? 1, entryVersion(entry.kind) ?? 1, `"${entry.kind}"`);
     if (mesh === null || fault !== undefined) return done(fault);
     // Our own rotation first: others verify what we sign by the key that it brings in.
     const seal = entry.kind === 'rotate' ? undefined : decideSeal(mesh.registry, this.#core.self.established);
@@ -123,6 +125,7 @@ export class DecisionDesk implements DecisionDoor {
 
   #fault(mesh: MeshState | null, evenContested: boolean): Refusal | undefined {
     if (mesh === null) return forbidden('this node belongs to no mesh');
+    if (mesh.ledger.halted !== null) return { code: 'RN-MESH-111', text: mesh.ledger.halted };
     if (!mesh.log.proposes) return undecided(this.noLeaderWords(mesh));
     const { superseded } = this.#core.rooms.identities;
     if (superseded !== null) return forbidden(superseded);

@@ -111,6 +111,8 @@ export class HandshakeDesk implements HandshakeDoor {
     const meshTag = mesh.tag;
     const anyMesh = hello.mode === 2 && bytesEqual(hello.meshTag, ZERO_TAG);
     if (!anyMesh && !bytesEqual(hello.meshTag, meshTag)) return turned('MESH_MISMATCH', `it asks for mesh ${hex(hello.meshTag)}, this is ${hex(meshTag)}`);
+    const outdated = this.#checkVersion(session);
+    if (outdated !== undefined) return outdated;
     if (hello.mode !== 1) return { kind: 'go', psk: null, answerTag: meshTag };
     if (!this.#core.rooms.admission.mayAdmit) return turned('QUORUM_UNREACHABLE', 'an invitation is answered by a voter that knows the leader');
     const judged = judgeTokenNumber(mesh.registry, hello.tokenId ?? new Uint8Array(8), this.#core.now.wall);
@@ -126,9 +128,18 @@ export class HandshakeDesk implements HandshakeDoor {
     const expected = this.#core.mesh?.tag;
     if (this.#isOvertaken(session)) return OVERTAKEN;
     if (expected !== undefined)
-      return bytesEqual(hello.meshTag, expected) ? undefined : turned('MESH_MISMATCH', `mesh ${hex(hello.meshTag)} answers, ${hex(expected)} was expected`);
+      return bytesEqual(hello.meshTag, expected)
+        ? this.#checkVersion(session)
+        : turned('MESH_MISMATCH', `mesh ${hex(hello.meshTag)} answers, ${hex(expected)} was expected`);
     if (this.#core.joiner === null) return turned('MESH_MISMATCH', 'this node no longer looks for a mesh');
     return this.#core.joiner.acceptsTag(hello.meshTag) ? undefined : turned('MESH_MISMATCH', tagText(hello.meshTag));
+  }
+
+  /** An outdated agent may not join. An outdated member may connect to fetch an update, except at version 1, which skips entries it cannot read. */
+  #checkVersion({ peerVersion, mode }: Session): Turned | undefined {
+    const version = this.#core.mesh?.version ?? 1;
+    if (peerVersion >= version || (mode === 0 && peerVersion > 1)) return undefined;
+    return turned('VERSION_FLOOR', `its agent supports mesh version ${peerVersion}, and this mesh is at version ${version}: upgrade the agent there`);
   }
 
   /** It was dialled in order to join, and another connection has brought that about (A-47). */

@@ -25,7 +25,7 @@ import { encodeVote } from '#mesh/hcth/vote.ts';
 import { encodeLogMessage } from '#mesh/consensus/wire/log-message-codec.ts';
 import { encodeConsensusMessage } from '#mesh/consensus/wire/message-codec.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
-import { decodeLedger, encodeLedger, foundedBy, LEDGER_FORM, outlives } from '#mesh/ledger/ledger-state.ts';
+import { decodeLedger, encodeLedger, foundedBy, outlives } from '#mesh/ledger/ledger-state.ts';
 import { vouchersOf } from '#mesh/ledger/voices.ts';
 import { encodeMessage } from '#mesh/wire/codec.ts';
 import type { Welcome } from '#mesh/wire/message.ts';
@@ -77,6 +77,7 @@ export class LedgerDesk implements LedgerDoor {
       const { mesh } = this.#core;
       if (mesh === null) return;
       const { decided, approvals, refused: why } = again ? mesh.skip(sealed) : mesh.apply(sealed);
+      if (mesh.ledger.halted !== null) continue;
       // Who gets the log sent, or votes, answers more often than a newcomer may.
       if (sealed.entry.kind === ENTRY_KINDS.config) {
         for (const peer of this.#core.peers.values()) this.#core.applyLevel(peer);
@@ -94,7 +95,7 @@ export class LedgerDesk implements LedgerDoor {
       turns.onApproved(approvals);
       forwards.onCommitted();
       if (capture) {
-        const state = { form: LEDGER_FORM, state: encodeLedger(mesh.ledger) };
+        const state = { form: mesh.version, state: encodeLedger(mesh.ledger) };
         this.onLog(mesh.log.captured(sealed.entry.index, state, outlives(mesh.ledger), this.#core.now));
       }
     }
@@ -268,7 +269,13 @@ export class LedgerDesk implements LedgerDoor {
     if (this.#core.mesh !== null) return this.#core.refuse(id, 'RN-MESH-004', `this node belongs to the mesh "${this.#core.mesh.mesh.genesis.name}"`);
     if (this.#core.joiner !== null) this.#core.rooms.joining.endJoin({ code: 'RN-MESH-032', text: 'a mesh was founded instead' });
     const { self } = this.#core;
-    const choices = { name: options.name, admission: options.admission, trustProfile: options.trustProfile, timing: options.timing };
+    const choices = {
+      name: options.name,
+      admission: options.admission,
+      trustProfile: options.trustProfile,
+      timing: options.timing,
+      version: this.#core.supportedVersion,
+    };
     const verdict = makeGenesis(
       this.#core.crypto,
       choices,
@@ -318,7 +325,7 @@ export class LedgerDesk implements LedgerDoor {
       mesh: mesh.id,
       founded: foundedBy(mesh),
       keys: () => new VoterLog(crypto, mesh.founders),
-      understands: ({ form, state }) => form === LEDGER_FORM && decodeLedger(mesh, state) !== undefined,
+      understands: ({ state }) => decodeLedger(mesh, state) !== undefined,
       timing: scaled(timing, options.clockRate ?? 1),
     };
   }

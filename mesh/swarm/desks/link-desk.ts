@@ -20,6 +20,9 @@ import type { LinkDoor } from '../doors/links.ts';
 /** Refusals of a handshake that say "not here" or "not yet"; every join has some (M-24). */
 const HARMLESS: ReadonlySet<RefusalCode> = new Set(['DUP_CONN', 'QUORUM_UNREACHABLE']);
 
+/** Violations that a newer agent's valid message could cause. They cost such a peer no trust. */
+const UNREADABLE: ReadonlySet<RefusalCode> = new Set(['RMP_INVALID', 'FRAME_TYPE', 'FRAME_FLAGS']);
+
 export class LinkDesk implements LinkDoor {
   readonly #core: SwarmCore;
   #nextPing = 1;
@@ -57,6 +60,8 @@ export class LinkDesk implements LinkDoor {
     const former = peer.session;
     peer.session = session;
     peer.opened(link);
+    if (peer.version !== session.peerVersion) peer.versionSince = this.#core.now.mono;
+    peer.version = session.peerVersion;
     peer.linkedAt = this.#core.now.mono;
     if (former !== null && former !== session && former.state !== 'closed') {
       former.disconnected('replaced by a newer connection');
@@ -158,6 +163,7 @@ export class LinkDesk implements LinkDoor {
         return;
       case 'raft': {
         const decoded = decodeLogMessage(message.body) ?? decodeConsensusMessage(message.body) ?? decodeStanding(message.body);
+        if (decoded === undefined && this.#isNewer(session)) return;
         if (decoded === undefined) return this.misbehaved(session, 'RMP_INVALID', 'a ledger message does not decode');
         return this.#core.rooms.fences.onMessage(peer.text, decoded, this.#core.messageBytesMax(session));
       }
@@ -191,8 +197,13 @@ export class LinkDesk implements LinkDoor {
   onViolation(session: Session, code: RefusalCode, why: string): void {
     const peer = session.peer === null ? undefined : this.#core.peers.get(session.peer.text);
     if (peer === undefined || !session.recorded) return;
+    if (this.#isNewer(session) && UNREADABLE.has(code)) return;
     this.#core.rooms.history.break(peer, 'PV', why);
     this.#core.event(code, 'warning', `${this.#core.nameOf(peer.text)} broke the protocol: ${why}`, peer.text, session.source, { class: 'PV' });
+  }
+
+  #isNewer(session: Session): boolean {
+    return session.peerVersion > this.#core.supportedVersion;
   }
 
   onTooLarge(session: Session, bytes: number, bytesMax: number): void {

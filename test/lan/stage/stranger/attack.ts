@@ -8,6 +8,7 @@ import { connect, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { encodeRmp } from '#core/msgpack/encode.ts';
+import { helloFeatures, MESH_VERSION } from '#mesh/wire/mesh-version.ts';
 import { frame, frameTypes } from './frames.ts';
 
 /** The ways. */
@@ -38,7 +39,10 @@ type Way = (socket: Socket, order: AttackOrder) => void | Promise<void>;
 
 function hello(order: AttackOrder, mode: number): Buffer {
   const token = mode === 1 ? { tid: Buffer.from(order.tokenId, 'hex') } : {};
-  return frame({ type: frameTypes.hello, payload: encodeRmp({ fb: 0, m: Buffer.from(order.tag, 'hex'), md: mode, r: randomBytes(16), ...token, v: [1] }) });
+  return frame({
+    type: frameTypes.hello,
+    payload: encodeRmp({ fb: helloFeatures(MESH_VERSION), m: Buffer.from(order.tag, 'hex'), md: mode, r: randomBytes(16), ...token, v: [1] }),
+  });
 }
 
 let broken = 0;

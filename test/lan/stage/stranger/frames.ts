@@ -5,6 +5,7 @@
 import { crc32 } from 'node:zlib';
 import { randomBytes } from 'node:crypto';
 import { encodeRmp } from '#core/msgpack/encode.ts';
+import { helloFeatures, MESH_VERSION } from '#mesh/wire/mesh-version.ts';
 
 const HEADER_BYTES = 24;
 const CHECKSUM_AT = 20;
@@ -42,10 +43,10 @@ export function frame(options: FrameOptions): Buffer {
 
 /** A HELLO an honest joiner could have sent, asking for approval in the mesh of this tag. */
 export function hello(meshTag: string, versions: readonly number[] = [1]): Uint8Array {
-  return encodeRmp({ fb: 0, m: Buffer.from(meshTag, 'hex'), md: 2, r: randomBytes(16), v: [...versions] });
+  return encodeRmp({ fb: helloFeatures(MESH_VERSION), m: Buffer.from(meshTag, 'hex'), md: 2, r: randomBytes(16), v: [...versions] });
 }
 
 /** The answer an agent of that one version gives. */
 export function helloAnswer(meshTag: string, version: number): Uint8Array {
-  return encodeRmp({ fb: 0, m: Buffer.from(meshTag, 'hex'), md: 1, r: randomBytes(16), v: version });
+  return encodeRmp({ fb: helloFeatures(MESH_VERSION), m: Buffer.from(meshTag, 'hex'), md: 1, r: randomBytes(16), v: version });
 }
