@@ -1,11 +1,11 @@
 /**
- * The test projects: `unit` beside the sources, `bin` against the built executables, `lan` on the virtual LAN (inside `scripts/lab-shell.ts`): most
- * files two at a time, as each has a LAN of its own and waits more than it works; `lan-alone` those that measure how fast something is, or need
- * both processors; `images` starts whole images in virtual computers (`npm run test:images`, not part of `npm test`).
+ * `unit` is beside the sources, `bin` tests the built executables, and `images` boots whole images. The `lan*` projects run inside
+ * `scripts/lab-shell.ts`: `lan-journeys` is part of `npm test`, `lan` holds the use cases, and `lan-alone` those that need both processors.
  */
 import { defineConfig } from 'vitest/config';
 
 const alone = ['hostile-load', 'lab/lab', 'mesh-11', 'phys-02', 'phys-04', 'start'].map((name) => `test/lan/${name}.test.ts`);
+const journeys = 'test/lan/journeys/*.test.ts';
 const lan = { globalSetup: ['test/lan/global-setup.ts'], testTimeout: 180_000, hookTimeout: 180_000 };
 
 export default defineConfig({
@@ -16,6 +16,7 @@ export default defineConfig({
           name: 'unit',
           include: ['{core,mesh,provisioner,agent,scripts,bench}/**/*.test.ts', 'test/*.test.ts', 'test/sim/**/*.test.ts'],
           testTimeout: 60_000,
+          expect: { poll: { timeout: 30_000 } },
           // Every processor: the default leaves one of them free, which on two is half of the machine.
           maxWorkers: '100%',
         },
@@ -31,7 +32,10 @@ export default defineConfig({
         },
       },
       {
-        test: { ...lan, name: 'lan', include: ['test/lan/**/*.test.ts'], exclude: alone, maxWorkers: 2, sequence: { groupOrder: 1 } },
+        test: { ...lan, name: 'lan', include: ['test/lan/**/*.test.ts'], exclude: [...alone, journeys], maxWorkers: 2, sequence: { groupOrder: 1 } },
+      },
+      {
+        test: { ...lan, name: 'lan-journeys', include: [journeys], maxWorkers: 2, sequence: { groupOrder: 1 } },
       },
       {
         test: { ...lan, name: 'images', include: ['test/images/**/*.test.ts'], fileParallelism: false, sequence: { groupOrder: 3 } },

@@ -4,6 +4,7 @@
  *   npm run bench                       all suites
  *   npm run bench -- wire --rounds 7    one suite
  *   npm run bench -- membership --agents 5,10,30
+ *   npm run bench -- use-cases --files mesh-04,queue
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { cpus, totalmem } from 'node:os';
@@ -15,12 +16,13 @@ import { runFootprint } from './footprint/run.ts';
 import { runMembership } from './membership/run.ts';
 import { runStorage } from './storage/run.ts';
 import { colonizeTable, decisionTable, dispatchTable, footprintTable, membershipTable, scatterTable, storageTable, wireTable, workTable } from './tables.ts';
+import { runUseCases, useCaseTable } from './use-cases.ts';
 import { runWire } from './wire/run.ts';
 import { runDispatch } from './work/dispatch.ts';
 import { runWork } from './work/run.ts';
 import { runScatter } from './work/scatter.ts';
 
-const SUITES = ['wire', 'colonize', 'footprint', 'storage', 'work', 'membership', 'decisions'] as const;
+const SUITES = ['use-cases', 'wire', 'colonize', 'footprint', 'storage', 'work', 'membership', 'decisions'] as const;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -29,6 +31,7 @@ const { values, positionals } = parseArgs({
     hosts: { type: 'string', default: '1,5,10' },
     agents: { type: 'string', default: '5,30' },
     nodes: { type: 'string', default: '50' },
+    files: { type: 'string' },
     'idle-seconds': { type: 'string' },
   },
 });
@@ -50,6 +53,10 @@ for (const suite of wanted) {
     const rows = await runWire({ rounds: Number(values.rounds), warmUpMs: 3_000, measureMs: 1_000, say });
     results[suite] = rows;
     print(wireTable(rows));
+  } else if (suite === 'use-cases') {
+    const rows = runUseCases(values.files?.split(',') ?? []);
+    results[suite] = rows;
+    print(useCaseTable(rows));
   } else if (suite === 'colonize') {
     const rows = await runColonize({ hostCounts: values.hosts.split(',').map(Number), say });
     results[suite] = rows;

@@ -1,7 +1,4 @@
-/**
- * `npm test`: everything that is checked before a change is taken. Static checks, unit tests, half a minute of fuzzing, the build, tests of the built
- * executables, and the use cases on the virtual LAN; then what failed, in short, and one line with the sum. `--only check,unit,fuzz,build,bin,lan` runs some of them (the virtual LAN needs root, the rest does not).
- */
+/** `npm test` and `npm run test:all`: runs the stages in order, then lists the failures and the totals. */
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -18,9 +15,10 @@ type StageName = (typeof stageNames)[number];
 
 const USAGE = `usage: npm test [-- --only STAGE[,STAGE…]]
 
-the stages are ${stageNames.join(', ')}; all of them take about 25 minutes on two cores
-  npm test -- --only check,unit    what needs neither root nor a build
-  npm test -- --only build,lan     the use cases on the virtual LAN
+stages: ${stageNames.join(', ')}
+  npm test                         checks, unit tests, build, executables, one LAN journey per domain
+  npm run test:all                 also *.long.test.ts, fuzzing and every LAN use case
+  npm test -- --only check,unit    the stages that need neither root nor a build
 `;
 
 /** What a stage came to, and what in it failed. */
@@ -31,16 +29,16 @@ interface StageResult {
 
 const one = (name: string, ok: boolean): StageResult => ({ tally: { passed: ok ? 1 : 0, failed: ok ? 0 : 1, skipped: 0 }, failures: ok ? [] : [name] });
 
-const stages: Readonly<Record<StageName, () => Promise<StageResult>>> = {
+const stages: Readonly<Record<StageName, (all: boolean) => Promise<StageResult>>> = {
   check: async () => {
     const results = (await runChecks(root, (text) => process.stdout.write(text))).map(({ check, ok }) => one(`check: ${check.name}`, ok));
     return { tally: sumOf(results.map(({ tally }) => tally)), failures: results.flatMap(({ failures }) => failures) };
   },
-  unit: async () => await vitest('unit'),
+  unit: async (all) => await vitest('unit', all),
   fuzz: async () => one('fuzz', (await run([join(root, 'scripts', 'fuzz.ts'), '--seconds', String(FUZZ_SECONDS), '--seed', commitSeed()])) === 0),
   build: async () => one('build', (await run([join(root, 'scripts', 'build.ts')])) === 0),
-  bin: async () => await vitest('bin'),
-  lan: async () => await vitest('lan*', [join(root, 'scripts', 'lab-shell.ts'), '--', process.execPath]),
+  bin: async (all) => await vitest('bin', all),
+  lan: async (all) => await vitest(all ? 'lan*' : 'lan-journeys', all, [join(root, 'scripts', 'lab-shell.ts'), '--', process.execPath]),
 };
 
 /** The first digits of the commit; where there is no repository, one fixed seed. */
@@ -49,13 +47,13 @@ function commitSeed(): string {
   return status === 0 ? stdout.trim() : '00000000';
 }
 
-async function vitest(project: StageName | 'lan*', launcher: readonly string[] = []): Promise<StageResult> {
+async function vitest(project: string, all: boolean, launcher: readonly string[] = []): Promise<StageResult> {
   const folder = await mkdtemp(join(tmpdir(), 'robonet-test-'));
   const report = join(folder, 'report.json');
   try {
     const runner = join(root, 'node_modules', 'vitest', 'vitest.mjs');
     const words = ['run', '--project', project, '--reporter=default', '--reporter=json', `--outputFile.json=${report}`];
-    const code = await run([...launcher, runner, ...words]);
+    const code = await run([...launcher, runner, ...words, ...(all ? [] : ['--exclude', '**/*.long.test.ts'])]);
     const document = await readReport(report);
     return { tally: tallyOfReport(document, code), failures: failuresOfReport(document) };
   } finally {
@@ -86,6 +84,7 @@ async function run(words: readonly string[]): Promise<number> {
 
 interface Options {
   readonly only?: string | undefined;
+  readonly all?: boolean | undefined;
   readonly help: boolean;
   /** What cannot be understood, in words. */
   readonly wrong: string | null;
@@ -93,7 +92,10 @@ interface Options {
 
 function optionsOf(words: readonly string[]): Options {
   try {
-    const { values } = parseArgs({ args: [...words], options: { only: { type: 'string' }, help: { type: 'boolean', short: 'h', default: false } } });
+    const { values } = parseArgs({
+      args: [...words],
+      options: { all: { type: 'boolean' }, only: { type: 'string' }, help: { type: 'boolean', short: 'h', default: false } },
+    });
     return { ...values, wrong: null };
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
@@ -102,12 +104,12 @@ function optionsOf(words: readonly string[]): Options {
 }
 
 async function main(): Promise<number> {
-  const { only, help, wrong } = optionsOf(process.argv.slice(2));
+  const { only, all = false, help, wrong } = optionsOf(process.argv.slice(2));
   if (help || wrong !== null) {
     process[wrong === null ? 'stdout' : 'stderr'].write(wrong === null ? USAGE : `test: ${wrong}\n${USAGE}`);
     return wrong === null ? 0 : 64;
   }
-  const asked = only?.split(',') ?? stageNames;
+  const asked = only?.split(',') ?? stageNames.filter((name) => all || name !== 'fuzz');
   const selected = stageNames.filter((name) => asked.includes(name));
   const unknown = asked.filter((name) => !stageNames.some((stage) => stage === name));
   if (unknown.length > 0) {
@@ -125,7 +127,7 @@ async function main(): Promise<number> {
       continue;
     }
     const startedAt = performance.now();
-    const { tally, failures: found } = await stages[name]();
+    const { tally, failures: found } = await stages[name](all);
     failures.push(...found);
     if (name === 'build') isBuilt = tally.failed === 0;
     tallies.push(tally);

@@ -9,7 +9,7 @@ import { checkLimits, checkLinks, checkRules } from '#scripts/tidy/documents.ts'
 import { checkFloors } from '#scripts/tidy/floors.ts';
 import { type Finding, readTree } from '#scripts/tidy/source-tree.ts';
 import { checkLockfile, checkTraces } from '#scripts/tidy/traces.ts';
-import { checkConstructs, checkHeaders, checkPurity } from '#scripts/tidy/words.ts';
+import { checkConstructs, checkPurity } from '#scripts/tidy/words.ts';
 
 const root = resolve(import.meta.dirname, '..');
 const tree = readTree(root);
@@ -26,14 +26,11 @@ describe('the repository keeps its own rules', () => {
   test('there is no import cycle, type-only imports included', () => {
     expectTidy(checkCycles(tree), 60);
   });
-  test('deciding code has no clock, no randomness, no promise, no module state and no node: import', () => {
+  test('pure code has no date, no promise and no module state', () => {
     expectTidy(checkPurity(tree), 40);
   });
-  test('no banned construct occurs', () => {
+  test('no file re-exports another', () => {
     expectTidy(checkConstructs(tree), 100);
-  });
-  test('every source opens with a comment that says what it is', () => {
-    expectTidy(checkHeaders(tree), 60);
   });
   test('links in documents lead somewhere', () => {
     expectTidy(

@@ -7,6 +7,10 @@ import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { zstdCompressSync, constants } from 'node:zlib';
+import { openFacts } from '#agent/features/hardware/facts/facts-root.ts';
+import { readConditions, readHardware } from '#agent/features/hardware/hardware.ts';
+import { identifyProfile } from '#agent/features/hardware/profiles/identify-profile.ts';
+import { startAgent } from '#test/bin/executables.ts';
 import { median } from '../statistics.ts';
 
 export interface FootprintOptions {
@@ -42,12 +46,17 @@ export async function runFootprint(options: FootprintOptions): Promise<readonly 
     add(`${name}, zstd -19`, zstdCompressSync(bytes, { params: { [constants.ZSTD_c_compressionLevel]: 19 } }).length / 1e6, 'MB');
   }
 
-  const startMs = { robonet: [] as number[], bare: [] as number[] };
+  const startMs = { robonet: [] as number[], bare: [] as number[], agent: [] as number[] };
   for (let run = 0; run < options.starts; run += 1) {
     startMs.robonet.push(timed(options.robonet, ['version']));
     startMs.bare.push(timed(options.node, ['-e', '0']));
+    const agent = await startAgent([options.robonet]);
+    startMs.agent.push(agent.firstLineMs);
+    await agent.stop();
   }
   add('start and end of `robonet version`', median(startMs.robonet), 'ms', median(startMs.bare));
+  add('agent start to first log line', median(startMs.agent), 'ms', median(startMs.bare));
+  add('one poll of the sensors', sensorPollMs(), 'ms');
 
   // As after a boot: how much of a file the kernel maps at a fault depends on how the file came into its cache, and a file
   // that was written or read whole a moment ago counts up to 40 MB more than one that was only ever run.
@@ -58,6 +67,18 @@ export async function runFootprint(options: FootprintOptions): Promise<readonly 
   add('idle agent, unshared (anonymous)', idle.agent.anonymousMb, 'MB', idle.bare.anonymousMb);
   add('idle agent, CPU of one core', idle.cpuPercent, '%');
   return rows;
+}
+
+function sensorPollMs(): number {
+  const root = openFacts(null);
+  const { profile } = identifyProfile(readHardware(root));
+  return median(
+    Array.from({ length: 50 }, (_, round) => {
+      const before = performance.now();
+      readConditions(root, profile, [], round);
+      return performance.now() - before;
+    }),
+  );
 }
 
 function timed(file: string, args: readonly string[]): number {

@@ -15,7 +15,7 @@ export interface Check {
 
 /** All static checks. */
 export const checks: readonly Check[] = [
-  { name: 'types', tool: 'typescript/bin/tsc', words: ['-p', 'tsconfig.json'], hint: 'types do not fit' },
+  { name: 'types', tool: 'typescript/bin/tsc', words: ['-p', 'tsconfig.source.json'], hint: 'types do not fit' },
   {
     name: 'pure types',
     tool: 'typescript/bin/tsc',

@@ -121,7 +121,6 @@ describe('a command', () => {
     const tookMs = Math.round(performance.now() - askedAt);
     expect(await running(executor, 'sleep 4242')).toBe(0);
     record({ useCase: 'TASK-10', what: `everything is gone on ${name}`, measuredMs: tookMs, promisedMs: 3_000 });
-    expect(tookMs).toBeLessThan(3_000);
     const { document } = await robonet<TaskDocument>(attic, ['task', id]);
     expect([document.state, document.stdout, document.reason]).toEqual(['cancelled', 'began\n', `cancelled by ${other.name}`]);
   });

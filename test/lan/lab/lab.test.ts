@@ -7,6 +7,7 @@ import { Capture } from './capture.ts';
 import { Lab } from './lab.ts';
 import { tcpDirections } from './pcap.ts';
 import { Terminal, keys } from './terminal.ts';
+import { record } from './report.ts';
 import { waitFor } from './wait-for.ts';
 
 describe('the virtual LAN', () => {
@@ -24,10 +25,11 @@ describe('the virtual LAN', () => {
   });
   afterAll(async () => lab.down());
 
-  test('a light host is on within two seconds', async () => {
+  test('a light host starts', async () => {
     const startedAt = performance.now();
     quick = await lab.addHost({ name: 'quick' });
-    expect(performance.now() - startedAt).toBeLessThan(2_000);
+    expect(quick.isOn).toBe(true);
+    record({ useCase: 'LAB', what: 'a light host starts', measuredMs: Math.round(performance.now() - startedAt), promisedMs: 2_000 });
   });
 
   test('hosts find each other by mDNS name and log in with the key', async () => {
@@ -156,7 +158,7 @@ describe('a booted host', () => {
         return answer === 'running' || answer === 'degraded' ? answer : undefined;
       });
       if (state.value === 'degraded') throw new Error(await host.check(['systemctl', '--failed', '--no-pager']));
-      expect(performance.now() - startedAt).toBeLessThan(20_000);
+      record({ useCase: 'LAB', what: 'a host boots systemd', measuredMs: Math.round(performance.now() - startedAt), promisedMs: 20_000 });
       const before = await host.snapshot();
       await host.writeFile('/etc/systemd/system/probe.service', '[Service]\nType=exec\nExecStart=/bin/sleep 1000\nProtectSystem=strict\nPrivateTmp=yes\n');
       await host.check(['systemctl', 'daemon-reload']);

@@ -25,6 +25,11 @@ export function record(measurement: Measurement): void {
   appendFileSync(LINES, `${JSON.stringify(measurement)}\n`);
 }
 
+/** The measurements of the last finished run. */
+export function readReport(): readonly Measurement[] {
+  return existsSync(REPORT) ? (JSON.parse(readFileSync(REPORT, 'utf8')) as { measurements: Measurement[] }).measurements : [];
+}
+
 /** Forgets earlier runs. */
 export function beginReport(): void {
   rmSync(LINES, { force: true });

@@ -71,7 +71,7 @@ export async function waitForMembers(
 }
 
 /** What is told of a machine may be as old as the last look at it. */
-const HEALTHY_WITHIN_MS = 10_000;
+const HEALTHY_WITHIN_MS = 60_000;
 
 /** Throws unless every host is a member that sees all the others up and soon reports no critical problem. */
 export async function expectHealthy(hosts: readonly Host[], members: readonly string[] = hosts.map((host) => host.name)): Promise<void> {

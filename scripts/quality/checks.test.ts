@@ -1,6 +1,4 @@
-/**
- * The linter and the pure compiler are walls of their own: here both are shown a small broken tree with our configuration and must report it.
- */
+/** The linter and the pure type check, with the project's configuration, must report a small broken tree. */
 import { execFile } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,11 +15,13 @@ const broken: Readonly<Record<string, string>> = {
   'mesh/trust/upward.ts': "import { read } from '#agent/any.ts';\n\nexport const up = read;\n",
   'core/time/first.ts': "import { type Second } from './second.ts';\n\nexport interface First {\n  readonly second: Second;\n}\n",
   'core/time/second.ts': "import { type First } from './first.ts';\n\nexport interface Second {\n  readonly first: First;\n}\n",
+  'mesh/trust/async.ts': 'export const f = async () => 1;\n',
+  'agent/unfinished.ts': '// FIXME\ntry { f(); } catch {}\n',
   'agent/any.ts': 'export const read: any = 1;\n\nexport default read;\n',
 };
 
 beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'robonet-walls-'));
+  folder = mkdtempSync(join(tmpdir(), 'robonet-checks-'));
   for (const name of ['.oxlintrc.json', 'package.json', 'tsconfig.json', 'tsconfig.pure.json']) cpSync(join(root, name), join(folder, name));
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
   for (const [path, text] of Object.entries(broken)) {
@@ -54,6 +54,9 @@ describe('the linter', () => {
     ['a node: module in deciding code', 'mesh/trust/disk.ts', 'no-restricted-imports'],
     ['an import that goes up', 'mesh/trust/upward.ts', 'no-restricted-imports'],
     ['a cycle of types', 'core/time/first.ts', 'no-cycle'],
+    ['async in pure code', 'mesh/trust/async.ts', 'no-async-await'],
+    ['a note for later', 'agent/unfinished.ts', 'no-warning-comments'],
+    ['an empty catch', 'agent/unfinished.ts', 'no-empty'],
     ['any', 'agent/any.ts', 'no-explicit-any'],
     ['a default export', 'agent/any.ts', 'no-default-export'],
   ])('reports %s', (_, path, message) => {

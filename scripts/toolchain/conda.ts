@@ -1,0 +1,25 @@
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { cacheFolder } from '#scripts/executable/node-base.ts';
+
+/** `$1` the prefix, `$2` the package. A prefix cannot be moved after installation, so a file marks it as complete. */
+const INSTALL =
+  '[ -e "$1/.complete" ] || { rm -rf "$1" && micromamba create --yes --quiet --prefix "$1" --override-channels --channel conda-forge "$2" && touch "$1/.complete"; }';
+const COMMAND_NOT_FOUND = 127;
+
+/**
+ * The path of a program from conda-forge, installed into the cache on first use: `condaProgram('etcd=3.6', 'etcdctl')`.
+ * The virtual LAN has no internet, so the first call must happen outside it.
+ */
+export function condaProgram(spec: string, program: string): string {
+  if (!/^\w[\w.-]*(=[\w.]+)?$/.test(spec)) throw new Error(`"${spec}" is not NAME or NAME=VERSION`);
+  const prefix = join(cacheFolder(), 'conda', spec.replace('=', '-'));
+  mkdirSync(dirname(prefix), { recursive: true });
+  const { status } = spawnSync('flock', [`${prefix}.lock`, 'sh', '-c', INSTALL, 'sh', prefix, spec], { stdio: ['ignore', 2, 2] });
+  if (status === COMMAND_NOT_FOUND) throw new Error(`${spec} comes from conda-forge: install micromamba and try again`);
+  if (status !== 0) throw new Error(`micromamba could not install ${spec}; its messages are above`);
+  const path = join(prefix, 'bin', program);
+  if (!existsSync(path)) throw new Error(`${spec} has no program ${program}`);
+  return path;
+}
