@@ -687,6 +687,10 @@ class RunningNode implements MeshNode {
     return this.#command({ kind: 'act', operation, words, targets, reason });
   }
 
+  async finalizeUpgrade(dryRun: boolean): Promise<{ readonly from: number; readonly to: number }> {
+    return this.#command({ kind: 'finalize-upgrade', dryRun });
+  }
+
   async setAdmission(admission: AdmissionMode): Promise<Ordered<null>> {
     return this.#command({ kind: 'set-admission', admission });
   }

@@ -55,6 +55,8 @@ export interface RotationOrder {
 }
 
 export interface MeshNode {
+  /** Raises the mesh version to the one the members support, which ends the rollback window. */
+  finalizeUpgrade(dryRun: boolean): Promise<{ readonly from: number; readonly to: number }>;
   /** Load state, advance the incarnation durably, listen. Throws a Fault when state cannot be trusted or written. */
   start(): Promise<void>;
   /** Say BYE on every link, flush, close. */

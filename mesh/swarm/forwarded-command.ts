@@ -11,7 +11,7 @@ import type { ProposalKey } from '#mesh/consensus/log.ts';
 import type { Command } from './step.ts';
 
 /** Commands that are carried out where decisions are made. */
-const GOVERNED = ['invite', 'revoke-invitation', 'approve', 'deny', 'submit'] as const;
+const GOVERNED = ['invite', 'revoke-invitation', 'approve', 'deny', 'submit', 'finalize-upgrade'] as const;
 
 /** Such a command. */
 export type GovernedCommand = Extract<Command, { readonly kind: (typeof GOVERNED)[number] }>;
@@ -82,6 +82,8 @@ function read(fields: RmpMap): GovernedCommand | undefined {
       const [fingerprint, reason] = [text('fingerprint'), text('reason')];
       return fingerprint === undefined || reason === undefined ? undefined : { kind, fingerprint, reason };
     }
+    case 'finalize-upgrade':
+      return { kind, dryRun: fields.get('dryRun') !== false };
     case 'submit': {
       const entry = binField(fields, 'entry')?.slice();
       return entry === undefined ? undefined : { kind, entry };

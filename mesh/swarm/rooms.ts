@@ -6,7 +6,7 @@ import type { ApprovalDoor, LeaderWatchDoor, OrderDoor, TurnDoor } from './doors
 import type { ContestDoor, EvidenceDoor, SettlementDoor } from './doors/evidence.ts';
 import type { HistoryDoor, IdentityDoor, PastDoor, RecheckDoor, SelfDoor, StatementDoor } from './doors/history.ts';
 import type { ConnectionDoor, HandshakeDoor, LinkDoor, MemberDoor, PresenceDoor, SplitDoor } from './doors/links.ts';
-import type { DecisionDoor, ForkDoor, ForwardDoor, GrowthDoor, LedgerDoor, ScoreDoor, VoterDoor } from './doors/log.ts';
+import type { DecisionDoor, ForkDoor, ForwardDoor, GrowthDoor, LedgerDoor, ScoreDoor, VersionDoor, VoterDoor } from './doors/log.ts';
 import type { FenceDoor, FollowDoor, RepairDoor } from './doors/repair.ts';
 import type { CallDoor, CommandDoor, GossipDoor, ViewDoor } from './doors/talk.ts';
 
@@ -41,6 +41,7 @@ export interface Rooms {
   readonly secrets: SecretDoor;
   readonly scores: ScoreDoor;
   readonly growth: GrowthDoor;
+  readonly versions: VersionDoor;
   readonly voters: VoterDoor;
   readonly orders: OrderDoor;
   readonly approvals: ApprovalDoor;

@@ -73,6 +73,7 @@ export type Command =
   | { readonly kind: 'site'; readonly change: SiteChange }
   /** A member's signed request for the log, at the leader. */
   | { readonly kind: 'submit'; readonly entry: Uint8Array }
+  | { readonly kind: 'finalize-upgrade'; readonly dryRun: boolean }
   | { readonly kind: 'explain-trust'; readonly who: string }
   | { readonly kind: 'ping'; readonly who: string };
 

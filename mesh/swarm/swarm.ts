@@ -55,6 +55,7 @@ import { SettlementDesk } from './desks/settlement-desk.ts';
 import { SplitDesk } from './desks/split-desk.ts';
 import { StatementDesk } from './desks/statement-desk.ts';
 import { TurnDesk } from './desks/turn-desk.ts';
+import { VersionDesk } from './desks/version-desk.ts';
 import { ViewDesk } from './desks/view-desk.ts';
 import { VoterDesk } from './desks/voter-desk.ts';
 
@@ -102,6 +103,7 @@ export class Swarm {
         leaderWatch: new LeaderWatchDesk(core),
         departures: new DepartureDesk(core),
         members: new MemberDesk(core),
+        versions: new VersionDesk(core),
         views: new ViewDesk(core),
         commands: new CommandDesk(core),
       },
@@ -386,6 +388,7 @@ export class Swarm {
     this.#core.rooms.growth.tick();
     this.#core.rooms.fences.tick();
     this.#core.rooms.follows.tick();
+    this.#core.rooms.versions.tick();
     if (this.#core.mesh !== null && !this.#core.rooms.past.listening) this.#core.rooms.ledger.onLog(this.#core.mesh.log.tick(this.#core.now));
     if (mono >= this.#core.flushPeersAt) this.#core.rooms.members.flushPeers(false);
     this.#core.rooms.joining.joinerTick();

@@ -192,6 +192,10 @@ export interface MeshView {
   readonly term: number;
   readonly commitIndex: number;
   readonly foundedAt: Millis;
+  /** The mesh version. Version 1 agents do not report it. */
+  readonly version?: number;
+  /** Why this agent has stopped applying the log; null normally. */
+  readonly upgradeRequired?: string | null;
   /** Another history of the mesh that a member holds; null for nearly everybody. */
   readonly parting: PartingView | null;
   /** What the owner has to say about a lost quorum; empty for nearly everybody. */

@@ -48,6 +48,9 @@ export class CommandDesk implements CommandDoor {
           }
           return this.#core.refuse(id, 'RN-MESH-005', 'this node belongs to no mesh');
         }
+        const leader = this.#core.peers.get(mesh.log.leader ?? '');
+        if (command.kind === 'finalize-upgrade' && leader?.session != null && leader.version < this.#core.supportedVersion)
+          return this.#core.refuse(id, 'RN-MESH-112', `the leader, ${this.#core.nameOf(leader.text)}, runs an older agent`);
         // A command that was forwarded here is not forwarded again: leadership may have gone in a circle.
         if (isGoverned(command) && id >= 0 && !this.#isForHere(command, mesh)) return this.#core.rooms.forwards.forward(id, command, mesh);
         return this.#onMemberCommand(id, command, mesh);
@@ -122,6 +125,8 @@ export class CommandDesk implements CommandDoor {
         return this.#core.rooms.approvals.answer(id, command.request, command.approves, command.reason, mesh);
       case 'submit':
         return this.#core.rooms.orders.submit(id, command.entry, mesh);
+      case 'finalize-upgrade':
+        return this.#core.rooms.versions.finalize(id, command.dryRun, mesh);
       case 'explain-trust': {
         const peer = this.#core.findPeer(command.who);
         if (peer === undefined) return this.#core.refuse(id, 'RN-MESH-020', `no other member is called "${command.who}"`);

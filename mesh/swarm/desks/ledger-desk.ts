@@ -29,6 +29,7 @@ import { decodeLedger, encodeLedger, foundedBy, outlives } from '#mesh/ledger/le
 import { vouchersOf } from '#mesh/ledger/voices.ts';
 import { encodeMessage } from '#mesh/wire/codec.ts';
 import type { Welcome } from '#mesh/wire/message.ts';
+import { VERSION_ENTRY } from '#mesh/ledger/entry-versions.ts';
 import type { SwarmCore } from '../core.ts';
 import { MeshState } from '../mesh-state.ts';
 import type { FoundOptions } from '../views.ts';
@@ -78,6 +79,7 @@ export class LedgerDesk implements LedgerDoor {
       if (mesh === null) return;
       const { decided, approvals, refused: why } = again ? mesh.skip(sealed) : mesh.apply(sealed);
       if (mesh.ledger.halted !== null) continue;
+      if (sealed.entry.kind === VERSION_ENTRY) this.#core.event('MESH_UPGRADED', 'notice', `the mesh is at version ${mesh.version} now`, null, null);
       // Who gets the log sent, or votes, answers more often than a newcomer may.
       if (sealed.entry.kind === ENTRY_KINDS.config) {
         for (const peer of this.#core.peers.values()) this.#core.applyLevel(peer);

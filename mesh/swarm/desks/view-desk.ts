@@ -215,5 +215,7 @@ function meshView(mesh: MeshState): Omit<MeshView, 'parting' | 'repairs'> {
     term: mesh.log.term,
     commitIndex: mesh.log.commitIndex,
     foundedAt: genesis.foundedAt,
+    version: mesh.version,
+    upgradeRequired: mesh.ledger.halted,
   };
 }

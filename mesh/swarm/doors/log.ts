@@ -126,3 +126,11 @@ export interface GrowthDoor {
   readonly wakeAt: Millis;
   tick(): void;
 }
+
+/** The mesh version. */
+export interface VersionDoor {
+  /** Ends the rollback window now. Runs at the leader. */
+  finalize(id: number, dryRun: boolean, mesh: MeshState): void;
+  /** Needs no timer of its own: a member ticks at least once a minute. */
+  tick(): void;
+}
