@@ -1,5 +1,6 @@
-/** The program `provision`: hands its table of verbs to the command line of this process. Nothing else happens here. */
+/** The program `provision`: hands its table of verbs to the command line of this process. */
 import { runProcess } from '#core/node/command-line/process.ts';
 import { program } from '#provisioner/commands/program.ts';
+import { runAsAskpass } from '#provisioner/ssh/askpass.ts';
 
-void runProcess(program);
+if (!runAsAskpass()) void runProcess(program);

@@ -1,6 +1,4 @@
 /** `provision doctor`: is everything here that a colonization needs? Looks at this machine only; changes nothing. */
-import { stat } from 'node:fs/promises';
-import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { isFault } from '#core/errors/fault.ts';
@@ -10,10 +8,13 @@ import { formatBytes } from '#core/terminal/size.ts';
 import { findAgentImages } from '#provisioner/agents/agent-images.ts';
 import { readInterfaceFacts } from '#provisioner/discover/interface-facts.ts';
 import { judgeInterfaces } from '#provisioner/discover/interfaces.ts';
+import { homeFolder } from '#provisioner/os/account.ts';
+import { localSystem } from '#provisioner/os/local-system.ts';
 import { Sponsor } from '#provisioner/sponsor/sponsor.ts';
-import { loadClientConfig } from '#provisioner/ssh/client-config.ts';
 import { sessionHere } from '#provisioner/ssh/here.ts';
 import { readKnownHosts } from '#provisioner/ssh/host-keys.ts';
+import { countAgentKeys } from '#provisioner/ssh/identities.ts';
+import { RouteResolver } from '#provisioner/ssh/resolve.ts';
 
 interface Finding {
   readonly subject: string;
@@ -23,13 +24,13 @@ interface Finding {
 
 /** Look at everything, print it, and exit 1 when something would stop a colonization. */
 export async function doctor(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
-  const home = process.env['HOME'] ?? homedir();
+  const home = homeFolder(context.env);
   const findings = [
     ...network(),
     ...(await agents(invocation.text('agents') ?? null)),
     ...(await sshAgent()),
     ...(await knownHosts(join(home, '.ssh', 'known_hosts'))),
-    ...clientConfig(home),
+    ...(await clientConfig(context.env)),
     ...(await sponsor()),
   ];
   const paint = context.output.palette;
@@ -69,15 +70,10 @@ async function agents(folder: string | null): Promise<readonly Finding[]> {
 }
 
 async function sshAgent(): Promise<readonly Finding[]> {
-  const socket = process.env['SSH_AUTH_SOCK'];
-  if (socket === undefined) return [{ subject: 'ssh agent', state: 'note', text: 'none (SSH_AUTH_SOCK is not set); key files and passwords are used' }];
-  const result = await sessionHere().run({ argv: ['ssh-add', '-l'], timeoutMs: 5_000 });
-  const exists = await stat(socket).then(
-    (info) => info.isSocket(),
-    () => false,
-  );
-  if (!exists) return [{ subject: 'ssh agent', state: 'note', text: `SSH_AUTH_SOCK names ${socket}, which is not there` }];
-  const count = result.exitCode === 0 ? result.stdout.trim().split('\n').length : 0;
+  const socket = process.env['SSH_AUTH_SOCK'] ?? localSystem.defaultSshAgent;
+  if (socket === null) return [{ subject: 'ssh agent', state: 'note', text: 'none (SSH_AUTH_SOCK is not set); key files and passwords are used' }];
+  const count = await countAgentKeys(socket);
+  if (count === null) return [{ subject: 'ssh agent', state: 'note', text: `none answers at ${socket}` }];
   return [
     {
       subject: 'ssh agent',
@@ -96,10 +92,11 @@ async function knownHosts(file: string): Promise<readonly Finding[]> {
   }
 }
 
-function clientConfig(home: string): readonly Finding[] {
-  const file = join(home, '.ssh', 'config');
+async function clientConfig(env: NodeJS.ProcessEnv): Promise<readonly Finding[]> {
   try {
-    return [{ subject: 'ssh configuration', state: 'ok', text: loadClientConfig(file, home) === null ? `no ${file}` : file }];
+    const { openSsh } = await new RouteResolver(env).resolve({ host: 'localhost', user: null, port: null });
+    if (openSsh !== undefined) return [{ subject: 'ssh configuration', state: 'ok', text: 'read by the installed OpenSSH' }];
+    return [{ subject: 'ssh configuration', state: 'note', text: 'OpenSSH is not installed: ProxyCommand, certificates and security keys are unavailable' }];
   } catch (error) {
     if (!isFault(error)) throw error;
     return [{ subject: 'ssh configuration', state: 'problem', text: error.message }];

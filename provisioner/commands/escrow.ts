@@ -11,7 +11,7 @@ import { escrowFolder, EscrowStore } from '#provisioner/escrow/escrow-store.ts';
 import { inParallel } from '#provisioner/fleet/fleet.ts';
 import { findRootAccess } from '#provisioner/inspect/inspect.ts';
 import { asRoot } from '#provisioner/ssh/as-root.ts';
-import type { SshSession } from '#provisioner/ssh/over-ssh.ts';
+import type { SshSession } from '#provisioner/ssh/session.ts';
 import { hostsOf } from './targets.ts';
 import { makeWorkbench } from './workbench.ts';
 

@@ -5,6 +5,7 @@ import { parsePort } from '#core/terminal/address.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
 import { parsed, problem, type Parsed } from '#core/terminal/parsed.ts';
 import { userProblem } from '#provisioner/ssh/host-name.ts';
+import { TRANSPORTS } from '#provisioner/ssh/resolve.ts';
 import { WATCH_POLICIES } from '#provisioner/watch/policy.ts';
 
 /** More hosts at a time than this do not make a run faster; they make its links and the sponsor slower. */
@@ -47,6 +48,7 @@ export const loginOptions: readonly OptionSpec[] = [
     choices: ['strict', 'ask', 'accept-new'],
   },
   { flags: '--accept-new', text: 'the same as --host-keys accept-new; changed keys are refused always', conflicts: ['hostKeys'] },
+  { flags: '--transport <client>', text: 'SSH client (default auto: the installed ssh when your SSH configuration needs it, else the built-in one)', choices: TRANSPORTS },
 ];
 
 export const viaOption: OptionSpec = {

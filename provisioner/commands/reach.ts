@@ -2,18 +2,18 @@
  * From what the command line says about logging in to hosts that can be connected to: options, ~/.ssh/config, secrets
  * from files or the person, host keys. Secrets live in this object only.
  */
-import { homedir, userInfo } from 'node:os';
-import { join } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
+import { printable } from '#core/terminal/table.ts';
 import type { FleetHost } from '#provisioner/fleet/colonize-host.ts';
 import type { Asker } from '#provisioner/screens/asker.ts';
-import { loadClientConfig, resolveRoute, type ClientEnvironment, type Route } from '#provisioner/ssh/client-config.ts';
+import { openSsh } from '#provisioner/ssh/connect.ts';
 import type { HostKeyMode, NewHostKey } from '#provisioner/ssh/host-keys.ts';
 import type { HostTarget } from '#provisioner/ssh/host-name.ts';
 import { passwordAttemptCountMax, secretFileBytesMax } from '#provisioner/ssh/limits.ts';
-import { openSsh } from '#provisioner/ssh/over-ssh.ts';
+import { RouteResolver, TRANSPORTS, type Transport } from '#provisioner/ssh/resolve.ts';
+import type { Route } from '#provisioner/ssh/route.ts';
 
 /** A host as named on the command line, in an inventory, or chosen from a scan. */
 export interface NamedHost extends HostTarget {
@@ -31,6 +31,7 @@ export interface ReachOptions {
   readonly sudoPasswordFile: string | null;
   readonly askSudoPassword: boolean;
   readonly hostKeys: HostKeyMode;
+  readonly transport: Transport;
 }
 
 /** Read the options that concern logging in. */
@@ -45,6 +46,7 @@ export function reachOptions(invocation: Invocation, personPresent: boolean): Re
     askPassword: invocation.flag('askPassword'),
     sudoPasswordFile: invocation.text('sudoPasswordFile') ?? null,
     askSudoPassword: invocation.flag('askSudoPassword'),
+    transport: TRANSPORTS.find((name) => name === invocation.text('transport')) ?? 'auto',
     // Nobody to compare a fingerprint means that only known keys may pass.
     hostKeys: mode === 'accept-new' || mode === 'strict' || mode === 'ask' ? mode : personPresent ? 'ask' : 'strict',
   };
@@ -53,7 +55,7 @@ export function reachOptions(invocation: Invocation, personPresent: boolean): Re
 export class Reach {
   readonly #options: ReachOptions;
   readonly #asker: Asker;
-  readonly #environment: ClientEnvironment;
+  readonly #routes: RouteResolver;
   readonly #showKey: (key: NewHostKey, status: 'known' | 'accepted') => void;
   readonly #shared = new Map<string, Promise<string | null>>();
   #inputText: string | null = null;
@@ -64,43 +66,33 @@ export class Reach {
     environment: Readonly<Record<string, string | undefined>>,
     showKey: (key: NewHostKey, status: 'known' | 'accepted') => void,
   ) {
-    const home = environment['HOME'] ?? homedir();
     this.#options = options;
     this.#asker = asker;
     this.#showKey = showKey;
-    this.#environment = {
-      home,
-      user: environment['USER'] ?? userInfo().username,
-      agentSocket: environment['SSH_AUTH_SOCK'] ?? null,
-      config: loadClientConfig(join(home, '.ssh', 'config'), home),
-      override: {
-        user: options.user,
-        port: options.port,
-        identityFiles: options.identityFiles.map((file) => file.replace(/^~(?=\/)/, home)),
-        knownHostsFiles: [],
-      },
-    };
+    this.#routes = new RouteResolver(environment, options.transport, options);
   }
 
-  /** Where a host's connection would go; also for `doctor` and `--dry-run`. */
-  route(host: HostTarget): Route {
-    return resolveRoute(host, this.#environment);
+  /** Where a host's connection would go. */
+  route(host: HostTarget): Promise<Route> {
+    return this.#routes.resolve(host);
   }
 
   /** The host with its secrets and its host-key policy bound. */
   bind(host: NamedHost): FleetHost {
     let loginPassword: string | null = null;
-    const password = async (route: Route, attempt: number): Promise<string | null> => {
-      loginPassword = await this.#password(host, route, attempt);
-      return loginPassword;
+    const password = async (route: Pick<Route, 'name' | 'user'>, attempt: number): Promise<string | null> => {
+      const answer = await this.#password(host, route, attempt);
+      // A jump host's password is not for the target's sudo.
+      if (route.name === host.host) loginPassword = answer;
+      return answer;
     };
     return {
       label: host.label,
       sudoPassword: () => this.#sudoPassword(host, loginPassword),
-      connect: (signal) =>
-        openSsh(this.route(host), {
+      connect: async (signal) =>
+        openSsh(await this.route(host), {
           signal,
-          secrets: { password, passphrase: (file) => this.#once(`passphrase ${file}`, () => this.#asker.secret(`passphrase for ${file}`)) },
+          secrets: { password, challenge: (prompt) => this.#asker.secret(printable(`${host.label}: ${prompt}`)), passphrase: (file) => this.#once(`passphrase ${file}`, () => this.#asker.secret(`passphrase for ${file}`)) },
           hostKeys: {
             mode: this.#options.hostKeys,
             onKey: this.#showKey,
@@ -110,7 +102,7 @@ export class Reach {
     };
   }
 
-  async #password(host: NamedHost, route: Route, attempt: number): Promise<string | null> {
+  async #password(host: NamedHost, route: Pick<Route, 'name' | 'user'>, attempt: number): Promise<string | null> {
     const file = host.passwordFile ?? this.#options.passwordFile;
     if (file !== null) return attempt === 1 ? readSecret(file, () => this.#standardInput()) : null;
     if (this.#options.askPassword) return attempt === 1 ? this.#once('login password', () => this.#asker.secret('login password for the hosts')) : null;
@@ -122,7 +114,10 @@ export class Reach {
     const file = host.sudoPasswordFile ?? this.#options.sudoPasswordFile;
     if (file !== null) return readSecret(file, () => this.#standardInput());
     if (this.#options.askSudoPassword) return this.#once('sudo password', () => this.#asker.secret('sudo password for the hosts'));
-    return loginPassword ?? this.#asker.secret(`sudo password on ${host.label}`);
+    if (loginPassword !== null) return loginPassword;
+    // A key logged in, so the login password has not been read yet.
+    if ((host.passwordFile ?? this.#options.passwordFile) !== null || this.#options.askPassword) return this.#password(host, await this.route(host), 1);
+    return this.#asker.secret(`sudo password on ${host.label}`);
   }
 
   /** It can be read once; a second host that needs it gets the same text. */

@@ -82,7 +82,7 @@ async function choose(candidates: readonly HostRow[], bench: Workbench): Promise
 async function loginName(chosen: readonly HostRow[], invocation: Invocation, bench: Workbench): Promise<string | null> {
   if (invocation.text('user') !== undefined || !bench.asker.present) return null;
   const first = chosen[0];
-  const usual = first === undefined ? '' : bench.reach.route({ host: first.address, user: null, port: null }).user;
+  const usual = first === undefined ? '' : (await bench.reach.route({ host: first.address, user: null, port: null })).user;
   return await bench.asker.text('Log in as which user?', chosen.every((row) => row.maker === 'Raspberry Pi') ? 'pi' : usual);
 }
 

@@ -12,8 +12,7 @@ import { archOf, judge } from '#provisioner/inspect/judge.ts';
 import { plan, stillHolds } from '#provisioner/plan/planner.ts';
 import type { Sponsor } from '#provisioner/sponsor/sponsor.ts';
 import { asRoot } from '#provisioner/ssh/as-root.ts';
-import type { SshSession } from '#provisioner/ssh/over-ssh.ts';
-import type { Session } from '#provisioner/ssh/session.ts';
+import type { Session, SshSession } from '#provisioner/ssh/session.ts';
 import type { HostOutcome } from './outcome.ts';
 
 /** A host of a run, with the ways to reach it already bound. */

@@ -1,6 +1,6 @@
 /** Ask a host what it is: how its user becomes root, then the facts, in one question each. Changes nothing there. */
 import { Fault } from '#core/errors/fault.ts';
-import { checkRoot, type RootAccess } from '#provisioner/ssh/as-root.ts';
+import { checkRoot, checkSudoPolicy, type RootAccess } from '#provisioner/ssh/as-root.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
 import { parseFacts, type Facts } from './facts.ts';
 import { inspectScript } from './script.ts';
@@ -16,8 +16,7 @@ export async function findRootAccess(session: Session, sudoPassword: () => Promi
   const answer = rest.join('\n');
   if (answer.includes('sudo-free')) return { kind: 'sudo-free' };
   if (answer.includes('no-sudo')) throw new Fault('RN-PROV-010', `${session.where} is not root, and there is no sudo on the host`);
-  if (/not in the sudoers file|may not run sudo|not allowed/.test(answer))
-    throw new Fault('RN-PROV-010', `the user of ${session.where} may not use sudo there`);
+  checkSudoPolicy(answer, session.where);
   const password = await sudoPassword();
   if (password === null) throw new Fault('RN-PROV-011', `sudo on ${session.where} asks for a password, and none was given`);
   const access: RootAccess = { kind: 'sudo-password', password };

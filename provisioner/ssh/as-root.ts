@@ -71,12 +71,24 @@ function withHead(head: string, stdin: Command['stdin']): Uint8Array | Readable 
 /** sudo's own refusals, told apart from the failures of the program behind it by their fixed beginnings. */
 function refuseSudo(result: CommandResult, where: string): void {
   const text = result.stderr;
+  checkSudoPolicy(text, where);
   if (/^sudo: (a password is required|no password was provided|\d+ incorrect password attempt)/m.test(text) || /^Sorry, try again\./m.test(text))
     throw new Fault('RN-PROV-011', `sudo on ${where} did not accept the password`);
-  if (/is not in the sudoers file|may not run sudo|is not allowed to (run sudo|execute)/.test(text))
-    throw new Fault('RN-PROV-010', `the user of ${where} may not use sudo there`);
   if (result.exitCode === 127 && /sudo: (command )?not found|sudo: not found/.test(text))
     throw new Fault('RN-PROV-010', `${where} has no sudo, and the login is not root`);
-  if (/^sudo: (a terminal is required|sorry, you must have a tty)/m.test(text))
-    throw new Fault('RN-PROV-010', `sudo on ${where} insists on a terminal (requiretty)`);
+}
+
+/** Throws for a refusal by sudo that no password can fix. */
+export function checkSudoPolicy(text: string, where: string): void {
+  const user = where.replace(/@[^@]*$/, '');
+  if (/is not in the sudoers file|may not run sudo|is not allowed to (run sudo|execute)/.test(text))
+    throw new Fault('RN-PROV-010', `the user of ${where} may not use sudo there`);
+  if (/^sudo: sorry, you must have a tty/m.test(text))
+    throw new Fault('RN-PROV-010', `sudo on ${where} requires a terminal (requiretty)`, {
+      next: `On the host, run \`sudo visudo\` and add \`Defaults:${user} !requiretty\` as the last line, or log in as root; then run again.`,
+    });
+  if (/^sudo: .*password (is )?expired/im.test(text))
+    throw new Fault('RN-PROV-010', `sudo on ${where} refuses because the password has expired`, { next: 'Set a new password with `passwd` on the host, then run again.' });
+  const broken = /^sudo: .*(must be owned by uid 0|effective uid is not 0|no new privileges|no valid sudoers|is world writable).*/m.exec(text)?.[0];
+  if (broken !== undefined) throw new Fault('RN-PROV-010', `sudo on ${where} does not work: ${broken}`, { next: 'Log in as root (--user root), or repair sudo on the host.' });
 }

@@ -1,21 +1,20 @@
+import { execFileSync } from 'node:child_process';
 import fc from 'fast-check';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import SSHConfig from 'ssh-config';
-import { describe, expect, it } from 'vitest';
-import { loadClientConfig, resolveRoute, type ClientEnvironment } from './client-config.ts';
+import { afterAll, describe, expect, it } from 'vitest';
+import { resolveWithoutOpenSsh } from './client-config.ts';
 import { nameProblem, parseHostTarget } from './host-name.ts';
 
-const environment = (config: string, override: Partial<ClientEnvironment['override']> = {}): ClientEnvironment => ({
-  home: '/users/me',
-  user: 'me',
-  agentSocket: '/run/agent',
-  config: SSHConfig.parse(config),
-  override: { user: null, port: null, identityFiles: [], knownHostsFiles: [], ...override },
-});
-const route = (host: string, config: string, override: Partial<ClientEnvironment['override']> = {}) =>
-  resolveRoute({ host, user: null, port: null }, environment(config, override));
+const home = mkdtempSync(join(tmpdir(), 'home-'));
+mkdirSync(join(home, '.ssh', 'more'), { recursive: true });
+afterAll(() => rmSync(home, { recursive: true }));
+
+function route(host: string, config: string, override = {}) {
+  writeFileSync(join(home, '.ssh', 'config'), config);
+  return resolveWithoutOpenSsh({ host, user: null, port: null }, { home, user: 'me', agentSocket: '/run/agent', override: { user: null, port: null, identityFiles: [], ...override } });
+}
 
 describe('the ssh client configuration', () => {
   const config =
@@ -27,8 +26,8 @@ describe('the ssh client configuration', () => {
       address: '192.168.1.20',
       user: 'pi',
       port: 2222,
-      identityFiles: ['/users/me/.ssh/kitchen'],
-      knownHostsFiles: ['/users/me/.ssh/lab_hosts'],
+      identityFiles: [`${home}/.ssh/kitchen`],
+      knownHostsFiles: [`${home}/.ssh/lab_hosts`],
       jumps: [{ name: 'bastion', address: 'gate.example.org', user: 'door', port: 2200 }],
     });
   });
@@ -39,12 +38,12 @@ describe('the ssh client configuration', () => {
   });
 
   it('has sensible defaults without any configuration', () => {
-    expect(resolveRoute({ host: 'pi.local', user: null, port: null }, { ...environment(''), config: null })).toMatchObject({
+    expect(route('pi.local', '')).toMatchObject({
       address: 'pi.local',
       user: 'me',
       port: 22,
       agentSocket: '/run/agent',
-      knownHostsFiles: ['/users/me/.ssh/known_hosts'],
+      knownHostsFiles: [`${home}/.ssh/known_hosts`],
       jumps: [],
     });
   });
@@ -59,16 +58,35 @@ describe('the ssh client configuration', () => {
   });
 
   it('follows Include below ~/.ssh', () => {
-    const home = mkdtempSync(join(tmpdir(), 'home-'));
-    mkdirSync(join(home, '.ssh', 'more'), { recursive: true });
-    writeFileSync(join(home, '.ssh', 'config'), 'Include more/*\n');
     writeFileSync(join(home, '.ssh', 'more', 'lab'), 'Host lab\n  HostName 10.0.0.9\n');
-    expect(
-      resolveRoute({ host: 'lab', user: null, port: null }, { ...environment(''), config: loadClientConfig(join(home, '.ssh', 'config'), home) }).address,
-    ).toBe('10.0.0.9');
-    expect(loadClientConfig(join(home, 'none'), home)).toBeNull();
-    rmSync(home, { recursive: true });
+    expect(route('lab', 'Include more/*\n').address).toBe('10.0.0.9');
   });
+
+  it.each(['ProxyCommand nc %h %p', 'CanonicalizeHostname yes', 'BindInterface eth1', 'BindAddress 10.0.0.2', 'AddressFamily inet6'])('refuses %s by name, only where it applies', (line) => {
+    expect(() => route('a', `Host a\n ${line}\n`)).toThrow(line.split(' ')[0]);
+    expect(route('b', `Host a\n ${line}\n`).address).toBe('b');
+  });
+
+  it('refuses a destination that depends on Match exec, and a UTF-16 file', () => {
+    expect(() => route('a', 'Match exec true\n HostName b\n')).toThrow(/Match condition above line 2/);
+    expect(() => route('a', Buffer.from('Host a\n HostName b', 'utf16le').toString())).toThrow(/not UTF-8/);
+  });
+
+  it('agrees with ssh -G on generated configurations', () => {
+    const included = join(home, '.ssh', 'with space');
+    const headers = ['Host a', 'host b', 'Host * !a', 'HOST=? c', 'Match host one', 'Match originalhost a,b', 'Match all'];
+    const lines = [...headers, 'HostName one', '\thostname = two', 'HostName %h.lan', 'Port 23 # note', 'port="24"', 'User pi', '# Port 9', ''];
+    const file = (more: string[]) => fc.array(fc.constantFrom(...lines, ...more), { minLength: 4, maxLength: 10 });
+    fc.assert(
+      fc.property(file(Array<string>(4).fill(`Include "${included}"`)), file([]), fc.constantFrom('\n', '\r\n'), (outer, inner, end) => {
+        writeFileSync(included, inner.join(end));
+        const { address, port, user } = route('a', [...outer, 'Host *', 'User me'].join(end));
+        const expected = execFileSync('ssh', ['-GT', '-F', join(home, '.ssh', 'config'), 'a'], { encoding: 'utf8' }).match(/^(user|hostname|port) .*/gm);
+        expect([`user ${user}`, `hostname ${address}`, `port ${port}`]).toEqual(expected);
+      }),
+      { seed: 1, numRuns: 80 },
+    );
+  }, 60_000);
 });
 
 describe('host names', () => {

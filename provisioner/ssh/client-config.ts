@@ -1,66 +1,30 @@
-/**
- * `~/.ssh/config` for people who already named their machines there: an alias becomes host, port, user, keys and jumps.
- * `Match exec` is never evaluated (nothing a network said may start a program), and options that weaken the host-key
- * check are not honoured.
- */
+/** Reads `~/.ssh/config` on a machine without OpenSSH. An option that could change the destination is honoured or refused by name. */
 import { globSync, readFileSync } from 'node:fs';
-import { homedir } from 'node:os';
-import { dirname, isAbsolute, join } from 'node:path';
-import { Fault } from '#core/errors/fault.ts';
-import { nameProblem, type HostTarget } from './host-name.ts';
-import { includeDepthMax, jumpCountMax, secretFileBytesMax } from './limits.ts';
+import { join, resolve } from 'node:path';
 import SSHConfig from 'ssh-config';
+import { Fault } from '#core/errors/fault.ts';
+import { localSystem } from '#provisioner/os/local-system.ts';
+import { nameProblem, type HostTarget } from './host-name.ts';
+import { matchesHosts } from './known-hosts.ts';
+import { includeDepthMax, jumpCountMax, secretFileBytesMax } from './limits.ts';
+import { expandHome, type ClientEnvironment, type Route } from './route.ts';
 
-/** Everything needed to open a connection. */
-export interface Route {
-  /** As the person called it; known_hosts and messages use it. */
-  readonly name: string;
-  readonly address: string;
-  readonly port: number;
-  readonly user: string;
-  /** Tried in this order; files that do not exist are passed over. */
-  readonly identityFiles: readonly string[];
-  /** Keys were named by the person, so the agent's other keys come after them. */
-  readonly identitiesNamed: boolean;
-  readonly identitiesOnly: boolean;
-  /** Socket of the SSH agent; null for none. */
-  readonly agentSocket: string | null;
-  readonly knownHostsFiles: readonly string[];
-  /** Machines to pass through, first one first. */
-  readonly jumps: readonly Route[];
-}
+/** Options that need OpenSSH, each with the value that turns it off. */
+const unsupported = { ProxyCommand: 'none', CanonicalizeHostname: 'no', AddressFamily: 'any', BindAddress: '', BindInterface: '', RevokedHostKeys: 'none', KnownHostsCommand: 'none' };
+const destinationKeywords = new Set(['HostName', 'Port', 'ProxyJump', 'HostKeyAlias', 'Include', ...Object.keys(unsupported)].map((name) => name.toLowerCase()));
+const supportedMatch = /^(all|((host|originalhost|user|localuser)\s+\S+(\s+|$))+)$/i;
 
-/** What the resolution depends on, so that tests bring their own. */
-export interface ClientEnvironment {
-  readonly home: string;
-  readonly user: string;
-  readonly agentSocket: string | null;
-  /** Parsed configuration; null when there is none. */
-  readonly config: SSHConfig | null;
-  /** Given on the command line; they win over the configuration. */
-  readonly override: {
-    readonly user: string | null;
-    readonly port: number | null;
-    readonly identityFiles: readonly string[];
-    readonly knownHostsFiles: readonly string[];
-  };
-}
-
-/** Read `~/.ssh/config` (or another file) with its Includes. */
-export function loadClientConfig(file: string, home: string = homedir()): SSHConfig | null {
-  const text = readWithIncludes(file, home, 0);
-  if (text === null) return null;
-  try {
-    return SSHConfig.parse(text);
-  } catch (error) {
-    throw new Fault('RN-PROV-034', `${file} cannot be understood: ${error instanceof Error ? error.message : String(error)}`, { cause: error });
-  }
-}
-
-/** Where and how to connect for a target. Pure but for the environment it is given. */
-export function resolveRoute(target: HostTarget, environment: ClientEnvironment, depth = 0): Route {
+/** Where and how to connect to a target. */
+export function resolveWithoutOpenSsh(target: HostTarget, environment: ClientEnvironment, depth = 0): Route {
   const { home, override } = environment;
-  const computed = environment.config?.compute(target.host, { ignoreCase: true, matchExec: false }) ?? {};
+  const givenUser = target.user ?? override.user;
+  const lines = [...(givenUser === null ? [] : [`User ${givenUser}`]), ...(target.sshOptions ?? [])];
+  collectLines(join(home, '.ssh', 'config'), { host: target.host, home, localUser: environment.user, lines }, 0);
+  for (const [name, off] of Object.entries(unsupported)) {
+    const value = lines.map(splitLine).find(({ keyword }) => keyword === name.toLowerCase())?.value ?? off;
+    if (value.toLowerCase() !== off) throw needsOpenSsh(target.host, name);
+  }
+  const computed = compute(lines, target.host);
   const one = (key: string): string | null => {
     const value = computed[key];
     return typeof value === 'string' ? value : (value?.[0] ?? null);
@@ -69,7 +33,7 @@ export function resolveRoute(target: HostTarget, environment: ClientEnvironment,
     const value = computed[key];
     return value === undefined ? [] : typeof value === 'string' ? [value] : value;
   };
-  const user = target.user ?? override.user ?? one('user') ?? environment.user;
+  const user = givenUser ?? one('user') ?? environment.user;
   const port = target.port ?? override.port ?? parsePortOf(one('port'), target.host);
   const address = expand(one('hostname') ?? target.host, { home, host: target.host, user, port });
   const problem = nameProblem(address);
@@ -77,7 +41,7 @@ export function resolveRoute(target: HostTarget, environment: ClientEnvironment,
   const path = (value: string): string => expand(value, { home, host: address, user, port });
   const named = [...(target.identityFiles ?? []), ...override.identityFiles, ...many('identityfile')].map(path);
   const defaults = ['id_ed25519', 'id_ecdsa', 'id_rsa'].map((name) => join(home, '.ssh', name));
-  const knownHosts = override.knownHostsFiles.length > 0 ? override.knownHostsFiles : splitPaths(many('userknownhostsfile')).map(path);
+  const knownHosts = splitPaths(many('userknownhostsfile')).map(path);
   const identityAgent = one('identityagent');
   return {
     name: target.host,
@@ -89,6 +53,7 @@ export function resolveRoute(target: HostTarget, environment: ClientEnvironment,
     identitiesOnly: one('identitiesonly')?.toLowerCase() === 'yes',
     agentSocket: agentSocketOf(identityAgent, environment.agentSocket, path),
     knownHostsFiles: knownHosts.length > 0 ? knownHosts : [join(home, '.ssh', 'known_hosts')],
+    hostKeyAlias: one('hostkeyalias') ?? undefined,
     jumps: jumpsOf(one('proxyjump'), environment, depth),
   };
 }
@@ -104,7 +69,7 @@ function jumpsOf(value: string | null, environment: ClientEnvironment, depth: nu
     const match = /^(?:ssh:\/\/)?(?:([^@\s]+)@)?(\[[^\]]+\]|[^:\s]+)(?::(\d+))?$/.exec(hop);
     const host = match?.[2]?.replace(/^\[|\]$/g, '');
     if (host === undefined) throw new Fault('RN-PROV-034', `ProxyJump "${hop}" is not [user@]host[:port]`);
-    const route = resolveRoute({ host, user: match?.[1] ?? null, port: match?.[3] === undefined ? null : Number(match[3]) }, plain, depth + 1);
+    const route = resolveWithoutOpenSsh({ host, user: match?.[1] ?? null, port: match?.[3] === undefined ? null : Number(match[3]) }, plain, depth + 1);
     return [...route.jumps, { ...route, jumps: [] }];
   });
 }
@@ -127,30 +92,68 @@ function splitPaths(values: readonly string[]): readonly string[] {
 
 function expand(value: string, known: { home: string; host: string; user: string; port: number }): string {
   const tokens: Record<string, string> = { '%h': known.host, '%r': known.user, '%p': String(known.port), '%d': known.home, '%n': known.host, '%%': '%' };
-  return value.replace(/^~(?=\/|$)/, known.home).replace(/%[hrpdn%]/g, (token) => tokens[token] ?? token);
+  return expandHome(value, known.home).replace(/%[hrpdn%]/g, (token) => tokens[token] ?? token);
 }
 
-function readWithIncludes(file: string, home: string, depth: number): string | null {
+function readConfig(file: string): string {
   let text: string;
   try {
     text = readFileSync(file, 'utf8');
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return null;
+    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return '';
     throw new Fault('RN-PROV-034', `${file} cannot be read: ${error instanceof Error ? error.message : String(error)}`, { cause: error });
   }
   if (text.length > secretFileBytesMax * 16) throw new Fault('RN-PROV-034', `${file} is larger than the ${secretFileBytesMax * 16} bytes that are read`);
-  return text
-    .split('\n')
-    .map((line) => {
-      const include = /^\s*include\s+(.+?)\s*$/i.exec(line)?.[1];
-      if (include === undefined) return line;
-      if (depth >= includeDepthMax) return '';
-      return include
-        .split(/\s+/)
-        .map((pattern) => pattern.replaceAll('"', '').replace(/^~(?=\/)/, home))
-        .map((pattern) => (isAbsolute(pattern) ? pattern : join(home, '.ssh', pattern)))
-        .flatMap((pattern) => globSync(pattern).map((path) => readWithIncludes(isAbsolute(path) ? path : join(dirname(file), path), home, depth + 1) ?? ''))
-        .join('\n');
-    })
-    .join('\n');
+  if (text.includes('\0')) throw new Fault('RN-PROV-034', `${file} is not UTF-8 text`, { next: 'Save it as UTF-8, then run again.' });
+  return text;
+}
+
+interface Lookup {
+ readonly host: string; readonly home: string; readonly localUser: string; readonly lines: string[] }
+
+/** Append the lines of `file` that apply to the host. A Host or Match block ends with its file. */
+function collectLines(file: string, into: Lookup, depth: number): void {
+  if (depth > includeDepthMax) throw new Fault('RN-PROV-034', `${file} is nested in more than ${includeDepthMax} Include directives`);
+  const { host, home, lines } = into;
+  let applies: boolean | 'unknown' = true;
+  for (const [index, line] of readConfig(file).split(/\r\n?|\n/).entries()) {
+    const { keyword, value } = splitLine(line);
+    if (keyword === 'match' && !supportedMatch.test(value)) applies = 'unknown';
+    else if (keyword === 'match') applies = matches(value, into);
+    else if (keyword === 'host') applies = 'applies' in compute([`Host ${value}`, 'Applies yes'], host);
+    else if (applies === 'unknown' && destinationKeywords.has(keyword)) throw needsOpenSsh(host, `the Match condition above line ${index + 1} of ${file}`);
+    else if (applies === true && keyword === 'include')
+      for (const included of includedFiles(value, home)) collectLines(included, into, depth + 1);
+    else if (applies === true && keyword !== '') lines.push(`${keyword} ${value}`);
+  }
+}
+
+/** The library's own Match does not see the HostName that earlier lines set. */
+function matches(criteria: string, { host, localUser, lines }: Lookup): boolean {
+  const { hostname = host, user = localUser } = compute(lines, host);
+  const subjects: Record<string, string> = { host: String(hostname).replaceAll('%h', host), originalhost: host, user: String(user), localuser: localUser };
+  return [...criteria.toLowerCase().replaceAll('"', '').matchAll(/(\S+)\s+(\S+)/g)].every(([, name = '', patterns = '']) => matchesHosts(patterns, subjects[name]?.toLowerCase() ?? ''));
+}
+
+function includedFiles(patterns: string, home: string): readonly string[] {
+  return (patterns.match(/"[^"]*"|\S+/g) ?? []).flatMap((pattern) => globSync(resolve(home, '.ssh', expandHome(pattern.replaceAll('"', ''), home))).sort());
+}
+
+function splitLine(line: string): { readonly keyword: string; readonly value: string } {
+  const [, keyword = '', value = ''] = /^(\w+)[\s=]+(.*)$/.exec(line.trim()) ?? [];
+  return { keyword: keyword.toLowerCase(), value: value.replace(/\s#[^"]*$/, '').trim() };
+}
+
+function compute(lines: readonly string[], host: string): Readonly<Record<string, string | string[]>> {
+  // The library would run nslookup for CanonicalizeHostname.
+  const text = lines.filter((line) => !/^canonical/i.test(line)).join('\n');
+  try {
+    return SSHConfig.parse(text).compute(host, { ignoreCase: true, matchExec: false });
+  } catch (error) {
+    throw new Fault('RN-PROV-034', `the SSH configuration of ${host} is invalid: ${error instanceof Error ? error.message : String(error)}`, { cause: error });
+  }
+}
+
+function needsOpenSsh(host: string, option: string): Fault {
+  return new Fault('RN-PROV-034', `the SSH configuration of ${host} depends on ${option}, which needs OpenSSH`, { next: localSystem.installOpenSsh });
 }

@@ -1,5 +1,5 @@
 /**
- * The host-key decision in front of every login (protocol.md §2.14, "SSH colonise"): known keys pass, unknown ones are
+ * The host-key decision in front of every login: known keys pass, unknown ones are
  * shown and accepted according to the mode, changed and revoked ones are a hard stop. There is no option that skips
  * this. Accepted keys are appended to the user's known_hosts; nothing is ever removed from it.
  */
@@ -50,41 +50,72 @@ export async function readKnownHosts(files: readonly string[]): Promise<readonly
   return all;
 }
 
-/** Resolves when the key may be trusted; throws the fault that ends the connection otherwise. */
-export async function checkHostKey(policy: HostKeyPolicy, target: { host: string; address: string; port: number }, blob: Uint8Array): Promise<void> {
-  const shown: NewHostKey = { ...target, keyType: keyTypeOf(blob) ?? 'unknown', fingerprint: keyFingerprint(blob) };
-  const name = knownHostsName(target.host, target.port);
-  const names = [...new Set([name, knownHostsName(target.address, target.port)])];
-  const verdict = judgeHostKey(await readKnownHosts(policy.files), names, blob);
-  switch (verdict.kind) {
-    case 'known':
-      policy.onKey?.(shown, 'known');
-      return;
-    case 'changed':
-      throw new Fault(
-        'RN-PROV-002',
-        `the host key of ${target.host} has changed: it shows ${shown.keyType} ${shown.fingerprint}, but ${verdict.entry.file} line ${verdict.entry.line} records ${recorded(verdict.entry)}`,
-        {
-          next: `If you know why, remove line ${verdict.entry.line} of ${verdict.entry.file} (\`ssh-keygen -f ${verdict.entry.file} -R '${name}'\`) and run again; there is no option that skips this check.`,
-        },
-      );
-    case 'revoked':
-      throw new Fault(
-        'RN-PROV-005',
-        `the host key of ${target.host} (${shown.keyType} ${shown.fingerprint}) is revoked by ${verdict.entry.file} line ${verdict.entry.line}`,
-      );
-    case 'unknown':
-      return await acceptNew(policy, shown, name, blob);
-  }
+/** The names of a host that known_hosts may use. */
+interface KeyOwner {
+  /** As the user named it. */
+  readonly host: string;
+  /** HostName of the SSH configuration. */
+  readonly hostName?: string;
+  readonly address: string;
+  readonly port: number;
+  /** HostKeyAlias. */
+  readonly alias?: string | undefined;
 }
 
-async function acceptNew(policy: HostKeyPolicy, shown: NewHostKey, name: string, blob: Uint8Array): Promise<void> {
+type Names = readonly [string, ...string[]];
+
+/** OpenSSH's name first, then the name as typed (release 0.1.0 recorded that one), then the IP address. */
+export function hostKeyNames({ host, hostName = host, address, port, alias }: KeyOwner): Names {
+  return alias === undefined ? [knownHostsName(hostName, port), knownHostsName(host, port), knownHostsName(address, port)] : [alias.toLowerCase()];
+}
+
+/** The first name with a recorded key. It alone decides, or a name that now leads to another known machine would pass. */
+export function recordedName(entries: readonly KnownHost[], names: Names): string {
+  return names.find((name) => keysOf(entries, name).length > 0) ?? names[0];
+}
+
+function keysOf(entries: readonly KnownHost[], name: string): readonly KnownHost[] {
+  return entries.filter((entry) => entry.marker === 'none' && matchesHosts(entry.hosts, name));
+}
+
+/** Resolves when the key may be trusted; throws the fault that ends the connection otherwise. */
+export async function checkHostKey(policy: HostKeyPolicy, target: KeyOwner, blob: Uint8Array): Promise<void> {
+  const { host, address, port } = target;
+  const shown: NewHostKey = { host, address, port, keyType: keyTypeOf(blob) ?? 'unknown', fingerprint: keyFingerprint(blob) };
+  const entries = await readKnownHosts(policy.files);
+  const names = hostKeyNames(target);
+  // Like OpenSSH, accept a key that was recorded without the port.
+  const anywhere = judgeHostKey(entries, [...names, hostKeyNames({ ...target, port: 22 })[0]], blob);
+  if (anywhere.kind === 'revoked')
+    throw new Fault('RN-PROV-005', `the host key of ${host} (${shown.keyType} ${shown.fingerprint}) is revoked by ${anywhere.entry.file} line ${anywhere.entry.line}`);
+  const verdict = judgeHostKey(entries, [recordedName(entries, names)], blob);
+  const other = verdict.kind === 'unknown' ? verdict.others[0] : verdict.entry;
+  if (verdict.kind === 'known' || (other === undefined && anywhere.kind === 'known')) return policy.onKey?.(shown, 'known');
+  if (other !== undefined) {
+    const stale = names.filter((name) => judgeHostKey(entries, [name], blob).kind !== 'known');
+    throw new Fault(
+      'RN-PROV-002',
+      `the host key of ${host} has changed: it shows ${shown.keyType} ${shown.fingerprint}, but ${other.file} line ${other.line} records ${recorded(other)}`,
+      { next: removeKeysAdvice(stale.flatMap((name) => keysOf(entries, name).map(({ file }) => ({ file, name })))) },
+    );
+  }
+  await approveNewKey(policy, shown);
+  const [file] = policy.files;
+  if (file !== undefined) await record(file, knownHostsLine(names[0], blob, false));
+  policy.onKey?.(shown, 'accepted');
+}
+
+/** The commands that remove a host's old keys, in double quotes so that they also work on Windows. */
+export function removeKeysAdvice(stale: readonly { readonly file: string; readonly name: string }[]): string {
+  const commands = new Set(stale.map(({ file, name }) => `\`ssh-keygen -f "${file}" -R "${name}"\``));
+  return `If the host was reinstalled, remove its old key with ${[...commands].join(' and ')} and run again; there is no option that skips this check.`;
+}
+
+/** Throws unless the policy or the user accepts an unknown key. */
+export async function approveNewKey(policy: Omit<HostKeyPolicy, 'files'>, shown: NewHostKey): Promise<void> {
   const about = `the host key of ${shown.host} (${shown.keyType} ${shown.fingerprint})`;
   if (policy.mode === 'strict') throw new Fault('RN-PROV-003', `${about} is in none of the known_hosts files, and host keys are strict`);
   if (policy.mode === 'ask' && !(await policy.confirm(shown))) throw new Fault('RN-PROV-003', `${about} was not confirmed`);
-  const [file] = policy.files;
-  if (file !== undefined) await record(file, knownHostsLine(name, blob, false));
-  policy.onKey?.(shown, 'accepted');
 }
 
 async function record(file: string, line: string): Promise<void> {

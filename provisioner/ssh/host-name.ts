@@ -11,6 +11,8 @@ export interface HostTarget {
   readonly user: string | null;
   readonly port: number | null;
   readonly identityFiles?: readonly string[];
+  /** `Keyword=value`, as for `ssh -o`. */
+  readonly sshOptions?: readonly string[];
 }
 
 /** Why a text cannot be a host name or address; null when it can. */

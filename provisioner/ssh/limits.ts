@@ -23,3 +23,7 @@ export const knownHostsBytesMax = 8_388_608;
 export const secretFileBytesMax = 65_536;
 /** Nested Include directives of ~/.ssh/config. */
 export const includeDepthMax = 4;
+/** A login through OpenSSH, whose proxy or key agent may wait for the user's approval. */
+export const openSshLoginTimeoutMs = 60_000;
+/** Commands at a time on one connection; further ones queue. sshd allows ten sessions by default, including those still closing. */
+export const concurrentCommandsMax = 5;

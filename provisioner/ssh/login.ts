@@ -3,40 +3,54 @@
  * password and keyboard-interactive. Secrets are asked for only when the server would take them, and are kept in memory
  * for this run only.
  */
-import { readFile, stat } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
 import ssh2, { type AnyAuthMethod, type AuthenticationType, type AuthHandlerMiddleware, type KeyboardInteractiveAuthMethod, type NextAuthHandler } from 'ssh2';
 import { Fault } from '#core/errors/fault.ts';
-import type { Route } from './client-config.ts';
-import { passwordAttemptCountMax, secretFileBytesMax } from './limits.ts';
-
-/** Where secrets come from; null means "nobody can say". */
-export interface SecretSource {
-  /** The login password; called again with `attempt` 2, 3 … when the one before was refused. */
-  readonly password: (route: Route, attempt: number) => Promise<string | null>;
-  readonly passphrase: (file: string) => Promise<string | null>;
-}
+import { keyAgent, readIdentity } from './identities.ts';
+import { passwordAttemptCountMax } from './limits.ts';
+import { demandsNewPassword, expiredPassword, loginRefused } from './login-faults.ts';
+import type { Route } from './route.ts';
+import type { OfferedKeys, SecretSource } from './transport.ts';
 
 /** What was tried, for the message when nothing worked. */
 export interface LoginRecord {
   readonly tried: string[];
   readonly remarks: string[];
+  /** The methods that the server last said it accepts. */
+  methods: readonly string[];
 }
 
-/** The handler ssh2 asks for the next attempt. Faults it meets are put into `failed`, since it cannot throw. */
-export function loginHandler(route: Route, secrets: SecretSource, record: LoginRecord, failed: (fault: Fault) => void): AuthHandlerMiddleware {
-  const attempts = loginAttempts(route, secrets, record);
+interface Login {
+  readonly route: Route;
+  readonly secrets: SecretSource;
+  readonly keys: OfferedKeys;
+  readonly record: LoginRecord;
+  /** Ends the connection; ssh2's callbacks cannot throw. */
+  readonly fail: (fault: Fault) => void;
+}
+
+type Attempts = AsyncGenerator<readonly [method: AnyAuthMethod, label: string | null], void>;
+
+/** The handler that ssh2 asks for the next attempt. */
+export function loginHandler(login: Login): AuthHandlerMiddleware {
+  const { record } = login;
+  const attempts = loginAttempts(login);
   return (methodsLeft: AuthenticationType[] | null, _partial: boolean | null, next: NextAuthHandler): void => {
+    record.methods = methodsLeft ?? record.methods;
     attempts
-      .next(methodsLeft ?? [])
+      .next()
       .then((step) => {
-        if (step.done === true) giveUp(next);
-        else next(step.value);
+        if (step.done === true) return giveUp(next);
+        const [method, label] = step.value;
+        if (label !== null && !record.tried.includes(label)) record.tried.push(label);
+        next(method);
       })
-      .catch((error: unknown) => {
-        failed(error instanceof Fault ? error : new Fault('RN-PROV-006', `the login at ${route.name} could not be tried: ${String(error)}`, { cause: error }));
-        giveUp(next);
-      });
+      .catch((error: unknown) => abort(login, error));
   };
+}
+
+function abort({ route, fail }: Login, error: unknown): void {
+  fail(error instanceof Fault ? error : new Fault('RN-PROV-006', `the login at ${route.name} could not be tried: ${String(error)}`, { cause: error }));
 }
 
 /** ssh2 takes `false` for "no more methods"; its type declarations do not know that. */
@@ -44,92 +58,64 @@ function giveUp(next: NextAuthHandler): void {
   (next as unknown as (method: false) => void)(false);
 }
 
-async function* loginAttempts(route: Route, secrets: SecretSource, record: LoginRecord): AsyncGenerator<AnyAuthMethod, void, readonly string[]> {
+async function* loginAttempts(login: Login): Attempts {
+  const { route, secrets, record } = login;
   const username = route.user;
-  let allowed: readonly string[] = yield { type: 'none', username };
-  const files = keyFiles(route, secrets, record);
-  if (allowed.includes('publickey')) {
-    if (route.identitiesNamed) for await (const key of files) allowed = yield* offer({ type: 'publickey', username, ...key.offer }, key.label, record);
-    if (route.agentSocket !== null && !route.identitiesOnly && (await isReachable(route.agentSocket, record)))
-      allowed = yield* offer({ type: 'agent', username, agent: route.agentSocket }, 'the keys of the SSH agent', record);
-    if (!route.identitiesNamed) for await (const key of files) allowed = yield* offer({ type: 'publickey', username, ...key.offer }, key.label, record);
-  }
+  yield [{ type: 'none', username }, null];
+  if (login.keys !== 'none' && record.methods.includes('publickey'))
+    for await (const attempt of keyAttempts(login)) {
+      yield attempt;
+      if (!record.methods.includes('publickey')) break;
+    }
   for (let attempt = 1; attempt <= passwordAttemptCountMax; attempt += 1) {
-    const interactive = !allowed.includes('password') && allowed.includes('keyboard-interactive');
-    if (!interactive && !allowed.includes('password')) return;
-    const password = await secrets.password(route, attempt);
-    if (password === null) return;
-    if (interactive) allowed = yield* offer(keyboard(username, password), 'the password (keyboard-interactive)', record);
-    else allowed = yield* offer({ type: 'password', username, password }, 'the password', record);
+    if (record.methods.includes('password')) {
+      const password = await secrets.password(route, attempt);
+      if (password === null) break;
+      yield [{ type: 'password', username, password }, 'the password'];
+    } else if (record.methods.includes('keyboard-interactive')) yield [keyboard(login, attempt), 'the password (keyboard-interactive)'];
+  }
+  if (record.methods.includes('gssapi-with-mic') && !record.tried.includes('the password')) record.remarks.push('GSSAPI needs OpenSSH');
+}
+
+/** Locked keys come last, because the agent usually holds them already. */
+async function* keyAttempts({ route, secrets, keys, record }: Login): Attempts {
+  const { user: username, identityFiles, agentSocket } = route;
+  const agent = agentSocket === null ? null : await keyAgent(agentSocket, identityFiles, route.identitiesOnly || keys === 'files');
+  const fromAgent = agent === null ? [] : [[{ type: 'agent', username, agent }, 'the keys of the SSH agent'] as const];
+  const locked = new Map<string, Buffer>();
+  if (!route.identitiesNamed) yield* fromAgent;
+  for (const file of identityFiles) {
+    const identity = await readIdentity(file);
+    if (existsSync(`${file}-cert.pub`)) record.remarks.push(`the certificate ${file}-cert.pub needs OpenSSH, which is not installed`);
+    if (identity.kind === 'private') yield [{ type: 'publickey', username, key: identity.key }, `the key ${file}`];
+    else if (identity.kind === 'locked') locked.set(file, identity.text);
+    else if ('why' in identity) record.remarks.push(identity.why);
+    else if (identity.kind === 'missing' && route.identitiesNamed) record.remarks.push(`${file} does not exist`);
+  }
+  if (route.identitiesNamed) yield* fromAgent;
+  for (const [file, text] of locked) {
+    const passphrase = await secrets.passphrase(file);
+    const key = passphrase === null ? null : ssh2.utils.parseKey(text, passphrase);
+    if (key === null) record.remarks.push(`${file} is locked by a passphrase and nobody could be asked`);
+    else if (key instanceof Error) record.remarks.push(`the passphrase for ${file} is wrong`);
+    else yield [{ type: 'publickey', username, key }, `the key ${file}`];
   }
 }
 
-async function* offer(method: AnyAuthMethod, label: string, record: LoginRecord): AsyncGenerator<AnyAuthMethod, readonly string[], readonly string[]> {
-  if (!record.tried.includes(label)) record.tried.push(label);
-  return yield method;
-}
-
-/** Servers that ask PAM questions get the password for the one hidden question; anything else is left unanswered. */
-function keyboard(username: string, password: string): KeyboardInteractiveAuthMethod {
+/** PAM may ask for the password in any language, so every hidden prompt gets it unless it names a second factor. */
+function keyboard(login: Login, attempt: number): KeyboardInteractiveAuthMethod {
+  const { route, secrets, record } = login;
+  const answer = async (prompt: string, visible: boolean): Promise<string> => {
+    if (demandsNewPassword(prompt)) throw expiredPassword(route);
+    const text = await (visible || /code|token|one-time|\bOTP\b/i.test(prompt) ? secrets.challenge(prompt) : secrets.password(route, attempt));
+    if (text === null) throw loginRefused(route, [attempt === 1 ? `no answer was given to "${prompt}"` : 'tried the password', ...record.remarks], []);
+    return text;
+  };
   return {
     type: 'keyboard-interactive',
-    username,
-    prompt: (_name, _instructions, _language, prompts, finish) => finish(prompts.map((prompt) => (prompt.echo === true ? '' : password))),
+    username: route.user,
+    prompt: (_name, _instructions, _language, prompts, finish) => {
+      Promise.all(prompts.map(({ prompt, echo }) => answer(prompt.trim(), echo === true))).then(finish, (error: unknown) => abort(login, error));
+    },
   };
-}
-
-async function* keyFiles(
-  route: Route,
-  secrets: SecretSource,
-  record: LoginRecord,
-): AsyncGenerator<{ offer: { key: Buffer; passphrase?: string }; label: string }> {
-  for (const file of route.identityFiles) {
-    const text = await readKey(file, route.identitiesNamed);
-    if (text === null) continue;
-    const label = `the key ${file}`;
-    if (!(ssh2.utils.parseKey(text) instanceof Error)) {
-      yield { offer: { key: text }, label };
-      continue;
-    }
-    if (!isEncrypted(text)) {
-      if (route.identitiesNamed) throw new Fault('RN-PROV-007', `${file} is not a private key that can be used`);
-      record.remarks.push(`${file} is not a usable private key`);
-      continue;
-    }
-    const passphrase = await secrets.passphrase(file);
-    if (passphrase === null) record.remarks.push(`${file} is locked by a passphrase and nobody could be asked`);
-    else if (ssh2.utils.parseKey(text, passphrase) instanceof Error) record.remarks.push(`the passphrase for ${file} is wrong`);
-    else yield { offer: { key: text, passphrase }, label };
-  }
-}
-
-async function readKey(file: string, named: boolean): Promise<Buffer | null> {
-  try {
-    if ((await stat(file)).size > secretFileBytesMax) throw new Fault('RN-PROV-007', `${file} is larger than any private key`);
-    return await readFile(file);
-  } catch (error) {
-    if (error instanceof Fault) throw error;
-    if (!named && error instanceof Error && 'code' in error && error.code === 'ENOENT') return null;
-    throw new Fault('RN-PROV-007', `the key ${file} cannot be read: ${error instanceof Error ? error.message : String(error)}`, { cause: error });
-  }
-}
-
-/** Old PEM says so in a header; the OpenSSH form names its cipher after the magic and a length. */
-function isEncrypted(text: Buffer): boolean {
-  const pem = text.toString('latin1');
-  if (pem.includes('ENCRYPTED')) return true;
-  const body = /-----BEGIN OPENSSH PRIVATE KEY-----([\s\S]+?)-----END/.exec(pem)?.[1];
-  if (body === undefined) return false;
-  const blob = Buffer.from(body, 'base64');
-  return blob.length > 23 && blob.subarray(19, 19 + blob.readUInt32BE(15)).toString('latin1') !== 'none';
-}
-
-async function isReachable(socket: string, record: LoginRecord): Promise<boolean> {
-  try {
-    return (await stat(socket)).isSocket();
-  } catch {
-    // A socket that is gone is what a forgotten SSH_AUTH_SOCK looks like; the login goes on without it.
-    record.remarks.push(`the SSH agent at ${socket} is not there`);
-    return false;
-  }
 }

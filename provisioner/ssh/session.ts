@@ -1,6 +1,6 @@
 /**
  * "Run a command somewhere": the one interface through which the provisioner touches a machine. Two implementations
- * stand behind it, here (`here.ts`) and over SSH (`over-ssh.ts`), and one wrapper that runs everything as root
+ * stand behind it, here (`here.ts`) and over SSH (`connect.ts`), and one wrapper that runs everything as root
  * (`as-root.ts`). A command is an argv array; nobody above this interface ever writes a shell line from parts.
  */
 import type { Readable } from 'node:stream';
@@ -32,3 +32,11 @@ export interface Session {
   run(command: Command): Promise<CommandResult>;
   close(): Promise<void>;
 }
+
+/** A session that also knows which address it really reached. */
+export interface SshSession extends Session {
+  readonly address: string;
+  /** Our own address as the target sees it; null behind a jump host. */
+  readonly ownAddress: string | null;
+}
+

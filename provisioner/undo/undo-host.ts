@@ -13,9 +13,8 @@ import { agentCommand } from '#provisioner/plan/paths.ts';
 import type { Manifest } from '#provisioner/plan/manifest.ts';
 import { readReply } from '#provisioner/sponsor/agent-replies.ts';
 import { asRoot } from '#provisioner/ssh/as-root.ts';
-import type { SshSession } from '#provisioner/ssh/over-ssh.ts';
 import { quoteWord } from '#provisioner/ssh/quoting.ts';
-import type { Session } from '#provisioner/ssh/session.ts';
+import type { Session, SshSession } from '#provisioner/ssh/session.ts';
 
 export interface UndoOptions {
   readonly dryRun: boolean;

@@ -27,6 +27,8 @@ const accounts = [
   { name: 'plain', id: 5003 },
   { name: 'noisy', id: 5004 },
   { name: 'shut', id: 5005 },
+  { name: 'expired', id: 5006 },
+  { name: 'both', id: 5007 },
 ];
 
 /** Why these tests cannot run on this machine; null when they can. */
@@ -36,8 +38,8 @@ export function sshdProblem(): string | null {
   return null;
 }
 
-/** Start one: `pi` (password raspberry, sudo asks), `admin` (key, sudo does not ask), `plain` (key, no sudo), `noisy` (a shell that greets), `shut` (nologin). `emptied` folders are bare there. */
-export async function startSshd(emptied: readonly string[] = []): Promise<TestSshd> {
+/** Start one: `pi` (password raspberry, sudo asks), `admin` (key, sudo does not ask), `plain` (key, no sudo), `noisy` (a shell that greets), `shut` (nologin), `expired` (must change its password), `both` (key, sudo asks). `emptied` folders are bare there; `settings` override sshd's. */
+export async function startSshd(emptied: readonly string[] = [], settings: readonly string[] = []): Promise<TestSshd> {
   const dir = mkdtempSync(join(tmpdir(), 'sshd-'));
   chmodSync(dir, 0o755);
   for (const name of ['host', 'id']) execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', 'test', '-f', join(dir, name)]);
@@ -49,6 +51,7 @@ export async function startSshd(emptied: readonly string[] = []): Promise<TestSs
   writeFileSync(
     join(dir, 'sshd_config'),
     [
+      ...settings,
       `Port ${port}`,
       'ListenAddress 127.0.0.1',
       `HostKey ${join(dir, 'host')}`,
@@ -115,13 +118,13 @@ function writeAccounts(dir: string): void {
     ['shut', '/usr/sbin/nologin'],
   ]);
   const passwd = accounts.map(({ name, id }) => `${name}:x:${id}:${id}::${join(dir, `home-${name}`)}:${shells.get(name) ?? '/bin/sh'}`);
-  const shadow = accounts.map(({ name }) => `${name}:${name === 'pi' ? hash : '*'}:19000:0:99999:7:::`);
+  const shadow = accounts.map(({ name }) => `${name}:${['pi', 'expired', 'both'].includes(name) ? hash : '*'}:${name === 'expired' ? 0 : 19_000}:0:99999:7:::`);
   writeFileSync(join(dir, 'passwd'), `${without(readFileSync('/etc/passwd', 'utf8'))}\n${passwd.join('\n')}\n`, { mode: 0o644 });
   writeFileSync(join(dir, 'shadow'), `${without(readFileSync('/etc/shadow', 'utf8'))}\n${shadow.join('\n')}\n`, { mode: 0o640 });
   writeFileSync(join(dir, 'group'), `${without(readFileSync('/etc/group', 'utf8'))}\n${accounts.map(({ name, id }) => `${name}:x:${id}:`).join('\n')}\n`, {
     mode: 0o644,
   });
-  writeFileSync(join(dir, 'sudoers'), 'root ALL=(ALL:ALL) ALL\npi ALL=(ALL:ALL) ALL\nadmin ALL=(ALL:ALL) NOPASSWD: ALL\nnoisy ALL=(ALL:ALL) NOPASSWD: ALL\n', {
+  writeFileSync(join(dir, 'sudoers'), 'root ALL=(ALL:ALL) ALL\npi,both ALL=(ALL:ALL) ALL\nadmin ALL=(ALL:ALL) NOPASSWD: ALL\nnoisy ALL=(ALL:ALL) NOPASSWD: ALL\n', {
     mode: 0o440,
   });
   for (const { name, id } of accounts) {

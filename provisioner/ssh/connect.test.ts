@@ -9,9 +9,10 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { findRootAccess } from '#provisioner/inspect/inspect.ts';
 import { asRoot, checkRoot } from './as-root.ts';
 import type { Session } from './session.ts';
-import type { Route } from './client-config.ts';
+import type { Route } from './route.ts';
 import type { NewHostKey } from './host-keys.ts';
-import { openSsh, type SshOptions } from './over-ssh.ts';
+import { openSsh } from './connect.ts';
+import type { SshOptions } from './transport.ts';
 import { sshdProblem, startSshd, type TestSshd } from '#test/kit/sshd.ts';
 
 let sshd: TestSshd;
@@ -50,6 +51,7 @@ function options(change: { password?: (attempt: number) => string | null; passph
   return {
     secrets: {
       password: (_route, attempt) => Promise.resolve(change.password?.(attempt) ?? null),
+      challenge: () => Promise.resolve(null),
       passphrase: () => Promise.resolve(change.passphrase ?? null),
     },
     hostKeys: { mode: 'accept-new', confirm: () => Promise.resolve(false), onKey: (key) => change.onKey?.(key) },
