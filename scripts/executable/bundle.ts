@@ -33,6 +33,8 @@ const settings = {
   minify: true,
   legalComments: 'none',
   logLevel: 'warning',
+  // Only code that runs from source reads import.meta.
+  logOverride: { 'empty-import-meta': 'silent' },
   // Optional native parts of ssh2; its pure JavaScript path is used instead.
   external: ['cpu-features', '*.node'],
   plugins: [trim],
