@@ -48,7 +48,11 @@ export const loginOptions: readonly OptionSpec[] = [
     choices: ['strict', 'ask', 'accept-new'],
   },
   { flags: '--accept-new', text: 'the same as --host-keys accept-new; changed keys are refused always', conflicts: ['hostKeys'] },
-  { flags: '--transport <client>', text: 'SSH client (default auto: the installed ssh when your SSH configuration needs it, else the built-in one)', choices: TRANSPORTS },
+  {
+    flags: '--transport <client>',
+    text: 'SSH client (default auto: the installed ssh when your SSH configuration needs it, else the built-in one)',
+    choices: TRANSPORTS,
+  },
 ];
 
 export const viaOption: OptionSpec = {
@@ -62,8 +66,13 @@ export const agentsOption: OptionSpec = {
   text: 'folder with robonet-linux-x64.gz and robonet-linux-arm64.gz (default: inside this program)',
 };
 
+export const inventoryOptions: readonly OptionSpec[] = [
+  { flags: '--inventory <file>', text: 'take the hosts from a list, a YAML file or an Ansible inventory' },
+  { flags: '--limit <pattern>', text: 'only these hosts or groups of the inventory, such as pis,!attic' },
+];
+
 export const runOptions: readonly OptionSpec[] = [
-  { flags: '--inventory <file>', text: 'take the hosts from a YAML file' },
+  ...inventoryOptions,
   viaOption,
   { flags: '--found <name>', text: 'let the first host found a mesh of this name' },
   { flags: '--no-escrow', text: 'leave the next key of each identity on its device (default: keep it here, `provision escrow list`)' },

@@ -10,7 +10,7 @@ import { colonize, undo } from './colonize.ts';
 import { doctor } from './doctor.ts';
 import { imageVerb } from './image.ts';
 import { listEscrow, pullEscrow, showEscrow } from './escrow.ts';
-import { agentsOption, loginOptions, runOptions, scanOptions, watchOptions } from './options.ts';
+import { agentsOption, inventoryOptions, loginOptions, runOptions, scanOptions, watchOptions } from './options.ts';
 import { scanAndChoose } from './scan.ts';
 import { hostsOf } from './targets.ts';
 import { watchLan } from './watch.ts';
@@ -99,12 +99,7 @@ export const program: ProgramSpec = {
           name: 'pull',
           summary: 'take the next key from a device, which then deletes its copy',
           arguments: [{ form: '[host...]', text: 'as for colonizing' }],
-          options: [
-            { flags: '--inventory <file>', text: 'take the hosts from a YAML file' },
-            { flags: '-y, --yes', text: 'ask nothing' },
-            dryRunOption,
-            ...loginOptions,
-          ],
+          options: [...inventoryOptions, { flags: '-y, --yes', text: 'ask nothing' }, dryRunOption, ...loginOptions],
           examples: [['provision escrow pull attic', 'after a rotation, or for a device that somebody installed by hand']],
           exits: [
             [EXIT.badInput, 'the key is not on the device'],

@@ -27,13 +27,25 @@ describe.skipIf(sshdProblem() !== null)('logging in to a real sshd', { timeout: 
   const keygen = (name: string) => (execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', path(name)]), path(name));
   const publicKey = (file: string) => readFileSync(`${file}.pub`, 'utf8');
   const configure = (lines: string, sshd = near) =>
-    write('config', `Host shed\n${lines}\nHost *\nHostName 127.0.0.1\nPort ${sshd.port}\nUser admin\nUserKnownHostsFile ${path('known_hosts')}\nIdentityFile ${path('absent')}\n`);
+    write(
+      'config',
+      `Host shed\n${lines}\nHost *\nHostName 127.0.0.1\nPort ${sshd.port}\nUser admin\nUserKnownHostsFile ${path('known_hosts')}\nIdentityFile ${path('absent')}\n`,
+    );
   const password = (text = 'raspberry') => ({ passwordFile: write('secret', `${text}\n`) });
-  const failure = (attempt: Promise<unknown>) => attempt.then(() => expect.unreachable('it succeeded'), (error: Fault) => error);
+  const failure = (attempt: Promise<unknown>) =>
+    attempt.then(
+      () => expect.unreachable('it succeeded'),
+      (error: Fault) => error,
+    );
 
   async function login(options: Partial<ReachOptions> = {}, asker: Partial<Asker> = {}) {
     const defaults = { user: null, port: null, identityFiles: [], passwordFile: null, askPassword: false, sudoPasswordFile: null, askSudoPassword: false };
-    const reach = new Reach({ ...defaults, hostKeys: 'accept-new', transport, ...options }, { ...terminalAsker(false, (ask) => ask()), ...asker }, env, (key, status) => shown.push(`${status} ${key.fingerprint}`));
+    const reach = new Reach(
+      { ...defaults, hostKeys: 'accept-new', transport, ...options },
+      { ...terminalAsker(false, (ask) => ask()), ...asker },
+      env,
+      (key, status) => shown.push(`${status} ${key.fingerprint}`),
+    );
     const host = reach.bind(hostOf('shed'));
     const session = await host.connect(new AbortController().signal);
     onTestFinished(() => session.close());
@@ -112,7 +124,10 @@ describe.skipIf(sshdProblem() !== null)('logging in to a real sshd', { timeout: 
 
     it('tells wrong and expired passwords from an account without a shell', async () => {
       configure('');
-      expect(await failure(login({ user: 'pi', ...password('wrong') }))).toMatchObject({ code: 'RN-PROV-006', message: expect.stringContaining('the password') });
+      expect(await failure(login({ user: 'pi', ...password('wrong') }))).toMatchObject({
+        code: 'RN-PROV-006',
+        message: expect.stringContaining('the password'),
+      });
       expect((await failure(login({ user: 'expired', ...password() }))).next).toContain('Set a new password');
       expect((await failure(login({ user: 'shut', identityFiles: [near.key] }))).message).toMatch(/does not run commands.*not available/);
       configure('', far);
@@ -133,7 +148,9 @@ describe.skipIf(sshdProblem() !== null)('logging in to a real sshd', { timeout: 
       expect(results.map(({ exitCode }) => exitCode)).toEqual(Array(16).fill(0));
       expect((await failure(session.run({ argv: ['sleep', '10'], timeoutMs: 300 }))).code).toBe('RN-PROV-009');
       expect((await session.run({ argv: ['echo', 'alive'] })).stdout).toBe('alive\n');
-      expect((await failure(session.run({ argv: ['sh', '-c', 'p=$PPID; grep -q sshd /proc/$p/comm || p=$(cut -d" " -f4 /proc/$p/stat); kill -9 $p'] }))).code).toBe('RN-PROV-008');
+      expect(
+        (await failure(session.run({ argv: ['sh', '-c', 'p=$PPID; grep -q sshd /proc/$p/comm || p=$(cut -d" " -f4 /proc/$p/stat); kill -9 $p'] }))).code,
+      ).toBe('RN-PROV-008');
     });
   });
 
@@ -199,7 +216,10 @@ describe.skipIf(sshdProblem() !== null)('logging in to a real sshd', { timeout: 
     configure('User pi');
     const route = await new RouteResolver(env, 'openssh').resolve(hostOf('shed'));
     const ask = vi.fn<() => Promise<string>>().mockResolvedValue('raspberry');
-    const session = await openSsh({ ...route, openSsh: { ...route.openSsh!, multiplex: false } }, { secrets: { password: ask, passphrase: ask, challenge: ask }, hostKeys: { mode: 'accept-new', confirm: () => Promise.resolve(false) } });
+    const session = await openSsh(
+      { ...route, openSsh: { ...route.openSsh!, multiplex: false } },
+      { secrets: { password: ask, passphrase: ask, challenge: ask }, hostKeys: { mode: 'accept-new', confirm: () => Promise.resolve(false) } },
+    );
     onTestFinished(() => session.close());
     expect((await session.run({ argv: ['cat'], stdin: 'input' })).stdout).toBe('input');
     expect(ask).toHaveBeenCalledOnce();

@@ -92,7 +92,11 @@ export class Reach {
       connect: async (signal) =>
         openSsh(await this.route(host), {
           signal,
-          secrets: { password, challenge: (prompt) => this.#asker.secret(printable(`${host.label}: ${prompt}`)), passphrase: (file) => this.#once(`passphrase ${file}`, () => this.#asker.secret(`passphrase for ${file}`)) },
+          secrets: {
+            password,
+            challenge: (prompt) => this.#asker.secret(printable(`${host.label}: ${prompt}`)),
+            passphrase: (file) => this.#once(`passphrase ${file}`, () => this.#asker.secret(`passphrase for ${file}`)),
+          },
           hostKeys: {
             mode: this.#options.hostKeys,
             onKey: this.#showKey,

@@ -88,7 +88,10 @@ export function checkSudoPolicy(text: string, where: string): void {
       next: `On the host, run \`sudo visudo\` and add \`Defaults:${user} !requiretty\` as the last line, or log in as root; then run again.`,
     });
   if (/^sudo: .*password (is )?expired/im.test(text))
-    throw new Fault('RN-PROV-010', `sudo on ${where} refuses because the password has expired`, { next: 'Set a new password with `passwd` on the host, then run again.' });
+    throw new Fault('RN-PROV-010', `sudo on ${where} refuses because the password has expired`, {
+      next: 'Set a new password with `passwd` on the host, then run again.',
+    });
   const broken = /^sudo: .*(must be owned by uid 0|effective uid is not 0|no new privileges|no valid sudoers|is world writable).*/m.exec(text)?.[0];
-  if (broken !== undefined) throw new Fault('RN-PROV-010', `sudo on ${where} does not work: ${broken}`, { next: 'Log in as root (--user root), or repair sudo on the host.' });
+  if (broken !== undefined)
+    throw new Fault('RN-PROV-010', `sudo on ${where} does not work: ${broken}`, { next: 'Log in as root (--user root), or repair sudo on the host.' });
 }

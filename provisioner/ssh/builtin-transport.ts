@@ -139,7 +139,8 @@ class SshConnection {
         });
         stream.on('close', () => {
           const end = ended;
-          if (end === null) stop(this.#lost === null ? new Fault('RN-PROV-008', `${what} on ${this.#route.name} ended without saying how`) : this.#lostFault(what));
+          if (end === null)
+            stop(this.#lost === null ? new Fault('RN-PROV-008', `${what} on ${this.#route.name} ended without saying how`) : this.#lostFault(what));
           else if (!answer.begun) stop(commandNotStarted(this.#route, what, `${answer.noise} ${stderr.text()}`.trim(), end.code ?? end.signal));
           else settle(() => resolve({ exitCode: end.code, signal: end.signal, stdout: stdout.text(), stderr: stderr.text() }));
         });
@@ -236,4 +237,3 @@ function loginFault(route: Route, error: unknown, keySeen: boolean, record: Logi
   if (!keySeen) return new Fault('RN-PROV-033', `${route.name} (port ${route.port}) did not complete the SSH key exchange: ${text}`, { cause: error });
   return new Fault('RN-PROV-008', `the connection to ${route.name} was lost during the login: ${text}`, { cause: error });
 }
-

@@ -13,7 +13,10 @@ afterAll(() => rmSync(home, { recursive: true }));
 
 function route(host: string, config: string, override = {}) {
   writeFileSync(join(home, '.ssh', 'config'), config);
-  return resolveWithoutOpenSsh({ host, user: null, port: null }, { home, user: 'me', agentSocket: '/run/agent', override: { user: null, port: null, identityFiles: [], ...override } });
+  return resolveWithoutOpenSsh(
+    { host, user: null, port: null },
+    { home, user: 'me', agentSocket: '/run/agent', override: { user: null, port: null, identityFiles: [], ...override } },
+  );
 }
 
 describe('the ssh client configuration', () => {
@@ -62,10 +65,13 @@ describe('the ssh client configuration', () => {
     expect(route('lab', 'Include more/*\n').address).toBe('10.0.0.9');
   });
 
-  it.each(['ProxyCommand nc %h %p', 'CanonicalizeHostname yes', 'BindInterface eth1', 'BindAddress 10.0.0.2', 'AddressFamily inet6'])('refuses %s by name, only where it applies', (line) => {
-    expect(() => route('a', `Host a\n ${line}\n`)).toThrow(line.split(' ')[0]);
-    expect(route('b', `Host a\n ${line}\n`).address).toBe('b');
-  });
+  it.each(['ProxyCommand nc %h %p', 'CanonicalizeHostname yes', 'BindInterface eth1', 'BindAddress 10.0.0.2', 'AddressFamily inet6'])(
+    'refuses %s by name, only where it applies',
+    (line) => {
+      expect(() => route('a', `Host a\n ${line}\n`)).toThrow(line.split(' ')[0]);
+      expect(route('b', `Host a\n ${line}\n`).address).toBe('b');
+    },
+  );
 
   it('refuses a destination that depends on Match exec, and a UTF-16 file', () => {
     expect(() => route('a', 'Match exec true\n HostName b\n')).toThrow(/Match condition above line 2/);

@@ -10,8 +10,18 @@ import { includeDepthMax, jumpCountMax, secretFileBytesMax } from './limits.ts';
 import { expandHome, type ClientEnvironment, type Route } from './route.ts';
 
 /** Options that need OpenSSH, each with the value that turns it off. */
-const unsupported = { ProxyCommand: 'none', CanonicalizeHostname: 'no', AddressFamily: 'any', BindAddress: '', BindInterface: '', RevokedHostKeys: 'none', KnownHostsCommand: 'none' };
-const destinationKeywords = new Set(['HostName', 'Port', 'ProxyJump', 'HostKeyAlias', 'Include', ...Object.keys(unsupported)].map((name) => name.toLowerCase()));
+const unsupported = {
+  ProxyCommand: 'none',
+  CanonicalizeHostname: 'no',
+  AddressFamily: 'any',
+  BindAddress: '',
+  BindInterface: '',
+  RevokedHostKeys: 'none',
+  KnownHostsCommand: 'none',
+};
+const destinationKeywords = new Set(
+  ['HostName', 'Port', 'ProxyJump', 'HostKeyAlias', 'Include', ...Object.keys(unsupported)].map((name) => name.toLowerCase()),
+);
 const supportedMatch = /^(all|((host|originalhost|user|localuser)\s+\S+(\s+|$))+)$/i;
 
 /** Where and how to connect to a target. */
@@ -109,21 +119,26 @@ function readConfig(file: string): string {
 }
 
 interface Lookup {
- readonly host: string; readonly home: string; readonly localUser: string; readonly lines: string[] }
+  readonly host: string;
+  readonly home: string;
+  readonly localUser: string;
+  readonly lines: string[];
+}
 
 /** Append the lines of `file` that apply to the host. A Host or Match block ends with its file. */
 function collectLines(file: string, into: Lookup, depth: number): void {
   if (depth > includeDepthMax) throw new Fault('RN-PROV-034', `${file} is nested in more than ${includeDepthMax} Include directives`);
   const { host, home, lines } = into;
   let applies: boolean | 'unknown' = true;
-  for (const [index, line] of readConfig(file).split(/\r\n?|\n/).entries()) {
+  for (const [index, line] of readConfig(file)
+    .split(/\r\n?|\n/)
+    .entries()) {
     const { keyword, value } = splitLine(line);
     if (keyword === 'match' && !supportedMatch.test(value)) applies = 'unknown';
     else if (keyword === 'match') applies = matches(value, into);
     else if (keyword === 'host') applies = 'applies' in compute([`Host ${value}`, 'Applies yes'], host);
     else if (applies === 'unknown' && destinationKeywords.has(keyword)) throw needsOpenSsh(host, `the Match condition above line ${index + 1} of ${file}`);
-    else if (applies === true && keyword === 'include')
-      for (const included of includedFiles(value, home)) collectLines(included, into, depth + 1);
+    else if (applies === true && keyword === 'include') for (const included of includedFiles(value, home)) collectLines(included, into, depth + 1);
     else if (applies === true && keyword !== '') lines.push(`${keyword} ${value}`);
   }
 }
@@ -132,7 +147,12 @@ function collectLines(file: string, into: Lookup, depth: number): void {
 function matches(criteria: string, { host, localUser, lines }: Lookup): boolean {
   const { hostname = host, user = localUser } = compute(lines, host);
   const subjects: Record<string, string> = { host: String(hostname).replaceAll('%h', host), originalhost: host, user: String(user), localuser: localUser };
-  return [...criteria.toLowerCase().replaceAll('"', '').matchAll(/(\S+)\s+(\S+)/g)].every(([, name = '', patterns = '']) => matchesHosts(patterns, subjects[name]?.toLowerCase() ?? ''));
+  return [
+    ...criteria
+      .toLowerCase()
+      .replaceAll('"', '')
+      .matchAll(/(\S+)\s+(\S+)/g),
+  ].every(([, name = '', patterns = '']) => matchesHosts(patterns, subjects[name]?.toLowerCase() ?? ''));
 }
 
 function includedFiles(patterns: string, home: string): readonly string[] {

@@ -53,4 +53,3 @@ function dialProblem(error: Error): string {
       return `cannot be reached: ${error.message}`;
   }
 }
-

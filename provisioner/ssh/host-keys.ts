@@ -87,7 +87,10 @@ export async function checkHostKey(policy: HostKeyPolicy, target: KeyOwner, blob
   // Like OpenSSH, accept a key that was recorded without the port.
   const anywhere = judgeHostKey(entries, [...names, hostKeyNames({ ...target, port: 22 })[0]], blob);
   if (anywhere.kind === 'revoked')
-    throw new Fault('RN-PROV-005', `the host key of ${host} (${shown.keyType} ${shown.fingerprint}) is revoked by ${anywhere.entry.file} line ${anywhere.entry.line}`);
+    throw new Fault(
+      'RN-PROV-005',
+      `the host key of ${host} (${shown.keyType} ${shown.fingerprint}) is revoked by ${anywhere.entry.file} line ${anywhere.entry.line}`,
+    );
   const verdict = judgeHostKey(entries, [recordedName(entries, names)], blob);
   const other = verdict.kind === 'unknown' ? verdict.others[0] : verdict.entry;
   if (verdict.kind === 'known' || (other === undefined && anywhere.kind === 'known')) return policy.onKey?.(shown, 'known');

@@ -47,14 +47,19 @@ export function loginFaultIn(log: string, route: Route, end: { readonly code: nu
     return new Fault('RN-PROV-001', `${route.name} cannot be reached through its proxy: ${said}`, {
       next: `Check its ProxyJump or ProxyCommand with \`ssh -v ${route.name}\`, then run again.`,
     });
-  return new Fault('RN-PROV-001', `${route.name} cannot be reached: ${said}${said.includes('Connection refused') ? ' (no SSH server listens there, or a firewall rejects the port)' : ''}`);
+  return new Fault(
+    'RN-PROV-001',
+    `${route.name} cannot be reached: ${said}${said.includes('Connection refused') ? ' (no SSH server listens there, or a firewall rejects the port)' : ''}`,
+  );
 }
 
 /** OpenSSH skips a private key that others can read; this names it when the login then fails. */
 export function withKeyPermissions(fault: Fault, log: string): Fault {
   const file = /Permissions \S* ?for '(.+)' are too open/.exec(log)?.[1];
   if (file === undefined || fault.code !== 'RN-PROV-006') return fault;
-  return new Fault(fault.code, `${fault.message}; ssh ignored ${file} because other users can read it`, { next: `Run \`chmod 600 "${file}"\`, then run again.` });
+  return new Fault(fault.code, `${fault.message}; ssh ignored ${file} because other users can read it`, {
+    next: `Run \`chmod 600 "${file}"\`, then run again.`,
+  });
 }
 
 function hostKeyFault(log: string, route: Route): Fault | null {
@@ -68,5 +73,8 @@ function hostKeyFault(log: string, route: Route): Fault | null {
       next: removeKeysAdvice([{ file, name }]),
     });
   if (!log.includes('Host key verification failed')) return null;
-  return new Fault('RN-PROV-003', `the host key of ${key === null ? `a jump host of ${route.name}` : `${route.name} (${shown})`} is not trusted: ${messagesIn(log)}`);
+  return new Fault(
+    'RN-PROV-003',
+    `the host key of ${key === null ? `a jump host of ${route.name}` : `${route.name} (${shown})`} is not trusted: ${messagesIn(log)}`,
+  );
 }

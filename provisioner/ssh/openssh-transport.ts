@@ -48,7 +48,9 @@ async function forcedOptions(route: Route, { settings }: OpenSshCall, options: S
   return [
     `StrictHostKeyChecking=${options.hostKeys.mode === 'strict' ? 'yes' : options.hostKeys.mode}`,
     ...(recorded === names[0] ? [] : [`HostKeyAlias=${recorded}`]),
-    ...'NoHostAuthenticationForLocalhost UpdateHostKeys BatchMode ForwardAgent ForwardX11 PermitLocalCommand ControlPersist'.split(' ').map((name) => `${name}=no`),
+    ...'NoHostAuthenticationForLocalhost UpdateHostKeys BatchMode ForwardAgent ForwardX11 PermitLocalCommand ControlPersist'
+      .split(' ')
+      .map((name) => `${name}=no`),
     'FingerprintHash=sha256',
     'ClearAllForwardings=yes',
     'RemoteCommand=none',
@@ -86,7 +88,9 @@ class Connection {
     const prompts = new OpenSshPrompts(route, options);
     const { promise, resolve, reject } = Promise.withResolvers<string>();
     const watch = new Stopwatch(openSshLoginTimeoutMs, () => {
-      reject(new Fault('RN-PROV-033', `${route.name} did not finish the login within ${openSshLoginTimeoutMs / 1000} s. ${messagesIn(this.#log.text())}`.trim()));
+      reject(
+        new Fault('RN-PROV-033', `${route.name} did not finish the login within ${openSshLoginTimeoutMs / 1000} s. ${messagesIn(this.#log.text())}`.trim()),
+      );
     });
     const onAbort = (): void => reject(new Fault('RN-PROV-031', `the connection to ${route.name} was interrupted`));
     try {

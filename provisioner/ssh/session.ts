@@ -39,4 +39,3 @@ export interface SshSession extends Session {
   /** Our own address as the target sees it; null behind a jump host. */
   readonly ownAddress: string | null;
 }
-

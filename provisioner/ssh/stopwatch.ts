@@ -26,9 +26,9 @@ export class Stopwatch {
   }
 
   end(): void {
- this.#ended = true;
- this.#stop();
-}
+    this.#ended = true;
+    this.#stop();
+  }
 
   #stop(): void {
     if (this.#timer === null) return;

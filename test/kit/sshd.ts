@@ -124,9 +124,13 @@ function writeAccounts(dir: string): void {
   writeFileSync(join(dir, 'group'), `${without(readFileSync('/etc/group', 'utf8'))}\n${accounts.map(({ name, id }) => `${name}:x:${id}:`).join('\n')}\n`, {
     mode: 0o644,
   });
-  writeFileSync(join(dir, 'sudoers'), 'root ALL=(ALL:ALL) ALL\npi,both ALL=(ALL:ALL) ALL\nadmin ALL=(ALL:ALL) NOPASSWD: ALL\nnoisy ALL=(ALL:ALL) NOPASSWD: ALL\n', {
-    mode: 0o440,
-  });
+  writeFileSync(
+    join(dir, 'sudoers'),
+    'root ALL=(ALL:ALL) ALL\npi,both ALL=(ALL:ALL) ALL\nadmin ALL=(ALL:ALL) NOPASSWD: ALL\nnoisy ALL=(ALL:ALL) NOPASSWD: ALL\n',
+    {
+      mode: 0o440,
+    },
+  );
   for (const { name, id } of accounts) {
     mkdirSync(join(dir, `home-${name}`), { mode: 0o755 });
     chownSync(join(dir, `home-${name}`), id, id);
