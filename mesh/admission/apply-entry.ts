@@ -10,6 +10,7 @@ import { verifyEstablishment } from '#mesh/hcth/establishment.ts';
 import { type Aid, aidText, fingerprintOf } from '#mesh/hcth/identity-text.ts';
 import type { Rotation } from '#mesh/hcth/establishment-events.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
+import { grantedMember, loweredAdmission, verifiedMember } from './admission-kind.ts';
 import { type BarChange, type ChangeKind, decodeChange, type LedgerChange, type SettleChange, type SettledMachines, type TokenChange } from './entries.ts';
 import { type Mesh, verifyGenesis } from './genesis.ts';
 import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
@@ -47,7 +48,7 @@ export interface CommittedEntry {
 /** What an entry did. */
 export type EntryEffect =
   | { readonly kind: 'invited' | 'token-revoked'; readonly token: TokenState }
-  | { readonly kind: 'admitted' | 'promoted' | 'suspended' | 'confirmed' | 'renamed'; readonly member: Member }
+  | { readonly kind: 'admitted' | 'promoted' | 'suspended' | 'confirmed' | 'renamed' | 'verified' | 'granted'; readonly member: Member }
   /** The member's older keys are worth nothing any more. */
   | { readonly kind: 'rotated'; readonly member: Member; readonly rotation: Rotation; readonly events: readonly SignedObject[] }
   | { readonly kind: 'removed'; readonly member: Member; readonly removed: RemovedIdentity }
@@ -89,12 +90,15 @@ export function foundRegistry(mesh: Mesh): Registry {
       admittedAt: mesh.genesis.foundedAt,
       admittedIndex: 1,
       suspended: null,
+      admission: null,
+      grants: [],
     });
   }
   const voterLogs = new Map(mesh.founders.map((founder) => [aidText(founder.aid), founder]));
   return {
     mesh,
     admission: mesh.genesis.admission,
+    strict: false,
     members,
     voterLogs,
     tokens: new TokenTable(),
@@ -181,6 +185,12 @@ function applyChange(crypto: CryptoPort, registry: Registry, change: LedgerChang
     }
     case 'confirm':
       return onMember(registry, change.aid, 'confirmed', (member) => (member.suspended === null ? 'it is not suspended' : { ...member, suspended: null }));
+    case 'verify':
+      return onMember(registry, change.aid, 'verified', (member) => verifiedMember(registry, member, change.by));
+    case 'grant':
+      return onMember(registry, change.member, 'granted', (member) => grantedMember(member, change));
+    case 'rights-policy':
+      return { registry: { ...registry, strict: change.policy === 'strict' }, effect: { kind: 'setting' } };
     case 'rename':
       return onMember(registry, change.aid, 'renamed', (member) => {
         const name = uniqueNodeName(change.name, member.aid, (key) => isNameTaken(registry, key, member.aid));
@@ -214,7 +224,20 @@ function applyToken(registry: Registry, change: TokenChange, at: Millis): Applie
   const open = openTokenCount(registry, at);
   if (open >= LIMITS.tokensOpenMax) return `${open} invitations are open; ${LIMITS.tokensOpenMax} are allowed`;
   const { tokenId, expiresAt, uses, role, label, hardware, by } = change;
-  const token: TokenState = { tokenId, expiresAt, uses, role, label, hardware, by, text, madeAt: at, revokedAt: null, usedBy: [] };
+  const token: TokenState = {
+    tokenId,
+    expiresAt,
+    uses,
+    role,
+    label,
+    hardware,
+    by,
+    text,
+    madeAt: at,
+    revokedAt: null,
+    usedBy: [],
+    unattended: change.unattended === true,
+  };
   const tokens = registry.tokens.trimmed(LIMITS.tokensKeptMax - 1, (old) => tokenStanding(old, at) !== 'open').with(token);
   return { registry: { ...registry, tokens }, effect: { kind: 'invited', token } };
 }
@@ -269,6 +292,8 @@ function applyAdmission(registry: Registry, record: MembershipRecord, bytes: Uin
     admittedAt: entry.at,
     admittedIndex: entry.index,
     suspended: null,
+    admission: loweredAdmission(registry, record),
+    grants: [],
   };
   return { registry: withMember(admitting, member), effect: { kind: 'admitted', member } };
 }
@@ -377,7 +402,7 @@ function applySettlement(registry: Registry, { aid, machines }: SettleChange, en
 function onMember(
   registry: Registry,
   aid: Aid,
-  kind: 'promoted' | 'suspended' | 'confirmed' | 'renamed',
+  kind: 'promoted' | 'suspended' | 'confirmed' | 'renamed' | 'verified' | 'granted',
   change: (member: Member) => Member | string,
 ): Applied | string {
   const member = memberOf(registry, aid);

@@ -7,6 +7,7 @@ import { encodeFields, Fields, readFields } from '#mesh/hcth/fields.ts';
 import type { Aid } from '#mesh/hcth/identity-text.ts';
 import { HCTH_LIMITS } from '#mesh/hcth/limits.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
+import { type Grant, GRANTS, RIGHTS_POLICIES, type RightsPolicy } from '#mesh/trust/rights.ts';
 import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 import { ADMISSION_MODES, type AdmissionMode, type Role, ROLES } from './roles.ts';
 import { TOKEN_ID_BYTES } from './token.ts';
@@ -24,6 +25,15 @@ export interface TokenChange {
   readonly hardware: string | null;
   /** The member at which it was asked for. */
   readonly by: Aid;
+  /** Its users get no rights from admission. Needs mesh version 2. */
+  readonly unattended?: true;
+}
+
+/** Replaces the list of sensitive data that a member may receive whatever its trust. */
+export interface GrantChange {
+  readonly kind: 'grant';
+  readonly member: Aid;
+  readonly grants: readonly Grant[];
 }
 
 /** Why an identity is barred: it convicted itself (the evidence is a proof), or the owner says so. */
@@ -87,6 +97,9 @@ export type LedgerChange =
   | BarChange
   | { readonly kind: 'unbar'; readonly aid: Aid; readonly by: Aid; readonly certificate: Uint8Array | null }
   | SettleChange
+  | { readonly kind: 'verify'; readonly aid: Aid; readonly by: Aid }
+  | GrantChange
+  | { readonly kind: 'rights-policy'; readonly policy: RightsPolicy }
   | { readonly kind: 'rename'; readonly aid: Aid; readonly name: string }
   | { readonly kind: 'setting'; readonly admission: AdmissionMode };
 
@@ -137,12 +150,18 @@ function encodeBody(change: LedgerChange): Uint8Array {
         c: change.role,
         l: change.label ?? undefined,
         hw: change.hardware ?? undefined,
+        k: change.unattended === true ? 'unattended' : undefined,
         b: change.by,
       });
     case 'token-revoke':
       return encodeFields({ t: change.tokenId, b: change.by });
     case 'suspend':
       return encodeFields({ a: change.aid, o: change.other, t: change.tokenId });
+    case 'grant':
+      return encodeFields({ a: change.member, g: [...change.grants] });
+    case 'rights-policy':
+      return encodeFields({ rp: change.policy });
+    case 'verify':
     case 'confirm':
       return encodeFields({ a: change.aid, b: change.by });
     case 'remove':
@@ -206,12 +225,22 @@ function readChange(kind: string, fields: Fields): LedgerChange | undefined {
         role: fields.oneOf('c', ROLES),
         label: fields.optional('l', (present) => present.text('l', LIMITS.labelCharactersMax)) ?? null,
         hardware: fields.optional('hw', (present) => present.text('hw', LIMITS.tokenTextCharactersMax)) ?? null,
+        ...(fields.optional('k', (present) => present.oneOf('k', ['unattended'])) === undefined ? {} : { unattended: true }),
         by: fields.bytes('b', 32),
       };
     case 'token-revoke':
       return { kind, tokenId: fields.bytes('t', TOKEN_ID_BYTES), by: fields.bytes('b', 32) };
     case 'suspend':
       return { kind, aid: fields.bytes('a', 32), other: fields.bytes('o', 32), tokenId: fields.bytes('t', TOKEN_ID_BYTES) };
+    case 'grant': {
+      const named = fields.list('g', GRANTS.length);
+      const grants = GRANTS.filter((grant) => named.includes(grant));
+      fields.require(grants.length === named.length, 'a grant is unknown or repeated');
+      return { kind, member: fields.bytes('a', 32), grants };
+    }
+    case 'rights-policy':
+      return { kind, policy: fields.oneOf('rp', RIGHTS_POLICIES) };
+    case 'verify':
     case 'confirm':
       return { kind, aid: fields.bytes('a', 32), by: fields.bytes('b', 32) };
     case 'remove':

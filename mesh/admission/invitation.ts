@@ -22,6 +22,7 @@ export interface InvitationOrder {
   readonly expiresInMs: Millis;
   readonly label: string | null;
   readonly hardware: string | null;
+  readonly unattended?: boolean;
   /** `host:port` of members, best first. */
   readonly peers: readonly string[];
 }
@@ -62,7 +63,7 @@ export function makeInvitation(crypto: CryptoPort, registry: Registry, order: In
   const label = order.label === null ? null : order.label.slice(0, LIMITS.labelCharactersMax);
   return {
     kind: 'invited',
-    change: { kind: 'token', tokenId, expiresAt, uses, role, label, hardware, by },
+    change: { kind: 'token', tokenId, expiresAt, uses, role, label, hardware, by, ...(order.unattended === true ? { unattended: true } : {}) },
     token,
     text: encodeToken(token),
     psk: tokenPsk(crypto, token),

@@ -190,7 +190,7 @@ function reuseAlarm(token: TokenState, second: Aid, { registry, levelOf }: Circu
   const [first] = token.usedBy;
   if (first === undefined || token.uses !== 1) return null;
   const member = memberOf(registry, first);
-  const suspends = member !== undefined && !member.voter && member.suspended === null && levelOf(first) < 2;
+  const suspends = member !== undefined && !member.voter && member.suspended === null && member.admission !== 'verified' && levelOf(first) < 2;
   const what = suspends
     ? `${member.name} (${fingerprintOf(first)}) is suspended until a person confirms it`
     : `${member?.name ?? 'the first'} (${fingerprintOf(first)}) ${(member?.suspended ?? null) === null ? 'stays as it is' : 'is suspended already'}`;

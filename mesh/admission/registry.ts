@@ -7,6 +7,7 @@ import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { Established } from '#mesh/hcth/establishment.ts';
 import { type Aid, aidText, type AidText, fingerprintOf, parseAid, parseFingerprint } from '#mesh/hcth/identity-text.ts';
+import type { AdmissionKind, Grant } from '#mesh/trust/rights.ts';
 import type { Mesh } from './genesis.ts';
 import type { BarCause, BarredBindingKind } from './entries.ts';
 import type { AdmissionWay, VoterKeys } from './membership-record.ts';
@@ -45,6 +46,9 @@ export interface Member {
   readonly admittedAt: Millis;
   readonly admittedIndex: number;
   readonly suspended: Suspension | null;
+  /** Null while it follows from `way`; read it with `admissionOf`. */
+  readonly admission: AdmissionKind | null;
+  readonly grants: readonly Grant[];
 }
 
 /** One invitation and what became of it. */
@@ -61,6 +65,8 @@ export interface TokenState {
   readonly madeAt: Millis;
   readonly revokedAt: Millis | null;
   readonly usedBy: readonly Aid[];
+  /** Its users get no rights from admission. */
+  readonly unattended: boolean;
 }
 
 /** An identity that will never be a member again. */
@@ -102,6 +108,8 @@ export interface Bar {
 export interface Registry {
   readonly mesh: Mesh;
   readonly admission: AdmissionMode;
+  /** All rights follow the trust level; admission gives none. */
+  readonly strict: boolean;
   /** In the order of admission. */
   readonly members: ReadonlyMap<AidText, Member>;
   /** Establishment logs of the founders and of whoever was to vote since, whose keys decide, as far as the ledger has sealed them. */

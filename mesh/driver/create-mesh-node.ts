@@ -51,6 +51,7 @@ import type {
 import { TRUST_PROFILES } from '#mesh/trust/profiles.ts';
 import { createTcpTransport } from '#mesh/transport/tcp.ts';
 import { bytesVerb, type Verb } from '#mesh/wire/verb.ts';
+import type { Access, Grant, RightsPolicy } from '#mesh/trust/rights.ts';
 import { Alarm } from './alarm.ts';
 import { BorderKeeper } from './border-keeper.ts';
 import type { BorderPort } from './border-port.ts';
@@ -147,11 +148,11 @@ class RunningNode implements MeshNode {
       'site.seat': seats.onSeat,
       'site.sign': seats.onSign,
       'site.stand': seats.onStand,
-      'site.view?': desk.onView,
       'site.card': desk.onCard,
       'site.ask': desk.onAsk,
     };
-    for (const [verb, handler] of Object.entries(verbs)) this.handle(verb, handler);
+    for (const [verb, handler] of Object.entries(verbs)) this.handle(verb, handler, 'site');
+    this.handle('site.view?', desk.onView, 'read');
   }
 
   #borderPort(): BorderPort {
@@ -355,6 +356,7 @@ class RunningNode implements MeshNode {
         ownBoots: ownBoots(state.statements, this.#crypto),
         handshakesPerSecond: this.#handshakesPerSecond,
         clockRate: this.#clock.rate,
+        accessOf: this.#served.accessOf,
         ...(rates === undefined ? {} : { rates }),
         ...(levelFloor === undefined ? {} : { levelFloor }),
         ...(snapshots === undefined ? {} : { snapshots }),
@@ -691,6 +693,18 @@ class RunningNode implements MeshNode {
     return this.#command({ kind: 'finalize-upgrade', dryRun });
   }
 
+  async verify(who: string): Promise<NamedIdentity> {
+    return this.#command({ kind: 'verify', who });
+  }
+
+  async grant(who: string, grants: readonly Grant[]): Promise<Ordered<null>> {
+    return this.#command({ kind: 'grant', who, grants });
+  }
+
+  async setRightsPolicy(policy: RightsPolicy): Promise<Ordered<null>> {
+    return this.#command({ kind: 'set-rights-policy', policy });
+  }
+
   async setAdmission(admission: AdmissionMode): Promise<Ordered<null>> {
     return this.#command({ kind: 'set-admission', admission });
   }
@@ -778,12 +792,20 @@ class RunningNode implements MeshNode {
     else pending.reject(new Fault('RN-MESH-022', `the answer to ${pending.verb?.name ?? 'a call'} is not understood here; are both of one version?`));
   }
 
-  serve<Question, Answer>(verb: Verb<Question, Answer>, handler: (question: Question, from: string) => Promise<Answer> | Answer): void {
-    this.#served.serve(verb, handler);
+  serve<Question, Answer>(
+    verb: Verb<Question, Answer>,
+    handler: (question: Question, from: string) => Promise<Answer> | Answer,
+    access: Access = 'work',
+  ): void {
+    this.#served.serve(verb, handler, access);
   }
 
-  handle(verb: string, handler: (body: Uint8Array, from: string) => Promise<Uint8Array> | Uint8Array): void {
-    this.serve(bytesVerb(verb), handler);
+  accessRefusal(aid: string, access: Access): string | null {
+    return this.#swarm === null ? 'the node is not running' : this.#swarm.accessRefusal(aid, access);
+  }
+
+  handle(verb: string, handler: (body: Uint8Array, from: string) => Promise<Uint8Array> | Uint8Array, access?: Access): void {
+    this.serve(bytesVerb(verb), handler, access);
   }
 
   /** Calls that came together are answered together: at once where that is all there is, else with what their promises bring. */

@@ -30,6 +30,7 @@ import type { HealReport } from '#mesh/swarm/heal-report.ts';
 import type { FollowPlan, RepairPlan } from '#mesh/swarm/repair-views.ts';
 import type { TrustAccount } from '#mesh/swarm/trust-explanation.ts';
 import type { Verb } from '#mesh/wire/verb.ts';
+import type { Access, Grant, RightsPolicy } from '#mesh/trust/rights.ts';
 
 import type { Federation } from './federation.ts';
 import type { NextKeyWhere } from './identity-keeper.ts';
@@ -90,6 +91,8 @@ export interface MeshNode {
   /** `fingerprint` must be complete (16 characters, separators optional). */
   approve(fingerprint: string, replaces?: string): Promise<AdmissionRequest>;
   deny(fingerprint: string, reason: string): Promise<AdmissionRequest>;
+  /** Record that the owner vouches for a member. Only a verified member or a voter may ask. */
+  verify(aidOrName: string): Promise<NamedIdentity>;
 
   /** Other meshes. */
   readonly federation: Federation;
@@ -136,6 +139,9 @@ export interface MeshNode {
   pushAgent(targets: readonly string[], release: PushedRelease): Promise<Ordered<null>>;
   /** Members carry out a command, one after the other; the words are its own. */
   act(operation: OperationName, words: readonly string[], targets: readonly string[], reason: string): Promise<Ordered<null>>;
+  /** Replace the list of sensitive data that a member may receive whatever its trust. */
+  grant(aidOrName: string, grants: readonly Grant[]): Promise<Ordered<null>>;
+  setRightsPolicy(policy: RightsPolicy): Promise<Ordered<null>>;
   /** Who may join. */
   setAdmission(admission: AdmissionMode): Promise<Ordered<null>>;
   /** How many must approve a command, or all of a class; null for as many as the mesh asks for by itself. */
@@ -166,12 +172,14 @@ export interface MeshNode {
    * the answer are views into the received record: copy what is kept for long.
    */
   ask<Question, Answer>(aidOrName: string, verb: Verb<Question, Answer>, question: Question, timeoutMs: Millis): Promise<Answer>;
-  /** Answer what members ask with this verb. An answer returned at once is written at once, a promised one when it comes. */
-  serve<Question, Answer>(verb: Verb<Question, Answer>, handler: (question: Question, from: string) => Promise<Answer> | Answer): void;
+  /** Answer members that have `access` (default `work`). An answer returned at once is written at once, a promised one when it comes. */
+  serve<Question, Answer>(verb: Verb<Question, Answer>, handler: (question: Question, from: string) => Promise<Answer> | Answer, access?: Access): void;
+  /** Why a member lacks this access here, with the command that resolves it; null where it has it. */
+  accessRefusal(aid: string, access: Access): string | null;
   /** {@link ask} with bytes that only the two ends understand. */
   request(aidOrName: string, verb: string, body: Uint8Array, timeoutMs: Millis): Promise<Uint8Array>;
   /** {@link serve} with such bytes. */
-  handle(verb: string, handler: (body: Uint8Array, from: string) => Promise<Uint8Array> | Uint8Array): void;
+  handle(verb: string, handler: (body: Uint8Array, from: string) => Promise<Uint8Array> | Uint8Array, access?: Access): void;
 }
 
 /** A peer and why it is trusted as it is. */

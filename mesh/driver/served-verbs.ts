@@ -4,6 +4,7 @@ import { RmpReader } from '#core/msgpack/reader.ts';
 import type { Shape } from '#core/msgpack/shape.ts';
 import type { IncomingCall } from '#mesh/swarm/step.ts';
 import type { Verb } from '#mesh/wire/verb.ts';
+import type { Access } from '#mesh/trust/rights.ts';
 
 /** The way back to who asked. */
 export interface AnswerPort {
@@ -13,6 +14,7 @@ export interface AnswerPort {
 
 interface Served {
   readonly verb: Verb<unknown, unknown>;
+  readonly access: Access;
   handler(question: unknown, from: string): unknown;
 }
 
@@ -24,9 +26,12 @@ export class ServedVerbs {
     this.#port = port;
   }
 
-  serve<Question, Answer>(verb: Verb<Question, Answer>, handler: (question: Question, from: string) => Promise<Answer> | Answer): void {
-    this.#served.set(verb.name, { verb, handler });
+  serve<Question, Answer>(verb: Verb<Question, Answer>, handler: (question: Question, from: string) => Promise<Answer> | Answer, access: Access): void {
+    this.#served.set(verb.name, { verb, handler, access });
   }
+
+  /** Any member may learn that a verb is unknown. */
+  readonly accessOf = (name: string): Access => this.#served.get(name)?.access ?? 'member';
 
   /** Whether the answer is there already; else it comes with a promise. */
   onCall({ call, verb: name, from, record, start, end }: IncomingCall): boolean {

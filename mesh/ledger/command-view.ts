@@ -125,6 +125,10 @@ function detailOf(ledger: Ledger, order: Order): string | null {
       return change.successor === null ? null : `replaced by ${knownAs(ledger, change.successor)}`;
     case 'setting':
       return `admission: ${change.admission}`;
+    case 'rights-policy':
+      return `rights: ${change.policy}`;
+    case 'grant':
+      return `${knownAs(ledger, change.member)} may receive, whatever its trust: ${change.grants.join(', ') || 'nothing'}`;
     case 'token':
       return `${change.uses} use${change.uses === 1 ? '' : 's'}${change.label === null ? '' : `, ${change.label}`}`;
     case 'settle':

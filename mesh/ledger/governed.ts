@@ -8,16 +8,16 @@ import type { OperationName } from '#mesh/approvals/catalogue.ts';
 import type { Order } from '#mesh/approvals/request.ts';
 import type { Aid } from '#mesh/hcth/identity-text.ts';
 
-const KINDS: Readonly<Partial<Record<OperationName, ChangeKind>>> = {
-  'member-leave': 'remove',
-  'member-remove': 'remove',
-  'member-close': 'close',
-  'member-bar': 'bar',
-  'member-convict': 'bar',
-  'member-unbar': 'unbar',
-  'member-settle': 'settle',
-  'token-voter': 'token',
-  'policy-set': 'setting',
+const KINDS: Readonly<Partial<Record<OperationName, readonly ChangeKind[]>>> = {
+  'member-leave': ['remove'],
+  'member-remove': ['remove'],
+  'member-close': ['close'],
+  'member-bar': ['bar'],
+  'member-convict': ['bar'],
+  'member-unbar': ['unbar'],
+  'member-settle': ['settle'],
+  'token-voter': ['token'],
+  'policy-set': ['setting', 'rights-policy', 'grant'],
 };
 
 /** The command that a decision is; null for what a leader decides by itself. */
@@ -36,6 +36,8 @@ export function governedAs(change: LedgerChange): OperationName | null {
     case 'token':
       return change.role === 'voter' ? 'token-voter' : null;
     case 'setting':
+    case 'rights-policy':
+    case 'grant':
       return 'policy-set';
     default:
       return null;
@@ -49,8 +51,7 @@ export function orderOf(change: LedgerChange, operation: OperationName): Order {
 
 /** What a certified order decides; undefined where it is no decision of this kind, or speaks of somebody else than its targets. */
 export function changeOf({ operation, args, targets }: Order): LedgerChange | undefined {
-  const kind = KINDS[operation];
-  const change = kind === undefined ? undefined : decodeChange(kind, args);
+  const [change] = KINDS[operation]?.flatMap((kind) => decodeChange(kind, args) ?? []) ?? [];
   if (change === undefined || governedAs(change) !== operation) return undefined;
   const named = targetsOf(change);
   return named.length === targets.length && named.every((aid, at) => bytesEqual(aid, targets[at] ?? new Uint8Array(0))) ? change : undefined;

@@ -4,6 +4,7 @@ import type { AdmissionMode } from '#mesh/admission/roles.ts';
 import { LOG_QUORUM, OPERATIONS, type OperationName, type Risk } from '#mesh/approvals/catalogue.ts';
 import { neededFor } from '#mesh/approvals/state.ts';
 import { quorumOf } from '#mesh/consensus/config/configuration.ts';
+import type { RightsPolicy } from '#mesh/trust/rights.ts';
 import { electorateOf, type Ledger } from './ledger.ts';
 
 /** One command that takes approval. */
@@ -20,6 +21,7 @@ export interface CommandPolicy {
 
 export interface PolicyView {
   readonly admission: AdmissionMode;
+  readonly rights: RightsPolicy;
   readonly voters: number;
   /** Voters that must agree before anything at all is decided. */
   readonly decisions: number;
@@ -40,5 +42,5 @@ export function policyView(ledger: Ledger): PolicyView {
     return { name, risk, what, needed, set: approvals.quorums.has(name) || approvals.quorums.has(risk), person };
   });
   const decisions = quorumOf({ voters: votersOf(registry).map(({ text }) => text), learners: [], quorum: approvals.quorums.get(LOG_QUORUM) ?? null });
-  return { admission: registry.admission, voters, decisions, commands };
+  return { admission: registry.admission, rights: registry.strict ? 'strict' : 'admission', voters, decisions, commands };
 }

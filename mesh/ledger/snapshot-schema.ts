@@ -18,6 +18,7 @@ import type { Seats, SeatsEvent } from '#mesh/federation/seats.ts';
 import type { Asked, Errand, Mark, Site, Sites } from '#mesh/federation/sites.ts';
 import type { Established } from '#mesh/hcth/establishment.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
+import { ADMISSION_KINDS, GRANTS } from '#mesh/trust/rights.ts';
 import type { Ledger } from './ledger.ts';
 import type { Voices } from './voices.ts';
 
@@ -59,6 +60,8 @@ const member = record<Member>({
   admittedAt: ['admittedAt', number],
   admittedIndex: ['admittedIndex', number],
   suspended: ['suspended', nullable(record({ other: ['other', bytes], tokenId: ['tokenId', bytes], since: ['since', number] }))],
+  admission: added(2, 'admission', nullable(oneOf(...ADMISSION_KINDS)), null),
+  grants: added(2, 'grants', listOf(oneOf(...GRANTS)), []),
 });
 
 const established = record<Established>({
@@ -87,6 +90,7 @@ const token = record<TokenState>({
   madeAt: ['madeAt', number],
   revokedAt: ['revokedAt', nullable(number)],
   usedBy: ['usedBy', listOf(bytes)],
+  unattended: added(2, 'unattended', flag, false),
 });
 
 const tokens = converted(
@@ -126,6 +130,7 @@ function registry(mesh: Mesh): Codec<Registry> {
   return record<Registry>({
     mesh: ['mesh', { write: () => null, read: () => mesh }],
     admission: ['admission', oneOf(...ADMISSION_MODES)],
+    strict: added(2, 'strict', flag, false),
     members: ['members', mapOf(text, member)],
     voterLogs: ['voterLogs', mapOf(text, established)],
     tokens: ['tokens', tokens],

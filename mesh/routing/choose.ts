@@ -101,7 +101,14 @@ export function chooseSet(
 
 function inOrder(candidates: Candidate[], seed: string): readonly Candidate[] {
   const places = new Map(candidates.map((candidate) => [candidate, placeOf(seed, candidate.node.aid)]));
-  return candidates.sort((a, b) => b.score - a.score || (places.get(a) ?? 0) - (places.get(b) ?? 0) || (a.node.aid < b.node.aid ? -1 : 1));
+  return candidates.sort(
+    (a, b) => b.score - a.score || trustPercent(b) - trustPercent(a) || (places.get(a) ?? 0) - (places.get(b) ?? 0) || (a.node.aid < b.node.aid ? -1 : 1),
+  );
+}
+
+/** Whole percent, so that nodes of about the same age still share the work. */
+function trustPercent({ node }: Candidate): number {
+  return Math.floor(node.trust * 100);
 }
 
 function fits(node: NodeFacts, needs: readonly Term[]): boolean {
@@ -116,7 +123,8 @@ function fits(node: NodeFacts, needs: readonly Term[]): boolean {
 /** Everything that keeps a node from doing it. */
 export function missesOf(node: NodeFacts, needs: readonly Term[]): readonly string[] {
   const misses = needs.flatMap((need) => need.miss(node) ?? []);
-  if (!node.trusted && !needs.some(isAboutTrust)) misses.push(`trust ${(Math.floor(node.trust * 100) / 100).toFixed(2)} is not enough for work yet`);
+  if (!node.trusted && !needs.some(isAboutTrust))
+    misses.push(`trust ${(Math.floor(node.trust * 100) / 100).toFixed(2)} is not enough for work yet${node.remedy == null ? '' : `: ${node.remedy}`}`);
   for (const { kind, critical } of node.troubles) if (critical) misses.push(kind);
   return node.online ? misses : ['offline', ...misses];
 }
@@ -173,6 +181,7 @@ function decidingOf(first: Candidate | undefined, second: Candidate | undefined)
   if (second === undefined) return 'no other node has all that is needed';
   const reasons = MERITS.map((merit) => ({ merit, ahead: first.merits[merit] - second.merits[merit] }));
   const most = reasons.reduce((a, b) => (b.ahead > a.ahead ? b : a));
+  if (most.ahead <= 0 && trustPercent(first) > trustPercent(second)) return WORDS.trust;
   return most.ahead > 0 ? WORDS[most.merit] : `equal to ${second.node.name} in everything; the same request always chooses the same one`;
 }
 

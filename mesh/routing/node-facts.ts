@@ -16,8 +16,10 @@ export interface NodeFacts {
   readonly skills: readonly string[];
   /** 0 … 1. */
   readonly trust: number;
-  /** Its trust level lets it receive work. */
+  /** Its admission or trust level lets it receive work. */
   readonly trusted: boolean;
+  /** Why it may not, with the command that resolves it. */
+  readonly remedy?: string | null;
   readonly troubles: readonly { readonly kind: string; readonly critical: boolean }[];
   /** Share of its processors in use, percent; null where nobody has asked it. */
   readonly busyPercent: number | null;

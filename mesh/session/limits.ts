@@ -77,5 +77,8 @@ export const LEVEL_RATES: readonly LevelRate[] = LEVEL_PERMISSIONS.map((level) =
   bytesPerSecond: level.bytesPerSecondMax,
 }));
 
+/** For verified and invited members: more than any link carries, as numbers that ACCEPT can state to every release. */
+export const FULL_SPEED: LevelRate = { framesPerSecond: 1e9, bytesPerSecond: 1e12 };
+
 /** How many seconds' worth a bucket holds. */
 export const RATE_BURST_SECONDS = 15;

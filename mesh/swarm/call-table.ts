@@ -89,7 +89,8 @@ export class CallTable {
 
   /** Register an incoming call; `undefined` when this peer has too many open. */
   serve(serving: Serving): number | undefined {
-    if (this.#serving.size >= LIMITS.servingMax || serving.caller.served >= LIMITS.servingPerPeerMax) return undefined;
+    // A caller never holds more slots than are still free, so a few busy members cannot lock the others out.
+    if (serving.caller.served >= Math.min(LIMITS.servingPerPeerMax, LIMITS.servingMax - this.#serving.size)) return undefined;
     serving.caller.served += 1;
     return this.#serving.add(serving);
   }

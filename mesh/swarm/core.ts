@@ -22,20 +22,23 @@ import { DialPlan } from '#mesh/membership/dial-plan.ts';
 import { ConnectionGate } from '#mesh/session/connection-gate.ts';
 import { HandshakeMemory } from '#mesh/session/handshake-memory.ts';
 import type { LocalIdentity, SessionHost, Turned } from '#mesh/session/host.ts';
-import { LEVEL_RATES, type LevelRate, SESSION_LIMITS } from '#mesh/session/limits.ts';
+import { FULL_SPEED, LEVEL_RATES, type LevelRate, SESSION_LIMITS } from '#mesh/session/limits.ts';
 import { slotOf } from '#mesh/session/link.ts';
 import type { Session } from '#mesh/session/session.ts';
 import { PeerTrust } from '#mesh/trust/peer-trust.ts';
 import { TRUST_PROFILES } from '#mesh/trust/profiles.ts';
 import { scoreNumber } from '#mesh/trust/score.ts';
 import { SlotMeter } from '#mesh/trust/slot-meter.ts';
-import { payloadBytesMaxAt } from '#mesh/wire/limits.ts';
+import { PAYLOAD_BYTES_MAX_MEMBER, payloadBytesMaxAt } from '#mesh/wire/limits.ts';
 import type { RefusalCode } from '#mesh/wire/refusal.ts';
 import { MESH_VERSION } from '#mesh/wire/mesh-version.ts';
+import { admissionOf } from '#mesh/admission/admission-kind.ts';
+import { type Access, hasAccess, remedyFor, type Rights, type RightsBasis, rightsFrom } from '#mesh/trust/rights.ts';
 import { CallTable } from './call-table.ts';
 import { EffectCollector } from './effects.ts';
 import type { Context } from './context.ts';
 import type { Joiner } from './joiner.ts';
+import { SWARM_LIMITS } from './limits.ts';
 import type { MeshState } from './mesh-state.ts';
 import { Peer } from './peer.ts';
 import type { CachedAddress, ConnectionId, SelfFacts, StoredEvidence } from './step.ts';
@@ -77,6 +80,8 @@ export interface SwarmOptions {
   readonly rates?: readonly LevelRate[];
   /** Rights of every member are at least those of this level: for laboratories and benchmarks. */
   readonly levelFloor?: TrustLevel;
+  /** Who may call a method that this node serves; `work` where absent. */
+  readonly accessOf?: (method: string) => Access;
   readonly handshakesPerSecond: number;
   /** How much faster than the world this node's clock runs: for laboratories; 1 where absent. */
   readonly clockRate?: number;
@@ -232,31 +237,73 @@ export class SwarmCore {
     // Voters are not throttled by those they admit, nor who gets the log sent: else nobody could receive the ledger (§2.13, young meshes).
     const floor = Math.max(
       this.options.levelFloor ?? 0,
-      (member.voter || this.mesh?.log.isServer(peer.text) === true) && peer.trust.standing === 'clear' ? 2 : 0,
+      (member.voter || this.mesh?.log.isServer(peer.text) === true) && peer.trust.suspension === null ? 2 : 0,
     );
     const ceiling = roleLevelMax(effectiveRole(member));
     return levelOf(Math.min(ceiling, Math.max(floor, peer.trust.level)));
+  }
+
+  /** What decides a member's rights here. `peer` is null for this node, which cannot know how far others trust it. */
+  rightsBasis(peer: Peer | null): RightsBasis {
+    const member = this.mesh?.member((peer ?? this.self).text);
+    const evidence = peer === null ? (this.contested === null ? null : 'identity-conflict') : peer.trust.suspension;
+    return {
+      admission: member === undefined ? 'unattended' : admissionOf(member),
+      grants: member?.grants ?? [],
+      policy: this.mesh?.registry.strict === true ? 'strict' : 'admission',
+      suspended: member?.suspended == null ? evidence : 'token-reused',
+      level: peer === null ? (member?.voter === true ? 2 : 0) : this.levelOf(peer),
+      earnedLevel: peer?.trust.level ?? 0,
+      levelMax: member === undefined ? 0 : roleLevelMax(effectiveRole(member)),
+    };
+  }
+
+  rightsOf(peer: Peer): Rights {
+    return rightsFrom(this.rightsBasis(peer));
+  }
+
+  isSuspended(peer: Peer): boolean {
+    return this.rightsBasis(peer).suspended !== null;
+  }
+
+  /** Why a peer lacks this access here, with the command that resolves it; null where it has it. */
+  accessRefusal(peer: Peer, access: Access): string | null {
+    const member = this.mesh?.member(peer.text);
+    if (member === undefined) return `${this.nameOf(peer.text)} is not a member of this mesh`;
+    const basis = this.rightsBasis(peer);
+    if (hasAccess(rightsFrom(basis), access, member.voter)) return null;
+    return `${member.name} may not ${access === 'read' ? 'query' : 'start work on'} other members: ${remedyFor(basis, member)}`;
+  }
+
+  /** The largest frame that a peer may send. */
+  payloadBytesMaxOf(peer: Peer): number {
+    return this.rightsOf(peer).fullSpeed ? PAYLOAD_BYTES_MAX_MEMBER : payloadBytesMaxAt(this.levelOf(peer));
   }
 
   applyLevel(peer: Peer): void {
     const { session } = peer;
     if (session === null) return;
     // The size that it was told holds as long as the link does: it cannot know that it has fallen in our eyes.
-    const told = this.contexts.get(session.id)?.payloadBytesMaxTold ?? 0;
-    session.setLevel(this.rateOf(peer), Math.max(told, payloadBytesMaxAt(this.levelOf(peer))), this.now.mono);
+    const context = this.contexts.get(session.id);
+    const told = context?.payloadBytesMaxTold ?? 0;
+    // Only a handshake tells the peer that it may send larger frames.
+    if (context !== undefined && told < PAYLOAD_BYTES_MAX_MEMBER && this.rightsOf(peer).fullSpeed) context.renewWanted = true;
+    session.setLevel(this.rateOf(peer), Math.max(told, this.payloadBytesMaxOf(peer)), this.now.mono);
   }
 
   /** What a peer may send. A quorum may need a server that is trusted no more until the owner has settled it, which takes a quorum. */
   rateOf(peer: Peer): LevelRate {
+    if (this.rightsOf(peer).fullSpeed || (this.mesh?.log.isServer(peer.text) === true && !this.isSuspended(peer))) return FULL_SPEED;
     const level = this.levelOf(peer);
     const isNeeded = this.mesh?.log.isServer(peer.text) === true && peer.trust.standing !== 'convicted';
     return this.rates[isNeeded ? Math.max(level, 2) : level] ?? LOBBY_RATE;
   }
 
   levelChanged(peer: Peer): void {
+    this.flushPeersAt = Math.min(this.flushPeersAt, this.now.mono + SWARM_LIMITS.flushMs);
     this.applyLevel(peer);
     const context = peer.session === null ? undefined : this.contexts.get(peer.session.id);
-    if (context !== undefined && payloadBytesMaxAt(this.levelOf(peer)) !== context.payloadBytesMaxTold) context.renewWanted = true;
+    if (context !== undefined && this.payloadBytesMaxOf(peer) !== context.payloadBytesMaxTold) context.renewWanted = true;
     this.event('TRUST_LEVEL', 'info', `${this.nameOf(peer.text)} is at level T${peer.trust.level} now`, peer.text, null, {
       level: peer.trust.level,
       score: scoreNumber(peer.trust.score),

@@ -11,7 +11,7 @@ import type { ProposalKey } from '#mesh/consensus/log.ts';
 import type { Command } from './step.ts';
 
 /** Commands that are carried out where decisions are made. */
-const GOVERNED = ['invite', 'revoke-invitation', 'approve', 'deny', 'submit', 'finalize-upgrade'] as const;
+const GOVERNED = ['invite', 'revoke-invitation', 'approve', 'deny', 'verify', 'submit', 'finalize-upgrade'] as const;
 
 /** Such a command. */
 export type GovernedCommand = Extract<Command, { readonly kind: (typeof GOVERNED)[number] }>;
@@ -84,6 +84,10 @@ function read(fields: RmpMap): GovernedCommand | undefined {
     }
     case 'finalize-upgrade':
       return { kind, dryRun: fields.get('dryRun') !== false };
+    case 'verify': {
+      const who = text('who');
+      return who === undefined ? undefined : { kind, who };
+    }
     case 'submit': {
       const entry = binField(fields, 'entry')?.slice();
       return entry === undefined ? undefined : { kind, entry };
@@ -100,7 +104,7 @@ function readInvite(options: RmpMap | undefined): GovernedCommand | undefined {
   const expiresInMs = intField(options, 'expiresInMs', LIMITS.invitationMsMin, LIMITS.invitationMsMax);
   const label = options.get('label') === null ? null : strField(options, 'label', TEXT_BYTES_MAX);
   if (role === undefined || uses === undefined || expiresInMs === undefined || label === undefined) return undefined;
-  return { kind: 'invite', options: { role, uses, expiresInMs, label } };
+  return { kind: 'invite', options: { role, uses, expiresInMs, label, ...(options.get('unattended') === true ? { unattended: true } : {}) } };
 }
 
 function inputOf(value: unknown): RmpInput {

@@ -170,6 +170,9 @@ export class MeshState {
       admittedAt: at,
       admittedIndex: 0,
       suspended: null,
+      // Only the log can say that it is verified. The voter that admitted this node has no record here yet.
+      admission: way.kind === 'open' && bytes !== null ? null : 'invited',
+      grants: [],
     });
   }
 

@@ -14,6 +14,7 @@ import type { SiteOrder } from '#mesh/federation/site-order.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import type { Address } from '#mesh/membership/address-policy.ts';
 import type { Verb } from '#mesh/wire/verb.ts';
+import type { Grant, RightsPolicy } from '#mesh/trust/rights.ts';
 import type { AdmissionMode, Capabilities, Condition, EventRecord, FoundOptions, InviteOptions, JoinOptions } from './views.ts';
 
 /** Number of a connection, unique within one run. */
@@ -37,6 +38,9 @@ export type Command =
   | { readonly kind: 'revoke-invitation'; readonly tokenId: string }
   | { readonly kind: 'approve'; readonly fingerprint: string; /** The member whose place the machine takes; it is closed. */ readonly replaces?: string }
   | { readonly kind: 'deny'; readonly fingerprint: string; readonly reason: string }
+  | { readonly kind: 'verify'; readonly who: string }
+  | { readonly kind: 'grant'; readonly who: string; readonly grants: readonly Grant[] }
+  | { readonly kind: 'set-rights-policy'; readonly policy: RightsPolicy }
   | { readonly kind: 'forget'; readonly who: string }
   | { readonly kind: 'close'; readonly who: string; readonly replacedBy: string | null }
   | { readonly kind: 'identity-document'; readonly who: string | null }

@@ -20,8 +20,8 @@ function refusalOf(node: WorldNode, id: number): string {
   return found?.kind === 'refused' ? found.refusal.code : `no refusal but ${JSON.stringify(found)}`;
 }
 
-function found(world: World, admission: 'approve' | 'closed' | 'token' | 'open' = 'approve'): WorldNode {
-  const founder = world.add('founder');
+function found(world: World, admission: 'approve' | 'closed' | 'token' | 'open' = 'approve', options: WorldNodeOptions = {}): WorldNode {
+  const founder = world.add('founder', options);
   reply(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission, trustProfile: 'lab' } }));
   return founder;
 }
@@ -42,10 +42,10 @@ function request(world: World, device: WorldNode, expect: string | null = null):
   return world.command(device, { kind: 'join', options: { mode: 'request', mesh: null, expect, peers: [] } });
 }
 
-function linked(world: World, options: WorldNodeOptions = {}): { founder: WorldNode; device: WorldNode; invitation: Invitation } {
+function linked(world: World): { founder: WorldNode; device: WorldNode; invitation: Invitation } {
   const founder = found(world);
   const invitation = invite(world, founder);
-  const device = world.add('device', options);
+  const device = world.add('device');
   joinByToken(world, device, invitation.token);
   world.hint(device, founder, tagOf(founder));
   world.runUntil(() => device.swarm!.status().state === 'member' && liveness(founder, device) === 'up', 5_000);
@@ -555,7 +555,7 @@ describe('leaving and forgetting', () => {
     const asked = world.command(device, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } });
     world.run(1_000);
     expect(device.replies.get(asked)).toMatchObject({
-      refusal: { code: 'RN-MESH-030', text: expect.stringContaining('from trust level T2 on, it is at T0') as string },
+      refusal: { code: 'RN-MESH-030', text: expect.stringContaining('robonet node verify device') as string },
     });
     world.kill(founder);
     world.run(15_000);
@@ -684,14 +684,18 @@ describe('calls', () => {
 
   it('once the frame rate of the peer runs short, all calls of one turn travel in one frame', () => {
     const world = new World(crypto);
-    const { founder, device } = linked(world, { rates: LEVEL_RATES.map(() => ({ framesPerSecond: 20, bytesPerSecond: 1e9 })) });
+    const founder = found(world, 'open', { rates: LEVEL_RATES.map(() => ({ framesPerSecond: 20, bytesPerSecond: 1e9 })) });
+    const device = world.add('device');
+    request(world, device);
+    world.hint(device, founder, tagOf(founder));
+    world.run(3_000);
     const framesOf = (turns: number): number => {
-      const before = trustOf(device, founder).received.sequence;
+      const before = trustOf(founder, device).received.sequence;
       for (let turn = 0; turn < turns; turn += 1) {
-        for (let call = 0; call < 40; call += 1) world.request(founder, device.text, 'echo', new Uint8Array(1));
+        for (let call = 0; call < 40; call += 1) world.request(device, founder.text, 'echo', new Uint8Array(1));
         world.run(1);
       }
-      return trustOf(device, founder).received.sequence - before;
+      return trustOf(founder, device).received.sequence - before;
     };
     // A burst of 300 frames: two per turn until half of it is gone.
     expect(framesOf(50)).toBe(100);

@@ -14,6 +14,7 @@ import type { CommandView } from '#mesh/ledger/command-view.ts';
 import { type PolicyView, policyView } from '#mesh/ledger/policy-view.ts';
 import type { LocalIdentity } from '#mesh/session/host.ts';
 import type { Verb } from '#mesh/wire/verb.ts';
+import type { Access } from '#mesh/trust/rights.ts';
 import { SwarmCore, type SwarmOptions } from './core.ts';
 import type { SplitAccount } from './split-account.ts';
 import type { SwarmEffects, SwarmInput } from './step.ts';
@@ -122,6 +123,13 @@ export class Swarm {
   /** Everything `robonet status` needs. */
   status(): StatusView {
     return this.#core.rooms.views.status();
+  }
+
+  /** Why a member lacks this access here; null where it has it, as this node always does. */
+  accessRefusal(aid: string, access: Access): string | null {
+    if (aid === this.#core.self.text) return null;
+    const peer = this.#core.peers.get(aid);
+    return peer === undefined ? `${aid} is not a member of this mesh` : this.#core.accessRefusal(peer, access);
   }
 
   /** Where the link with a member leads, as seen here: no word of its own; null where there is none. */

@@ -7,6 +7,7 @@ import type { TimingProfile } from '#mesh/consensus/config/timing.ts';
 import type { BreakClass } from '#mesh/hcth/breaks.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { TrustAction } from '#mesh/trust/permissions.ts';
+import type { AdmissionKind, Grant, Rights, SuspensionCause } from '#mesh/trust/rights.ts';
 import type { RepairAdvice } from './repair-views.ts';
 
 /** How the mesh sees a member, as far as this node has heard; `stopped` and `left` are the member's own words. */
@@ -120,6 +121,8 @@ export interface NodeView {
   /** `host:port` last used. */
   readonly address: string | null;
   readonly trust: TrustView | null;
+  /** Null for a node that is not a member. */
+  readonly access: AccessView | null;
   readonly incarnation: number | null;
   /** How often its key has been rotated, as far as known here. */
   readonly rotation: number | null;
@@ -128,6 +131,18 @@ export interface NodeView {
   readonly joinedAt: Millis | null;
   /** Its identity lives on two machines; null for nearly everybody. */
   readonly contest: ContestView | null;
+}
+
+/** What a member may do, as this node sees it. A node's view of itself leaves out the trust it has earned with others. */
+export interface AccessView {
+  readonly admission: AdmissionKind;
+  readonly rights: Rights;
+  readonly grants: readonly Grant[];
+  readonly suspended: SuspensionCause | null;
+  /** Its trust is low only because its history with this node is short. */
+  readonly isNew: boolean;
+  /** Why it is suspended or may not start work, with the command that resolves it; otherwise null. */
+  readonly remedy: string | null;
 }
 
 /** This node's own judgement of one peer (protocol.md §2.12, §2.13, §2.16). */
@@ -144,7 +159,7 @@ export interface TrustView {
   readonly sent: { readonly incarnation: number; readonly sequence: number };
   readonly received: { readonly incarnation: number; readonly sequence: number };
   readonly lastCheckpointAt: Millis | null;
-  /** What it may do here now, by its level and its role (protocol.md §2.13): `voter` among it where it may become one. */
+  /** What it may do here now, by its admission, level and role: `voter` among it where it may become one. */
   readonly may: readonly TrustAction[];
 }
 
@@ -295,6 +310,8 @@ export interface InviteOptions {
   readonly expiresInMs: Millis;
   /** Shown in lists; e.g. the host it was made for. */
   readonly label: string | null;
+  /** For hosts that nobody named: its users get no rights from admission. */
+  readonly unattended?: boolean | undefined;
 }
 
 export interface Invitation {

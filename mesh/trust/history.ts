@@ -4,8 +4,9 @@
  * anybody holding the history computes the same number. Time here is the observer's own running time; while the observer
  * is off, nothing passes.
  */
+import type { BreakClass } from '#mesh/hcth/breaks.ts';
 import type { TrustEvent } from './event.ts';
-import { applyEvent, NEW_STATE, type TrustState } from './fold.ts';
+import { applyEvent, NEW_STATE, presentDebtMicros, type TrustState } from './fold.ts';
 import { TRUST_LIMITS as LIMITS } from './limits.ts';
 import type { TrustProfile } from './profiles.ts';
 
@@ -25,7 +26,27 @@ export function appendEvent(history: TrustHistory, event: TrustEvent, profile: T
   const events = merged === undefined ? [...history.events, event] : [...history.events.slice(0, -1), merged];
   if (events.length <= LIMITS.historyEventsMax) return { base: history.base, events };
   const keep = Math.floor(LIMITS.historyEventsMax / 2);
-  return { base: foldEvents(history.base, events.slice(0, -keep), profile), events: events.slice(-keep) };
+  const base = foldEvents(history.base, events.slice(0, -keep), profile);
+  // The base does not record that its breaks were settled, so that event is kept. On a clear standing it changes no score.
+  const newest = events.slice(0, -keep).findLast(changesSuspension);
+  const settled = newest?.kind === 'settled' && base.standing === 'clear' ? [newest] : [];
+  return { base, events: [...settled, ...events.slice(-keep)] };
+}
+
+/** Serious breaks that leave the standing clear. */
+const SUSPENDING_BREAKS: readonly BreakClass[] = ['SELF', 'SENT'];
+/** A break that has been folded into the base suspends while this much debt is left. */
+const SUSPENDING_DEBT_MICROS = 250_000;
+
+/** The newest serious break that left the standing clear and that the owner has not settled. */
+export function unsettledBreak({ base, events }: TrustHistory): BreakClass | null {
+  const newest = events.findLast(changesSuspension);
+  if (newest !== undefined) return newest.kind === 'break' ? newest.class : null;
+  return SUSPENDING_BREAKS.find((name) => (base.counts[name] ?? 0) > 0 && presentDebtMicros(base) >= SUSPENDING_DEBT_MICROS) ?? null;
+}
+
+function changesSuspension(event: TrustEvent): boolean {
+  return event.kind === 'settled' || (event.kind === 'break' && SUSPENDING_BREAKS.includes(event.class));
 }
 
 /** What a history amounts to. */

@@ -6,9 +6,10 @@ import type { Millis } from '#core/time/time.ts';
 import type { BreakClass } from '#mesh/hcth/breaks.ts';
 import type { TrustEvent } from './event.ts';
 import { applyEvent, presentCredits, presentDebtMicros, type Standing, type TrustState } from './fold.ts';
-import { appendEvent, foldHistory, NEW_HISTORY, type TrustHistory } from './history.ts';
+import { appendEvent, foldHistory, NEW_HISTORY, type TrustHistory, unsettledBreak } from './history.ts';
 import type { TrustLevel } from './levels.ts';
 import type { TrustProfile } from './profiles.ts';
+import type { SuspensionCause } from './rights.ts';
 import { type Score, scoreOf } from './score.ts';
 
 /** What is shown of a judgement. */
@@ -30,12 +31,14 @@ export class PeerTrust {
   readonly profile: TrustProfile;
   #history: TrustHistory;
   #state: TrustState;
+  #unsettled: BreakClass | null;
 
   /** Continue a stored history, or begin with a stranger. */
   constructor(profile: TrustProfile, history: TrustHistory = NEW_HISTORY) {
     this.profile = profile;
     this.#history = history;
     this.#state = foldHistory(history, profile);
+    this.#unsettled = unsettledBreak(history);
   }
 
   get history(): TrustHistory {
@@ -54,11 +57,25 @@ export class PeerTrust {
     return this.#state.standing;
   }
 
+  /** What in this history suspends the peer's rights from admission; null for nothing. */
+  get suspension(): SuspensionCause | null {
+    const { standing } = this.#state;
+    if (standing === 'contested') return 'identity-conflict';
+    if (this.#unsettled === 'SENT') return 'quarantine';
+    return standing === 'clear' && this.#unsettled === null ? null : 'chain-break';
+  }
+
+  /** Below T2 with nothing worse than lost connections and restarts. */
+  get isNew(): boolean {
+    return this.level < 2 && Object.entries(this.#state.counts).every(([name, count]) => name === 'B0' || name === 'B1' || count === 0);
+  }
+
   /** Take in one event; returns whether the level changed. */
   record(event: TrustEvent): boolean {
     const before = this.#state.level;
     this.#history = appendEvent(this.#history, event, this.profile);
     this.#state = applyEvent(this.#state, event, this.profile);
+    this.#unsettled = unsettledBreak(this.#history);
     return this.#state.level !== before;
   }
 

@@ -21,6 +21,7 @@ import { bytesVerb } from '#mesh/wire/verb.ts';
 import type { CachedAddress, Command, Persist, Reply, SwarmEffects, SwarmInput } from '#mesh/swarm/step.ts';
 import { Swarm } from '#mesh/swarm/swarm.ts';
 import type { Capabilities, EventRecord, TrustLevel } from '#mesh/swarm/views.ts';
+import type { Access } from '#mesh/trust/rights.ts';
 
 /** Facts of a machine that nobody looks at. */
 export const SOME_CAPABILITIES: Capabilities = {
@@ -68,6 +69,7 @@ interface End {
 export interface WorldNodeOptions {
   readonly binding?: HardwareBinding;
   readonly levelFloor?: TrustLevel;
+  readonly accessOf?: (method: string) => Access;
   readonly choosesVoters?: boolean;
   readonly rates?: readonly LevelRate[];
   readonly inboundBytesMax?: number;
@@ -226,6 +228,7 @@ export class World {
         handshakesPerSecond: 20,
         ...(node.options.supportedVersion === undefined ? {} : { supportedVersion: node.options.supportedVersion }),
         ...(node.options.levelFloor === undefined ? {} : { levelFloor: node.options.levelFloor }),
+        ...(node.options.accessOf === undefined ? {} : { accessOf: node.options.accessOf }),
         // Stories about one voter stay stories about one voter, however long they are.
         choosesVoters: node.options.choosesVoters ?? false,
         snapshots: node.options.snapshots ?? SNAPSHOTS,

@@ -1,5 +1,6 @@
 /** A node in a document: what it has, how it is, and how far it is trusted. */
 import * as z from 'zod';
+import { ADMISSION_KINDS, GRANTS } from '#mesh/trust/rights.ts';
 import { aid, count, fingerprint, flag, level, millis, name, text, wall } from './shared.ts';
 
 /** What a node has. */
@@ -68,6 +69,23 @@ const contest = z.strictObject({
   text,
 });
 
+const access = z.strictObject({
+  admission: z.enum(ADMISSION_KINDS),
+  rights: z.strictObject({
+    read: flag.describe('makes read-only queries'),
+    host: flag.describe('runs ordinary tasks and holds data'),
+    work: flag.describe('starts ordinary work on other members'),
+    fullSpeed: flag.describe('has no rate limit'),
+    receivesPrompts: flag.describe('may be sent private prompts'),
+    receivesAudio: flag,
+    receivesSecrets: flag,
+  }),
+  grants: z.array(z.enum(GRANTS)).describe('set with `node allow`'),
+  suspended: z.enum(['token-reused', 'identity-conflict', 'chain-break', 'quarantine']).nullable().describe('why its rights from admission are suspended'),
+  isNew: flag.describe('its trust is low only because its history is short'),
+  remedy: text.nullable().describe('why it is suspended or may not start work, and the command that resolves it'),
+});
+
 /** One node, as every document shows it. */
 export const node = z.strictObject({
   aid,
@@ -85,6 +103,7 @@ export const node = z.strictObject({
   rttMs: z.number().nullable(),
   address: text.nullable().describe('`host:port` last used'),
   trust: trust.nullable().describe("this node's judgement of it; null of itself"),
+  access: access.nullable().describe('what it may do here; null outside a mesh'),
   incarnation: count.nullable(),
   rotation: count.nullable().describe('how often its key has been rotated'),
   capabilities: capabilities.nullable(),

@@ -38,7 +38,7 @@ export function select(
 }
 
 /** A node as the routing engine sees it. */
-export function factsOf({ aid, name, self, liveness, trust, capabilities, conditions }: NodeView): NodeFacts {
+export function factsOf({ aid, name, self, liveness, trust, access, capabilities, conditions }: NodeView): NodeFacts {
   return {
     aid,
     name,
@@ -52,6 +52,7 @@ export function factsOf({ aid, name, self, liveness, trust, capabilities, condit
     skills: capabilities?.skills ?? [],
     trust: self ? 1 : (trust?.score ?? 0),
     trusted: self || trust?.may.includes('receive-workloads') === true,
+    remedy: access?.remedy ?? null,
     troubles: [
       ...(capabilities?.drain === undefined ? [] : [{ kind: 'taken out of service', critical: true }]),
       ...conditions.flatMap(({ kind, severity, until }) => (until !== null || severity === 'notice' ? [] : [{ kind, critical: severity === 'critical' }])),

@@ -13,7 +13,7 @@ import { isNodeName, nodeNameOf } from '#mesh/admission/names.ts';
 import { admission, decideAdmission } from '#mesh/admission/policy.ts';
 import { type Member, predecessorOf } from '#mesh/admission/registry.ts';
 import type { Established } from '#mesh/hcth/establishment.ts';
-import { aidText, type AidText, parseFingerprint } from '#mesh/hcth/identity-text.ts';
+import { type Aid, aidText, type AidText, parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import { governedAs, orderOf } from '#mesh/ledger/governed.ts';
 import { addressText } from '#mesh/membership/address-policy.ts';
 import type { PeerIdentity, PeerVerdict } from '#mesh/session/host.ts';
@@ -21,6 +21,8 @@ import { decodeMessage } from '#mesh/wire/codec.ts';
 import { payloadBytesMaxAt } from '#mesh/wire/limits.ts';
 import { MESSAGE_TYPE } from '#mesh/wire/message-type.ts';
 import type { Accept, HandshakePayload } from '#mesh/wire/message.ts';
+import { admissionGivenBy, admissionOf, verifiedMember } from '#mesh/admission/admission-kind.ts';
+import { versionRefusal } from '#mesh/ledger/entry-versions.ts';
 import type { Context } from '../context.ts';
 import { LOBBY_RATE, type SwarmCore, turned } from '../core.ts';
 import { SWARM_LIMITS as LIMITS } from '../limits.ts';
@@ -204,12 +206,25 @@ export class AdmissionDesk implements AdmissionDoor {
       );
   }
 
-  invite(id: number, options: InviteOptions, mesh: MeshState): void {
+  verify(id: number, who: string, by: Aid, mesh: MeshState): void {
+    const member = mesh.find(who);
+    if (member === undefined) return this.#core.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
+    const value = { aid: member.text, name: member.name, fingerprint: member.fingerprint };
+    if (admissionOf(member) === 'verified') return this.#core.fx.reply({ id, kind: 'done', value });
+    const outcome = verifiedMember(mesh.registry, member, by);
+    if (typeof outcome === 'string') return this.#core.refuse(id, 'RN-MESH-030', outcome);
+    this.#core.rooms.decisions.decide(id, { kind: 'verify', aid: member.aid, by }, value);
+  }
+
+  invite(id: number, options: InviteOptions, by: Aid, mesh: MeshState): void {
+    const tooOld = versionRefusal(mesh.version, 2, 'an unattended invitation');
+    if (options.unattended === true && tooOld !== undefined) return this.#core.refuse(id, tooOld.code, tooOld.text);
+    const unattended = tooOld === undefined && (options.unattended === true || admissionGivenBy(mesh.registry, by) === 'unattended');
     const [own, ...ownOthers] = this.#core.addresses;
     // Any voter answers: one address of each is better than all of this one.
     const voters = mesh.log.config.voters.flatMap((voter) => this.#core.dials.addressesOf(voter).slice(0, 1));
     const peers = [...(own === undefined ? [] : [own]), ...voters, ...ownOthers].map(addressText);
-    const order = { role: options.role, uses: options.uses, expiresInMs: options.expiresInMs, label: options.label, hardware: null, peers };
+    const order = { role: options.role, uses: options.uses, expiresInMs: options.expiresInMs, label: options.label, hardware: null, peers, unattended };
     const outcome = makeInvitation(
       this.#core.crypto,
       mesh.registry,
@@ -226,7 +241,7 @@ export class AdmissionDesk implements AdmissionDoor {
     const answer = (failed: Refusal | undefined, request: string | null): void => {
       if (failed !== undefined) return this.#core.refuse(id, failed.code, failed.text);
       // One that waits for approval is not in the ledger yet.
-      const token = mesh.registry.tokens.get(tokenId) ?? { ...change, text: tokenId, madeAt: this.#core.now.wall, revokedAt: null, usedBy: [] };
+      const token = mesh.registry.tokens.get(tokenId) ?? { ...change, text: tokenId, madeAt: this.#core.now.wall, revokedAt: null, usedBy: [], unattended };
       this.#core.fx.reply({ id, kind: 'done', value: { token: text, ...invitationView(token, mesh, this.#core.now.wall), request } });
     };
     if (governedAs(change) === null) return this.#core.rooms.decisions.commit(change, (failed) => answer(failed, null));
@@ -237,7 +252,7 @@ export class AdmissionDesk implements AdmissionDoor {
     this.#core.rooms.orders.wish(orderOf(change, 'token-voter'), '', { person: id >= 0, done: answer });
   }
 
-  approve(id: number, typed: string, replaces: string | null, mesh: MeshState): void {
+  approve(id: number, typed: string, replaces: string | null, by: Aid, mesh: MeshState): void {
     const old = replaces === null ? null : mesh.find(replaces);
     if (old === undefined) return this.#core.refuse(id, 'RN-MESH-020', `no member is called "${replaces}"`);
     if (old !== null && mesh.electorate.voters.length > 1)
@@ -265,7 +280,8 @@ export class AdmissionDesk implements AdmissionDoor {
       };
       return this.#core.rooms.decisions.decide(id, { kind: 'confirm', aid: suspended.aid, by: this.#core.self.aid }, request);
     }
-    const decision = this.#core.lobby.approve(typed, this.#core.self.aid, this.#core.now);
+    // The approver caps the new member's rights, which a version 1 ledger cannot record.
+    const decision = this.#core.lobby.approve(typed, mesh.version >= 2 ? by : this.#core.self.aid, this.#core.now);
     if (decision.kind === 'incomplete') return this.#core.refuse(id, 'RN-MESH-026', decision.why);
     if (decision.kind === 'mismatch') {
       this.#core.event('APPROVAL_MISMATCH', 'warning', `somebody approved ${decision.fingerprint}, but no waiting machine has this fingerprint`, null, null, {
@@ -297,7 +313,7 @@ export class AdmissionDesk implements AdmissionDoor {
       // Who takes the place of an observer observes; a vote is earned anew.
       role: predecessorOf(mesh.registry, entry.aid)?.role === 'observer' ? ('observer' as const) : entry.role,
       name: entry.name,
-      way: { kind: 'approval' as const, by: this.#core.self.aid },
+      way: { kind: 'approval' as const, by: entry.approvedBy ?? this.#core.self.aid },
     };
     const change = admission(this.#core.crypto, this.#core.self.signKey, mesh.registry, draft, this.#core.self.aid, Math.floor(this.#core.now.wall));
     this.#core.rooms.decisions.commit(change, (failed) => {

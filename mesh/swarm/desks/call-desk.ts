@@ -6,8 +6,7 @@ import { textOf } from '#core/bytes/bytes.ts';
 import { BYTES, type Shape } from '#core/msgpack/shape.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { Session } from '#mesh/session/session.ts';
-import type { TrustLevel } from '#mesh/trust/levels.ts';
-import { permits } from '#mesh/trust/permissions.ts';
+import type { Access } from '#mesh/trust/rights.ts';
 import type { ReqInPlace, ResInPlace } from '#mesh/wire/codec/call.ts';
 import type { Verb } from '#mesh/wire/verb.ts';
 import type { SwarmCore } from '../core.ts';
@@ -18,18 +17,14 @@ import { COMMAND_VERB } from './forward-desk.ts';
 import { TURN_VERB } from './turn-desk.ts';
 
 const LEAVE_VERB = 'mesh.leave';
-/** What every member may ask, whatever its level. */
-const SELF_REQUEST_VERBS = new Set([LEAVE_VERB, COMMAND_VERB, SPLIT_VERB]);
-
-/** How the verbs begin by which voters see to the border of their mesh. */
-const SITE_VERB = 'site.';
 
 export class CallDesk implements CallDoor {
   readonly #core: SwarmCore;
-  /** Who called last, in which of its frames, and at what level: the calls of a frame have the rights with which it came. */
-  #caller: Peer | null = null;
+  /** The last access check, reused for the other calls of the same frame. */
+  #caller: Session | null = null;
   #callerFrame = 0;
-  #callerLevel: TrustLevel = 0;
+  #callerAccess: Access = 'work';
+  #callerRefusal: string | null = null;
   /** What was called last. */
   #method = '';
   #isOwn = false;
@@ -66,14 +61,10 @@ export class CallDesk implements CallDoor {
   // ---- we are called -------------------------------------------------------------------------------------------------
 
   onCall(session: Session, peer: Peer, { id, method, start, end }: ReqInPlace, record: Uint8Array): void {
-    const level = this.#levelOf(session, peer);
     const isOwn = this.#isOwnVerb(method);
     // What takes approval is called by this node itself, when the mesh has approved it.
-    const isTurn = isOwn && method.startsWith(TURN_VERB);
-    if (isTurn || !(mayCall(level, method) || this.#isAmongVoters(peer, method))) {
-      const text = isTurn
-        ? `${method} takes the approval of the mesh`
-        : `${method} needs trust level ${method.endsWith('?') ? 'T1' : 'T2'} here, this node is at T${level}`;
+    const text = isOwn ? (method.startsWith(TURN_VERB) ? `${method} takes the approval of the mesh` : null) : this.#refusal(session, peer, method);
+    if (text !== null) {
       session.send({ kind: 'err', id, code: 'NOT_PERMITTED', text });
       return;
     }
@@ -118,11 +109,6 @@ export class CallDesk implements CallDoor {
     this.#leave(session);
   }
 
-  /** Who speaks for the mesh outside is a matter of the voters, however young it is. */
-  #isAmongVoters(peer: Peer, verb: string): boolean {
-    return verb.startsWith(SITE_VERB) && this.#core.mesh?.isVoter(peer.text) === true;
-  }
-
   /** Whether the node itself answers to a verb. Looked at once for all that call the same one after another. */
   #isOwnVerb(method: string): boolean {
     if (method !== this.#method) {
@@ -132,13 +118,15 @@ export class CallDesk implements CallDoor {
     return this.#isOwn;
   }
 
-  #levelOf(session: Session, peer: Peer): TrustLevel {
-    if (peer !== this.#caller || session.peerFrames !== this.#callerFrame) {
-      this.#caller = peer;
+  #refusal(session: Session, peer: Peer, method: string): string | null {
+    const access = this.#core.options.accessOf?.(method) ?? 'work';
+    if (session !== this.#caller || session.peerFrames !== this.#callerFrame || access !== this.#callerAccess) {
+      this.#caller = session;
       this.#callerFrame = session.peerFrames;
-      this.#callerLevel = this.#core.levelOf(peer);
+      this.#callerAccess = access;
+      this.#callerRefusal = this.#core.accessRefusal(peer, access);
     }
-    return this.#callerLevel;
+    return this.#callerRefusal;
   }
 
   /** Nothing to collect from the session now, unless enough waits already: the flush at the end of the turn takes what it has made. */
@@ -146,8 +134,4 @@ export class CallDesk implements CallDoor {
     if (session.flushEarly(this.#core.now.mono)) this.#core.touched.add(session);
     else this.#core.fx.flushWanted = true;
   }
-}
-
-function mayCall(level: TrustLevel, verb: string): boolean {
-  return permits(level, 'call-standard') || SELF_REQUEST_VERBS.has(verb) || (verb.endsWith('?') && permits(level, 'call-read-only'));
 }

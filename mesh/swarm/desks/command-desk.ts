@@ -9,6 +9,8 @@ import { encodeSiteChange } from '#mesh/federation/entries.ts';
 import { writeSiteOrder } from '#mesh/federation/site-order.ts';
 import { siteFault } from '#mesh/federation/sites.ts';
 import { writePushArgs } from '#mesh/ledger/push-args.ts';
+import type { Aid } from '#mesh/hcth/identity-text.ts';
+import { versionRefusal } from '#mesh/ledger/entry-versions.ts';
 import type { SwarmCore } from '../core.ts';
 import type { MeshState } from '../mesh-state.ts';
 import { invitationView } from '../request-views.ts';
@@ -24,7 +26,7 @@ export class CommandDesk implements CommandDoor {
     this.#core = core;
   }
 
-  onCommand(id: number, command: Command): void {
+  onCommand(id: number, command: Command, by: Aid = this.#core.self.aid): void {
     switch (command.kind) {
       case 'found':
         return this.#core.rooms.ledger.found(id, command.options);
@@ -53,7 +55,7 @@ export class CommandDesk implements CommandDoor {
           return this.#core.refuse(id, 'RN-MESH-112', `the leader, ${this.#core.nameOf(leader.text)}, runs an older agent`);
         // A command that was forwarded here is not forwarded again: leadership may have gone in a circle.
         if (isGoverned(command) && id >= 0 && !this.#isForHere(command, mesh)) return this.#core.rooms.forwards.forward(id, command, mesh);
-        return this.#onMemberCommand(id, command, mesh);
+        return this.#onMemberCommand(id, command, by, mesh);
       }
     }
   }
@@ -64,12 +66,17 @@ export class CommandDesk implements CommandDoor {
     return host === null ? mesh.log.decides : host === this.#core.self.text;
   }
 
-  #onMemberCommand(id: number, command: Exclude<Command, { kind: 'found' | 'join' | 'ping' }>, mesh: MeshState): void {
+  #onMemberCommand(id: number, command: Exclude<Command, { kind: 'found' | 'join' | 'ping' }>, by: Aid, mesh: MeshState): void {
     switch (command.kind) {
       case 'leave':
         return this.#core.rooms.departures.leave(id, command.votersLost === true, mesh);
       case 'invite':
-        return this.#core.rooms.admission.invite(id, command.options, mesh);
+        return this.#core.rooms.admission.invite(id, command.options, by, mesh);
+      case 'verify':
+        return this.#core.rooms.admission.verify(id, command.who, by, mesh);
+      case 'grant':
+      case 'set-rights-policy':
+        return this.#changeAccess(id, command, mesh);
       case 'invitations':
         return this.#core.fx.reply({
           id,
@@ -83,7 +90,7 @@ export class CommandDesk implements CommandDoor {
         return this.#core.rooms.decisions.decide(id, { kind: 'token-revoke', tokenId, by: this.#core.self.aid }, null);
       }
       case 'approve':
-        return this.#core.rooms.admission.approve(id, command.fingerprint, command.replaces ?? null, mesh);
+        return this.#core.rooms.admission.approve(id, command.fingerprint, command.replaces ?? null, by, mesh);
       case 'deny':
         return this.#core.rooms.admission.deny(id, command.fingerprint, command.reason);
       case 'forget':
@@ -134,6 +141,18 @@ export class CommandDesk implements CommandDoor {
         return this.#core.fx.reply({ id, kind: 'done', value: { peer: this.#core.rooms.views.nodeView(peer), ...accountFor(this.#core, peer) } });
       }
     }
+  }
+
+  #changeAccess(id: number, command: Extract<Command, { kind: 'grant' | 'set-rights-policy' }>, mesh: MeshState): void {
+    const { orders } = this.#core.rooms;
+    const tooOld = versionRefusal(mesh.version, 2, 'changing rights');
+    if (tooOld !== undefined) return this.#core.refuse(id, tooOld.code, tooOld.text);
+    if (command.kind === 'set-rights-policy') return orders.decide(id, { kind: 'rights-policy', policy: command.policy }, null);
+    const member = mesh.find(command.who);
+    if (member === undefined) return this.#core.refuse(id, 'RN-MESH-020', `no member is called "${command.who}"`);
+    if (mesh.registry.strict && command.grants.length > 0)
+      return this.#core.refuse(id, 'RN-MESH-030', 'the strict policy ties all rights to trust; first run `robonet policy rights admission`');
+    orders.decide(id, { kind: 'grant', member: member.aid, grants: [...new Set(command.grants)] }, null);
   }
 
   #order(

@@ -8,7 +8,6 @@ import { type Millis, NEVER } from '#core/time/time.ts';
 import type { ProposalKey } from '#mesh/consensus/log.ts';
 import type { Session } from '#mesh/session/session.ts';
 import { TokenBucket } from '#mesh/session/token-bucket.ts';
-import { permits } from '#mesh/trust/permissions.ts';
 import type { SwarmCore } from '../core.ts';
 import { encodeAnswer, encodeForwarded, type GovernedCommand, readAnswer, readForwarded } from '../forwarded-command.ts';
 import { SWARM_LIMITS as LIMITS } from '../limits.ts';
@@ -205,11 +204,8 @@ export class ForwardDesk implements ForwardDoor {
     const { mesh } = this.#core;
     const { decisions } = this.#core.rooms;
     if (mesh === null) return refuse('RN-MESH-005', 'this node belongs to no mesh');
-    if (!permits(this.#core.levelOf(peer), 'request-high-risk'))
-      return refuse(
-        'RN-MESH-030',
-        `commands of ${this.#core.nameOf(peer.text)} are carried out from trust level T2 on, it is at T${this.#core.levelOf(peer)} here; run it at a voter`,
-      );
+    const refusal = this.#core.accessRefusal(peer, 'work');
+    if (refusal !== null) return refuse('RN-MESH-030', refusal);
     peer.commands ??= new TokenBucket(LIMITS.commandsPerMinute / 60, LIMITS.commandsBurst, this.#core.now.mono);
     if (!peer.commands.take(1, this.#core.now.mono))
       return refuse('RN-MESH-019', `${this.#core.nameOf(peer.text)} asks for too much at a time; try again in a minute`);
@@ -232,7 +228,7 @@ export class ForwardDesk implements ForwardDoor {
       this.#core.event('COMMAND_FORWARDED', 'notice', `${this.#core.nameOf(peer.text)} asks for: ${command.kind}`, peer.text, session.source, {
         command: command.kind,
       });
-    decisions.under(key, () => this.#core.rooms.commands.onCommand(id, command));
+    decisions.under(key, () => this.#core.rooms.commands.onCommand(id, command, peer.aid));
   }
 
   /** A command with a number of ours is answered. */

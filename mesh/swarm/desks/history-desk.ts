@@ -12,7 +12,6 @@ import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import type { PeerIdentity, PeerVerdict } from '#mesh/session/host.ts';
 import { Link, slotOf } from '#mesh/session/link.ts';
 import type { Session } from '#mesh/session/session.ts';
-import { payloadBytesMaxAt } from '#mesh/wire/limits.ts';
 import type { Accept, Position, ResumeBlock, ResumeVerdict } from '#mesh/wire/message.ts';
 import type { Context, Recheck } from '../context.ts';
 import { type SwarmCore, turned } from '../core.ts';
@@ -172,7 +171,7 @@ export class HistoryDesk implements HistoryDoor {
     // Its acceptance may still come, and to open it would say something in our direction that this one has not been told of.
     if (peer.judged !== session && peer.judged?.state === 'opening') this.#core.giveUp(peer.judged, 'a newer connection of the same peer was judged');
     peer.judged = session;
-    context.payloadBytesMaxTold = payloadBytesMaxAt(this.#core.levelOf(peer));
+    context.payloadBytesMaxTold = this.#core.payloadBytesMaxOf(peer);
     return {
       kind: 'accept',
       accept: this.#acceptFor(peer, decision.verdict, session.initiator ? null : ourBlock, proof),
@@ -189,7 +188,7 @@ export class HistoryDesk implements HistoryDoor {
       role: this.#core.mesh?.member(peer.text)?.role ?? 'member',
       verdict,
       resume,
-      limits: { payloadBytesMax: payloadBytesMaxAt(level), ...this.#core.rateOf(peer) },
+      limits: { payloadBytesMax: this.#core.payloadBytesMaxOf(peer), ...this.#core.rateOf(peer) },
       proof,
     };
   }
@@ -250,6 +249,7 @@ export class HistoryDesk implements HistoryDoor {
 
   break(peer: Peer, breakClass: BreakClass, why: string): void {
     if (peer.broke(breakClass, why, this.#core.now.mono, this.#core.now.wall)) this.#core.levelChanged(peer);
+    else this.#core.applyLevel(peer);
     if (breakClass === 'PV') this.#pause(peer);
     this.#core.storePeer(peer, true);
   }

@@ -181,6 +181,8 @@ export class LedgerDesk implements LedgerDoor {
       case 'suspended':
       case 'confirmed':
       case 'renamed':
+      case 'verified':
+      case 'granted':
         return this.#onMemberChanged(effect.kind, effect.member);
       case 'rotated':
         return this.#core.rooms.identities.onSealed(effect.member, effect.events);
@@ -219,6 +221,8 @@ export class LedgerDesk implements LedgerDoor {
         if (index === 1) return;
         return this.#core.event('LEDGER_IGNORED', 'warning', `ledger entry ${index} (${effect.change}) changes nothing: ${effect.why}`, null, null);
       case 'setting':
+        for (const peer of this.#core.peers.values()) this.#core.applyLevel(peer);
+        return;
       case 'scored':
       case 'foreign':
       case 'voter-known':
@@ -244,7 +248,7 @@ export class LedgerDesk implements LedgerDoor {
     else if (member !== null) this.#core.rooms.members.unwatch(member.text, 'bar');
   }
 
-  #onMemberChanged(how: 'admitted' | 'promoted' | 'suspended' | 'confirmed' | 'renamed', member: Member): void {
+  #onMemberChanged(how: 'admitted' | 'promoted' | 'suspended' | 'confirmed' | 'renamed' | 'verified' | 'granted', member: Member): void {
     if (how === 'admitted' && member.way.kind !== 'genesis') {
       this.#core.event('MEMBER_JOINED', 'notice', `${member.name} (${member.fingerprint}) is a member now`, member.text, null, {
         role: member.role,
@@ -261,6 +265,7 @@ export class LedgerDesk implements LedgerDoor {
         member.text,
         null,
       );
+    if (how === 'verified') this.#core.event('MEMBER_VERIFIED', 'notice', `${member.name} (${member.fingerprint}) is verified`, member.text, null);
     if (how === 'confirmed') this.#core.event('MEMBER_CONFIRMED', 'notice', `${member.name} (${member.fingerprint}) is confirmed`, member.text, null);
     if (member.text === this.#core.self.text && this.#core.mesh !== null && member.record !== null) this.#core.mesh.ownRecord = member.record;
     const peer = this.#core.peers.get(member.text);

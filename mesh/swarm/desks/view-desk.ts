@@ -9,14 +9,14 @@ import type { BreakClass } from '#mesh/hcth/breaks.ts';
 import { aidText, fingerprintOf } from '#mesh/hcth/identity-text.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import { type Address, addressText } from '#mesh/membership/address-policy.ts';
-import { LEVEL_PERMISSIONS } from '#mesh/trust/permissions.ts';
+import { permittedActions, remedyFor, rightsFrom } from '#mesh/trust/rights.ts';
 import { scoreNumber } from '#mesh/trust/score.ts';
 import type { SwarmCore } from '../core.ts';
 import type { MeshState } from '../mesh-state.ts';
 import type { Peer } from '../peer.ts';
 import { SWARM_LIMITS as LIMITS } from '../limits.ts';
 import { liveView } from '../request-answer.ts';
-import type { BarredView, ClosedView, MeshView, NodeState, NodeView, StatusView, TrustView } from '../views.ts';
+import type { AccessView, BarredView, ClosedView, MeshView, NodeState, NodeView, StatusView, TrustView } from '../views.ts';
 import type { ViewDoor } from '../doors/talk.ts';
 
 export class ViewDesk implements ViewDoor {
@@ -93,6 +93,7 @@ export class ViewDesk implements ViewDoor {
       rttMs: null,
       address: this.#core.addresses[0] === undefined ? null : addressText(this.#core.addresses[0]),
       trust: null,
+      access: this.#accessView(member, null),
       incarnation: this.#core.self.boot.incarnation,
       rotation: this.#core.self.established.rotations,
       capabilities: this.#core.facts.capabilities,
@@ -126,6 +127,7 @@ export class ViewDesk implements ViewDoor {
       rttMs: peer.rttMs,
       address: address === undefined ? null : addressText(address),
       trust: this.#trustView(peer),
+      access: this.#accessView(member, peer),
       incarnation: peer.boot?.incarnation ?? null,
       rotation: peer.established?.rotations ?? null,
       capabilities: peer.capabilities,
@@ -140,6 +142,15 @@ export class ViewDesk implements ViewDoor {
     const known = this.#core.dials.addressesOf(text);
     if (session?.initiator === true) return session.remote;
     return known.find(({ host }) => host === session?.remote.host) ?? known[0];
+  }
+
+  #accessView(member: Member | undefined, peer: Peer | null): AccessView | null {
+    if (member === undefined) return null;
+    const basis = this.#core.rightsBasis(peer);
+    const { admission, grants, suspended } = basis;
+    const rights = rightsFrom(basis);
+    const remedy = rights.work && suspended === null ? null : remedyFor(basis, member);
+    return { admission, rights, grants, suspended, isNew: suspended === null && peer?.trust.isNew === true, remedy };
   }
 
   #trustView(peer: Peer): TrustView {
@@ -157,7 +168,7 @@ export class ViewDesk implements ViewDoor {
       sent: { incarnation: this.#core.self.boot.incarnation, sequence: sent?.sequence ?? 0 },
       received: { incarnation: received?.incarnation ?? 0, sequence: received?.sequence ?? 0 },
       lastCheckpointAt: peer.lastCheckpointAt,
-      may: LEVEL_PERMISSIONS[this.#core.levelOf(peer)].actions,
+      may: permittedActions(this.#core.rightsOf(peer), this.#core.levelOf(peer)),
     };
   }
 }

@@ -1,6 +1,6 @@
 /** What rooms may ask about the way into the mesh and out of it. Types only. */
 import type { Member } from '#mesh/admission/registry.ts';
-import type { AidText } from '#mesh/hcth/identity-text.ts';
+import type { Aid, AidText } from '#mesh/hcth/identity-text.ts';
 import type { DialTarget } from '#mesh/membership/dial-plan.ts';
 import type { Ending, PeerIdentity, PeerVerdict, Turned } from '#mesh/session/host.ts';
 import type { LinkStart } from '#mesh/session/link.ts';
@@ -23,8 +23,9 @@ export interface AdmissionDoor {
   maybeCloseLobby(): void;
   /** In an open mesh the best of the quarantined rises, at most one per hour (§2.14). */
   maybePromote(): void;
-  invite(id: number, options: InviteOptions, mesh: MeshState): void;
-  approve(id: number, typed: string, replaces: string | null, mesh: MeshState): void;
+  invite(id: number, options: InviteOptions, by: Aid, mesh: MeshState): void;
+  verify(id: number, who: string, by: Aid, mesh: MeshState): void;
+  approve(id: number, typed: string, replaces: string | null, by: Aid, mesh: MeshState): void;
   deny(id: number, typed: string, reason: string): void;
   /** Whether machines may ask here to be let in: at voters that can get something decided. */
   readonly mayAdmit: boolean;

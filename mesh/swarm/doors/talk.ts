@@ -39,7 +39,8 @@ export interface GossipDoor {
 
 /** Commands. */
 export interface CommandDoor {
-  onCommand(id: number, command: Command): void;
+  /** `by` is the member that asks; this node where absent. */
+  onCommand(id: number, command: Command, by?: Aid): void;
 }
 
 /** What is shown. */

@@ -1,0 +1,113 @@
+/** A member's effective rights: those from its admission together with those from its earned trust level. */
+import type { TrustLevel } from './levels.ts';
+import { LEVEL_PERMISSIONS, type TrustAction } from './permissions.ts';
+
+export const ADMISSION_KINDS = ['verified', 'invited', 'unattended'] as const;
+export type AdmissionKind = (typeof ADMISSION_KINDS)[number];
+
+/** Sensitive data that the owner can allow a named member to receive before it has earned the trust for it. */
+export const GRANTS = ['private-prompts', 'audio', 'secrets'] as const;
+export type Grant = (typeof GRANTS)[number];
+
+/** Where everyday rights come from: `strict` ignores admission and uses the trust level alone. */
+export const RIGHTS_POLICIES = ['admission', 'strict'] as const;
+export type RightsPolicy = (typeof RIGHTS_POLICIES)[number];
+
+/** Who may call a method: any member, one with the right `read` or `work`, or (`site`) one with `work` or a vote. */
+export type Access = 'member' | 'read' | 'work' | 'site';
+
+export interface Rights {
+  /** Makes read-only queries. */
+  readonly read: boolean;
+  /** Runs ordinary tasks and holds data. */
+  readonly host: boolean;
+  /** Starts ordinary work on other members. */
+  readonly work: boolean;
+  /** Has no limit on frames or bytes per second. */
+  readonly fullSpeed: boolean;
+  readonly receivesPrompts: boolean;
+  readonly receivesAudio: boolean;
+  readonly receivesSecrets: boolean;
+}
+
+/** Why rights from admission are suspended. */
+export type SuspensionCause = 'token-reused' | 'identity-conflict' | 'chain-break' | 'quarantine';
+
+/** What one node knows about a member when it decides that member's rights. */
+export interface RightsBasis {
+  readonly admission: AdmissionKind;
+  readonly grants: readonly Grant[];
+  readonly policy: RightsPolicy;
+  readonly suspended: SuspensionCause | null;
+  /** The trust level, raised to T2 for a voter. */
+  readonly level: TrustLevel;
+  /** The trust level from history alone. */
+  readonly earnedLevel: TrustLevel;
+  /** The highest level that the member's role allows. */
+  readonly levelMax: TrustLevel;
+}
+
+const ADMISSION_LEVELS: Readonly<Record<AdmissionKind, { readonly calls: TrustLevel; readonly hosts: TrustLevel }>> = {
+  verified: { calls: 2, hosts: 2 },
+  invited: { calls: 1, hosts: 2 },
+  unattended: { calls: 0, hosts: 0 },
+};
+
+export function rightsFrom({ admission, grants, policy, suspended, level, earnedLevel, levelMax }: RightsBasis): Rights {
+  const isOwnerHeard = policy === 'admission' && suspended === null;
+  const given = ADMISSION_LEVELS[isOwnerHeard ? admission : 'unattended'];
+  const calls = Math.min(levelMax, Math.max(level, given.calls));
+  const receives = (grant: Grant): boolean => levelMax >= 2 && suspended === null && (earnedLevel >= 2 || (isOwnerHeard && grants.includes(grant)));
+  return {
+    read: calls >= 1,
+    host: Math.min(levelMax, Math.max(level, given.hosts)) >= 2,
+    work: calls >= 2,
+    fullSpeed: levelMax > 0 && given.calls > 0,
+    receivesPrompts: receives('private-prompts'),
+    receivesAudio: receives('audio'),
+    receivesSecrets: receives('secrets'),
+  };
+}
+
+export function hasAccess(rights: Rights, access: Access, isVoter: boolean): boolean {
+  return access === 'member' || (access === 'read' ? rights.read : rights.work || (access === 'site' && isVoter));
+}
+
+const ACTION_RIGHTS: Readonly<Partial<Record<TrustAction, keyof Rights>>> = {
+  'see-names': 'read',
+  'call-read-only': 'read',
+  'receive-test-jobs': 'read',
+  'see-membership': 'host',
+  'receive-workloads': 'host',
+  'call-standard': 'work',
+  'request-high-risk': 'work',
+  'receive-secrets': 'receivesSecrets',
+};
+
+/** Everything a member with these rights may do at this trust level. */
+export function permittedActions(rights: Rights, level: TrustLevel): readonly TrustAction[] {
+  return LEVEL_PERMISSIONS[4].actions.filter((action) => {
+    const right = ACTION_RIGHTS[action];
+    return right === undefined ? LEVEL_PERMISSIONS[level].actions.includes(action) : rights[right];
+  });
+}
+
+/** Why a member lacks an everyday right, and the command that resolves it. */
+export function remedyFor(
+  { admission, policy, suspended, levelMax }: RightsBasis,
+  { name, fingerprint }: { readonly name: string; readonly fingerprint: string },
+): string {
+  switch (suspended) {
+    case 'token-reused':
+      return `another machine showed its invitation too; if it is yours, run \`robonet approve ${fingerprint}\``;
+    case 'identity-conflict':
+      return `two machines use its identity; say which is the copy with \`robonet identity settle ${name} --copy MACHINE\``;
+    case 'chain-break':
+    case 'quarantine':
+      return `it is suspended after ${suspended === 'quarantine' ? 'a quarantine' : 'a break in its history'}; read \`robonet trust ${name}\`, then run \`robonet identity settle ${name} --restored\``;
+    case null:
+      if (levelMax === 1) return 'it is an observer; run `robonet leave` on it and join again with a token from `robonet invite --role member`';
+      if (policy === 'strict') return 'the strict policy ties rights to trust; wait until it reaches T2, or run `robonet policy rights admission`';
+      return `it ${admission === 'invited' ? 'joined with an invitation' : 'was admitted unattended'}; run \`robonet node verify ${name}\` on a verified member`;
+  }
+}
