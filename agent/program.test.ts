@@ -2,19 +2,23 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { documentFault } from '#agent/api/documents.ts';
-import type { ApiMethod, DrainView, PendingBoard, StatusAnswer } from '#agent/api/protocol.ts';
-import { type ApiHandlers, type ApiServer, serveApi } from '#agent/api/server.ts';
+import { type ApiServer, serveApi } from '#agent/api/server.ts';
+import type { PendingBoard } from '#agent/features/discovery/contract.ts';
+import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import { problemsOf } from '#agent/features/status/problems.ts';
 import { raftOf, SANDBOX } from '#agent/features/status/self-report.ts';
-import { robonetProgram } from '#agent/program.ts';
+import type { DrainView } from '#agent/features/tasks/contract.ts';
+import type { ApiHandlers, ApiMethod } from '#agent/platform/contract.ts';
 import { runProgram } from '#core/node/command-line/run.ts';
 import type { VerbSpec } from '#core/node/command-line/verb.ts';
 import type { IdentityDocument } from '#mesh/hcth/identity-document.ts';
-import type { ClosedView, NodeView, StatusView } from '#mesh/swarm/views.ts';
 import type { HealReport } from '#mesh/swarm/heal-report.ts';
+import type { ClosedView, NodeView, StatusView } from '#mesh/swarm/views.ts';
 import type { TrustStep } from '#mesh/trust/explain.ts';
+import { documentFault } from '#scripts/documents/document-schemas.ts';
 import { commandOf } from '#test/kit/commands.ts';
+import { fakeRouter } from '#test/kit/fake-agent.ts';
+import { robonetProgram } from './program.ts';
 
 const self: NodeView = {
   aid: 'rn1aaaa',
@@ -161,7 +165,7 @@ const inService: DrainView = { aid: 'rn1bbbb', name: 'cellar', fingerprint: 'BBB
 const held = { since: 1, vote: 'held', running: [{ id: '3fa9c2d10b6e77a4', command: 'make -j4', by: 'attic' }], results: [], more: 0 } as const;
 /** What the node is, each time somebody looks. */
 let drained: DrainView[] = [];
-const handlers: ApiHandlers = {
+const handlers: Partial<ApiHandlers> = {
   status: answer,
   init: (request) => note('init', request, answer()),
   join: (request) => note('join', request, answer()),
@@ -342,7 +346,7 @@ beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'verbs-'));
   server = await serveApi({
     path: join(folder, 'agent.sock'),
-    handlers,
+    route: fakeRouter(handlers),
     events: { recentEvents: () => [], onEvent: () => () => undefined },
     onProblem: () => undefined,
   });

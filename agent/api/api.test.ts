@@ -4,12 +4,14 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { createClient } from '#agent/api/client.ts';
-import { BODY_BYTES_MAX } from '#agent/api/limits.ts';
-import type { StatusAnswer } from '#agent/api/protocol.ts';
-import { type ApiHandlers, serveApi } from '#agent/api/server.ts';
+import type { StatusAnswer } from '#agent/features/status/contract.ts';
+import type { ApiHandlers } from '#agent/platform/contract.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { EventRecord } from '#mesh/swarm/views.ts';
+import { fakeRouter } from '#test/kit/fake-agent.ts';
+import { createClient } from './client.ts';
+import { BODY_BYTES_MAX } from './limits.ts';
+import { serveApi } from './server.ts';
 
 let folder = '';
 beforeEach(() => {
@@ -23,74 +25,21 @@ const refuse = (): never => {
   throw new Fault('RN-AGENT-019', "no node is called 'x'", { next: 'Look again.' });
 };
 const status = { state: 'unjoined', nodes: [] } as unknown as StatusAnswer;
-const handlers: ApiHandlers = {
+const handlers: Partial<ApiHandlers> = {
   status: () => status,
   init: () => status,
   join: () => status,
   leave: () => status,
-  invite: refuse,
   invitations: () => [],
   'revoke-invitation': () => ({}),
-  approve: refuse,
-  deny: refuse,
   forget: refuse,
-  close: refuse,
-  bar: refuse,
-  unbar: refuse,
-  'add-voter': refuse,
-  'repair-quorum': refuse,
-  'follow-log': refuse,
-  'remove-voter': refuse,
-  settle: refuse,
-  drill: refuse,
-  drain: refuse,
-  releases: refuse,
-  'push-agent': refuse,
-  'release-read': refuse,
-  'drain-view': refuse,
-  act: refuse,
-  'file-read': refuse,
-  'file-digest': refuse,
-  'file-bring': refuse,
-  'schedule-draft': refuse,
-  'schedule-add': refuse,
-  schedules: refuse,
-  schedule: refuse,
-  'schedule-run': refuse,
-  'schedule-dismiss': refuse,
-  'schedule-remove': refuse,
-  'set-admission': refuse,
-  'set-quorum': refuse,
-  answer: refuse,
-  request: refuse,
-  policy: refuse,
-  federation: refuse,
-  'federation-card': refuse,
-  'federation-read': refuse,
-  'federation-add': refuse,
-  'federation-remove': refuse,
-  'federation-run': refuse,
-  'federation-result': refuse,
   log: () => [],
-  rotate: refuse,
-  'identity-document': refuse,
-  'export-next-key': refuse,
   'forget-next-key': () => ({}),
-  blink: refuse,
-  report: refuse,
-  trust: refuse,
   identity: () => {
     throw new TypeError('a bug');
   },
   events: () => [],
   ping: () => new Promise(() => undefined),
-  run: refuse,
-  'run-all': refuse,
-  'place-set': refuse,
-  ask: refuse,
-  'task-read': refuse,
-  'task-write': refuse,
-  'task-cancel': refuse,
   tasks: () => [],
   'heal-report': () => ({ report: null }),
   doctor: () => ({ findings: [], tookMs: 0 }),
@@ -110,7 +59,7 @@ describe('the local API', () => {
     },
   };
   const serve = (path = join(folder, 'run', 'agent.sock')) =>
-    serveApi({ path, handlers, events, onProblem: () => undefined }).then((server) => ({ server, path }));
+    serveApi({ path, route: fakeRouter(handlers), events, onProblem: () => undefined }).then((server) => ({ server, path }));
 
   it('answers over a socket that only its owner and group may use, and removes it when closed', async () => {
     const { server, path } = await serve();
@@ -142,8 +91,8 @@ describe('the local API', () => {
   it.each([
     ['an unknown method', '/v1/reboot', '{}', 'no method POST /v1/reboot'],
     ['a prototype name', '/v1/constructor', '{}', 'no method'],
-    ['an unknown field', '/v1/init', '{"name":"x","admission":"open","trustProfile":"lab","force":true}', 'init: '],
-    ['a wrong value', '/v1/invite', '{"role":"king","uses":1,"expiresInMs":1000,"label":null}', 'invite: role'],
+    ['an unknown field', '/v1/init', '{"name":"x","admission":"open","trustProfile":"lab","force":true}', 'unknown field force'],
+    ['a wrong value', '/v1/invite', '{"role":"king","uses":1,"expiresInMs":1000,"label":null}', 'invalid role: expected one of member, voter, observer'],
     ['what is not JSON', '/v1/status', '{', 'not JSON'],
     ['an oversized body', '/v1/status', `"${'x'.repeat(BODY_BYTES_MAX)}"`, 'larger than'],
   ])('%s is refused before it reaches the agent', async (_name, url, body, message) => {

@@ -2,107 +2,114 @@
  * The command line's side of the local API: typed calls over the UNIX socket; what went wrong in the agent arrives as the
  * same fault it was there. Never touches the agent's state itself.
  */
-import { request } from 'node:http';
+import { type ClientRequest, type IncomingMessage, request } from 'node:http';
 import { dirname } from 'node:path';
-import { ANSWER_BYTES_MAX, ANSWER_MS_MAX } from '#agent/api/limits.ts';
-import { endWords, lastEnd } from '#agent/api/last-end.ts';
-import type { ApiMethod, ApiMethods } from '#agent/api/protocol.ts';
-import { catalogue } from '#core/errors/catalogue.ts';
-import { Fault, type FaultCode } from '#core/errors/fault.ts';
+import type { ApiCaller, CallOptions } from '#agent/platform/contract.ts';
+import { Fault, faultFromReport, isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import type { EventRecord } from '#mesh/swarm/views.ts';
+import { endWords, lastEnd } from './last-end.ts';
+import { ANSWER_BYTES_MAX, ANSWER_MS_MAX } from './limits.ts';
+import { encodeField, ERROR_TRAILER, INPUT_HEADER, STREAM_TYPES } from './protocol.ts';
 
 /** Where the agent listens unless told otherwise. */
 export const SOCKET_PATH = '/run/robonet/agent.sock';
 
-export interface CallOptions {
+export interface ClientOptions extends CallOptions {
+  /** 0 waits without limit, which is the default for streams and uploads. */
   readonly timeoutMs?: number;
-  readonly signal?: AbortSignal;
 }
 
-/** A client of one agent. */
-export interface AgentClient {
+export interface AgentClient extends ApiCaller<ClientOptions> {
   readonly path: string;
-  call<Method extends ApiMethod>(method: Method, body: ApiMethods[Method]['request'], options?: CallOptions): Promise<ApiMethods[Method]['response']>;
   /** Past events (at most `limit`, oldest first), then new ones until the signal or the agent ends the stream. */
   follow(limit: number, onEvent: (event: EventRecord) => void, signal: AbortSignal): Promise<void>;
 }
 
 export function createClient(path: string): AgentClient {
+  const call = async (method: string, input: unknown, options: ClientOptions = {}): Promise<unknown> => {
+    for await (const result of exchange(path, `/v1/${method}`, input, { timeoutMs: options.body === undefined ? ANSWER_MS_MAX : 0, ...options })) return result;
+    throw new Fault('RN-AGENT-009', "the agent's response is empty");
+  };
+  const stream = (method: string, input: unknown, options: ClientOptions = {}): AsyncIterable<unknown> => exchange(path, `/v1/${method}`, input, options);
   return {
+    // The agent's contracts give these results their types.
+    ...({ call, stream } as ApiCaller<ClientOptions>),
     path,
-    async call(method, body, options = {}) {
-      const text = await exchange(path, 'POST', `/v1/${method}`, JSON.stringify(body), options);
-      const answer = parse(text);
-      if ('error' in answer) throw faultFrom(answer['error']);
-      if (!('result' in answer)) throw new Fault('RN-AGENT-009', `the agent's answer to ${method} has no result`);
-      return answer['result'] as ApiMethods[typeof method]['response']; // our own agent, checked by version; see api/server.ts
-    },
-    follow(limit, onEvent, signal) {
-      let rest = '';
-      return exchange(path, 'GET', `/v1/events?limit=${String(limit)}`, '', { timeoutMs: 0, signal }, (chunk) => {
-        const lines = (rest + chunk).split('\n');
-        rest = lines.pop() ?? '';
-        for (const line of lines) if (line !== '') onEvent(eventOf(parse(line)));
-      }).then(() => undefined);
+    async follow(limit, onEvent, signal) {
+      for await (const line of exchange(path, `/v1/events?limit=${String(limit)}`, undefined, { signal })) onEvent(eventOf(line as Record<string, unknown>));
     },
   };
 }
 
-function exchange(path: string, method: string, url: string, body: string, options: CallOptions, onText?: (text: string) => void): Promise<string> {
-  const timeoutMs = options.timeoutMs ?? ANSWER_MS_MAX;
-  return new Promise((resolve, reject) => {
-    const sent = request({
-      socketPath: path,
-      path: url,
-      method,
-      agent: false,
-      headers: { 'content-type': 'application/json', 'content-length': Buffer.byteLength(body) },
-    });
-    const timer =
-      timeoutMs > 0
-        ? setTimeout(() => {
-            reject(new Fault('RN-AGENT-002', `the agent has not answered within ${formatDuration(timeoutMs)}`));
-            sent.destroy();
-          }, timeoutMs)
-        : undefined;
-    const stop = (): void => {
-      sent.destroy();
-      reject(new Fault('RN-CLI-003', 'interrupted'));
-    };
-    const settle = (): void => {
-      clearTimeout(timer);
-      options.signal?.removeEventListener('abort', stop);
-    };
-    options.signal?.addEventListener('abort', stop, { once: true });
-    sent.on('error', (error: NodeJS.ErrnoException) => {
-      settle();
-      reject(connectionFault(error, path));
-    });
-    sent.on('response', (response) => {
-      let text = '';
-      response.setEncoding('utf8');
-      response.on('data', (chunk: string) => {
-        if (onText !== undefined && response.statusCode === 200) onText(chunk);
-        else text += chunk;
-        if (text.length > ANSWER_BYTES_MAX) sent.destroy();
-      });
-      response.on('error', (error) => {
-        settle();
-        reject(
-          new Fault('RN-AGENT-001', `the agent went away while answering: ${error.message}`, {
-            effect: 'Unknown: the agent may have stopped half way; its state on disk is consistent.',
-          }),
-        );
-      });
-      response.on('end', () => {
-        settle();
-        if (onText !== undefined && response.statusCode !== 200) reject(faultFrom(parse(text)['error']));
-        else resolve(text);
-      });
-    });
-    sent.end(body);
+/** Yields the one result of a plain method, or each item of a streaming one. Without input it is a GET. */
+async function* exchange(path: string, url: string, input: unknown, { timeoutMs = 0, signal, body }: ClientOptions): AsyncIterable<unknown> {
+  // Keep-alive lets the agent refuse an upload half-way without resetting the connection.
+  const headers = body === undefined ? { 'content-type': 'application/json' } : { [INPUT_HEADER]: encodeField(input), connection: 'keep-alive' };
+  const sent = request({ socketPath: path, path: url, method: input === undefined ? 'GET' : 'POST', agent: false, headers });
+  const responded = new Promise<IncomingMessage>((resolve, reject) => {
+    sent.on('response', resolve).on('error', (error) => reject(connectionFault(error, path)));
   });
+  let failure: unknown;
+  const fail = (error: unknown): void => {
+    failure ??= error;
+    sent.destroy();
+  };
+  const interrupt = (): void => fail(new Fault('RN-CLI-003', 'interrupted'));
+  const expire = (): void => fail(new Fault('RN-AGENT-002', `the agent has not answered within ${formatDuration(timeoutMs)}`));
+  const timer = timeoutMs > 0 ? setTimeout(expire, timeoutMs) : undefined;
+  signal?.addEventListener('abort', interrupt, { once: true });
+  if (body === undefined) sent.end(JSON.stringify(input));
+  else upload(body, sent).catch(fail);
+  try {
+    yield* readResponse(await responded);
+  } catch (error) {
+    if (failure !== undefined || isFault(error)) throw failure ?? error;
+    throw new Fault('RN-AGENT-001', `the agent went away while answering: ${messageOf(error)}`, {
+      effect: 'Unknown: the agent may have stopped half way; its state on disk is consistent.',
+    });
+  } finally {
+    clearTimeout(timer);
+    signal?.removeEventListener('abort', interrupt);
+    sent.destroy();
+  }
+}
+
+async function upload(body: AsyncIterable<Uint8Array>, sent: ClientRequest): Promise<void> {
+  let resume = (): void => undefined;
+  sent.on('drain', () => resume()).on('close', () => resume());
+  sent.flushHeaders();
+  for await (const chunk of body) {
+    if (sent.destroyed) return;
+    if (!sent.write(chunk)) await new Promise<void>((resolve) => (resume = resolve));
+  }
+  sent.end();
+}
+
+async function* readResponse(response: IncomingMessage): AsyncIterable<unknown> {
+  const type = response.headers['content-type'];
+  if (type === STREAM_TYPES.bytes) yield* response;
+  else {
+    let text = '';
+    for await (const chunk of response.setEncoding('utf8')) {
+      text += String(chunk);
+      if (text.length > ANSWER_BYTES_MAX) throw new Fault('RN-AGENT-009', `the agent's response is larger than ${String(ANSWER_BYTES_MAX)} bytes`);
+      if (type !== STREAM_TYPES.items) continue;
+      const lines = text.split('\n');
+      text = lines.pop() ?? '';
+      for (const line of lines) yield JSON.parse(line);
+    }
+    if (type !== STREAM_TYPES.items) yield resultOf(parse(text));
+  }
+  const error = response.trailers[ERROR_TRAILER];
+  if (error !== undefined) throw faultFromReport(parse(Buffer.from(error, 'base64url').toString()));
+}
+
+function resultOf(document: Readonly<Record<string, unknown>>): unknown {
+  if ('error' in document) throw faultFromReport(document['error']);
+  if (!('result' in document)) throw new Fault('RN-AGENT-009', "the agent's response has no result");
+  return document['result'];
 }
 
 function connectionFault(error: NodeJS.ErrnoException, path: string): Fault {
@@ -140,19 +147,4 @@ function eventOf(line: Readonly<Record<string, unknown>>): EventRecord {
   const { v, type, ...event } = line;
   if (v !== 1 || type !== 'event') throw new Fault('RN-AGENT-009', `the event stream holds a document of type ${String(type)} and version ${String(v)}`);
   return event as unknown as EventRecord; // written by our own agent from the same type
-}
-
-/** The fault an error document describes; a code this version does not know keeps its text. */
-export function faultFrom(document: unknown): Fault {
-  const field = (name: string): string => {
-    const value: unknown = typeof document === 'object' && document !== null ? Object.entries(document).find(([key]) => key === name)?.[1] : undefined;
-    return typeof value === 'string' ? value : '';
-  };
-  const code = field('code');
-  if (isFaultCode(code)) return new Fault(code, field('message'), { effect: field('effect'), next: field('next') });
-  return new Fault('RN-AGENT-009', `the agent reports ${code === '' ? 'an error' : code}: ${field('message')}`);
-}
-
-function isFaultCode(code: string): code is FaultCode {
-  return Object.hasOwn(catalogue, code);
 }

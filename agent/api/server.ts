@@ -2,26 +2,23 @@
  * Serves the local API on a UNIX socket that only root and the socket's group may use (docs/adr/0002). Checks every body,
  * answers faults with their code, streams events with bounded backlog. Decides nothing itself.
  */
+import { once } from 'node:events';
 import { chmodSync, mkdirSync, rmSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { dirname } from 'node:path';
-import { BODY_BYTES_MAX, EVENTS_MAX, STREAM_BACKLOG_BYTES_MAX, STREAMS_MAX } from '#agent/api/limits.ts';
-import { API_VERSION, type ApiMethod, type ApiMethods } from '#agent/api/protocol.ts';
-import type { requestSchemas } from '#agent/api/schemas.ts';
-import { somebodyListens } from '#agent/api/socket.ts';
+import type { ApiRouter } from '#agent/platform/contract.ts';
+import { validate } from '#agent/platform/validate.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errorReport, messageOf } from '#core/node/command-line/report.ts';
 import type { EventRecord } from '#mesh/swarm/views.ts';
+import { BODY_BYTES_MAX, EVENTS_MAX, STREAM_BACKLOG_BYTES_MAX, STREAMS_MAX } from './limits.ts';
+import { API_VERSION, encodeField, ERROR_TRAILER, INPUT_HEADER, STREAM_TYPES } from './protocol.ts';
+import { somebodyListens } from './socket.ts';
 
 /** Who may use the agent: its own user and group. */
 const SOCKET_MODE = 0o660;
 const DIRECTORY_MODE = 0o750;
-
-/** One handler per method; `signal` is aborted when the caller has gone. */
-export type ApiHandlers = {
-  readonly [Method in ApiMethod]: (request: ApiMethods[Method]['request']) => Promise<ApiMethods[Method]['response']> | ApiMethods[Method]['response'];
-};
 
 export interface EventSource {
   recentEvents(limit: number): readonly EventRecord[];
@@ -30,12 +27,10 @@ export interface EventSource {
 
 export interface ApiServerOptions {
   readonly path: string;
-  readonly handlers: ApiHandlers;
+  readonly route: ApiRouter;
   readonly events: EventSource;
   readonly onProblem: (text: string) => void;
 }
-
-type Schemas = typeof requestSchemas;
 
 /** A listening API; `close` ends streams and removes the socket. */
 export interface ApiServer {
@@ -45,8 +40,6 @@ export interface ApiServer {
 /** Listen. Faults when another agent holds the socket or its folder cannot be written. */
 export async function serveApi(options: ApiServerOptions): Promise<ApiServer> {
   const { path } = options;
-  // They take long to build, and the node need not wait for that before it listens to its peers.
-  const { requestSchemas: schemas } = await import('#agent/api/schemas.ts');
   if (await somebodyListens(path)) throw new Fault('RN-AGENT-004', `another agent answers on ${path}`);
   try {
     mkdirSync(dirname(path), { recursive: true, mode: DIRECTORY_MODE });
@@ -58,10 +51,10 @@ export async function serveApi(options: ApiServerOptions): Promise<ApiServer> {
     });
   }
   const streams = new Set<ServerResponse>();
-  const server = createServer((request, response) => {
-    serve(request, response, { ...options, schemas }, streams).catch((error: unknown) => {
-      if (response.headersSent) response.destroy();
-      else answerError(response, error);
+  // Uploads may take longer than Node's default request timeout.
+  const server = createServer({ requestTimeout: 0, maxHeaderSize: 2 * BODY_BYTES_MAX }, (request, response) => {
+    serve(request, response, options, streams).catch((error: unknown) => {
+      answerError(response, error);
     });
   });
   server.on('clientError', (_error, socket) => socket.destroy());
@@ -86,37 +79,33 @@ export async function serveApi(options: ApiServerOptions): Promise<ApiServer> {
   };
 }
 
-async function serve(
-  request: IncomingMessage,
-  response: ServerResponse,
-  options: ApiServerOptions & { readonly schemas: Schemas },
-  streams: Set<ServerResponse>,
-): Promise<void> {
+async function serve(request: IncomingMessage, response: ServerResponse, options: ApiServerOptions, streams: Set<ServerResponse>): Promise<void> {
   const url = new URL(request.url ?? '/', 'http://agent');
   if (request.method === 'GET' && url.pathname === '/v1/events') {
     stream(url, response, options.events, streams);
     return;
   }
-  const method = /^\/v1\/([a-z-]{1,32})$/.exec(url.pathname)?.[1] ?? '';
-  if (request.method !== 'POST' || !isMethod(options.schemas, method))
-    throw new Fault('RN-AGENT-008', `no method ${request.method ?? ''} ${url.pathname.slice(0, 80)}`);
-  const body = await readBody(request);
-  const checked = options.schemas[method].safeParse(body);
-  if (!checked.success) {
-    const [issue] = checked.error.issues;
-    throw new Fault('RN-AGENT-008', `${method}: ${issue?.path.map(String).join('.') ?? ''}: ${issue?.message ?? 'wrong form'}`);
-  }
-  const result = await dispatch(options.handlers, method, checked.data);
-  send(response, 200, { v: API_VERSION, result });
+  const caller = new AbortController();
+  response.once('close', () => {
+    if (!response.writableFinished) caller.abort();
+  });
+  const method = request.method === 'POST' ? /^\/v1\/([\w.-]{1,64})$/.exec(url.pathname)?.[1] : undefined;
+  const route = method === undefined ? undefined : await options.route(method);
+  if (route === undefined) throw new Fault('RN-AGENT-008', `no method ${request.method ?? ''} ${url.pathname.slice(0, 80)}`);
+  const header = request.headers[INPUT_HEADER];
+  const input = validate(route.spec.input, typeof header === 'string' ? parseInput(Buffer.from(header, 'base64url')) : await readBody(request));
+  // A handler that stops reading early must still be able to answer.
+  const body = request.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>;
+  const result = await route.invoke(input, { signal: caller.signal, body });
+  if (route.spec.streams === undefined) send(response, 200, { v: API_VERSION, result: result ?? null });
+  else await sendStream(response, route.spec.streams, result as AsyncIterable<unknown>, caller.signal);
 }
 
-// The schema of a method and the handler's parameter are the same type; the table of both is checked where it is written.
-function dispatch<Method extends ApiMethod>(handlers: ApiHandlers, method: Method, request: unknown): Promise<unknown> {
-  return Promise.resolve(handlers[method](request as ApiMethods[Method]['request']));
-}
-
-function isMethod(schemas: Schemas, text: string): text is ApiMethod {
-  return Object.hasOwn(schemas, text);
+/** Headers go out with the first item, so an early error gets its HTTP status. A slow reader pauses the source. */
+async function sendStream(response: ServerResponse, kind: keyof typeof STREAM_TYPES, items: AsyncIterable<unknown>, signal: AbortSignal): Promise<void> {
+  response.setHeader('content-type', STREAM_TYPES[kind]);
+  for await (const item of items) if (!response.write(kind === 'bytes' ? item : `${JSON.stringify(item)}\n`)) await once(response, 'drain', { signal });
+  response.end();
 }
 
 async function readBody(request: IncomingMessage): Promise<unknown> {
@@ -128,9 +117,12 @@ async function readBody(request: IncomingMessage): Promise<unknown> {
     if (length > BODY_BYTES_MAX) throw new Fault('RN-AGENT-008', `the request is larger than ${String(BODY_BYTES_MAX)} bytes`);
     parts.push(part);
   }
-  if (length === 0) return {};
+  return length === 0 ? {} : parseInput(Buffer.concat(parts));
+}
+
+function parseInput(bytes: Buffer): unknown {
   try {
-    return JSON.parse(Buffer.concat(parts).toString('utf8'));
+    return JSON.parse(bytes.toString('utf8'));
   } catch (error) {
     if (error instanceof SyntaxError) throw new Fault('RN-AGENT-008', 'the request is not JSON', { cause: error });
     throw error;
@@ -157,6 +149,11 @@ function stream(url: URL, response: ServerResponse, events: EventSource, streams
 
 function answerError(response: ServerResponse, error: unknown): void {
   const report = errorReport(error);
+  if (response.headersSent) {
+    response.addTrailers({ [ERROR_TRAILER]: encodeField(report) });
+    response.end();
+    return;
+  }
   send(response, report.exit === EXIT.usage ? 400 : report.exit === EXIT.notPermitted ? 403 : 500, { v: API_VERSION, error: report });
 }
 

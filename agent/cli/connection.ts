@@ -2,7 +2,7 @@
 import { dirname } from 'node:path';
 import { type AgentClient, createClient, SOCKET_PATH } from '#agent/api/client.ts';
 import { endWords, lastEnd } from '#agent/api/last-end.ts';
-import type { StatusAnswer } from '#agent/api/protocol.ts';
+import type { Api, OutputOf } from '#agent/platform/contract.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { OptionSpec, VerbContext } from '#core/node/command-line/verb.ts';
@@ -39,7 +39,7 @@ export async function runningAgent(invocation: Invocation, { output, signal }: V
 }
 
 /** Wait until the agent answers; not for one that has ended since and will not be started again. */
-export async function answering(client: AgentClient, signal: AbortSignal): Promise<StatusAnswer> {
+export async function answering(client: AgentClient, signal: AbortSignal): Promise<OutputOf<Api['status']>> {
   const deadline = performance.now() + START_MS_MAX;
   for (;;) {
     try {
@@ -58,46 +58,19 @@ export async function answering(client: AgentClient, signal: AbortSignal): Promi
   }
 }
 
-/** Names of the known nodes, for completion; nothing where the agent is silent. */
-export async function nodeNames(): Promise<readonly string[]> {
-  try {
-    const status = await createClient(process.env['ROBONET_SOCKET'] ?? SOCKET_PATH).call('status', {}, { timeoutMs: 500 });
-    return status.nodes.map((node) => node.name);
-  } catch (error) {
-    if (isFault(error)) return [];
-    throw error;
-  }
+/** Shell completion must not keep the user waiting. */
+export const COMPLETION = { timeoutMs: 500 } as const;
+
+/** Shell completion from the agent; no values if it does not answer. */
+export function completer(list: (client: AgentClient) => Promise<readonly string[]>): () => Promise<readonly string[]> {
+  return async () => {
+    try {
+      return await list(createClient(process.env['ROBONET_SOCKET'] ?? SOCKET_PATH));
+    } catch (error) {
+      if (isFault(error)) return [];
+      throw error;
+    }
+  };
 }
 
-/** Names of other meshes, for completion. */
-export async function meshNames(): Promise<readonly string[]> {
-  try {
-    const { sites } = await createClient(process.env['ROBONET_SOCKET'] ?? SOCKET_PATH).call('federation', {}, { timeoutMs: 500 });
-    return sites.map(({ name }) => name);
-  } catch (error) {
-    if (isFault(error)) return [];
-    throw error;
-  }
-}
-
-/** Schedules of this node, for completion. */
-export async function scheduleNumbers(): Promise<readonly string[]> {
-  try {
-    const schedules = await createClient(process.env['ROBONET_SOCKET'] ?? SOCKET_PATH).call('schedules', {}, { timeoutMs: 500 });
-    return schedules.map(({ id }) => id.slice(0, 8));
-  } catch (error) {
-    if (isFault(error)) return [];
-    throw error;
-  }
-}
-
-/** Commands and machines that wait for approval, for completion. */
-export async function requestNumbers(): Promise<readonly string[]> {
-  try {
-    const status = await createClient(process.env['ROBONET_SOCKET'] ?? SOCKET_PATH).call('status', {}, { timeoutMs: 500 });
-    return [...status.approvals.map(({ id }) => id.slice(0, 8)), ...status.requests.map(({ fingerprint }) => fingerprint)];
-  } catch (error) {
-    if (isFault(error)) return [];
-    throw error;
-  }
-}
+export const nodeNames = completer(async (client) => (await client.call('status', {}, COMPLETION)).nodes.map(({ name }) => name));

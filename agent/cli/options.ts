@@ -45,3 +45,5 @@ function addressText(text: string): Parsed<string> {
   const place = parseHostPort(text);
   return place.kind === 'value' ? parsed(text) : place;
 }
+
+export const noSuitableNode = [EXIT.unavailable, 'no node has what is needed, or the agent is not running'] as const;

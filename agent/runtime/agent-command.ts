@@ -1,10 +1,10 @@
 /** `robonet agent`: the node itself, in the foreground, until a signal. */
 import { isAbsolute, resolve } from 'node:path';
 import { forgetEnd, rememberEnd } from '#agent/api/last-end.ts';
-import { loadConfig } from '#agent/platform/config/load-config.ts';
-import { RUN_DIRECTORY, STATE_DIRECTORY } from '#agent/platform/paths.ts';
-import { startAgent } from '#agent/runtime/runtime.ts';
 import { seedReport } from '#agent/features/onboarding/seed/report.ts';
+import { loadConfig } from '#agent/platform/config/load-config.ts';
+import type { Feature } from '#agent/platform/feature.ts';
+import { RUN_DIRECTORY, STATE_DIRECTORY } from '#agent/platform/paths.ts';
 import { createNotifier } from '#agent/service/notify.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { logLevels } from '#core/log/log.ts';
@@ -13,13 +13,14 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { createLog } from '#core/node/log-sink.ts';
-import { createMeshNode } from '#agent/runtime/mesh.ts';
+import { HeapCare } from './heap-care.ts';
+import { startAgent } from './runtime.ts';
 
 /** Run until the signal, then leave in order; what ended it otherwise is left for `status` and `doctor` to tell. */
-export async function runAgent(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+export async function runAgent(features: readonly Feature[], invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const runDirectory = absolute(invocation.text('runDir')) ?? RUN_DIRECTORY;
   try {
-    const code = await runUntilStopped(invocation, context, runDirectory);
+    const code = await runUntilStopped(features, invocation, context, runDirectory);
     forgetEnd(runDirectory);
     return code;
   } catch (error) {
@@ -35,7 +36,7 @@ async function tell(error: unknown, runDirectory: string, invocation: Invocation
   await tellTrouble({ error, runDirectory, facts: absolute(invocation.text('facts')) ?? null, log, signal });
 }
 
-async function runUntilStopped(invocation: Invocation, { env, signal }: VerbContext, runDirectory: string): Promise<ExitCode> {
+async function runUntilStopped(features: readonly Feature[], invocation: Invocation, { env, signal }: VerbContext, runDirectory: string): Promise<ExitCode> {
   const settings = await loadConfig(absolute(invocation.text('config')), {
     port: invocation.number('port'),
     facts: absolute(invocation.text('facts')),
@@ -50,9 +51,9 @@ async function runUntilStopped(invocation: Invocation, { env, signal }: VerbCont
     settings,
     stateDirectory: absolute(invocation.text('stateDir')) ?? STATE_DIRECTORY,
     runDirectory,
-    createNode: createMeshNode,
+    features,
     log,
-    onFatal: (error) => {
+    fatal: (error) => {
       fatal ??= error;
       stopped.abort();
     },
@@ -67,7 +68,9 @@ async function runUntilStopped(invocation: Invocation, { env, signal }: VerbCont
     socket: agent.socketPath,
   });
   notifier.ready(mesh === null ? 'belongs to no mesh' : `member of ${mesh.name}`);
+  const heapCare = new HeapCare();
   await aborted(AbortSignal.any([signal, stopped.signal]));
+  heapCare.stop();
   log('notice', 'the agent is stopping');
   notifier.stopping();
   try {

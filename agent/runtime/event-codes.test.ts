@@ -3,7 +3,10 @@ import { resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { isRefusalCode } from '#mesh/wire/refusal.ts';
 import { isTest, readTree } from '#scripts/tidy/source-tree.ts';
-import { eventCodes } from './event-codes.ts';
+import { features } from '#agent/features.ts';
+import { allEventCodes } from './event-codes.ts';
+
+const eventCodes = await allEventCodes(features);
 
 const sources = [...readTree(resolve(import.meta.dirname, '../..'))].filter(([path]) => /^(mesh|agent)\/.*\.ts$/.test(path) && !isTest(path));
 

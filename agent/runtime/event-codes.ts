@@ -1,13 +1,14 @@
-/** What the event codes of the agent and of conditions mean; refusal codes of the protocol explain themselves in mesh/wire. */
+/** Event codes of the mesh itself. Features declare their own in their contracts. */
+import type { Feature } from '#agent/platform/feature.ts';
+import { contractOf } from './declarations.ts';
 
-/** Text per code, for `explain`. */
-export const eventCodes: ReadonlyMap<string, string> = new Map([
+export async function allEventCodes(features: readonly Feature[]): Promise<ReadonlyMap<string, string>> {
+  const contracts = await Promise.all(features.map(contractOf));
+  return new Map([...meshEventCodes, ...contracts.flatMap(({ events = {} }) => Object.entries(events))]);
+}
+
+const meshEventCodes: ReadonlyMap<string, string> = new Map([
   ['NODE_STARTED', 'the agent has started'],
-  ['UPDATE_DONE', 'a new release of the agent has proved itself and stays'],
-  ['CARD_FAILED', 'a card was not made: its image is cut or altered, or the card is too small or went away; the event says which. Write it again'],
-  ['CARD_SILENT', 'a card was made and its board is not heard of: it lies on a shelf, is in another kind of machine, is badly written, or has no network'],
-  ['UPDATE_REFUSED', 'a node was given a release that is for another processor, cut short or altered; nothing was changed'],
-  ['UPDATE_RETURNED', 'a new release of the agent did not run, or did not find its mesh; the previous one runs again'],
   ['NODE_STOPPED', 'the agent has stopped in order'],
   ['MESH_FOUNDED', 'a mesh was founded on this node'],
   ['JOINED', 'this node became a member'],
@@ -31,7 +32,6 @@ export const eventCodes: ReadonlyMap<string, string> = new Map([
   ['COMMAND_APPROVED', 'enough voters have approved a command; the event names them'],
   ['COMMAND_VETOED', 'a command was denied: it runs nowhere'],
   ['COMMAND_EXPIRED', 'a command was not approved in time: it runs nowhere'],
-  ['SHUTDOWN_FAILED', 'the mesh has approved that this machine goes off, and its own programs did not do it'],
   ['COMMAND_TURN', 'the mesh has approved a command, and it is the turn of this node'],
   ['COMMAND_OUTCOME', 'a machine has told what became of its turn'],
   ['COMMAND_REFUSED', 'this node did not carry out a command, because it does not hold it for properly approved'],
@@ -39,24 +39,6 @@ export const eventCodes: ReadonlyMap<string, string> = new Map([
   ['COMMAND_STOPPED', 'an approved command ended without being done everywhere'],
   ['LEADER_DISTRUSTED', 'the leader kept a request or its approvals out of the log; this voter lets another one lead'],
   ['LEDGER_CUT', "a member came back with less of the mesh's log than it had signed for: its card was put back, or the log was deleted or edited"],
-  ['SCHEDULE_RAN', 'a schedule has run, and its result is another than last time; `robonet schedule show` has all of it'],
-  ['SCHEDULE_TELLS', 'what a schedule is to tell of has happened; it stands in the status until a run ends well, or `robonet schedule dismiss`'],
-  ['SCHEDULE_FAILED', 'a schedule could not do what it is there for; the event says why, and it tries again at its next time'],
-  ['SCHEDULE_MISSED', 'an order of a schedule was left out, because this node was off or asleep at its time'],
-  ['SCHEDULES_DAMAGED', 'the file with the schedules was damaged; the event says how many are left. Say again what is missing'],
-  ['FILES_COPIED', 'files of another node were copied into a folder here; the event names them, and those that failed'],
-  ['TASK_STARTED', 'this node runs a command for somebody; the event names who asked'],
-  ['TASK_AGAIN', 'a node is gone that ran a repeatable task; it begins again on another one'],
-  ['TASK_REFUSED', 'this node was cut off while it ran a command; the result came too late and is not heard'],
-  ['COLONIZE_BEGAN', 'this node watches the LAN and takes in new machines, as far as its policy goes'],
-  ['COLONIZE_ENDED', 'this node takes in no machines any more: the role was switched off, or its service has ended'],
-  ['DRAIN_BEGAN', 'this node is taken out of service: it begins nothing new and gives away what it alone holds'],
-  ['DRAIN_DONE', 'this node holds nothing any more that others need: it is safe to unplug'],
-  ['DRAIN_AGAIN', 'this node was safe to unplug and is so no more, because a node that keeps something for it is away'],
-  ['DRAIN_ENDED', 'this node is back in service'],
-  ['DRAINING', 'a node is being taken out of service and still holds something that others need: do not unplug it yet'],
-  ['DRAINED', 'a node is out of service and safe to unplug'],
-  ['UNPLUGGED_EARLY', 'a node went off before it was safe to unplug; the event names the tasks that were put at risk'],
   ['SPLIT_HEALED', 'the network was in parts and is whole again; `robonet heal-report` says what each side did meanwhile'],
   ['SITE_UP', 'another mesh is connected'],
   ['SITE_DOWN', 'the line to another mesh is down; what is asked of it waits'],
@@ -96,7 +78,6 @@ export const eventCodes: ReadonlyMap<string, string> = new Map([
   ['TRUST_LEVEL', "this node's trust in a peer has crossed a level"],
   ['RESUMED', 'a link goes on where it was before the interruption'],
   ['HISTORY_RENEWED', 'this node and a peer remembered their history differently, so this node has begun a new incarnation'],
-  ['JOINING', 'this node looks for a member of the mesh it was told to join'],
   [
     'LEDGER_FORKED',
     'two members hold two histories of the mesh, both signed by the voter: its card was copied or put back. Each keeps its own until the owner says on the voter which counts: robonet identity settle',
@@ -118,7 +99,6 @@ export const eventCodes: ReadonlyMap<string, string> = new Map([
   ['RECORD_UNSOUND', 'this node and a peer remembered their history differently, and it was this node that was wrong; nothing is held against the peer'],
   ['STATE_TAIL_REPAIRED', 'the last write before a power cut was incomplete and has been cut off; nothing that was confirmed is lost'],
   ['ROLLED_BACK', 'a benign rollback: a machine came back with an older disk and went on from the last common entry; it costs some trust'],
-  ['TRUST_FROZEN', 'a member used an incarnation twice; it earns nothing until the owner settles it with `robonet identity settle NAME --restored`'],
   ['BARRED_SEEN', 'a barred identity turned up on this network: whoever has it is here; it was refused'],
   ['CONTEST_DETAIL', 'more has become known of an identity that lives on two machines: the hardware behind an address'],
   [
@@ -131,21 +111,7 @@ export const eventCodes: ReadonlyMap<string, string> = new Map([
   ['HW_MISMATCH', "the identity is bound to other hardware than this machine's: a replaced board, or a copied disk"],
   ['CLOCK_JUMP', 'the wall clock was set by more than a few seconds'],
   ['CONDITION_BEGAN', 'something began to be wrong with a node: power, temperature, storage, memory or clock'],
-  ['HARDWARE_CHANGED', 'the machine is not what it was before the last start; the event lists each difference, before and after'],
   ['CONDITION_ENDED', 'it is over; the event holds start, end and worst value'],
-  ['CONDITION_WORSENED', 'something that was wrong already got worse'],
-  ['INTERFACE_CHANGED', 'the network interfaces in use have changed'],
-  ['SKILLS_UNTOLD', 'this node has more skills, folders and labels than it can tell the others; `robonet status` names those that are left out'],
-  ['NO_INTERFACE', 'no network interface that faces a LAN is left; `robonet doctor` says why each was passed over'],
-  ['NODE_DOWN', 'a member does not answer any more'],
-  ['NODE_UNSTABLE', 'a member comes and goes: a bad cable, poor reception, too little power'],
-  ['NODE_NOT_REACHED', 'a member is there, but this node cannot open a connection to it; `robonet doctor` names what is blocked'],
-  ['NODE_SUSPECT', 'a member has fallen silent and is being asked'],
-  ['ISOLATED', 'none of the other members can be reached from here'],
-  ['UNJOINED', 'this node belongs to no mesh'],
-  ['WAITING_FOR_APPROVAL', 'this node stands in the lobby of a mesh until a person approves it'],
-  ['REQUESTS_WAITING', 'machines wait for a person to compare their fingerprint and approve them'],
-  ['REFUSED', 'the mesh has turned this node away'],
   ['UNDER_VOLTAGE', "the power supply sags; use the board's own supply and a short, thick cable"],
   ['THROTTLED', 'the processor runs slower than it could, because of heat or power'],
   ['HOT', 'the processor is hot; give it air'],

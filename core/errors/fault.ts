@@ -3,15 +3,26 @@
  * texts are not (docs/ERRORS.md is generated from the catalogue, `robonet explain CODE` prints it).
  */
 import { catalogue } from '#core/errors/catalogue.ts';
-import type { ExitCode } from '#core/errors/exit-codes.ts';
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import type { FaultEntry } from '#core/errors/fault-entry.ts';
 
 export type FaultCode = keyof typeof catalogue;
 
+/** An error that a feature declares: pass it to `new Fault` in place of a catalogue code. */
+export interface DeclaredError extends FaultEntry {
+  readonly code: `RN-${string}`;
+}
+
+export function defineErrors<Code extends DeclaredError['code']>(entries: Readonly<Record<Code, FaultEntry>>): Readonly<Record<Code, DeclaredError>> {
+  return Object.fromEntries(Object.entries<FaultEntry>(entries).map(([code, entry]) => [code, { ...entry, code }])) as Record<Code, DeclaredError>;
+}
+
 /** Thrown in shell code only; deciding code returns outcomes. */
 export class Fault extends Error {
   override readonly name = 'Fault';
-  readonly code: FaultCode;
+  readonly code: DeclaredError['code'];
+  readonly title: string;
+  readonly why: string;
   readonly retry: FaultEntry['retry'];
   readonly effect: string;
   readonly next: string;
@@ -21,10 +32,16 @@ export class Fault extends Error {
    * @param message what went wrong, subject first, with the numbers ("frame of 9 437 184 bytes exceeds the limit of …")
    * @param particulars override the catalogue's general `effect`, `next` and `retry` with what is known here
    */
-  constructor(code: FaultCode, message: string, particulars: { effect?: string; next?: string; retry?: FaultEntry['retry']; cause?: unknown } = {}) {
+  constructor(
+    kind: FaultCode | DeclaredError,
+    message: string,
+    particulars: { effect?: string; next?: string; retry?: FaultEntry['retry']; cause?: unknown } = {},
+  ) {
     super(message, particulars.cause === undefined ? undefined : { cause: particulars.cause });
-    const entry: FaultEntry = catalogue[code];
-    this.code = code;
+    const entry: DeclaredError = typeof kind === 'string' ? { ...catalogue[kind], code: kind } : kind;
+    this.code = entry.code;
+    this.why = entry.why;
+    this.title = entry.title;
     this.retry = particulars.retry ?? entry.retry;
     this.effect = particulars.effect ?? entry.effect;
     this.next = particulars.next ?? entry.next;
@@ -38,6 +55,19 @@ export function isFaultCode(code: string): code is FaultCode {
 }
 
 /** Compare by code, never by text or class identity. */
-export function isFault(error: unknown, code?: FaultCode): error is Fault {
+export function isFault(error: unknown, code?: DeclaredError['code']): error is Fault {
   return error instanceof Error && error.name === 'Fault' && (code === undefined || (error as Fault).code === code);
+}
+
+/** Rebuilds a fault from the error report of the agent or of another node. */
+export function faultFromReport(report: unknown): Fault {
+  const fields: Readonly<Record<string, unknown>> = typeof report === 'object' ? { ...report } : {};
+  const text = (name: string): string => (typeof fields[name] === 'string' ? fields[name] : '');
+  const [code, message, effect, next] = [text('code'), text('message'), text('effect'), text('next')];
+  const exit = Object.values(EXIT).find((known) => known === fields['exit'] && known !== EXIT.ok);
+  const retry = (['never', 'later', 'now'] as const).find((known) => known === fields['retry']);
+  if (isFaultCode(code)) return new Fault(code, message, { effect, next, retry: retry ?? catalogue[code].retry });
+  if (code.startsWith('RN-') && exit !== undefined && retry !== undefined)
+    return new Fault({ code: `RN-${code.slice(3)}`, title: message, why: '', effect, next, retry, exit }, message);
+  return new Fault('RN-AGENT-009', `the agent reports ${code === '' ? 'an error' : code}: ${message}`);
 }

@@ -10,3 +10,12 @@ declare module 'msgpackr/unpack' {
     unpack(bytes: Uint8Array): unknown;
   }
 }
+
+/** The build that never compiles code from its input. */
+declare module 'msgpackr/index-no-eval' {
+  export class Packr {
+    constructor(options: Readonly<Record<string, unknown>>);
+    pack(value: unknown): Uint8Array;
+    unpack(bytes: Uint8Array): unknown;
+  }
+}

@@ -28,7 +28,7 @@ import { makeWorkbench, type Workbench } from './workbench.ts';
 const INVITATION_MS_DEFAULT = 7 * DAY;
 
 /** The image or the card is at fault: of these the mesh is told. */
-const TOLD: ReadonlySet<FaultCode> = new Set(['RN-PROV-072', 'RN-PROV-073', 'RN-PROV-075', 'RN-PROV-076']);
+const TOLD: ReadonlySet<string> = new Set<FaultCode>(['RN-PROV-072', 'RN-PROV-073', 'RN-PROV-075', 'RN-PROV-076']);
 
 /** What belongs to `--personalise`. */
 export const cardOptions: readonly OptionSpec[] = [

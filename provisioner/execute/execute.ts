@@ -95,7 +95,7 @@ async function takeBack(fault: Fault, run: HostRun): Promise<Fault> {
       return fault;
     }
   }
-  return new Fault(fault.code, fault.message, {
+  return new Fault(fault, fault.message, {
     effect: 'Nothing could be taken back from here; the host does it by itself within a minute, unless its join had just been completed.',
     next: fault.next,
     cause: fault,

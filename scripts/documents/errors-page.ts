@@ -1,10 +1,13 @@
 /**
  * docs/ERRORS.md, made from the catalogue of faults, the refusal codes of the wire and the exit codes. The page is never edited by hand.
  */
-import { catalogue } from '#core/errors/catalogue.ts';
+import { features } from '#agent/features.ts';
+import { allErrors } from '#agent/runtime/declarations.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { FaultEntry } from '#core/errors/fault-entry.ts';
 import { refusalCodes, refusalText } from '#mesh/wire/refusal.ts';
+
+const declaredErrors = await allErrors(features);
 
 const exitMeanings: Readonly<Record<keyof typeof EXIT, string>> = {
   ok: 'done, or healthy',
@@ -26,7 +29,7 @@ const retries: Readonly<Record<FaultEntry['retry'], string>> = {
 };
 
 /** The whole page. */
-export function errorsPage(faults: Readonly<Record<string, FaultEntry>> = catalogue): string {
+export function errorsPage(faults: Readonly<Record<string, FaultEntry>> = declaredErrors): string {
   const entries = Object.entries(faults).sort(([a], [b]) => (a < b ? -1 : 1));
   return [
     '# Errors',

@@ -31,6 +31,8 @@ export const floors: readonly Floor[] = [
   { folder: 'mesh/transport', below: [...core, 'core/node'] },
   { folder: 'mesh/driver', below: ['core', ...mesh] },
   { folder: 'provisioner', below: ['core', 'mesh'] },
+  { folder: 'agent/api', below: ['core', 'mesh', 'provisioner', 'agent/platform'] },
+  { folder: 'agent/cli', below: ['core', 'mesh', 'provisioner', 'agent/platform', 'agent/api', 'agent/service'] },
   { folder: 'agent', below: ['core', 'mesh', 'provisioner', 'hw-profiles'] },
   { folder: 'scripts', below: everything },
   { folder: 'bench', below: everything },

@@ -1,8 +1,8 @@
 /** A person at a laptop logs in to a board with the key of its seed, and gives it another release of the agent, in the middle of which the plug is pulled. */
-import type { StatusAnswer } from '#agent/api/protocol.ts';
-import type { Host } from '../lan/lab/host/host.ts';
-import { waitFor } from '../lan/lab/wait-for.ts';
-import { Publisher } from '../lan/stage/releases.ts';
+import type { StatusAnswer } from '#agent/features/status/contract.ts';
+import type { Host } from '#test/lan/lab/host/host.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { Publisher } from '#test/lan/stage/releases.ts';
 import type { Machine } from './machine.ts';
 
 const NEXT = 'aaaaaaaaaaaa';

@@ -2,19 +2,12 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { documentFault } from '#agent/api/documents.ts';
-import type { ApiMethod } from '#agent/api/protocol.ts';
-import { type ApiHandlers, serveApi } from '#agent/api/server.ts';
-import { robonetProgram } from '#agent/program.ts';
+import { serveApi } from '#agent/api/server.ts';
+import { features } from '#agent/features.ts';
+import type { ApiHandlers, ApiMethod, ApiRouter } from '#agent/platform/contract.ts';
+import { findDeclaration } from '#agent/runtime/declarations.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { runProgram } from '#core/node/command-line/run.ts';
-
-/** What a run printed. */
-export interface Printed {
-  readonly code: number;
-  readonly out: string;
-  readonly err: string;
-}
+import { type Printed, runRobonet } from './command-line.ts';
 
 export interface FakeAgent {
   /** What was asked of it, in order. */
@@ -25,41 +18,34 @@ export interface FakeAgent {
   stop(): Promise<void>;
 }
 
-/** Methods without an answer are refused. */
+/** The real contracts in front of a test's handlers. Methods without a handler are refused. */
+export function fakeRouter(handlers: Partial<ApiHandlers>, calls: (readonly [string, unknown])[] = []): ApiRouter {
+  return async (method) => {
+    const declared = await findDeclaration(features, 'api', method);
+    return (
+      declared && {
+        spec: declared.spec,
+        invoke: async (input, context) => {
+          calls.push([method, input]);
+          const handler = handlers[method as ApiMethod];
+          if (handler === undefined) throw new Fault('RN-AGENT-009', `the test has no answer to ${method}`);
+          return handler(input as never, context);
+        },
+      }
+    );
+  };
+}
+
 export async function startFakeAgent(answers: Partial<ApiHandlers>): Promise<FakeAgent> {
   const folder = mkdtempSync(join(tmpdir(), 'fake-agent-'));
   const path = join(folder, 'agent.sock');
   const calls: (readonly [ApiMethod, unknown])[] = [];
-  const handlers = new Proxy(answers, {
-    get: (target, method: ApiMethod) => (request: never) => {
-      calls.push([method, request]);
-      const answer = target[method];
-      if (answer === undefined) throw new Fault('RN-AGENT-009', `the test has no answer to ${method}`);
-      return answer(request);
-    },
-  }) as ApiHandlers;
   const events = { recentEvents: () => [], onEvent: () => () => undefined };
-  const server = await serveApi({ path, handlers, events, onProblem: () => undefined });
+  const server = await serveApi({ path, route: fakeRouter(answers, calls), events, onProblem: () => undefined });
   return {
     calls,
     folder,
-    robonet: async (words, signal = new AbortController().signal) => {
-      const [out, err]: [Buffer[], Buffer[]] = [[], []]; // joined as bytes: a character may come in two pieces
-      const argv = ['--socket', path, ...words];
-      const code = await runProgram(robonetProgram, {
-        argv,
-        env: {},
-        stdout: { write: (text) => out.push(Buffer.from(text as string)) },
-        stderr: { write: (text) => err.push(Buffer.from(text as string)) },
-        signal,
-      });
-      const printed = Buffer.concat(out).toString();
-      for (const line of words.includes('--json') ? printed.split('\n').filter((text) => text !== '') : []) {
-        const fault = documentFault(JSON.parse(line));
-        if (fault !== undefined) throw new Error(`${line}\n${fault}`);
-      }
-      return { code, out: printed, err: Buffer.concat(err).toString() };
-    },
+    robonet: (words, signal) => runRobonet(path, words, signal),
     stop: async () => {
       await server.close();
       rmSync(folder, { recursive: true, force: true });

@@ -3,17 +3,17 @@ import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { PendingBoard } from '#agent/api/protocol.ts';
+import type { PendingBoard } from '#agent/features/discovery/contract.ts';
 import { REPORTS_PER_MINUTE_MAX } from '#agent/features/onboarding/reports/limits.ts';
 import type { InvitationShown } from '#mesh/swarm/views.ts';
 import { partitionsOf } from '#provisioner/image/partitions.ts';
-import { type CommandResult, runChecked, runCommand } from './lab/command.ts';
-import { waitFor } from './lab/wait-for.ts';
-import { seedOn, smallImage, withAgentOf } from './stage/card.ts';
-import { eventsOf, robonetOk, statusOf } from './stage/documents.ts';
-import { useLan } from './stage/lan.ts';
-import { adopt, found, waitForMembers } from './stage/mesh.ts';
-import { provisionProgram, robonetProgram } from './stage/programs.ts';
+import { type CommandResult, runChecked, runCommand } from '#test/lan/lab/command.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { seedOn, smallImage, withAgentOf } from '#test/lan/stage/card.ts';
+import { eventsOf, robonetOk, statusOf } from '#test/lan/stage/documents.ts';
+import { useLan } from '#test/lan/stage/lan.ts';
+import { adopt, found, waitForMembers } from '#test/lan/stage/mesh.ts';
+import { provisionProgram, robonetProgram } from '#test/lan/stage/programs.ts';
 
 const MEBIBYTE = 1024 ** 2;
 const readers: string[] = [];

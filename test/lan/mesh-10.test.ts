@@ -5,17 +5,17 @@
  * meanwhile is done once. Then the valley has three voters, and its gateway is deposed.
  */
 import { expect, test } from 'vitest';
-import type { AskedAnswer, FederationAnswer } from '#agent/api/protocol.ts';
+import type { AskedAnswer, FederationAnswer } from '#agent/features/federation/contract.ts';
 import { BORDER_LIMITS } from '#mesh/border/limits.ts';
-import { Capture } from './lab/capture.ts';
-import type { Host } from './lab/host/host.ts';
-import { tcpDirections } from './lab/pcap.ts';
-import { record } from './lab/report.ts';
-import { waitFor } from './lab/wait-for.ts';
-import { eventsOf, nodesOf, parseDocument, robonetOk, robonetRefused, statusOf } from './stage/documents.ts';
-import { useLan } from './stage/lan.ts';
-import { adopt, agentPid, found, waitForMembers } from './stage/mesh.ts';
-import { robonetProgram } from './stage/programs.ts';
+import { Capture } from '#test/lan/lab/capture.ts';
+import type { Host } from '#test/lan/lab/host/host.ts';
+import { tcpDirections } from '#test/lan/lab/pcap.ts';
+import { record } from '#test/lan/lab/report.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { eventsOf, nodesOf, parseDocument, robonetOk, robonetRefused, statusOf } from '#test/lan/stage/documents.ts';
+import { useLan } from '#test/lan/stage/lan.ts';
+import { adopt, agentPid, found, waitForMembers } from '#test/lan/stage/mesh.ts';
+import { robonetProgram } from '#test/lan/stage/programs.ts';
 
 const VALLEY = ['southgate', 'doorstep', 'woodshed'] as const;
 const BORDER_PORT = 7_412;

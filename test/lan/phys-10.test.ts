@@ -4,15 +4,15 @@
  * trust 0. (Files are not there yet: what a node alone holds are results of tasks.)
  */
 import { expect, test } from 'vitest';
-import type { DrainView } from '#agent/api/protocol.ts';
+import type { DrainView } from '#agent/features/tasks/contract.ts';
 import type { TaskView } from '#agent/features/tasks/task.ts';
-import type { Host } from './lab/host/host.ts';
-import { record } from './lab/report.ts';
-import { waitFor } from './lab/wait-for.ts';
-import { eventsOf, robonet, robonetOk, robonetRefused, statusOf } from './stage/documents.ts';
-import { useLan } from './stage/lan.ts';
-import { adopt, fingerprintOf, found, waitForMembers } from './stage/mesh.ts';
-import { robonetProgram } from './stage/programs.ts';
+import type { Host } from '#test/lan/lab/host/host.ts';
+import { record } from '#test/lan/lab/report.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { eventsOf, robonet, robonetOk, robonetRefused, statusOf } from '#test/lan/stage/documents.ts';
+import { useLan } from '#test/lan/stage/lan.ts';
+import { adopt, fingerprintOf, found, waitForMembers } from '#test/lan/stage/mesh.ts';
+import { robonetProgram } from '#test/lan/stage/programs.ts';
 
 const MEMBERS = ['laptop', 'pi', 'shed'] as const;
 const programs = (): { readonly robonet: string } => ({ robonet: robonetProgram() });

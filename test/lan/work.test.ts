@@ -5,19 +5,19 @@
  * TASK-06: a sentence becomes a plan, and names the values. TASK-08, the part of single machines: what changes them is approved, and done when it is seen to be. TASK-07: a sentence orders it, and nothing happens before it is confirmed. TASK-10: ended from another node with its whole process tree, what it wrote is kept.
  */
 import { describe, expect, test } from 'vitest';
-import { documentFault } from '#agent/api/documents.ts';
-import { stageBoard, stageFacts, stagings } from '#test/kit/stage-facts.ts';
-import type { Row } from '#agent/features/queries/question.ts';
+import type { Row } from '#agent/features/queries/declarations/question.ts';
+import type { PlacementView } from '#agent/features/tasks/placement.ts';
 import type { TaskView } from '#agent/features/tasks/task.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
-import type { PlacementView } from '#agent/features/tasks/placement.ts';
-import type { Host } from './lab/host/host.ts';
-import { record } from './lab/report.ts';
-import { waitFor } from './lab/wait-for.ts';
-import { eventsOf, parseDocument, robonet, robonetOk, robonetRefused } from './stage/documents.ts';
-import { useLan } from './stage/lan.ts';
-import { adopt, found, waitForMembers, withApproval } from './stage/mesh.ts';
-import { robonetProgram } from './stage/programs.ts';
+import { documentFault } from '#scripts/documents/document-schemas.ts';
+import { stageBoard, stageFacts, stagings } from '#test/kit/stage-facts.ts';
+import type { Host } from '#test/lan/lab/host/host.ts';
+import { record } from '#test/lan/lab/report.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { eventsOf, parseDocument, robonet, robonetOk, robonetRefused } from '#test/lan/stage/documents.ts';
+import { useLan } from '#test/lan/stage/lan.ts';
+import { adopt, found, waitForMembers, withApproval } from '#test/lan/stage/mesh.ts';
+import { robonetProgram } from '#test/lan/stage/programs.ts';
 
 type TaskDocument = TaskView & { readonly placement: PlacementView; readonly stdout: string; readonly stderr: string };
 

@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import type { ActAnswer, ActRequest } from '#agent/features/actions/order.ts';
-import type { StatusAnswer } from '#agent/api/protocol.ts';
 import type { Outcome } from '#agent/features/queries/questions.ts';
+import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import { commandOf } from '#test/kit/commands.ts';
 import { type FakeAgent, type Printed, startFakeAgent } from '#test/kit/fake-agent.ts';
+import type { ActAnswer, ActRequest } from './order.ts';
 
 const NAMES = ['attic', 'cellar', 'shed'];
 const HEAT = [45, 83.2, 71];

@@ -1,8 +1,10 @@
-/** The verbs that change machines, made from what there is of them. */
-import { type Action, type ActionName, ACTIONS } from '#agent/features/actions/registry.ts';
+/** The actions commands. Their handlers load only when they run. */
 import { machineFailed, machineOptions, notApproved } from '#agent/cli/options.ts';
+import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { VerbSpec } from '#core/node/command-line/verb.ts';
+import { fileVerb } from './file-commands.ts';
+import { type Action, type ActionName, ACTIONS } from './registry.ts';
 
 const EXAMPLES: Readonly<Partial<Record<ActionName, NonNullable<VerbSpec['examples']>>>> = {
   reboot: [
@@ -17,7 +19,7 @@ const EXAMPLES: Readonly<Partial<Record<ActionName, NonNullable<VerbSpec['exampl
   ],
 };
 
-export const actionVerbs: readonly VerbSpec[] = ACTIONS.filter((action: Action) => action.isPart !== true).map(({ name, summary, input, needs, done }) => ({
+const actionVerbs: readonly VerbSpec[] = ACTIONS.filter((action: Action) => action.isPart !== true).map(({ name, summary, input, needs, done }) => ({
   name,
   summary,
   description: `It takes the approval of the mesh (\`robonet policy\`), and each node checks that itself. A node must have: ${needs}. Done means: ${done}. A voter goes only while enough others are there; the first node that fails ends it.`,
@@ -31,5 +33,7 @@ export const actionVerbs: readonly VerbSpec[] = ACTIONS.filter((action: Action) 
     [EXIT.unavailable, 'a node that was named cannot do it, or the agent is not running'],
     [EXIT.tryAgain, 'too few voters can be reached, or a node has not come back'],
   ],
-  run: async (invocation, context) => (await import('#agent/features/actions/act-command.ts')).actOnNodes(name, invocation, context),
+  run: async (invocation, context) => (await import('./act-command.ts')).actOnNodes(name, invocation, context),
 }));
+
+export const commands: readonly CommandGroup[] = [{ topic: 'Manage machines', commands: [...actionVerbs, fileVerb] }];

@@ -1,11 +1,11 @@
 /** `drill`: trying out what takes approval, with a command that changes nothing. */
-import { approved, shortId } from '#agent/features/approvals/approval.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { findNode } from '#agent/features/members/node-command.ts';
+import { findNode } from '#agent/cli/find-node.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
+import { approved, shortId } from './approval.ts';
 
 /** `robonet drill [NODE…]`. */
 export async function drill(invocation: Invocation, context: VerbContext): Promise<undefined> {

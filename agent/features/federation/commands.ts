@@ -1,10 +1,13 @@
-/** The verbs about other meshes. */
-import { meshNames } from '#agent/cli/connection.ts';
+/** The federation commands. Their handlers load only when they run. */
+import { completer, COMPLETION } from '#agent/cli/connection.ts';
 import { agentSilent, notApproved } from '#agent/cli/options.ts';
+import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
 import { formatHostPort, parseHostPort } from '#core/terminal/address.ts';
 import { parsed, type Parsed } from '#core/terminal/parsed.ts';
+
+const meshNames = completer(async (client) => (await client.call('federation', {}, COMPLETION)).sites.map(({ name }) => name));
 
 /** What other meshes may be allowed: two rights, and the jobs that this release does for others. */
 const RIGHTS = ['capability', 'command', 'drill', 'transit'] as const;
@@ -25,7 +28,7 @@ function parseDoor(text: string): Parsed<string> {
   return place.kind === 'problem' ? place : parsed(formatHostPort(place.value.host, place.value.port ?? BORDER_PORT_DEFAULT));
 }
 
-export const federationVerb: VerbSpec = {
+const federationVerb: VerbSpec = {
   name: 'federation',
   summary: 'other meshes: each is one peer, whatever is behind it',
   description:
@@ -49,7 +52,7 @@ export const federationVerb: VerbSpec = {
         ['robonet federation card --door home.example.net', 'the other one may call, too'],
       ],
       exits: [agentSilent, [EXIT.tryAgain, 'not all voters are there to speak for the mesh']],
-      run: async (invocation, context) => (await import('#agent/features/federation/federation-command.ts')).showCard(invocation, context),
+      run: async (invocation, context) => (await import('./federation-command.ts')).showCard(invocation, context),
     },
     {
       name: 'add',
@@ -62,7 +65,7 @@ export const federationVerb: VerbSpec = {
       ],
       examples: [['robonet federation add rnsite1-… --name workshop --allow capability', 'it sees what this mesh can do in all']],
       exits: [agentSilent, notApproved, [EXIT.badInput, 'the card cannot be read, or the name is taken']],
-      run: async (invocation, context) => (await import('#agent/features/federation/federation-command.ts')).addMesh(invocation, context, RIGHTS),
+      run: async (invocation, context) => (await import('./federation-command.ts')).addMesh(invocation, context, RIGHTS),
     },
     {
       name: 'allow',
@@ -71,7 +74,7 @@ export const federationVerb: VerbSpec = {
       options: [dryRunOption],
       examples: [['robonet federation allow workshop drill,capability', 'these two, and no others']],
       exits: [agentSilent, notApproved, unknown],
-      run: async (invocation, context) => (await import('#agent/features/federation/federation-command.ts')).allowMesh(invocation, context, RIGHTS),
+      run: async (invocation, context) => (await import('./federation-command.ts')).allowMesh(invocation, context, RIGHTS),
     },
     {
       name: 'remove',
@@ -80,7 +83,7 @@ export const federationVerb: VerbSpec = {
       options: [dryRunOption],
       examples: [['robonet federation remove workshop', 'the line is closed, and what waits for it is dropped']],
       exits: [agentSilent, notApproved, unknown],
-      run: async (invocation, context) => (await import('#agent/features/federation/federation-command.ts')).removeMesh(invocation, context),
+      run: async (invocation, context) => (await import('./federation-command.ts')).removeMesh(invocation, context),
     },
     {
       name: 'run',
@@ -100,7 +103,7 @@ export const federationVerb: VerbSpec = {
         ['robonet federation run workshop drill', 'also while the line is down: it is done when it is back'],
       ],
       exits: [[EXIT.ok, 'the exit code of the command, whatever it is'], agentSilent, unknown, [EXIT.notPermitted, 'the other mesh does not allow it']],
-      run: async (invocation, context) => (await import('#agent/features/federation/federation-command.ts')).runJob(invocation, context),
+      run: async (invocation, context) => (await import('./federation-command.ts')).runJob(invocation, context),
     },
     {
       name: 'result',
@@ -108,8 +111,10 @@ export const federationVerb: VerbSpec = {
       arguments: [{ form: '<request>', text: 'the 8 digits that `run` has printed' }],
       examples: [['robonet federation result 3fa9c2d1', 'its answer, or that it still waits']],
       exits: [agentSilent, [EXIT.badInput, 'no such request']],
-      run: async (invocation, context) => (await import('#agent/features/federation/federation-command.ts')).showResult(invocation, context),
+      run: async (invocation, context) => (await import('./federation-command.ts')).showResult(invocation, context),
     },
   ],
-  run: async (invocation, context) => (await import('#agent/features/federation/federation-command.ts')).showFederation(invocation, context),
+  run: async (invocation, context) => (await import('./federation-command.ts')).showFederation(invocation, context),
 };
+
+export const commands: readonly CommandGroup[] = [{ topic: 'Members', commands: [federationVerb] }];

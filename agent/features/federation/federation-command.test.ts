@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { AskedAnswer, FederationAnswer } from '#agent/api/protocol.ts';
 import { commandOf } from '#test/kit/commands.ts';
 import { type FakeAgent, startFakeAgent } from '#test/kit/fake-agent.ts';
+import type { AskedAnswer, FederationAnswer } from './contract.ts';
 
 const fingerprint = 'BBBB-BBBB-BBBB-BBBB';
 const capability = { cores: 12, memoryBytes: 24 * 2 ** 30, storageBytes: 2 ** 40, gpus: 1, skills: [] };

@@ -1,8 +1,7 @@
 /** `federation`: other meshes, what they may use here, and what they do for this one. */
 import type { AgentClient } from '#agent/api/client.ts';
-import type { AskedAnswer, FederationAnswer } from '#agent/api/protocol.ts';
-import { approved } from '#agent/features/approvals/approval.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { approved } from '#agent/features/approvals/approval.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -11,6 +10,7 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
+import type { AskedAnswer, FederationAnswer } from './contract.ts';
 
 const POLL_MS = 200;
 const QUIET_MS = 1_500;

@@ -1,27 +1,28 @@
 /** Other meshes, for the command line; and what the machines of this mesh do for them. */
-import type { AskedAnswer } from '#agent/api/protocol.ts';
-import type { Work } from '#agent/features/tasks/service.ts';
+import type { TasksInterface } from '#agent/features/tasks/contract.ts';
 import { decodeSiteCommand, decodeSiteOutcome, encodeSiteCommand, encodeSiteOutcome } from '#agent/features/tasks/site-command.ts';
-import type { ApiHandlers } from '#agent/api/server.ts';
+import type { Platform, Service } from '#agent/platform/feature.ts';
 import { hex, utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { AskedView, Federation } from '#mesh/driver/federation.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import { FEDERATION_LIMITS } from '#mesh/federation/limits.ts';
-import { fingerprintOf, aidText, parseAid } from '#mesh/hcth/identity-text.ts';
+import { aidText, fingerprintOf, parseAid } from '#mesh/hcth/identity-text.ts';
+import type { AskedAnswer } from './contract.ts';
 
-type FederationMethod = Extract<keyof ApiHandlers, `federation${string}`>;
-
-/** What a machine is called by when the gateway has work for it. */
 /** The job that takes words, and runs them as nobody, within limits (agent/features/tasks). */
 const COMMAND = 'command';
 const TASK_DIGITS = 16;
 const DRILL_VERB = 'site.drill';
 const JOB_MS = 5 * SECOND;
 
-/** The part of the API that is about other meshes. */
-export function federationHandlers(federation: Federation): Pick<ApiHandlers, FederationMethod> {
+export async function start({ node, use }: Platform): Promise<Service<'federation'>> {
+  offerJobs(node, await use('tasks'));
+  return { api: apiHandlers(node.federation), wire: { [DRILL_VERB]: () => new Uint8Array(0) } };
+}
+
+function apiHandlers(federation: Federation): Service<'federation'>['api'] {
   return {
     federation: async () => {
       const view = await federation.view();
@@ -67,14 +68,13 @@ function answerOf({ result, ...asked }: AskedView): AskedAnswer {
  * Jobs that other meshes may be allowed. The gateway gives them to whichever machine can; which one that is stays inside, and
  * one that fails is replaced by the next.
  */
-export function offerJobs(node: MeshNode, work: Work): void {
+function offerJobs(node: MeshNode, tasks: TasksInterface): void {
   node.federation.offer(COMMAND, async (body, { id, mayHaveBegun }) => {
     const command = decodeSiteCommand(body);
     if (command === undefined) return 'failed';
-    const outcome = await work.runForSite({ id: hex(id).slice(0, TASK_DIGITS), command, mayHaveBegun });
+    const outcome = await tasks.runForSite({ id: hex(id).slice(0, TASK_DIGITS), command, mayHaveBegun });
     return typeof outcome === 'string' ? outcome : encodeSiteOutcome(outcome);
   });
-  node.handle(DRILL_VERB, () => new Uint8Array(0));
   node.federation.offer('drill', async () => {
     const beganAt = performance.now();
     const others = node.status().nodes.filter(({ self, liveness }) => !self && liveness === 'up');

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { thisMachine } from '#agent/features/actions/machine.ts';
 import { placeFile } from '#agent/features/actions/placing.ts';
-import type { StatusAnswer } from '#agent/api/protocol.ts';
+import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { commandOf } from '#test/kit/commands.ts';
 import { type FakeAgent, startFakeAgent } from '#test/kit/fake-agent.ts';

@@ -113,11 +113,6 @@ export class HardwareWatch {
     for (const timer of this.#timers) clearInterval(timer);
   }
 
-  /** Tell it all again: something else that is told with it has changed. */
-  announce(): void {
-    this.#options.onChange(this.#capabilities, this.#conditions);
-  }
-
   /** A person has let this machine in as it is now: that it was another one before is settled (PHYS-08). */
   acknowledge(): void {
     const now = Date.now();

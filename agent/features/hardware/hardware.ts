@@ -10,7 +10,7 @@ import type { FactsRoot } from './facts/facts-root.ts';
 import { describeMachine } from './facts/machine-description.ts';
 import { readRecord } from './facts/machine.ts';
 import { Sensors } from './facts/sensors.ts';
-import { limits } from './limits.ts';
+import { limits } from './facts/limits.ts';
 import { judgeCapabilities } from './judge/capabilities.ts';
 import { judgeConditions } from './judge/conditions.ts';
 import { identifyProfile } from './profiles/identify-profile.ts';

@@ -1,12 +1,13 @@
-/** The verb about identities, their keys, and taking one back. */
+/** The identity commands. Their handlers load only when they run. */
 import { nodeNames } from '#agent/cli/connection.ts';
 import { agentSilent, nodeArgument, refused } from '#agent/cli/options.ts';
+import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
 
 const nextKeyOption: OptionSpec = { flags: '--next-key <file>', text: 'file with the next key or an escrow file, - for standard input' };
 
-export const identityVerb: VerbSpec = {
+const identityVerb: VerbSpec = {
   name: 'identity',
   summary: "this node's own identity, its keys, and taking one back",
   description:
@@ -17,7 +18,7 @@ export const identityVerb: VerbSpec = {
       summary: 'fingerprint, identity, what it is bound to, where the next key is',
       examples: [['robonet identity show', 'what people compare before they approve this machine']],
       exits: [agentSilent],
-      run: async (invocation, context) => (await import('#agent/features/identity/identity-command.ts')).showIdentity(invocation, context),
+      run: async (invocation, context) => (await import('./identity-command.ts')).showIdentity(invocation, context),
     },
     {
       name: 'settle',
@@ -36,7 +37,7 @@ export const identityVerb: VerbSpec = {
         ['robonet identity settle attic-pi --restored', 'one machine, restored from a backup'],
       ],
       exits: [agentSilent, refused, [EXIT.badInput, 'no such node or machine, or nothing in dispute']],
-      run: async (invocation, context) => (await import('#agent/features/identity/settle-command.ts')).settleIdentity(invocation, context),
+      run: async (invocation, context) => (await import('./settle-command.ts')).settleIdentity(invocation, context),
     },
     {
       name: 'rotate',
@@ -47,7 +48,7 @@ export const identityVerb: VerbSpec = {
         ['provision escrow show attic | ssh attic sudo robonet identity rotate --next-key -', 'with the key from escrow'],
       ],
       exits: [agentSilent, [EXIT.badInput, 'not the next key of this identity'], [EXIT.tryAgain, 'no member was reached yet']],
-      run: async (invocation, context) => (await import('#agent/features/identity/identity-command.ts')).rotateIdentity(invocation, context),
+      run: async (invocation, context) => (await import('./identity-command.ts')).rotateIdentity(invocation, context),
     },
     {
       name: 'recover',
@@ -65,7 +66,7 @@ export const identityVerb: VerbSpec = {
         ['robonet identity recover --next-key attic.escrow --identity attic.json', 'on a new device, after the old one was lost'],
       ],
       exits: [agentSilent, refused, [EXIT.badInput, 'not the next key of this identity']],
-      run: async (invocation, context) => (await import('#agent/features/identity/identity-command.ts')).recoverIdentity(invocation, context),
+      run: async (invocation, context) => (await import('./identity-command.ts')).recoverIdentity(invocation, context),
     },
     {
       name: 'export-next',
@@ -81,7 +82,7 @@ export const identityVerb: VerbSpec = {
         ['robonet identity export-next - | lp', 'on paper; then `robonet identity forget-next DIGEST`'],
       ],
       exits: [agentSilent, [EXIT.badInput, 'the next key is not here, or the file cannot be written']],
-      run: async (invocation, context) => (await import('#agent/features/identity/identity-command.ts')).exportNextKey(invocation, context),
+      run: async (invocation, context) => (await import('./identity-command.ts')).exportNextKey(invocation, context),
     },
     {
       name: 'forget-next',
@@ -94,7 +95,7 @@ export const identityVerb: VerbSpec = {
       ],
       examples: [['robonet identity forget-next 3fa9… --place "the safe"', 'a thief of this device does not get it']],
       exits: [agentSilent, [EXIT.badInput, 'not the next key of this device']],
-      run: async (invocation, context) => (await import('#agent/features/identity/identity-command.ts')).forgetNextKey(invocation, context),
+      run: async (invocation, context) => (await import('./identity-command.ts')).forgetNextKey(invocation, context),
     },
     {
       name: 'document',
@@ -102,7 +103,37 @@ export const identityVerb: VerbSpec = {
       arguments: [{ form: '[node]', text: 'name, fingerprint or identity of a member; default: this node', complete: nodeNames }],
       examples: [['robonet identity document attic > attic.json', 'on any member; no secret']],
       exits: [agentSilent, [EXIT.badInput, 'no such node']],
-      run: async (invocation, context) => (await import('#agent/features/identity/identity-command.ts')).printDocument(invocation, context),
+      run: async (invocation, context) => (await import('./identity-command.ts')).printDocument(invocation, context),
     },
   ],
 };
+
+export const commands: readonly CommandGroup[] = [
+  { topic: 'This node', commands: [identityVerb] },
+  {
+    parent: 'node',
+    commands: [
+      {
+        name: 'bar',
+        summary: 'refuse an identity everywhere, for example of a stolen machine',
+        arguments: [nodeArgument],
+        options: [{ flags: '--reason <text>', text: 'shown wherever it is refused' }, dryRunOption],
+        examples: [
+          ['robonet node bar attic-pi --reason "stolen from the shed"', 'links are cut; with a TPM or a burnt-in key the machine is barred too'],
+          ['robonet node bar attic-pi --dry-run', 'says what would happen'],
+        ],
+        exits: [agentSilent, refused, [EXIT.badInput, 'no such node']],
+        run: async (invocation, context) => (await import('./settle-command.ts')).barNode(invocation, context),
+      },
+      {
+        name: 'unbar',
+        summary: 'lift a bar; a conviction is never lifted',
+        arguments: [{ form: '<node>', text: 'name, fingerprint or identity, as `robonet nodes` shows it' }],
+        options: [dryRunOption],
+        examples: [['robonet node unbar attic-pi', 'it is a member again, at trust 0']],
+        exits: [agentSilent, refused, [EXIT.badInput, 'nobody of that name is barred']],
+        run: async (invocation, context) => (await import('./settle-command.ts')).unbarNode(invocation, context),
+      },
+    ],
+  },
+];

@@ -1,7 +1,5 @@
 /** `identity …`: this node's identity, its next key, rotating and recovering it. */
-import type { IdentityView } from '#agent/api/protocol.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { readSecretText, writeSecretFile } from '#agent/features/identity/secret-file.ts';
 import { closedWords } from '#agent/cli/node-text.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -12,6 +10,8 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderPairs } from '#core/terminal/table.ts';
 import type { IdentityDocument } from '#mesh/hcth/identity-document.ts';
 import { NEXT_KEY_PREFIX } from '#mesh/hcth/next-key.ts';
+import type { IdentityView } from './contract.ts';
+import { readSecretText, writeSecretFile } from './secret-file.ts';
 
 /** A new key is told and the node begins an incarnation: some writes and a moment. */
 const ROTATE_MS_MAX = 30_000;

@@ -1,7 +1,7 @@
 /** `node bar`, `node unbar`, `identity settle`: what the owner decides about identities in the wrong hands, or in two. */
-import { approved } from '#agent/features/approvals/approval.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { findNode } from '#agent/features/members/node-command.ts';
+import { findNode } from '#agent/cli/find-node.ts';
+import { approved } from '#agent/features/approvals/approval.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';

@@ -1,18 +1,18 @@
 /** What a sentence orders: the nodes that it has chosen are shown, a person types the order again, and the mesh is asked. */
-import { createInterface } from 'node:readline/promises';
-import { ERRANDS } from '#agent/features/actions/errands.ts';
 import type { AgentClient } from '#agent/api/client.ts';
+import { confirmed } from '#agent/cli/confirm.ts';
+import { reportMissing } from '#agent/cli/gathered.ts';
+import { carryOut, preview, sayPlan, showPlan } from '#agent/features/actions/act-command.ts';
+import { ERRANDS } from '#agent/features/actions/errands.ts';
 import type { Found, Gathered } from '#agent/features/plans/findings.ts';
 import { type Graph, stepOf } from '#agent/features/plans/graph.ts';
-import { named } from '#agent/features/language/verbs.ts';
-import type { Party } from '#agent/features/tasks/task.ts';
-import { carryOut, preview, sayPlan, showPlan } from '#agent/features/actions/act-command.ts';
 import { missing } from '#agent/features/queries/ask-command.ts';
-import { reportMissing } from '#agent/cli/gathered.ts';
+import type { Party } from '#agent/features/tasks/task.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { named } from '#agent/features/plans/verbs.ts';
 
 /** A sentence that was read, and what nodes have said to it. */
 export interface OrderedPlan {
@@ -66,19 +66,4 @@ export async function actBySentence(
   await confirmed(act.action, id, invocation, context);
   const done = await carryOut(client, request, plan, context);
   return done === EXIT.ok ? exit : done;
-}
-
-/** A person types the action again; a script names the plan, which is the same for the same sentence. */
-export async function confirmed(action: string, id: string, invocation: Invocation, { signal }: Pick<VerbContext, 'signal'>): Promise<void> {
-  const given = invocation.text('confirm');
-  if (given === id) return;
-  if (given !== undefined) throw new Fault('RN-ACT-005', `this is plan ${id}, not ${given}`);
-  if (!process.stdin.isTTY || !process.stderr.isTTY) throw new Fault('RN-ACT-005', `nobody is there to confirm it; to do it, add --confirm ${id}`);
-  const lines = createInterface({ input: process.stdin, output: process.stderr });
-  try {
-    const typed = await lines.question(`Type "${action}" to do it, anything else to leave it: `, { signal });
-    if (typed.trim() !== action) throw new Fault('RN-ACT-005', 'it was left');
-  } finally {
-    lines.close();
-  }
 }

@@ -2,8 +2,8 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text as textOf } from 'node:stream/consumers';
 import { afterEach, describe, expect, it } from 'vitest';
-import type { StatusAnswer } from '#agent/api/protocol.ts';
 import type { Outcome } from '#agent/features/queries/questions.ts';
+import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type FakeAgent, startFakeAgent } from '#test/kit/fake-agent.ts';
 

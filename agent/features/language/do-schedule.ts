@@ -1,11 +1,10 @@
 /** A sentence with a schedule: the draft is shown, a person confirms it, and this node keeps it. */
 import type { AgentClient } from '#agent/api/client.ts';
-import type { Draft } from '#agent/features/workflows/schedule.ts';
-import { type Graph, stepOf, stepWords } from '#agent/features/plans/graph.ts';
-import { costWords, outlookOf } from '#agent/features/language/outlook.ts';
-import { confirmed } from '#agent/features/language/do-act.ts';
+import { confirmed } from '#agent/cli/confirm.ts';
 import { someNames } from '#agent/cli/gathered.ts';
+import { type Graph, stepOf, stepWords } from '#agent/features/plans/graph.ts';
 import { localTime, planWords } from '#agent/features/workflows/schedule-command.ts';
+import type { Draft } from '#agent/features/workflows/schedule.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -13,6 +12,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { HOUR, MINUTE } from '#core/time/time.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
+import { costWords, outlookOf } from './outlook.ts';
 
 /** A sentence that was read. */
 export interface ScheduledPlan {

@@ -1,10 +1,10 @@
 /**
  * Every phrase that has a meaning, made from the declarations of verbs, from the names, skills and labels of the mesh, and from a few words of English. What is not in it is not guessed.
  */
-import type { Adjective, Speech, Unit } from '#agent/features/queries/question.ts';
+import type { Adjective, Speech, Unit } from '#agent/features/queries/declarations/question.ts';
 import { operationOf, type OperationName } from '#mesh/approvals/catalogue.ts';
 import { WHEN_WORDS } from './read-when.ts';
-import { BUILT_IN, named, type Verbs } from './verbs.ts';
+import { BUILT_IN, named, type Verbs } from '#agent/features/plans/verbs.ts';
 
 type Plain = 'all' | 'nodes' | 'one' | 'count' | 'anomalies' | 'most' | 'least' | 'free' | 'top' | 'sort' | 'percent' | 'gigabytes' | 'cores';
 

@@ -3,7 +3,7 @@ import { riskOf } from '#agent/features/actions/orderable.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import type { Millis } from '#core/time/time.ts';
 import { type Graph, stepOf } from '#agent/features/plans/graph.ts';
-import { BUILT_IN, named } from './verbs.ts';
+import { BUILT_IN, named } from '#agent/features/plans/verbs.ts';
 
 export interface Outlook {
   /** Before any condition is looked at. */

@@ -3,7 +3,7 @@ import { type Graph, stepOf } from '#agent/features/plans/graph.ts';
 import { checkedGraph } from '#agent/features/plans/graph-schema.ts';
 import { Lexicon, type Surroundings } from './lexicon.ts';
 import { readSentence } from './read-sentence.ts';
-import { BUILT_IN, signaturesOf } from './verbs.ts';
+import { BUILT_IN, signaturesOf } from '#agent/features/plans/verbs.ts';
 import { wordsOf } from './words.ts';
 
 /** What came of asking it. */

@@ -10,7 +10,7 @@ import { readOrder } from './read-order.ts';
 import { readQuestion } from './read-question.ts';
 import { readSchedule } from './read-schedule.ts';
 import { type Reading, unclear } from './reading.ts';
-import { graphFault } from './type-check.ts';
+import { graphFault } from '#agent/features/plans/type-check.ts';
 import { wordFault } from './word-fault.ts';
 import { wordsOf } from './words.ts';
 

@@ -1,9 +1,9 @@
 /** `invite`, `requests`, `approve`, `deny`: letting others in. */
 import type { AgentClient } from '#agent/api/client.ts';
-import type { PendingBoard } from '#agent/api/protocol.ts';
-import { answerRequest, approved, commandTable } from '#agent/features/approvals/approval.ts';
-import { closeForGood, findNode } from '#agent/features/members/node-command.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { findNode } from '#agent/cli/find-node.ts';
+import { answerRequest, approved, commandTable } from '#agent/features/approvals/approval.ts';
+import type { PendingBoard } from '#agent/features/discovery/contract.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -15,6 +15,7 @@ import { printable, renderTable } from '#core/terminal/table.ts';
 import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import type { InviteOptions } from '#mesh/swarm/views.ts';
 import { namesHeard, silentCards } from '#provisioner/seed/silent-cards.ts';
+import { closeForGood } from './node-command.ts';
 
 export const inviteRoles = ['member', 'voter', 'observer'] as const satisfies readonly InviteOptions['role'][];
 

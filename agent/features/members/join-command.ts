@@ -1,7 +1,7 @@
 /** `init`, `join`, `leave`: this node's way into and out of a mesh. */
 import { type AgentClient, SOCKET_PATH } from '#agent/api/client.ts';
-import type { StatusAnswer } from '#agent/api/protocol.ts';
 import { clientFor, runningAgent, socketPath } from '#agent/cli/connection.ts';
+import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import { printStatus } from '#agent/features/status/status-command.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

@@ -1,10 +1,11 @@
 /** `node NAME`, `node forget NAME`, `trust`: one node from close by. */
 import { writeFileSync } from 'node:fs';
 import type { AgentClient } from '#agent/api/client.ts';
-import type { StatusAnswer } from '#agent/api/protocol.ts';
-import { approved } from '#agent/features/approvals/approval.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { findNode } from '#agent/cli/find-node.ts';
 import { closedWords, conditionWords, machineWords, onlineWords, roleWords, rttWords, trustWords } from '#agent/cli/node-text.ts';
+import { approved } from '#agent/features/approvals/approval.ts';
+import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -15,28 +16,10 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import type { Palette } from '#core/terminal/palette.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { nearest } from '#core/terminal/suggest.ts';
 import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
 import type { TrustExplanation } from '#mesh/driver/mesh-node.ts';
 import type { ClosedView, Condition, NodeView } from '#mesh/swarm/views.ts';
 import { spanText } from '#mesh/trust/span-text.ts';
-
-/** The node meant by a name, identity or fingerprint. */
-export function findNode(status: StatusAnswer, text: string): NodeView {
-  const wanted = text.toLowerCase();
-  const found = status.nodes.filter((node) => node.name.toLowerCase() === wanted || node.aid === wanted || node.fingerprint.toLowerCase() === wanted);
-  const [node] = found;
-  if (node !== undefined && found.length === 1) return node;
-  if (node !== undefined)
-    throw new Fault('RN-AGENT-019', `${String(found.length)} nodes are called '${text}'`, {
-      next: `Use a fingerprint: ${found.map((other) => other.fingerprint).join(', ')}.`,
-    });
-  const suggestion = nearest(
-    text,
-    status.nodes.map((other) => other.name),
-  );
-  throw new Fault('RN-AGENT-019', `no node is called '${text}'${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`);
-}
 
 /** The closed identity meant, where no present node is: its successor may bear its name. */
 function findClosed(status: StatusAnswer, text: string): ClosedView | undefined {

@@ -1,11 +1,9 @@
 /** What is shown of this machine to people and neighbours while it is no member, and of others that are none. Pure. */
-import type { PendingBoard } from '#agent/api/protocol.ts';
-import type { AgentSighting } from '#agent/features/discovery/discovery.ts';
+import type { HardwareWatch } from '#agent/features/hardware/hardware-watch.ts';
 import type { Mood } from '#agent/features/onboarding/face/light.ts';
 import { isSelfGiven, type ScreenFacts } from '#agent/features/onboarding/face/screen.ts';
-import type { HardwareWatch } from '#agent/features/hardware/hardware-watch.ts';
 import type { Newcomer } from '#agent/features/onboarding/seed/newcomer.ts';
-import type { AdmissionRequest, StatusView } from '#mesh/swarm/views.ts';
+import type { StatusView } from '#mesh/swarm/views.ts';
 import type { InterfaceVerdict } from '#provisioner/discover/interfaces.ts';
 import type { PendingProperties } from '#provisioner/discover/mdns/txt.ts';
 
@@ -35,16 +33,6 @@ export function faceFacts({ newcomer, hardware, status, interfaces }: Appearance
   const mood = mesh !== null ? 'fine' : state === 'joining' ? 'looking' : state === 'lobby' ? 'waiting' : 'trouble';
   const conditions = hardware.conditions.filter(({ until }) => until === null).map(({ text }) => text);
   return { name: self.name, fingerprint: self.fingerprint, mesh: mesh?.name ?? null, reason, addresses, conditions, mood };
-}
-
-/** Boards in sight that are in no mesh and do not stand in our lobby. */
-export function boardsThatWait(agents: readonly AgentSighting[], requests: readonly AdmissionRequest[]): readonly PendingBoard[] {
-  return agents.flatMap(({ properties, address }) => {
-    const { fingerprint, name, pending } = properties;
-    if (pending === null || requests.some((request) => request.fingerprint === fingerprint)) return [];
-    const { reason, model, memoryMebibytes, mac } = pending;
-    return [{ fingerprint, name, address, reason, model, memoryBytes: memoryMebibytes === null ? null : memoryMebibytes * MEBIBYTE, mac }];
-  });
 }
 
 /** Addresses of the interfaces in use. */

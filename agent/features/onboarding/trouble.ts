@@ -11,7 +11,6 @@ import { Light } from '#agent/features/onboarding/face/light.ts';
 import { openFacts } from '#agent/features/hardware/facts/facts-root.ts';
 import { readCapabilities } from '#agent/features/hardware/hardware.ts';
 import { addressesOf } from '#agent/features/onboarding/appearance.ts';
-import { catalogue } from '#core/errors/catalogue.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
@@ -32,7 +31,7 @@ export interface Trouble {
 /** Tell it until the time is over or the signal comes. */
 export async function tellTrouble({ error, runDirectory, facts, log, signal }: Trouble): Promise<void> {
   // "ENOSPC" helps nobody who stands before a board: first what it means.
-  const reason = `its agent cannot run: ${isFault(error) ? `${catalogue[error.code].title}: ` : ''}${messageOf(error)}`;
+  const reason = `its agent cannot run: ${isFault(error) ? `${error.title}: ` : ''}${messageOf(error)}`;
   const name = nodeNameOf(hostname());
   const { model, memoryBytes, macs } = await readCapabilities(openFacts(facts), buildIdentity.version);
   const pending = { reason, model, memoryMebibytes: Math.round(memoryBytes / 1024 ** 2), mac: macs[0] ?? null };

@@ -1,5 +1,5 @@
 /** Carries a graph out on what nodes have answered: who meets all conditions, who comes first, each with the values that speak for it. Pure. */
-import type { Row } from '#agent/features/queries/question.ts';
+import type { Row } from '#agent/features/queries/declarations/question.ts';
 import type { Outcome } from '#agent/features/queries/questions.ts';
 import { type Condition, type Graph, stepOf } from './graph.ts';
 

@@ -2,8 +2,8 @@
 import * as z from 'zod';
 import { SCHEDULE_LIMITS } from '#agent/features/plans/limits.ts';
 import { WEEKDAYS } from '#agent/features/plans/timing.ts';
-import { graphFault } from '#agent/features/language/type-check.ts';
-import { BUILT_IN } from '#agent/features/language/verbs.ts';
+import { graphFault } from '#agent/features/plans/type-check.ts';
+import { BUILT_IN } from '#agent/features/plans/verbs.ts';
 
 const WORDS_MAX = 64;
 const word = z.string().max(300);

@@ -3,9 +3,9 @@
  * graph, with the same number, on every node. Pure but for the hash.
  */
 import { createHash } from 'node:crypto';
-import type { Comparison } from '#agent/features/queries/question.ts';
+import type { Comparison } from '#agent/features/queries/declarations/question.ts';
 import { type Timing, timingWords } from '#agent/features/plans/timing.ts';
-import { BUILT_IN, named } from '#agent/features/language/verbs.ts';
+import { BUILT_IN, named } from '#agent/features/plans/verbs.ts';
 
 /** A value that nodes are chosen by. */
 export interface Condition {

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import type { StatusAnswer } from '#agent/api/protocol.ts';
-import type { Outcome } from '#agent/features/queries/questions.ts';
+import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import type { TaskView } from '#agent/features/tasks/task.ts';
 import { type FakeAgent, startFakeAgent } from '#test/kit/fake-agent.ts';
+import type { Outcome } from './questions.ts';
 
 let agent: FakeAgent;
 afterEach(() => agent.stop());

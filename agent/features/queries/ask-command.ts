@@ -2,7 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { select } from '#agent/platform/peers/selection.ts';
 import { anomaliesOf, type Anomaly, type Answered, COMPARED_MIN, groupsOf } from '#agent/features/queries/compare.ts';
-import type { Question } from '#agent/features/queries/question.ts';
+import type { Question } from '#agent/features/queries/declarations/question.ts';
 import type { Outcome } from '#agent/features/queries/questions.ts';
 import { questionOf } from '#agent/features/queries/registry.ts';
 import { cell } from '#agent/features/queries/values.ts';

@@ -2,8 +2,8 @@
  * Answers of many nodes beside each other: equal ones together, and what one node has that the others have not. Pure. Only what should be alike is compared: how large a disk is
  * depends on the machine, how full it is does not.
  */
-import type { Column, Question, Row, Unit, Value } from './question.ts';
-import { wordingOf } from './wording.ts';
+import type { Column, Question, Row, Unit, Value } from './declarations/question.ts';
+import { wordingOf } from './declarations/wording.ts';
 
 /** What one node answered. */
 export interface Answered {

@@ -1,5 +1,5 @@
 /** What takes a while is found out once for all who ask meanwhile, and for as long afterwards as it took: who asks without end keeps this machine busy half of the time at most. */
-import { QUESTION_LIMITS as LIMITS } from './limits.ts';
+import { QUESTION_LIMITS as LIMITS } from './declarations/limits.ts';
 
 export class Fresh<Value> {
   /** What is being found out, or was just now. */

@@ -3,7 +3,7 @@
  * else is told anything.
  */
 import { connect } from 'node:net';
-import { QUESTION_LIMITS as LIMITS } from './limits.ts';
+import { QUESTION_LIMITS as LIMITS } from './declarations/limits.ts';
 
 const SSH = 'SSH-';
 const GREETING = 'SSH-2.0-robonet_knocks\r\n';

@@ -6,10 +6,10 @@ import { encodeMessage } from '#agent/platform/peers/messages.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
 import { WELL_KNOWN_PORTS } from './answers/well-known-ports.ts';
-import { QUESTION_LIMITS as LIMITS } from './limits.ts';
+import { QUESTION_LIMITS as LIMITS } from './declarations/limits.ts';
 import { compareWith, KNOCK_VERB } from './outside.ts';
 import { type AskedMesh, type Outcome, Questions } from './questions.ts';
-import type { Row } from './question.ts';
+import type { Row } from './declarations/question.ts';
 
 const servers: Server[] = [];
 afterEach(async () => {

@@ -14,9 +14,9 @@ import { LISTENS_ON } from './answers/ports.ts';
 import { WELL_KNOWN_PORTS } from './answers/well-known-ports.ts';
 import { Fresh } from './fresh.ts';
 import { answersAt } from './knock.ts';
-import { QUESTION_LIMITS as LIMITS } from './limits.ts';
+import { QUESTION_LIMITS as LIMITS } from './declarations/limits.ts';
 import { Places } from './places.ts';
-import type { Row } from './question.ts';
+import type { Row } from './declarations/question.ts';
 
 /** A member wants to know how it looks from here: from T1 on. */
 export const KNOCK_VERB = 'ports.knock?';

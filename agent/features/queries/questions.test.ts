@@ -12,7 +12,7 @@ import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
 import { packAnswer, unpackAnswer } from './answer-codec.ts';
 import { processes } from './answers/others.ts';
 import { failedLogins, openPorts, riskyFiles, sshSettings } from './answers/security.ts';
-import type { Row } from './question.ts';
+import type { Row } from './declarations/question.ts';
 import { type AskedMesh, Questions } from './questions.ts';
 import { questionOf, QUESTIONS } from './registry.ts';
 

@@ -18,7 +18,7 @@ import { ports } from './answers/ports.ts';
 import { security } from './answers/security.ts';
 import { Fresh } from './fresh.ts';
 import { KNOCK_VERB, Outside } from './outside.ts';
-import type { Question, Row } from './question.ts';
+import type { Question, Row } from './declarations/question.ts';
 import { type QuestionName, questionOf, QUESTIONS } from './registry.ts';
 
 const ANSWERERS: Readonly<Record<QuestionName, Answerer>> = { inventory, health, temperature, disk, memory, load, processes, ping, security, ports, logs };

@@ -2,7 +2,7 @@
 import { MACHINE_QUESTIONS } from './declarations/machine.ts';
 import { USAGE_QUESTIONS } from './declarations/usage.ts';
 import { WATCH_QUESTIONS } from './declarations/watch.ts';
-import type { Question } from './question.ts';
+import type { Question } from './declarations/question.ts';
 
 export const QUESTIONS = [...MACHINE_QUESTIONS, ...USAGE_QUESTIONS, ...WATCH_QUESTIONS] as const;
 

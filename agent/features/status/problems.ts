@@ -2,7 +2,7 @@
  * What a person should know first: everything wrong in a status, worst first, each with what to do. Pure. The list is what
  * decides the exit code of `robonet status`.
  */
-import type { Problem } from '#agent/api/protocol.ts';
+import type { Problem } from '#agent/platform/feature.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
 import type { Millis } from '#core/time/time.ts';
 import { skillsTold } from '#mesh/swarm/facts-codec.ts';

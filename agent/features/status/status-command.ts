@@ -1,13 +1,14 @@
 /** `status` and `nodes`: the mesh at a glance, problems first. */
-import type { Problem, StatusAnswer } from '#agent/api/protocol.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { quorumWords } from '#agent/features/voters/voters-command.ts';
 import { closedWords, conditionWords, machineWords, onlineWords, roleWords, rttWords, trustWords } from '#agent/cli/node-text.ts';
+import type { Problem } from '#agent/platform/feature.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { Output } from '#core/node/command-line/output.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
+import type { StatusAnswer } from './contract.ts';
+import { quorumWords } from './quorum-text.ts';
 
 /** `robonet status`. */
 export async function showStatus(invocation: Invocation, { output, signal }: VerbContext): Promise<ExitCode> {

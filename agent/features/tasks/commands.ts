@@ -1,186 +1,154 @@
-/** The verbs with which the mesh works: a command where it fits, and its result from anywhere. */
-import { QUESTIONS } from '#agent/features/queries/registry.ts';
-import { parseShare } from '#agent/features/tasks/waves.ts';
+/** The tasks commands. Their handlers load only when they run. */
 import { nodeNames } from '#agent/cli/connection.ts';
-import { agentSilent, machineFailed } from '#agent/cli/options.ts';
+import { agentSilent, nodeArgument, refused } from '#agent/cli/options.ts';
+import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
-import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec, under } from '#core/node/command-line/verb.ts';
+import { type ArgumentSpec, dryRunOption, type OptionSpec, under } from '#core/node/command-line/verb.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
 import { parseBytes } from '#core/terminal/size.ts';
 import { PRIORITIES } from '#mesh/queue/job.ts';
+import { parseShare } from './waves.ts';
 
 const taskArgument: ArgumentSpec = { form: '<task>', text: 'its number; on the node that asked or ran it the first digits are enough' };
 const followOption: OptionSpec = { flags: '--follow', text: 'with --json: a document for each piece of output as it comes' };
-const nobody = [EXIT.unavailable, 'no node has what is needed, or the agent is not running'] as const;
 const unknown = [EXIT.unavailable, 'the outcome is unknown, or the agent is not running'] as const;
 
-export const workVerbs: readonly VerbSpec[] = [
+export const commands: readonly CommandGroup[] = [
   {
-    name: 'run',
-    summary: 'run a command on the node that fits best',
-    description:
-      'Standard input goes in; output, errors and exit code come back as if it had run here. It runs without rights, within limits, in a folder of its own, and everything that it starts ends with it. Needs: cores=4, memory=2G, disk=10G, trust=0.6 (at least), arch=arm64, gpu, a skill such as ai-inference, or a label such as room=attic. Nodes that are not trusted yet get work only where --on names them or the needs say how much trust is enough.',
-    arguments: [
-      { form: '[command...]', text: 'after --, the program first; no shell reads it. With --script or --skill: what that is given', isForeign: true },
-    ],
-    options: [
-      ...under('Where', [
-        { flags: '--needs <list>', text: 'what the node must have (repeatable, or separated by commas)', repeatable: true },
-        { flags: '--prefer <list>', text: 'the same, where there is a choice', repeatable: true },
-        { flags: '--on <node>', text: 'this very node (with --all: repeatable)', repeatable: true, complete: nodeNames },
-        { flags: '--why', text: 'say which nodes fit, their points, and what decided' },
-      ]),
-      ...under('On many nodes', [
-        {
-          flags: '--all',
-          text: 'on every node that has what is needed, equal results together',
-          conflicts: ['prefer', 'why', 'detach', 'repeatable', 'priority'],
-        },
-        {
-          flags: '--nodes <nodes>',
-          text: 'like --all, on the best so many of them (3, or 25%)',
-          parse: parseShare,
-          conflicts: ['all', 'on', 'detach', 'repeatable', 'priority'],
-        },
-        { flags: '--spread <label>', text: '--nodes: evenly over the values of this label, such as room' },
-        { flags: '--canary <nodes>', text: '--all: on so many first (3, or 10%), and on the others only where all of these did well', parse: parseShare },
-        { flags: '--batch <nodes>', text: '--all: on so many at one time (3, or 25%)', parse: parseShare },
-        {
-          flags: '--max-failed <nodes>',
-          text: '--all: go no further where it fails on more (3, or 10%; default with --canary or --batch: 0)',
-          parse: parseShare,
-        },
-      ]),
-      ...under('What it gets', [
-        { flags: '--file <path>', text: 'a file of this machine that it finds in its folder (repeatable)', repeatable: true },
-        { flags: '--script <path>', text: 'run this file of this machine, by the interpreter that its first line names (default: sh)' },
-        { flags: '--skill <name>', text: 'run what a node has registered under this name (`skills` in its configuration)', conflicts: ['script'] },
-        { flags: '--env <name=value>', text: 'a variable for it (repeatable)', repeatable: true },
-        { flags: '--no-input', text: 'leave standard input alone, for example in a loop that reads it' },
-        { flags: '--memory <size>', text: "the most that it may take (default: half of the node's)", parse: parseBytes },
-        { flags: '--timeout <duration>', text: 'end it after so long', parse: parseDuration, default: 3_600_000, defaultText: '1h' },
-      ]),
-      ...under('When it has to wait, or its node is lost', [
-        { flags: '--priority <level>', text: 'who goes first where there is no room for all (default: normal)', choices: PRIORITIES },
-        { flags: '--repeatable', text: 'begin it again on another node where its own is lost; it gets neither files nor standard input' },
-        { flags: '--detach', text: 'print the number of the task and leave it running' },
-      ]),
-      { ...followOption, text: `${followOption.text}; on many nodes: each result as it comes` },
-      dryRunOption,
-    ],
-    examples: [
-      ['robonet run -- uname -a', 'anywhere'],
-      ['robonet run --needs cores=4,memory=2G --why -- make -j4', 'where it fits, and why there'],
-      ['robonet run --on attic-pi -- sh -c "dmesg | tail"', 'one node; a shell where one is wanted'],
-      ['robonet run --script cleanup.sh --all -- /srv/cache', 'a script from here, everywhere'],
-      ['robonet run --needs ai-inference -- python3 - < classify.py', 'a program from standard input'],
-      ['robonet run --file model.bin --file classify.py -- python3 classify.py model.bin', 'with files from here'],
-      [
-        'for f in *.wav; do robonet run --detach --repeatable -- convert "$f"; done',
-        'many at once: those that find no room wait, and `robonet tasks` shows their places',
-      ],
-      ['robonet run --all --timeout 10s -- uname -r', 'everywhere at once; equal results stand together, silent nodes are named'],
-      ['robonet run --all --canary 1 --batch 25% --max-failed 10% -- ./convert', 'on one, then on a quarter at a time, as long as it does well'],
-    ],
-    exits: [
-      [EXIT.ok, 'the exit code of the command, whatever it is'],
-      [EXIT.failed, 'ended: by its time, its output, or a person'],
-      [EXIT.partlyFailed, '--all: some failed'],
-      [EXIT.tryAgain, 'no node takes it, or the queue is full; --all: some were silent, none failed'],
-      [EXIT.unavailable, 'no node has what is needed, the outcome is unknown, or the agent is not running'],
-    ],
-    run: async (invocation, context) => (await import('#agent/features/tasks/run-command.ts')).runCommand(invocation, context),
-  },
-  {
-    name: 'ask',
-    summary: 'ask all nodes the same about themselves',
-    description: `Questions: ${QUESTIONS.map(({ name, summary }) => `${name} (${summary})`).join('; ')}.`,
-    arguments: [{ form: '<question>', text: 'what is asked', choices: QUESTIONS.map(({ name }) => name) }],
-    options: [
-      { flags: '--needs <list>', text: 'only nodes that have this, as with `run` (repeatable)', repeatable: true },
-      { flags: '--on <node>', text: 'only this node (repeatable)', repeatable: true, complete: nodeNames },
-      { flags: '--timeout <duration>', text: 'who has not answered by then is named as silent (default: by question)', parse: parseDuration },
-      { flags: '--anomalies', text: 'only what sets a node apart from the others' },
-      { ...followOption, text: 'each answer as it comes, instead of equal ones together; anomalies and who is missing at the end' },
-    ],
-    examples: [
-      ['robonet ask disk', 'equal answers stand together'],
-      ['robonet ask temperature --needs room=attic', 'nodes with a label'],
-      ['robonet ask security --anomalies', 'what one node has and the others have not: ports, risky files, settings'],
-    ],
-    exits: [[EXIT.ok, 'all answered'], [EXIT.partlyFailed, 'some refused'], [EXIT.tryAgain, 'some were silent, none refused'], nobody],
-    run: async (invocation, context) => (await import('#agent/features/queries/ask-command.ts')).askNodes(invocation, context),
-  },
-  {
-    name: 'do',
-    summary: 'ask, or have machines do something, in plain English; the plan is shown first',
-    description:
-      'Every word must have a meaning: nothing is guessed, and an unknown word brings a suggestion. What a sentence orders (reboot, shut down, restart a service, update packages, copy a named folder, run a script or a skill, fetch or push a file) is shown with every node that it means, and done when you have typed it again and, where it takes rights, the mesh approves it; other words of change are refused. "Every night", "every 10 minutes" or "every monday at 8:30" at the beginning or the end makes this node do it again and again (`robonet schedule`), and "tell me if …" at the end puts it into `robonet status`. It works without the internet, and the same sentence gives the same plan on every node.',
-    arguments: [{ form: '<sentence...>', text: 'best in quotes' }],
-    options: [
-      { flags: '--plan', text: 'only show how it is read; no node is asked' },
-      { flags: '--confirm <plan>', text: 'the number of the plan: for a script that orders something, or makes a schedule' },
+    topic: 'Run work',
+    commands: [
       {
-        flags: '--model <url>',
-        text: 'a language model that may propose a plan where words are not known, http://localhost:11434/v1#NAME (default: none)',
-        env: 'ROBONET_MODEL',
+        name: 'run',
+        summary: 'run a command on the node that fits best',
+        description:
+          'Standard input goes in; output, errors and exit code come back as if it had run here. It runs without rights, within limits, in a folder of its own, and everything that it starts ends with it. Needs: cores=4, memory=2G, disk=10G, trust=0.6 (at least), arch=arm64, gpu, a skill such as ai-inference, or a label such as room=attic. Nodes that are not trusted yet get work only where --on names them or the needs say how much trust is enough.',
+        arguments: [
+          { form: '[command...]', text: 'after --, the program first; no shell reads it. With --script or --skill: what that is given', isForeign: true },
+        ],
+        options: [
+          ...under('Where', [
+            { flags: '--needs <list>', text: 'what the node must have (repeatable, or separated by commas)', repeatable: true },
+            { flags: '--prefer <list>', text: 'the same, where there is a choice', repeatable: true },
+            { flags: '--on <node>', text: 'this very node (with --all: repeatable)', repeatable: true, complete: nodeNames },
+            { flags: '--why', text: 'say which nodes fit, their points, and what decided' },
+          ]),
+          ...under('On many nodes', [
+            {
+              flags: '--all',
+              text: 'on every node that has what is needed, equal results together',
+              conflicts: ['prefer', 'why', 'detach', 'repeatable', 'priority'],
+            },
+            {
+              flags: '--nodes <nodes>',
+              text: 'like --all, on the best so many of them (3, or 25%)',
+              parse: parseShare,
+              conflicts: ['all', 'on', 'detach', 'repeatable', 'priority'],
+            },
+            { flags: '--spread <label>', text: '--nodes: evenly over the values of this label, such as room' },
+            { flags: '--canary <nodes>', text: '--all: on so many first (3, or 10%), and on the others only where all of these did well', parse: parseShare },
+            { flags: '--batch <nodes>', text: '--all: on so many at one time (3, or 25%)', parse: parseShare },
+            {
+              flags: '--max-failed <nodes>',
+              text: '--all: go no further where it fails on more (3, or 10%; default with --canary or --batch: 0)',
+              parse: parseShare,
+            },
+          ]),
+          ...under('What it gets', [
+            { flags: '--file <path>', text: 'a file of this machine that it finds in its folder (repeatable)', repeatable: true },
+            { flags: '--script <path>', text: 'run this file of this machine, by the interpreter that its first line names (default: sh)' },
+            { flags: '--skill <name>', text: 'run what a node has registered under this name (`skills` in its configuration)', conflicts: ['script'] },
+            { flags: '--env <name=value>', text: 'a variable for it (repeatable)', repeatable: true },
+            { flags: '--no-input', text: 'leave standard input alone, for example in a loop that reads it' },
+            { flags: '--memory <size>', text: "the most that it may take (default: half of the node's)", parse: parseBytes },
+            { flags: '--timeout <duration>', text: 'end it after so long', parse: parseDuration, default: 3_600_000, defaultText: '1h' },
+          ]),
+          ...under('When it has to wait, or its node is lost', [
+            { flags: '--priority <level>', text: 'who goes first where there is no room for all (default: normal)', choices: PRIORITIES },
+            { flags: '--repeatable', text: 'begin it again on another node where its own is lost; it gets neither files nor standard input' },
+            { flags: '--detach', text: 'print the number of the task and leave it running' },
+          ]),
+          { ...followOption, text: `${followOption.text}; on many nodes: each result as it comes` },
+          dryRunOption,
+        ],
+        examples: [
+          ['robonet run -- uname -a', 'anywhere'],
+          ['robonet run --needs cores=4,memory=2G --why -- make -j4', 'where it fits, and why there'],
+          ['robonet run --on attic-pi -- sh -c "dmesg | tail"', 'one node; a shell where one is wanted'],
+          ['robonet run --script cleanup.sh --all -- /srv/cache', 'a script from here, everywhere'],
+          ['robonet run --needs ai-inference -- python3 - < classify.py', 'a program from standard input'],
+          ['robonet run --file model.bin --file classify.py -- python3 classify.py model.bin', 'with files from here'],
+          [
+            'for f in *.wav; do robonet run --detach --repeatable -- convert "$f"; done',
+            'many at once: those that find no room wait, and `robonet tasks` shows their places',
+          ],
+          ['robonet run --all --timeout 10s -- uname -r', 'everywhere at once; equal results stand together, silent nodes are named'],
+          ['robonet run --all --canary 1 --batch 25% --max-failed 10% -- ./convert', 'on one, then on a quarter at a time, as long as it does well'],
+        ],
+        exits: [
+          [EXIT.ok, 'the exit code of the command, whatever it is'],
+          [EXIT.failed, 'ended: by its time, its output, or a person'],
+          [EXIT.partlyFailed, '--all: some failed'],
+          [EXIT.tryAgain, 'no node takes it, or the queue is full; --all: some were silent, none failed'],
+          [EXIT.unavailable, 'no node has what is needed, the outcome is unknown, or the agent is not running'],
+        ],
+        run: async (invocation, context) => (await import('./run-command.ts')).runCommand(invocation, context),
       },
-      { ...dryRunOption, text: 'of what orders something: ask which nodes are meant, and do nothing' },
-    ],
-    examples: [
-      ['robonet do "which nodes are hot and low on disk?"', 'those that are both, with their values'],
-      ['robonet do "run a security scan on all nodes with AI capability and report anomalies"', 'what one has and the others have not'],
-      ['robonet do "restart nginx on all nodes in the kitchen"', 'shows which, and wants to be told again'],
-      ['robonet do "run the script ./check.sh on attic and cellar"', 'without rights there; equal results together'],
-      ['robonet do "reboot attic if its memory is over 90 %"', 'looks first'],
-      ['robonet do "every hour tell me if any node is hotter than 70 degrees"', 'asks you once, then this node keeps it'],
-      ['robonet do --plan "the 3 busiest nodes"', 'query, scatter, gather, rank'],
-    ],
-    exits: [
-      [EXIT.ok, 'all answered, or all done'],
-      machineFailed,
-      [EXIT.badInput, 'not understood'],
-      [EXIT.notPermitted, 'it would change something that no sentence can, or was not confirmed or approved'],
-      [EXIT.partlyFailed, 'some refused'],
-      [EXIT.tryAgain, 'some were silent, none refused'],
-      nobody,
-    ],
-    run: async (invocation, context) => (await import('#agent/features/language/do-command.ts')).doSentence(invocation, context),
-  },
-  {
-    name: 'verbs',
-    summary: 'what nodes can be asked and ordered: input, output, needs and risk of each',
-    examples: [['robonet verbs', 'all of them can be said to `robonet do`']],
-    run: async (_, context) => (await import('#agent/features/language/verbs-command.ts')).listVerbs(context),
-  },
-  {
-    name: 'task',
-    summary: 'the output and exit code of a task, from any node, for a day',
-    arguments: [taskArgument],
-    options: [followOption],
-    examples: [
-      ['robonet task 3fa9c2d10b6e77a4', 'again what `robonet run` showed; waits where it still runs'],
-      ['robonet task cancel 3fa9c2d10b6e77a4', 'end it, with everything that it has started'],
-    ],
-    exits: [[EXIT.ok, 'the exit code of the command, whatever it is'], [EXIT.badInput, 'no such task'], unknown],
-    verbs: [
       {
-        name: 'cancel',
-        summary: 'end a task wherever it runs; what it has written is kept',
+        name: 'task',
+        summary: 'the output and exit code of a task, from any node, for a day',
         arguments: [taskArgument],
-        options: [dryRunOption],
-        examples: [['robonet task cancel 3fa9c2d10b6e77a4', 'from any node']],
-        exits: [[EXIT.tryAgain, 'a node that may run it could not be reached: it ends it when it is back'], [EXIT.badInput, 'no such task'], agentSilent],
-        run: async (invocation, context) => (await import('#agent/features/tasks/run-command.ts')).cancelTask(invocation, context),
+        options: [followOption],
+        examples: [
+          ['robonet task 3fa9c2d10b6e77a4', 'again what `robonet run` showed; waits where it still runs'],
+          ['robonet task cancel 3fa9c2d10b6e77a4', 'end it, with everything that it has started'],
+        ],
+        exits: [[EXIT.ok, 'the exit code of the command, whatever it is'], [EXIT.badInput, 'no such task'], unknown],
+        verbs: [
+          {
+            name: 'cancel',
+            summary: 'end a task wherever it runs; what it has written is kept',
+            arguments: [taskArgument],
+            options: [dryRunOption],
+            examples: [['robonet task cancel 3fa9c2d10b6e77a4', 'from any node']],
+            exits: [[EXIT.tryAgain, 'a node that may run it could not be reached: it ends it when it is back'], [EXIT.badInput, 'no such task'], agentSilent],
+            run: async (invocation, context) => (await import('./run-command.ts')).cancelTask(invocation, context),
+          },
+        ],
+        run: async (invocation, context) => (await import('./run-command.ts')).showTask(invocation, context),
+      },
+      {
+        name: 'tasks',
+        summary: 'what waits here, and what was run from here or on this node in the last day',
+        examples: [['robonet tasks --json | jq -r ".tasks[] | select(.exitCode != 0) | .id"', 'those that failed']],
+        exits: [agentSilent],
+        run: async (invocation, context) => (await import('./run-command.ts')).listTasks(invocation, context),
       },
     ],
-    run: async (invocation, context) => (await import('#agent/features/tasks/run-command.ts')).showTask(invocation, context),
   },
   {
-    name: 'tasks',
-    summary: 'what waits here, and what was run from here or on this node in the last day',
-    examples: [['robonet tasks --json | jq -r ".tasks[] | select(.exitCode != 0) | .id"', 'those that failed']],
-    exits: [agentSilent],
-    run: async (invocation, context) => (await import('#agent/features/tasks/run-command.ts')).listTasks(invocation, context),
+    parent: 'node',
+    commands: [
+      {
+        name: 'drain',
+        summary: 'take a node out of service, and say when it is safe to unplug',
+        description:
+          'Nothing new begins there, what runs comes to its end, results that no other node has are copied, and the mesh gives its vote to another one. From another node this takes the approval of the voters, which they give by themselves.',
+        arguments: [nodeArgument],
+        options: [{ flags: '--undo', text: 'back into service' }, { flags: '--no-wait', text: 'only begin; run it again to see how far it is' }, dryRunOption],
+        examples: [
+          ['robonet node drain attic-pi', 'waits until it is safe to unplug; Ctrl-C ends the waiting only'],
+          ['robonet node drain attic-pi --undo', 'it works again'],
+          ['robonet approve ABCD-EFGH-IJKL-MNOP --replaces attic-pi', 'its replacement takes its name and role'],
+        ],
+        exits: [
+          [EXIT.ok, 'safe to unplug; with --no-wait: it has begun'],
+          [EXIT.failed, 'it went off too early; what was put at risk is listed'],
+          [EXIT.badInput, 'no such node'],
+          [EXIT.unavailable, 'it cannot be reached, or the agent is not running'],
+          refused,
+        ],
+        run: async (invocation, context) => (await import('./drain-command.ts')).drainNode(invocation, context),
+      },
+    ],
   },
 ];

@@ -1,8 +1,8 @@
 /** What a node that is taken out of service still holds alone, as it tells the others. */
 import * as z from 'zod';
-import type { TaskView } from '#agent/features/tasks/task.ts';
 import type { DrainStage } from '#mesh/swarm/views.ts';
-import { DRAIN_LIMITS as LIMITS } from './drain/limits.ts';
+import { DRAIN_LIMITS as LIMITS } from './limits.ts';
+import type { TaskView } from './task.ts';
 
 const heldTask = z.strictObject({
   id: z.string().regex(/^[0-9a-f]{16}$/),

@@ -1,17 +1,18 @@
 /** `node drain`: taking a node out of service, and following it until it is safe to unplug. */
 import type { AgentClient } from '#agent/api/client.ts';
-import type { DrainView, StatusAnswer } from '#agent/api/protocol.ts';
-import { approved, shortId } from '#agent/features/approvals/approval.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
-import { findNode } from '#agent/features/members/node-command.ts';
+import { findNode } from '#agent/cli/find-node.ts';
+import { approved, shortId } from '#agent/features/approvals/approval.ts';
+import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { SECOND } from '#core/time/time.ts';
 import { printable } from '#core/terminal/table.ts';
+import { SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/swarm/views.ts';
+import type { DrainView } from './contract.ts';
 
 const POLL_MS = 300;
 /** A node that was told begins within this. */

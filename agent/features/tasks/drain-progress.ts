@@ -4,15 +4,15 @@
  * unplugged too early. It may be unplugged as long as `stage` says `done`, and not a moment longer.
  */
 import { encodeMessage } from '#agent/platform/peers/messages.ts';
-import type { HandOver } from '#agent/features/tasks/hand-over.ts';
+import { isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { DrainStage, StatusView } from '#mesh/swarm/views.ts';
 import { accountOf, type DrainAccount, stageOf } from './drain-account.ts';
-import { DRAIN_LIMITS as LIMITS } from './drain/limits.ts';
+import type { HandOver } from './hand-over.ts';
+import { DRAIN_LIMITS as LIMITS } from './limits.ts';
 
 export interface DrainParts {
   readonly node: Pick<MeshNode, 'status' | 'request' | 'record'>;

@@ -4,11 +4,8 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { DrainView } from '#agent/api/protocol.ts';
-import type { ApiHandlers } from '#agent/api/server.ts';
-import type { DrainAccount } from '#agent/features/tasks/drain-account.ts';
-import type { Drain } from '#agent/features/tasks/drain-progress.ts';
-import type { HandOver } from '#agent/features/tasks/hand-over.ts';
+import type { ApiHandlers } from '#agent/platform/contract.ts';
+import type { WireHandler } from '#agent/platform/feature.ts';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
@@ -16,6 +13,10 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { readWholeFile, removeFile, replaceFile } from '#core/node/disk.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { DrainStage, EventRecord, NodeView } from '#mesh/swarm/views.ts';
+import type { DrainView } from './contract.ts';
+import type { DrainAccount } from './drain-account.ts';
+import type { Drain } from './drain-progress.ts';
+import type { HandOver } from './hand-over.ts';
 
 /** In the state folder: since when, in milliseconds since 1970. */
 const MARK = 'draining';
@@ -34,6 +35,7 @@ export interface DrainsOptions {
 
 export class Drains {
   readonly handlers: Pick<ApiHandlers, 'drain' | 'drain-view'>;
+  readonly wire: Readonly<Record<string, WireHandler>>;
   readonly #options: DrainsOptions;
   readonly #mark: string;
   #stage: DrainStage | null = null;
@@ -46,17 +48,18 @@ export class Drains {
     const { node, stateDirectory } = options;
     this.#options = options;
     this.#mark = join(stateDirectory, MARK);
-    // The mesh has approved it, and this node has believed it.
-    node.handle('turn.drain', () => this.#begin());
-    node.handle('turn.undrain', () => this.#end());
-    node.handle('drain.account', async (body, from) => {
-      const [{ decodeMessage }, { accountSchema }] = await Promise.all([
-        import('#agent/platform/peers/messages.ts'),
-        import('#agent/features/tasks/drain-account.ts'),
-      ]);
-      this.#accounts.set(from, decodeMessage(accountSchema, body));
-      return NOTHING;
-    });
+    this.wire = {
+      'turn.drain': () => this.#begin(),
+      'turn.undrain': () => this.#end(),
+      'drain.account': async (body, from) => {
+        const [{ decodeMessage }, { accountSchema }] = await Promise.all([
+          import('#agent/platform/peers/messages.ts'),
+          import('#agent/features/tasks/drain-account.ts'),
+        ]);
+        this.#accounts.set(from, decodeMessage(accountSchema, body));
+        return NOTHING;
+      },
+    };
     this.handlers = {
       drain: async ({ node: who, isOver }) => {
         const { self, state } = node.status();

@@ -1,7 +1,6 @@
 /** What this node alone has of tasks, for the time when it is taken out of service: what runs or waits here, and results that no other node has. Those are copied to one that stays. */
-import { DRAIN_LIMITS } from '#agent/features/tasks/drain/limits.ts';
 import type { NodeView } from '#mesh/swarm/views.ts';
-import { TASK_LIMITS as LIMITS } from './limits.ts';
+import { DRAIN_LIMITS, TASK_LIMITS as LIMITS } from './limits.ts';
 import { mostTrusted, notAnswered, type Peers } from './peers.ts';
 import type { Shelf } from './shelf.ts';
 import { isOver, type TaskView } from './task.ts';

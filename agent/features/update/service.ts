@@ -1,34 +1,30 @@
-/** Passing releases of the agent on, as the running agent has it: loaded when a person or a member first asks for one. */
-import type { ApiHandlers } from '#agent/api/server.ts';
-import type { Passing, ReleaseVerb } from '#agent/features/update/passing.ts';
-import type { Log } from '#core/log/log.ts';
-import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+/** The update feature inside the running agent. */
+import { type Platform, type Service, wireHandlers } from '#agent/platform/feature.ts';
+import { Passing } from './passing.ts';
+import { hasPendingUpdate } from './pending.ts';
+import { settleUpdate } from './trial.ts';
+import { beginTurn, endTurn } from './turn.ts';
 
-const VERBS = ['release.offer?', 'release.read?'] as const satisfies readonly ReleaseVerb[];
+const DONE = new Uint8Array(0);
 
-/** Answers members from now on; returns the methods of the local API. */
-export function passReleasesOn(node: MeshNode, stateDirectory: string, log: Log): Pick<ApiHandlers, 'releases' | 'release-read' | 'push-agent'> {
-  let loaded: Promise<Passing> | null = null;
-  const load = (): Promise<Passing> => {
-    loaded ??= import('#agent/features/update/passing.ts').then(({ Passing }) => new Passing(node, stateDirectory));
-    return loaded;
-  };
-  for (const verb of VERBS) node.handle(verb, async (body) => (await load()).answer(verb, body));
-  // The mesh has approved it, and this node has believed it.
-  const end = (): void => {
-    process.kill(process.pid, 'SIGTERM');
-  };
-  node.handle('turn.agent-push', async (args) => {
-    await (await import('#agent/features/update/turn.ts')).beginTurn({ node, stateDirectory, passing: await load(), end, log }, args);
-    return new Uint8Array(0);
-  });
-  node.handle('turn.agent-push.after', async (args) => {
-    await (await import('#agent/features/update/turn.ts')).endTurn({ node, stateDirectory }, args);
-    return new Uint8Array(0);
-  });
+export function start({ node, settings, stateDirectory, fatal, log }: Platform): Service<'update'> {
+  const passing = new Passing(node, stateDirectory);
+  const end = (): void => void process.kill(process.pid, 'SIGTERM');
+  let stopTrial: (() => void) | undefined;
   return {
-    'push-agent': ({ nodes, release }) => node.pushAgent(nodes, release),
-    releases: async ({ arch }) => (await load()).offers(arch),
-    'release-read': async ({ node: aid, digest, offset }) => ({ data: Buffer.from(await (await load()).read(aid, digest, offset)).toString('base64') }),
+    api: {
+      'push-agent': ({ nodes, release }) => node.pushAgent(nodes, release),
+      releases: ({ arch }) => passing.offers(arch),
+      'release-read': async ({ node: aid, digest, offset }) => ({ data: Buffer.from(await passing.read(aid, digest, offset)).toString('base64') }),
+    },
+    wire: {
+      ...wireHandlers(['release.offer?', 'release.read?'], (name, body) => passing.answer(name, body)),
+      'turn.agent-push': (args) => beginTurn({ node, stateDirectory, passing, end, log }, args).then(() => DONE),
+      'turn.agent-push.after': (args) => endTurn({ node, stateDirectory }, args).then(() => DONE),
+    },
+    ready: () => {
+      if (hasPendingUpdate(stateDirectory)) stopTrial = settleUpdate({ node, stateDirectory, clockRate: settings.clock_rate, onFatal: fatal });
+    },
+    stop: () => stopTrial?.(),
   };
 }

@@ -1,7 +1,7 @@
 /** `voters repair`, `voters follow`: the way out of a lost quorum. Both show their plan, and have a person confirm it. */
+import { confirmed } from '#agent/cli/confirm.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { confirmed } from '#agent/features/language/do-act.ts';
-import { findNode } from '#agent/features/members/node-command.ts';
+import { findNode } from '#agent/cli/find-node.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';

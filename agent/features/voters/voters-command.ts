@@ -1,26 +1,15 @@
 /** `voters`, `voters add`, `voters remove`: who decides in this mesh, and how many of them may be lost. */
-import type { StatusAnswer } from '#agent/api/protocol.ts';
-import { quorumMargin } from '#agent/features/status/problems.ts';
-import { approved } from '#agent/features/approvals/approval.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { findNode } from '#agent/features/members/node-command.ts';
+import { findNode } from '#agent/cli/find-node.ts';
+import { approved } from '#agent/features/approvals/approval.ts';
+import type { StatusAnswer } from '#agent/features/status/contract.ts';
+import { quorumMargin } from '#agent/features/status/problems.ts';
+import { quorumWords } from '#agent/features/status/quorum-text.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-
-/** How many voters there are and how many more may be lost now: "5 voters, can lose 2 more"; empty outside a mesh. */
-export function quorumWords(status: StatusAnswer): string {
-  const { mesh } = status;
-  const margin = quorumMargin(status);
-  if (mesh === null || margin === null) return '';
-  const { voters, quorum } = mesh;
-  if (margin < 0) return `read-only: ${String(quorum + margin)} of ${String(voters)} voters can be reached, need ${String(quorum)}`;
-  const only = status.nodes.find((node) => node.voter)?.name ?? 'none';
-  if (voters === 1) return `1 voter, ${printable(only)}: without it nothing is decided`;
-  return `${String(voters)} voters, can lose ${margin === 0 ? 'none' : `${String(margin)} more`}`;
-}
 
 /** What would make the mesh safer, where something simple would. */
 function advice({ mesh, nodes }: StatusAnswer): string | null {

@@ -1,14 +1,17 @@
-/** The verbs about what this node does again and again. */
-import { scheduleNumbers } from '#agent/cli/connection.ts';
+/** The workflows commands. Their handlers load only when they run. */
+import { completer, COMPLETION } from '#agent/cli/connection.ts';
 import { agentSilent } from '#agent/cli/options.ts';
+import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
+
+const scheduleNumbers = completer(async (client) => (await client.call('schedules', {}, COMPLETION)).map(({ id }) => id.slice(0, 8)));
 
 const scheduleArgument: ArgumentSpec = { form: '<schedule>', text: 'its number, or the beginning of it', complete: scheduleNumbers };
 const unknown = [EXIT.badInput, 'no such schedule on this node'] as const;
 const notWell = [EXIT.failed, 'the last run failed, or has something to tell'] as const;
 
-export const scheduleVerb: VerbSpec = {
+const scheduleVerb: VerbSpec = {
   name: 'schedule',
   summary: 'what this node does again and again, when next, and how it went',
   description:
@@ -25,7 +28,7 @@ export const scheduleVerb: VerbSpec = {
       arguments: [scheduleArgument],
       examples: [['robonet schedule show 3fa9c2d1', 'what nodes said is forgotten when the agent restarts']],
       exits: [notWell, unknown, agentSilent],
-      run: async (invocation, context) => (await import('#agent/features/workflows/schedule-command.ts')).showSchedule(invocation, context),
+      run: async (invocation, context) => (await import('./schedule-command.ts')).showSchedule(invocation, context),
     },
     {
       name: 'run',
@@ -34,7 +37,7 @@ export const scheduleVerb: VerbSpec = {
       options: [dryRunOption],
       examples: [['robonet schedule run 3fa9c2d1', 'its own times stay as they are; Ctrl-C leaves it running']],
       exits: [notWell, unknown, agentSilent],
-      run: async (invocation, context) => (await import('#agent/features/workflows/schedule-command.ts')).runSchedule(invocation, context),
+      run: async (invocation, context) => (await import('./schedule-command.ts')).runSchedule(invocation, context),
     },
     {
       name: 'dismiss',
@@ -43,7 +46,7 @@ export const scheduleVerb: VerbSpec = {
       options: [dryRunOption],
       examples: [['robonet schedule dismiss 3fa9c2d1', 'it is told again when the next run finds it again']],
       exits: [unknown, agentSilent],
-      run: async (invocation, context) => (await import('#agent/features/workflows/schedule-command.ts')).changeSchedule('dismiss', invocation, context),
+      run: async (invocation, context) => (await import('./schedule-command.ts')).changeSchedule('dismiss', invocation, context),
     },
     {
       name: 'remove',
@@ -52,8 +55,10 @@ export const scheduleVerb: VerbSpec = {
       options: [dryRunOption],
       examples: [['robonet schedule remove 3fa9c2d1', 'the same sentence makes it again, with the same number']],
       exits: [unknown, agentSilent],
-      run: async (invocation, context) => (await import('#agent/features/workflows/schedule-command.ts')).changeSchedule('remove', invocation, context),
+      run: async (invocation, context) => (await import('./schedule-command.ts')).changeSchedule('remove', invocation, context),
     },
   ],
-  run: async (invocation, context) => (await import('#agent/features/workflows/schedule-command.ts')).listSchedules(invocation, context),
+  run: async (invocation, context) => (await import('./schedule-command.ts')).listSchedules(invocation, context),
 };
+
+export const commands: readonly CommandGroup[] = [{ topic: 'Run work', commands: [scheduleVerb] }];

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import type { StatusAnswer } from '#agent/api/protocol.ts';
-import type { ScheduleView } from '#agent/features/workflows/schedule.ts';
 import type { Graph } from '#agent/features/plans/graph.ts';
+import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import { type FakeAgent, startFakeAgent } from '#test/kit/fake-agent.ts';
+import type { ScheduleView } from './schedule.ts';
 
 const NAMES = ['attic', 'shed'];
 const sentence = 'every night restart nginx on attic and tell me if it failed';

@@ -5,7 +5,7 @@
 import { open } from 'node:fs/promises';
 import { statSync } from 'node:fs';
 import { connect } from 'node:net';
-import { limits } from '#agent/features/hardware/limits.ts';
+import { limits } from '#agent/features/hardware/facts/limits.ts';
 
 /** One open TPM. */
 export interface TpmDevice {

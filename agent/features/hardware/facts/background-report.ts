@@ -4,7 +4,7 @@
  * Invariant: at most one process runs at a time.
  */
 import { spawn } from 'node:child_process';
-import { limits } from '#agent/features/hardware/limits.ts';
+import { limits } from '#agent/features/hardware/facts/limits.ts';
 
 export class BackgroundReport {
   /** Program and its arguments; null where it is not installed. */

@@ -6,7 +6,7 @@
  */
 import { closeSync, existsSync, openSync, readdirSync, readSync, realpathSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
-import { limits } from '#agent/features/hardware/limits.ts';
+import { limits } from '#agent/features/hardware/facts/limits.ts';
 import { BackgroundReport } from './background-report.ts';
 
 /** Size and free space of a file system. */

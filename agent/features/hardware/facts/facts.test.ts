@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { judgeCapabilities } from '#agent/features/hardware/judge/capabilities.ts';
 import { readCapabilities, readConditions, readHardware } from '#agent/features/hardware/hardware.ts';
-import { limits } from '#agent/features/hardware/limits.ts';
+import { limits } from '#agent/features/hardware/facts/limits.ts';
 import { identifyProfile } from '#agent/features/hardware/profiles/identify-profile.ts';
 import { fixturesDirectory, stageFacts, type FactChanges } from '#test/kit/stage-facts.ts';
 import { openFacts } from './facts-root.ts';

@@ -5,7 +5,7 @@
  */
 import type { FactsRoot } from './facts-root.ts';
 import type { HardwareRecord } from './facts.ts';
-import { limits } from '#agent/features/hardware/limits.ts';
+import { limits } from '#agent/features/hardware/facts/limits.ts';
 import { cleanName, isPlaceholder } from './names.ts';
 
 /** The record with processor and model name filled in where the files had none. */

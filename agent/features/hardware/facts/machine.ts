@@ -4,7 +4,7 @@
  */
 import type { FactsRoot } from './facts-root.ts';
 import type { HardwareRecord, Virtualisation } from './facts.ts';
-import { limits } from '#agent/features/hardware/limits.ts';
+import { limits } from '#agent/features/hardware/facts/limits.ts';
 import { readDevices, readGpu, readNpu } from './devices.ts';
 import { cleanName, isPlaceholder } from './names.ts';
 import { readInterfaces } from './network.ts';

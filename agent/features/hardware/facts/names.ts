@@ -1,5 +1,5 @@
 /** Texts that firmware and drives give themselves, made fit to print and to send. Pure. */
-import { limits } from '#agent/features/hardware/limits.ts';
+import { limits } from '#agent/features/hardware/facts/limits.ts';
 
 /** Without control characters, runs of blanks joined, bounded; `null` for nothing left. */
 export function cleanName(text: string | null): string | null {

@@ -4,7 +4,7 @@
  */
 import type { FactsRoot } from './facts-root.ts';
 import type { NetworkInterface } from './facts.ts';
-import { limits } from '#agent/features/hardware/limits.ts';
+import { limits } from '#agent/features/hardware/facts/limits.ts';
 
 /** Names that programs give to interfaces they make; never a LAN card. */
 const MADE_UP = /^(lo$|veth|docker|br-|virbr|vnet|lxcbr|lxdbr|cni|flannel|cali|cilium|kube|tap|tun|wg|zt|tailscale|dummy|bond|team|ifb|vlan|sit|gre|ip6)/;

@@ -1,7 +1,7 @@
 /** Reads disks, cards and mounts: what they are, how big, which one carries the root file system. */
 import type { FactsRoot } from './facts-root.ts';
 import type { Disk, StorageKind } from './facts.ts';
-import { limits } from '#agent/features/hardware/limits.ts';
+import { limits } from '#agent/features/hardware/facts/limits.ts';
 import { cleanName } from './names.ts';
 
 const SECTOR_BYTES = 512;

@@ -6,7 +6,7 @@ import type { Millis } from '#core/time/time.ts';
 import type { Condition } from '#mesh/swarm/views.ts';
 import { bindingFacts } from '#agent/features/hardware/binding/binding-facts.ts';
 import type { Disk, HardwareRecord } from '#agent/features/hardware/facts/facts.ts';
-import { limits } from '#agent/features/hardware/limits.ts';
+import { limits } from '#agent/features/hardware/facts/limits.ts';
 
 /** One difference. */
 export interface HardwareChange {

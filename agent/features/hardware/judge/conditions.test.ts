@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Condition, ConditionKind } from '#mesh/swarm/views.ts';
 import { openFacts, type FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
 import { readConditions, readHardware } from '#agent/features/hardware/hardware.ts';
-import { limits } from '#agent/features/hardware/limits.ts';
+import { limits } from '#agent/features/hardware/facts/limits.ts';
 import { identifyProfile } from '#agent/features/hardware/profiles/identify-profile.ts';
 import { stageBoard, stageFacts, stagings, type FactChanges } from '#test/kit/stage-facts.ts';
 import { conditionChanges } from './conditions.ts';

@@ -6,7 +6,7 @@
 import type { Millis } from '#core/time/time.ts';
 import type { Condition, ConditionKind } from '#mesh/swarm/views.ts';
 import type { LiveFacts } from '#agent/features/hardware/facts/facts.ts';
-import { limits } from '#agent/features/hardware/limits.ts';
+import { limits } from '#agent/features/hardware/facts/limits.ts';
 import type { HardwareProfile } from '#agent/features/hardware/profiles/profile.ts';
 import { judges, type Signal } from './signals.ts';
 

@@ -4,7 +4,7 @@
  */
 import type { Condition, ConditionKind } from '#mesh/swarm/views.ts';
 import type { LiveFacts } from '#agent/features/hardware/facts/facts.ts';
-import { limits } from '#agent/features/hardware/limits.ts';
+import { limits } from '#agent/features/hardware/facts/limits.ts';
 import type { HardwareProfile } from '#agent/features/hardware/profiles/profile.ts';
 
 /** What one look says about one kind. */

@@ -1,5 +1,6 @@
 /** Speaks for cards that cannot: one that stays silent becomes an event, once in a run of the agent, and stands in the status until it is heard of. */
-import type { PendingBoard, Problem } from '#agent/api/protocol.ts';
+import type { PendingBoard } from '#agent/features/discovery/contract.ts';
+import type { Problem } from '#agent/platform/feature.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { printable } from '#core/terminal/table.ts';

@@ -2,31 +2,36 @@
  * What goes wrong outside of any agent (a card that was not written, a release that was refused) becomes an event here and at every member that is up.
  * Hearsay: it bears the name of who says it, and decides nothing.
  */
+import type { WireHandler } from '#agent/platform/feature.ts';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { printable } from '#core/terminal/table.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import { REPORT_CHARACTERS_MAX, REPORTS_PER_MINUTE_MAX } from './limits.ts';
-import { type Report, SUBJECTS } from './report.ts';
+import type { Report } from './report.ts';
 
 const CODES = { card: 'CARD_FAILED', update: 'UPDATE_REFUSED' } as const;
 
-/** Hears members from now on; returns what tells them, and counts the nodes that have heard it. */
-export function shareReports(node: MeshNode): (report: Report) => Promise<{ readonly heard: number }> {
+interface Reports {
+  receive(about: Report['about']): WireHandler;
+  /** Returns how many nodes recorded it. */
+  send(report: Report): Promise<{ readonly heard: number }>;
+}
+
+export function shareReports(node: MeshNode): Reports {
   const record = (by: string, { about, text }: Report): void => {
     node.record({ code: CODES[about], severity: 'warning', text: printable(`${by} reports: ${text.slice(0, REPORT_CHARACTERS_MAX)}`) });
   };
   let recent: readonly { readonly from: string; readonly at: number }[] = [];
-  for (const about of SUBJECTS)
-    node.handle(`report.${about}`, (body, from) => {
-      const now = performance.now();
-      recent = recent.filter(({ at }) => now - at < MINUTE);
-      if (recent.filter((each) => each.from === from).length >= REPORTS_PER_MINUTE_MAX) return Uint8Array.of(0);
-      recent = [...recent, { from, at: now }];
-      record(node.status().nodes.find(({ aid }) => aid === from)?.name ?? from, { about, text: textOf(body) ?? '' });
-      return Uint8Array.of(1);
-    });
-  return async (report) => {
+  const receive: Reports['receive'] = (about) => (body, from) => {
+    const now = performance.now();
+    recent = recent.filter(({ at }) => now - at < MINUTE);
+    if (recent.filter((each) => each.from === from).length >= REPORTS_PER_MINUTE_MAX) return Uint8Array.of(0);
+    recent = [...recent, { from, at: now }];
+    record(node.status().nodes.find(({ aid }) => aid === from)?.name ?? from, { about, text: textOf(body) ?? '' });
+    return Uint8Array.of(1);
+  };
+  const send: Reports['send'] = async (report) => {
     const { self, nodes } = node.status();
     record(self.name, report);
     const others = nodes.filter((each) => !each.self && each.liveness === 'up');
@@ -35,4 +40,5 @@ export function shareReports(node: MeshNode): (report: Report) => Promise<{ read
     );
     return { heard: 1 + answers.filter((answer) => answer.status === 'fulfilled' && answer.value).length };
   };
+  return { receive, send };
 }

@@ -16,9 +16,9 @@ const LOOK_MS: Millis = 2 * SECOND;
 const AGAIN_MS: Millis = 20 * SECOND;
 
 /** Refusals of an invitation that no waiting mends. */
-const SPENT: ReadonlySet<FaultCode> = new Set(['RN-MESH-006', 'RN-MESH-007', 'RN-MESH-008', 'RN-MESH-009']);
+const SPENT: ReadonlySet<string> = new Set<FaultCode>(['RN-MESH-006', 'RN-MESH-007', 'RN-MESH-008', 'RN-MESH-009']);
 /** A person has said no, or the identity is barred: asking on would be a nuisance. */
-const FINAL: ReadonlySet<FaultCode> = new Set(['RN-MESH-013', 'RN-MESH-034']);
+const FINAL: ReadonlySet<string> = new Set<FaultCode>(['RN-MESH-013', 'RN-MESH-034']);
 
 export interface NewcomerOptions {
   readonly node: Pick<MeshNode, 'status' | 'join'>;

@@ -1,7 +1,7 @@
 /** What a node looks at to answer a question about itself. */
 import type { FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
-import type { Row } from '#agent/features/queries/question.ts';
+import type { Row } from '#agent/features/queries/declarations/question.ts';
 
 export interface Around {
   readonly facts: FactsRoot;

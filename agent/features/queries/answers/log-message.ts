@@ -2,9 +2,9 @@
 import { stripVTControlCharacters } from 'node:util';
 import { printable } from '#core/terminal/table.ts';
 import { type Millis, SECOND } from '#core/time/time.ts';
-import { QUESTION_LIMITS as LIMITS } from '#agent/features/queries/limits.ts';
-import type { Row } from '#agent/features/queries/question.ts';
-import { wordingOf } from '#agent/features/queries/wording.ts';
+import { QUESTION_LIMITS as LIMITS } from '#agent/features/queries/declarations/limits.ts';
+import type { Row } from '#agent/features/queries/declarations/question.ts';
+import { wordingOf } from '#agent/features/queries/declarations/wording.ts';
 
 /** One message. */
 export interface LogMessage {

@@ -2,7 +2,7 @@
 import { availableParallelism } from 'node:os';
 import { Sensors } from '#agent/features/hardware/facts/sensors.ts';
 import { mountOf, readMounts } from '#agent/features/hardware/facts/storage.ts';
-import type { Row } from '#agent/features/queries/question.ts';
+import type { Row } from '#agent/features/queries/declarations/question.ts';
 import type { Answerer } from './answer.ts';
 
 export const inventory: Answerer = ({ mesh }) => {

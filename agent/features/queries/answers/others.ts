@@ -1,7 +1,7 @@
 /** Answers about what runs on a machine, and about the others that it reaches. */
 import type { FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
 import { isFault } from '#core/errors/fault.ts';
-import { QUESTION_LIMITS as LIMITS } from '#agent/features/queries/limits.ts';
+import { QUESTION_LIMITS as LIMITS } from '#agent/features/queries/declarations/limits.ts';
 import type { Answerer } from './answer.ts';
 
 export const processes: Answerer = ({ facts }) => {

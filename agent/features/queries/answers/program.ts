@@ -1,7 +1,7 @@
 /** Programs of the system that look for something, at the lowest priority and within bounds. */
 import { execFile } from 'node:child_process';
 import type { Millis } from '#core/time/time.ts';
-import { QUESTION_LIMITS as LIMITS } from '#agent/features/queries/limits.ts';
+import { QUESTION_LIMITS as LIMITS } from '#agent/features/queries/declarations/limits.ts';
 
 const ENVIRONMENT = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', LANG: 'C.UTF-8' };
 

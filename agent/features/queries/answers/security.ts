@@ -5,8 +5,8 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import type { FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
 import { DAY, SECOND } from '#core/time/time.ts';
-import { QUESTION_LIMITS as LIMITS } from '#agent/features/queries/limits.ts';
-import type { Row } from '#agent/features/queries/question.ts';
+import { QUESTION_LIMITS as LIMITS } from '#agent/features/queries/declarations/limits.ts';
+import type { Row } from '#agent/features/queries/declarations/question.ts';
 import type { Answerer } from './answer.ts';
 import { listenersOf } from './listeners.ts';
 import { outputOf } from './program.ts';

@@ -1,6 +1,6 @@
 /** Questions about what a machine is, and how it is. */
 import { SECOND } from '#core/time/time.ts';
-import type { Question } from '#agent/features/queries/question.ts';
+import type { Question } from '#agent/features/queries/declarations/question.ts';
 
 export const MACHINE_QUESTIONS = [
   {

@@ -1,6 +1,6 @@
 /** Questions about how much of a machine is in use. */
 import { SECOND } from '#core/time/time.ts';
-import type { Question } from '#agent/features/queries/question.ts';
+import type { Question } from '#agent/features/queries/declarations/question.ts';
 
 export const USAGE_QUESTIONS = [
   {

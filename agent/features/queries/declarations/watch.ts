@@ -1,6 +1,6 @@
 /** Questions about what goes on around a machine: links, weak points, ports, complaints. */
 import { SECOND } from '#core/time/time.ts';
-import type { Question } from '#agent/features/queries/question.ts';
+import type { Question } from '#agent/features/queries/declarations/question.ts';
 
 export const WATCH_QUESTIONS = [
   {

@@ -1,0 +1,20 @@
+/** Confirmation of a plan before it runs. */
+import { createInterface } from 'node:readline/promises';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+
+/** A person types the action again; a script names the plan, which is the same for the same sentence. */
+export async function confirmed(action: string, id: string, invocation: Invocation, { signal }: Pick<VerbContext, 'signal'>): Promise<void> {
+  const given = invocation.text('confirm');
+  if (given === id) return;
+  if (given !== undefined) throw new Fault('RN-ACT-005', `this is plan ${id}, not ${given}`);
+  if (!process.stdin.isTTY || !process.stderr.isTTY) throw new Fault('RN-ACT-005', `nobody is there to confirm it; to do it, add --confirm ${id}`);
+  const lines = createInterface({ input: process.stdin, output: process.stderr });
+  try {
+    const typed = await lines.question(`Type "${action}" to do it, anything else to leave it: `, { signal });
+    if (typed.trim() !== action) throw new Fault('RN-ACT-005', 'it was left');
+  } finally {
+    lines.close();
+  }
+}

@@ -1,0 +1,21 @@
+/** Resolves a node named on the command line. */
+import { Fault } from '#core/errors/fault.ts';
+import { nearest } from '#core/terminal/suggest.ts';
+import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
+
+/** The node meant by a name, identity or fingerprint. */
+export function findNode(status: StatusView, text: string): NodeView {
+  const wanted = text.toLowerCase();
+  const found = status.nodes.filter((node) => node.name.toLowerCase() === wanted || node.aid === wanted || node.fingerprint.toLowerCase() === wanted);
+  const [node] = found;
+  if (node !== undefined && found.length === 1) return node;
+  if (node !== undefined)
+    throw new Fault('RN-AGENT-019', `${String(found.length)} nodes are called '${text}'`, {
+      next: `Use a fingerprint: ${found.map((other) => other.fingerprint).join(', ')}.`,
+    });
+  const suggestion = nearest(
+    text,
+    status.nodes.map((other) => other.name),
+  );
+  throw new Fault('RN-AGENT-019', `no node is called '${text}'${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`);
+}

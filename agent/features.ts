@@ -1,0 +1,39 @@
+/** Every feature of the agent, each after those it requires. */
+import { actions } from './features/actions/feature.ts';
+import { approvals } from './features/approvals/feature.ts';
+import { discovery } from './features/discovery/feature.ts';
+import { federation } from './features/federation/feature.ts';
+import { files } from './features/files/feature.ts';
+import { hardware } from './features/hardware/feature.ts';
+import { identity } from './features/identity/feature.ts';
+import { language } from './features/language/feature.ts';
+import { members } from './features/members/feature.ts';
+import { onboarding } from './features/onboarding/feature.ts';
+import { plans } from './features/plans/feature.ts';
+import { queries } from './features/queries/feature.ts';
+import { status } from './features/status/feature.ts';
+import { tasks } from './features/tasks/feature.ts';
+import { update } from './features/update/feature.ts';
+import { voters } from './features/voters/feature.ts';
+import { workflows } from './features/workflows/feature.ts';
+import type { Feature } from './platform/feature.ts';
+
+export const features: readonly Feature[] = [
+  hardware,
+  discovery,
+  status,
+  approvals,
+  voters,
+  members,
+  identity,
+  onboarding,
+  tasks,
+  queries,
+  files,
+  actions,
+  plans,
+  workflows,
+  language,
+  federation,
+  update,
+];

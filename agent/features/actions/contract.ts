@@ -1,0 +1,34 @@
+/** What the actions feature offers to clients and other features. */
+import * as z from 'zod';
+import type { Contract } from '#agent/platform/contract.ts';
+import { approvalReason, nodeReference } from '#agent/platform/inputs.ts';
+import type { ActAnswer } from './order.ts';
+
+export const contract = {
+  api: {
+    act: {
+      summary: 'Run an action on nodes, one at a time.',
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({
+        action: z.string().min(1).max(32),
+        words: z.array(z.string().max(300)).max(64),
+        needs: z.string().max(1_000),
+        on: z.array(nodeReference).max(1_000),
+        reason: approvalReason,
+        dryRun: z.boolean(),
+      }),
+      output: z.custom<ActAnswer>(),
+    },
+  },
+  events: {
+    SHUTDOWN_FAILED: 'the mesh has approved that this machine goes off, and its own programs did not do it',
+    FILES_COPIED: 'files of another node were copied into a folder here; the event names them, and those that failed',
+  },
+} as const satisfies Contract;
+
+declare module '#agent/platform/contract.ts' {
+  interface Contracts {
+    actions: typeof contract;
+  }
+}

@@ -1,0 +1,36 @@
+/** What the approvals commands print with `--json`. */
+import * as z from 'zod';
+import { count, documentOf, flag, text } from '#agent/platform/documents/shared.ts';
+import { command, risk } from '#agent/platform/documents/waiting.ts';
+
+export const documents = {
+  answered: documentOf('answered', { approves: flag, command }).describe('`approve REQUEST`, `deny REQUEST`'),
+  drill: documentOf('drill', { command }).describe('`drill`'),
+  policy: documentOf('policy', {
+    admission: z.enum(['closed', 'approve', 'token', 'open']),
+    voters: count.describe('voters that have a say'),
+    decisions: count.describe('voters that must agree before anything is decided'),
+    commands: z.array(
+      z.strictObject({
+        name: text,
+        risk,
+        what: text,
+        needed: count.nullable().describe('approvals that it takes; null where the mesh has too few voters for it'),
+        set: flag.describe('somebody has set that, for it or for its class'),
+        person: flag.describe("a person's is among them"),
+      }),
+    ),
+  }).describe('`policy`'),
+  'policy-set': documentOf('policy-set', {
+    what: z.enum(['quorum', 'admission']),
+    command: text.optional(),
+    quorum: count.nullable().optional().describe('null: as many as the mesh asks for by itself'),
+    admission: text.optional(),
+  }).describe('`policy quorum`, `policy admission`'),
+  audit: documentOf('audit', {
+    mesh: z.strictObject({ id: text, name: text }),
+    entries: count.describe('of the log, all verified'),
+    head: text.describe('digest of the last one: who has the same has the same log'),
+    commands: z.array(command).describe('in the order in which they were asked'),
+  }).describe('`audit`'),
+} as const;

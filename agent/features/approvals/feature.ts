@@ -1,0 +1,14 @@
+/** High-risk commands: approval, policy and audit. */
+import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
+
+export const approvals: Feature = {
+  name: 'approvals',
+  requires: ['status'],
+  exports: ['approval.ts', 'command-words.ts'],
+  commands: () => commands,
+  contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  service: () => import('./service.ts'),
+  wire: { 'turn.drill': 'work' },
+};

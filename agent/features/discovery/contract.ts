@@ -1,0 +1,42 @@
+/** What the discovery feature offers to clients and other features. */
+import type { Contract } from '#agent/platform/contract.ts';
+import type { AdmissionRequest } from '#mesh/swarm/views.ts';
+import type { PendingProperties } from '#provisioner/discover/mdns/txt.ts';
+import type { Presence } from './presence.ts';
+
+/** A board in sight that wants into a mesh and cannot ask, or was refused: what it says of itself by multicast, which nobody has verified. */
+export interface PendingBoard {
+  readonly fingerprint: string;
+  readonly name: string;
+  readonly address: string;
+  readonly reason: string | null;
+  readonly model: string | null;
+  readonly memoryBytes: number | null;
+  readonly mac: string | null;
+}
+
+export interface DiscoveryInterface {
+  readonly presence: Presence;
+  /** Boards in sight that belong to no mesh and are not among these requests. */
+  pendingBoards(requests: readonly AdmissionRequest[]): readonly PendingBoard[];
+  /** Sets what is advertised about this node until it is a member. */
+  describePending(describe: () => PendingProperties | null): void;
+  /** Addresses or membership may have changed. */
+  onChange(listener: () => void): void;
+}
+
+export const contract = {
+  events: {
+    INTERFACE_CHANGED: 'the network interfaces in use have changed',
+    NO_INTERFACE: 'no network interface that faces a LAN is left; `robonet doctor` says why each was passed over',
+  },
+} as const satisfies Contract;
+
+declare module '#agent/platform/contract.ts' {
+  interface Contracts {
+    discovery: typeof contract;
+  }
+  interface Provided {
+    discovery: DiscoveryInterface;
+  }
+}

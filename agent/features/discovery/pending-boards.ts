@@ -1,0 +1,16 @@
+/** Boards that advertise themselves but have not joined. */
+import type { AdmissionRequest } from '#mesh/swarm/views.ts';
+import type { PendingBoard } from './contract.ts';
+import type { AgentSighting } from './discovery.ts';
+
+const MEBIBYTE = 1024 ** 2;
+
+/** Boards in sight that are in no mesh and do not stand in our lobby. */
+export function boardsThatWait(agents: readonly AgentSighting[], requests: readonly AdmissionRequest[]): readonly PendingBoard[] {
+  return agents.flatMap(({ properties, address }) => {
+    const { fingerprint, name, pending } = properties;
+    if (pending === null || requests.some((request) => request.fingerprint === fingerprint)) return [];
+    const { reason, model, memoryMebibytes, mac } = pending;
+    return [{ fingerprint, name, address, reason, model, memoryBytes: memoryMebibytes === null ? null : memoryMebibytes * MEBIBYTE, mac }];
+  });
+}

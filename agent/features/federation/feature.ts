@@ -1,0 +1,14 @@
+/** Requests between separate meshes. */
+import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
+
+export const federation: Feature = {
+  name: 'federation',
+  requires: ['approvals', 'tasks'],
+  commands: () => commands,
+  contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  service: () => import('./service.ts'),
+  background: true,
+  wire: { 'site.drill': 'site' },
+};

@@ -1,0 +1,27 @@
+/** What the hardware feature offers to clients and other features. */
+import type { FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
+import type { Contract } from '#agent/platform/contract.ts';
+import type { HardwareWatch } from './hardware-watch.ts';
+
+export interface HardwareInterface {
+  readonly facts: FactsRoot;
+  readonly watch: HardwareWatch;
+  /** Calls back with every sensor poll, which saves an idle agent another timer. */
+  onPoll(listener: () => void): void;
+}
+
+export const contract = {
+  events: {
+    HARDWARE_CHANGED: 'the machine is not what it was before the last start; the event lists each difference, before and after',
+    CONDITION_WORSENED: 'something that was wrong already got worse',
+  },
+} as const satisfies Contract;
+
+declare module '#agent/platform/contract.ts' {
+  interface Contracts {
+    hardware: typeof contract;
+  }
+  interface Provided {
+    hardware: HardwareInterface;
+  }
+}

@@ -1,0 +1,105 @@
+/** What the identity feature offers to clients and other features. */
+import * as z from 'zod';
+import type { Contract } from '#agent/platform/contract.ts';
+import { nodeReference, nothing } from '#agent/platform/inputs.ts';
+import type { NextKeyWhere } from '#mesh/driver/identity-keeper.ts';
+import type { NamedIdentity } from '#mesh/driver/mesh-node.ts';
+import { IDENTITY_DOCUMENT_CHARACTERS_MAX, type IdentityDocument } from '#mesh/hcth/identity-document.ts';
+import { NEXT_KEY_CHARACTERS_MAX } from '#mesh/hcth/next-key.ts';
+import type { ClosedView, Ordered } from '#mesh/swarm/views.ts';
+
+/** This node's own identity, safe to print. */
+export interface IdentityView {
+  readonly aid: string;
+  readonly fingerprint: string;
+  readonly name: string;
+  readonly binding: { readonly kind: string; readonly reason: string; readonly facts: Readonly<Record<string, string>> };
+  readonly incarnation: number | null;
+  /** Rotations of its key so far. */
+  readonly rotation: number;
+  readonly nextKey: NextKeyWhere;
+  /** Closed identities whose place this node has taken. */
+  readonly replaces: readonly ClosedView[];
+}
+
+/** What `rotate` takes: texts as they were read from files, so that the agent judges them. */
+export interface RotateRequest {
+  /** `rnk1.…`; null for the key on the device. */
+  readonly nextKey: string | null;
+  readonly recovery: boolean;
+  /** An identity document as JSON; null for this device's own identity. */
+  readonly document: string | null;
+  readonly dryRun: boolean;
+}
+
+export const contract = {
+  api: {
+    identity: {
+      summary: 'The identity of this node.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.custom<IdentityView>(),
+    },
+    rotate: {
+      summary: 'Rotate or recover the node key.',
+      role: 'local',
+      risk: 'write',
+      input: z.strictObject({
+        nextKey: z.string().min(1).max(NEXT_KEY_CHARACTERS_MAX).nullable(),
+        recovery: z.boolean(),
+        document: z.string().min(2).max(IDENTITY_DOCUMENT_CHARACTERS_MAX).nullable(),
+        dryRun: z.boolean(),
+      }),
+      output: z.custom<{ readonly rotation: number; readonly aid: string }>(),
+    },
+    'identity-document': {
+      summary: 'The public document of an identity.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ node: nodeReference.nullable() }),
+      output: z.custom<IdentityDocument>(),
+    },
+    'export-next-key': {
+      summary: 'The identity document with the secret next key.',
+      role: 'local',
+      risk: 'read',
+      input: nothing,
+      output: z.custom<IdentityDocument>(),
+    },
+    'forget-next-key': {
+      summary: 'Delete the local copy of the next key.',
+      role: 'local',
+      risk: 'write',
+      input: z.strictObject({ digest: z.string().regex(/^[0-9a-f]{64}$/), how: z.enum(['escrowed', 'exported']), place: z.string().min(1).max(200) }),
+      output: nothing,
+    },
+    bar: {
+      summary: 'Ban an identity.',
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({ node: nodeReference, reason: z.string().min(1).max(160) }),
+      output: z.custom<Ordered<NamedIdentity>>(),
+    },
+    unbar: {
+      summary: 'Lift a ban.',
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({ node: nodeReference }),
+      output: z.custom<Ordered<NamedIdentity>>(),
+    },
+    settle: {
+      summary: 'Resolve an identity conflict.',
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({ node: nodeReference, copy: z.string().min(3).max(80).nullable() }),
+      output: z.custom<Ordered<unknown>>(),
+    },
+  },
+} as const satisfies Contract;
+
+declare module '#agent/platform/contract.ts' {
+  interface Contracts {
+    identity: typeof contract;
+  }
+}

@@ -1,0 +1,57 @@
+/** What the identity commands print with `--json`. */
+import * as z from 'zod';
+import { closed } from '#agent/platform/documents/mesh.ts';
+import { aid, count, documentOf, fingerprint, flag, name, text, wall } from '#agent/platform/documents/shared.ts';
+
+export const documents = {
+  barred: documentOf('barred', { node: z.strictObject({ aid, fingerprint, name }), reason: text }).describe('`node bar`'),
+  unbarred: documentOf('unbarred', { node: z.strictObject({ aid, fingerprint, name }) }).describe('`node unbar`'),
+  settled: documentOf('settled', {
+    node: z.strictObject({ aid, fingerprint, name }),
+    copy: text.nullable().describe('as typed; null with `--restored`'),
+  }).describe('`identity settle`'),
+  identity: documentOf('identity', {
+    aid,
+    fingerprint,
+    name: text,
+    binding: z.strictObject({ kind: text.describe('`none`, `soft`, `otp`, `tpm`'), reason: text, facts: z.record(text, text) }),
+    incarnation: count.nullable(),
+    rotation: count.describe('how often its key has been rotated'),
+    nextKey: z
+      .strictObject({
+        where: z.enum(['device', 'away']),
+        rotation: count.describe('the rotation that it is for'),
+        digest: text.describe('which key: SHA-256 of the public key, 64 hexadecimal digits'),
+        place: z
+          .strictObject({ how: z.enum(['escrowed', 'exported']), place: text, at: wall })
+          .nullable()
+          .optional()
+          .describe('away: where it went, as far as known'),
+      })
+      .describe('the key that alone may replace the one in use'),
+    replaces: z.array(closed).describe('closed identities whose place this node has taken'),
+  }).describe('`identity show`'),
+  rotation: documentOf('rotation', {
+    rotation: count.describe('its number'),
+    aid,
+    recovered: z.literal(true).optional().describe('with the next key alone'),
+  }).describe('`identity rotate`, `identity recover`'),
+  'robonet-identity': documentOf('robonet-identity', {
+    aid,
+    fingerprint,
+    name,
+    mesh: z.strictObject({ id: text, name: text }).nullable(),
+    rotation: count.describe('rotations so far'),
+    establishment: z.array(z.strictObject({ body: text, sig: text })).describe('the establishment log, base64url'),
+    membership: text.nullable().describe('genesis and membership record, base64url'),
+    peers: z.array(text).describe('`host:port` where members were last reached'),
+    nextKey: text.optional().describe('`rnk1.…`, a secret: only from `export-next -`'),
+    takenAt: wall,
+  }).describe('`identity document`, `identity export-next -`; what `identity recover --identity` takes'),
+  'next-key': z
+    .union([
+      documentOf('next-key', { file: text, fingerprint, rotation: count.describe('the rotation that it is for'), kept: flag.describe('also on the device') }),
+      documentOf('next-key', { digest: text, how: z.enum(['escrowed', 'exported']), place: text }),
+    ])
+    .describe('`identity export-next FILE`, `identity forget-next`'),
+} as const;

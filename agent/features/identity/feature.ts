@@ -1,0 +1,12 @@
+/** Node keys, identity conflicts and bans. */
+import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
+
+export const identity: Feature = {
+  name: 'identity',
+  requires: ['approvals', 'discovery', 'status'],
+  commands: () => commands,
+  contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  service: () => import('./service.ts'),
+};

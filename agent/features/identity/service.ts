@@ -1,0 +1,56 @@
+/** The identity feature inside the running agent. */
+import type { Platform, Service } from '#agent/platform/feature.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { createNodeCrypto } from '#core/node/crypto.ts';
+import type { RotationOrder } from '#mesh/driver/mesh-node.ts';
+import { readIdentityDocument } from '#mesh/hcth/identity-document.ts';
+import { parseNextKey } from '#mesh/hcth/next-key.ts';
+import type { RotateRequest } from './contract.ts';
+
+export async function start({ node, settings, binding, use }: Platform): Promise<Service<'identity'>> {
+  const { presence } = await use('discovery');
+  return {
+    api: {
+      identity: () => {
+        const { self, closed } = node.status();
+        const { rotation, nextKey } = node.identity();
+        const replaces = closed.filter(({ successor }) => successor?.aid === self.aid);
+        const { aid, fingerprint, incarnation } = self;
+        return { aid, fingerprint, name: settings.name, binding: binding(), incarnation, rotation, nextKey, replaces };
+      },
+      rotate: async (request) => {
+        const done = await node.rotate(rotationOrder(request));
+        presence.refreshAdvertisement();
+        return done;
+      },
+      'identity-document': ({ node: reference }) => node.identityDocument(reference),
+      'export-next-key': () => node.exportNextKey(),
+      'forget-next-key': async ({ digest, how, place }) => {
+        await node.letNextKeyGo(digest, { how, place, at: Date.now() });
+        return {};
+      },
+      bar: ({ node: reference, reason }) => node.bar(reference, reason),
+      unbar: ({ node: reference }) => node.unbar(reference),
+      settle: ({ node: reference, copy }) => node.settle(reference, copy),
+    },
+  };
+}
+
+/** The texts of the command line, judged; a fault says which of them is wrong. */
+function rotationOrder({ nextKey, recovery, document, dryRun }: RotateRequest): RotationOrder {
+  const crypto = createNodeCrypto();
+  const key = nextKey === null ? null : parseNextKey(crypto, nextKey);
+  if (key?.kind === 'bad') throw new Fault('RN-MESH-060', `the next key cannot be read: ${key.why}`);
+  const identity = document === null ? null : readIdentityDocument(crypto, parsedJson(document));
+  if (typeof identity === 'string') throw new Fault('RN-MESH-065', identity);
+  return { nextKey: key?.key ?? null, recovery, document: identity, dryRun };
+}
+
+function parsedJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,12 @@
+/** Creating, joining and leaving a mesh; invitations; trust. */
+import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
+
+export const members: Feature = {
+  name: 'members',
+  requires: ['approvals', 'discovery', 'status', 'voters'],
+  commands: () => commands,
+  contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  service: () => import('./service.ts'),
+};

@@ -1,0 +1,62 @@
+/** The members feature inside the running agent. */
+import type { StatusAnswer } from '#agent/features/status/contract.ts';
+import { checkClockRate } from '#agent/platform/config/clock-rate.ts';
+import type { Platform, Service } from '#agent/platform/feature.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { formatHostPort, parseHostPort } from '#core/terminal/address.ts';
+
+export async function start({ node, settings, api, use, fatal }: Platform): Promise<Service<'members'>> {
+  const { presence } = await use('discovery');
+  // After creating, joining or leaving a mesh, different rules apply.
+  const changed = (): Promise<StatusAnswer> => {
+    presence.refreshAdvertisement();
+    try {
+      checkClockRate(settings, node.status());
+    } catch (error) {
+      fatal(error);
+      throw error;
+    }
+    return api.call('status', {});
+  };
+  return {
+    api: {
+      init: async (request) => {
+        if (settings.clock_rate !== 1 && request.trustProfile !== 'lab') {
+          throw new Fault('RN-AGENT-015', `clock_rate is ${String(settings.clock_rate)}, but the trust profile asked for is ${request.trustProfile}`, {
+            effect: 'No mesh was founded.',
+          });
+        }
+        await node.found(request);
+        return changed();
+      },
+      join: async (request) => {
+        if (settings.discovery) presence.discovery.refresh();
+        await node.join({ ...request, peers: withPorts([...request.peers, ...settings.peers], settings.port) });
+        return changed();
+      },
+      leave: async ({ votersLost }) => {
+        await node.leave(votersLost);
+        return changed();
+      },
+      invite: (request) => node.invite(request),
+      invitations: () => node.invitations(),
+      'revoke-invitation': async ({ tokenId }) => {
+        await node.revokeInvitation(tokenId);
+        return {};
+      },
+      approve: ({ fingerprint, replaces }) => node.approve(fingerprint, replaces),
+      deny: ({ fingerprint, reason }) => node.deny(fingerprint, reason),
+      forget: ({ node: reference }) => node.forget(reference),
+      close: ({ node: reference, replacedBy }) => node.closeIdentity(reference, replacedBy),
+      trust: ({ node: reference }) => node.explainTrust(reference),
+      ping: ({ node: reference }) => node.ping(reference),
+    },
+  };
+}
+
+function withPorts(peers: readonly string[], port: number): readonly string[] {
+  return peers.map((text) => {
+    const place = parseHostPort(text);
+    return place.kind === 'problem' || place.value.port !== undefined ? text : formatHostPort(place.value.host, port);
+  });
+}

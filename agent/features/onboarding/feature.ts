@@ -1,0 +1,15 @@
+/** Installing the agent and bringing new boards into the mesh. */
+import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
+
+export const onboarding: Feature = {
+  name: 'onboarding',
+  requires: ['discovery', 'hardware', 'status'],
+  exports: ['reports/limits.ts'],
+  commands: () => commands,
+  contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  service: () => import('./service.ts'),
+  background: true,
+  wire: { blink: 'work', 'report.card': 'work', 'report.update': 'work' },
+};

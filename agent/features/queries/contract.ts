@@ -1,0 +1,29 @@
+/** What the queries feature offers to clients and other features. */
+import * as z from 'zod';
+import type { Contract } from '#agent/platform/contract.ts';
+import { nodeReference } from '#agent/platform/inputs.ts';
+import { QUESTION_LIMITS } from './declarations/limits.ts';
+import type { Outcome } from './questions.ts';
+
+export const contract = {
+  api: {
+    ask: {
+      summary: 'Query the selected nodes.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({
+        question: z.string().min(1).max(32),
+        needs: z.string().max(1_000),
+        on: z.array(nodeReference).max(1_000),
+        deadlineMs: z.int().min(1).max(QUESTION_LIMITS.deadlineMsMax),
+      }),
+      output: z.custom<readonly Outcome[]>(),
+    },
+  },
+} as const satisfies Contract;
+
+declare module '#agent/platform/contract.ts' {
+  interface Contracts {
+    queries: typeof contract;
+  }
+}

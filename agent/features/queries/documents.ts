@@ -1,0 +1,17 @@
+/** What the queries commands print with `--json`. */
+import * as z from 'zod';
+import { answerRows, party } from '#agent/platform/documents/results.ts';
+import { count, documentOf, name, text } from '#agent/platform/documents/shared.ts';
+
+export const documents = {
+  'node-answer': documentOf('node-answer', { question: text, ...party.shape, rows: answerRows, left: count.describe('rows left out') }).describe(
+    '`ask --follow`: one for each node that answers, then `answers`',
+  ),
+  answers: documentOf('answers', {
+    question: text,
+    answers: z.array(z.strictObject({ ...party.shape, rows: answerRows, left: count.describe('rows left out') })),
+    failed: z.array(z.strictObject({ ...party.shape, why: text })).describe('who refused'),
+    silent: z.array(z.strictObject({ ...party.shape, why: text })).describe('who did not answer in time'),
+    anomalies: z.array(z.strictObject({ name, text })).describe('what sets a node apart; empty where fewer than three answered'),
+  }).describe('`ask`'),
+} as const;

@@ -1,0 +1,11 @@
+/** The queries feature inside the running agent. */
+import { type Platform, type Service, wireHandlers } from '#agent/platform/feature.ts';
+import { Questions } from './questions.ts';
+
+export async function start({ node, use }: Platform): Promise<Service<'queries'>> {
+  const queries = new Questions(node, (await use('hardware')).facts);
+  return {
+    api: { ask: (request) => queries.ask(request) },
+    wire: wireHandlers(['question?', 'question', 'ports.knock?'], (name, body, from) => queries.answer(body, name, from)),
+  };
+}

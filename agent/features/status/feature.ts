@@ -1,0 +1,13 @@
+/** Status, events and diagnostics. */
+import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
+
+export const status: Feature = {
+  name: 'status',
+  requires: ['discovery', 'hardware'],
+  exports: ['problems.ts', 'quorum-text.ts', 'status-command.ts'],
+  commands: () => commands,
+  contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  service: () => import('./service.ts'),
+};

@@ -1,0 +1,137 @@
+/** What the tasks feature offers to clients and other features. */
+import * as z from 'zod';
+import type { Contract } from '#agent/platform/contract.ts';
+import { nodeReference, nothing } from '#agent/platform/inputs.ts';
+import { PRIORITIES } from '#mesh/queue/job.ts';
+import type { DrainStage, Ordered } from '#mesh/swarm/views.ts';
+import type { DrainAccount } from './drain-account.ts';
+import { TASK_LIMITS } from './limits.ts';
+import { orderFields } from './order.ts';
+import type { PlacementView } from './placement.ts';
+import type { SiteOutcome, SiteRequest } from './site-command.ts';
+import type { Cancelled, TaskView } from './task.ts';
+import type { RunAllAnswer, RunAnswer, TaskReading } from './tasks.ts';
+
+/** How far a node is out of service. */
+export interface DrainView {
+  readonly aid: string;
+  readonly name: string;
+  readonly fingerprint: string;
+  /** `done`: safe to unplug. `cut-short`: it went before that, and `account` has what was put at risk. */
+  readonly stage: 'in-service' | DrainStage | 'cut-short';
+  /** What it still holds alone; null where this node was not told. */
+  readonly account: DrainAccount | null;
+}
+
+const taskNumber = z.string().regex(/^[0-9a-f]{4,16}$/, { error: 'expected the 16 digits of a task, or the first of them' });
+
+export interface TasksInterface {
+  /** Runs a command for another mesh to completion. */
+  runForSite(request: SiteRequest): Promise<SiteOutcome | 'failed' | 'unknown-outcome'>;
+}
+
+export const contract = {
+  api: {
+    run: {
+      summary: 'Start a command on the best node.',
+      role: 'user',
+      risk: 'write',
+      input: z.strictObject({
+        ...orderFields,
+        needs: z.string().max(1_000),
+        prefers: z.string().max(1_000),
+        on: nodeReference.nullable(),
+        owner: z.string().min(1).max(64),
+        priority: z.enum(PRIORITIES),
+        repeatable: z.boolean(),
+        dryRun: z.boolean(),
+      }),
+      output: z.custom<RunAnswer>(),
+    },
+    'run-all': {
+      summary: 'Start a command on all selected nodes.',
+      role: 'user',
+      risk: 'write',
+      input: z.strictObject({
+        ...orderFields,
+        needs: z.string().max(1_000),
+        on: z.array(nodeReference).max(1_000),
+        among: z.array(nodeReference).max(10_000).nullable(),
+      }),
+      output: z.custom<RunAllAnswer>(),
+    },
+    'place-set': {
+      summary: 'Rank nodes for a command without running it.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({
+        command: orderFields.command,
+        needs: z.string().max(1_000),
+        prefers: z.string().max(1_000),
+        size: z.strictObject({ count: z.int().min(0), isPercent: z.boolean() }),
+        spread: z.string().max(63).nullable(),
+      }),
+      output: z.custom<PlacementView>(),
+    },
+    'task-read': {
+      summary: 'Read task output from an offset.',
+      role: 'user',
+      risk: 'read',
+      input: z.strictObject({ task: taskNumber, offset: z.int().min(0), waitMs: z.int().min(0).max(TASK_LIMITS.waitMsMax) }),
+      output: z.custom<TaskReading>(),
+    },
+    'task-write': {
+      summary: 'Write base64 to the standard input of a task; null ends it.',
+      role: 'user',
+      risk: 'write',
+      input: z.strictObject({ task: taskNumber, offset: z.int().min(0), data: z.base64().nullable() }),
+      output: z.custom<{ readonly taken: boolean }>(),
+    },
+    'task-cancel': {
+      summary: 'Cancel a task.',
+      role: 'user',
+      risk: 'write',
+      input: z.strictObject({ task: taskNumber }),
+      output: z.custom<Cancelled>(),
+    },
+    tasks: {
+      summary: 'List recent tasks.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.custom<readonly TaskView[]>(),
+    },
+    drain: {
+      summary: 'Take a node out of service, or back into it.',
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({ node: nodeReference, isOver: z.boolean() }),
+      output: z.custom<Ordered<null>>(),
+    },
+    'drain-view': {
+      summary: 'The progress of a drain.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ node: nodeReference }),
+      output: z.custom<DrainView>(),
+    },
+  },
+  events: {
+    TASK_STARTED: 'this node runs a command for somebody; the event names who asked',
+    TASK_AGAIN: 'a node is gone that ran a repeatable task; it begins again on another one',
+    TASK_REFUSED: 'this node was cut off while it ran a command; the result came too late and is not heard',
+    DRAIN_BEGAN: 'this node is taken out of service: it begins nothing new and gives away what it alone holds',
+    DRAIN_DONE: 'this node holds nothing any more that others need: it is safe to unplug',
+    DRAIN_AGAIN: 'this node was safe to unplug and is so no more, because a node that keeps something for it is away',
+    DRAIN_ENDED: 'this node is back in service',
+  },
+} as const satisfies Contract;
+
+declare module '#agent/platform/contract.ts' {
+  interface Contracts {
+    tasks: typeof contract;
+  }
+  interface Provided {
+    tasks: TasksInterface;
+  }
+}

@@ -1,0 +1,26 @@
+/** Running commands on nodes, and draining a node. */
+import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
+
+export const tasks: Feature = {
+  name: 'tasks',
+  requires: ['approvals', 'status'],
+  exports: ['limits.ts', 'peers.ts', 'run-all-command.ts', 'site-command.ts', 'task-input.ts', 'task.ts'],
+  commands: () => commands,
+  contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  service: () => import('./service.ts'),
+  background: true,
+  wire: {
+    'task.busy?': 'read',
+    'task.start': 'work',
+    'task.read?': 'read',
+    'task.write': 'work',
+    'task.cancel': 'work',
+    'task.dismiss': 'work',
+    'task.copy': 'work',
+    'drain.account': 'work',
+    'turn.drain': 'work',
+    'turn.undrain': 'work',
+  },
+};

@@ -1,0 +1,46 @@
+/** What the update feature offers to clients and other features. */
+import * as z from 'zod';
+import type { Contract } from '#agent/platform/contract.ts';
+import { nodeReference } from '#agent/platform/inputs.ts';
+import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
+import type { Ordered } from '#mesh/swarm/views.ts';
+import type { OfferBy } from './offer.ts';
+
+export const contract = {
+  api: {
+    'push-agent': {
+      summary: 'Upgrade members one at a time.',
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({
+        nodes: z.array(nodeReference).min(1).max(APPROVAL_LIMITS.targetsMax),
+        release: z.strictObject({ version: z.string().min(1).max(64), build: z.string().min(1).max(64) }),
+      }),
+      output: z.custom<Ordered<null>>(),
+    },
+    releases: {
+      summary: 'List the releases that members offer.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ arch: z.string().max(16) }),
+      output: z.custom<readonly OfferBy[]>(),
+    },
+    'release-read': {
+      summary: 'Read part of a release, as base64.',
+      role: 'admin',
+      risk: 'read',
+      input: z.strictObject({ node: nodeReference, digest: z.string().regex(/^[0-9a-f]{128}$/), offset: z.int().min(0) }),
+      output: z.custom<{ readonly data: string }>(),
+    },
+  },
+  events: {
+    UPDATE_DONE: 'a new release of the agent has proved itself and stays',
+    UPDATE_RETURNED: 'a new release of the agent did not run, or did not find its mesh; the previous one runs again',
+  },
+} as const satisfies Contract;
+
+declare module '#agent/platform/contract.ts' {
+  interface Contracts {
+    update: typeof contract;
+  }
+}

@@ -1,0 +1,20 @@
+/** What the update commands print with `--json`. */
+import * as z from 'zod';
+import { documentOf, flag, name, text } from '#agent/platform/documents/shared.ts';
+
+const release = z.strictObject({ version: text, build: text });
+
+export const documents = {
+  update: documentOf('update', {
+    from: release,
+    to: release,
+    changed: flag.describe('false: it was in use already'),
+    signed: text.nullable().describe('what the signer wrote beside the signature'),
+    neighbours: z.array(name).describe('who had it, where it was fetched'),
+  }).describe('`update`'),
+  'update-everywhere': documentOf('update-everywhere', {
+    release,
+    nodes: z.array(name).describe('they run it now, updated in this order'),
+    skipped: z.array(z.strictObject({ name, why: text })),
+  }).describe('`update --everywhere`'),
+} as const;

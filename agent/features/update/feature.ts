@@ -1,0 +1,17 @@
+/** Signed agent releases. */
+import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
+import { hasPendingUpdate } from './pending.ts';
+
+export const update: Feature = {
+  name: 'update',
+  requires: ['approvals', 'onboarding', 'status', 'tasks'],
+  commands: () => commands,
+  contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  service: () => import('./service.ts'),
+  background: ({ stateDirectory }, wake) => {
+    if (hasPendingUpdate(stateDirectory)) wake();
+  },
+  wire: { 'release.offer?': 'read', 'release.read?': 'read', 'turn.agent-push': 'work', 'turn.agent-push.after': 'work' },
+};

@@ -1,0 +1,47 @@
+/** What the voters feature offers to clients and other features. */
+import * as z from 'zod';
+import type { Contract } from '#agent/platform/contract.ts';
+import { nodeReference } from '#agent/platform/inputs.ts';
+import { REPAIR_REASON_CHARACTERS_MAX } from '#mesh/admission/repair-record.ts';
+import type { NamedIdentity } from '#mesh/driver/mesh-node.ts';
+import type { FollowPlan, RepairPlan } from '#mesh/swarm/repair-views.ts';
+import type { Ordered } from '#mesh/swarm/views.ts';
+
+export const contract = {
+  api: {
+    'add-voter': {
+      summary: 'Give a member a vote.',
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({ node: nodeReference, witness: z.boolean() }),
+      output: z.custom<Ordered<NamedIdentity>>(),
+    },
+    'remove-voter': {
+      summary: 'Remove a vote.',
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({ node: nodeReference }),
+      output: z.custom<Ordered<NamedIdentity>>(),
+    },
+    'repair-quorum': {
+      summary: 'Plan or perform recovery from a lost quorum.',
+      role: 'local',
+      risk: 'write',
+      input: z.strictObject({ reason: z.string().max(REPAIR_REASON_CHARACTERS_MAX), plan: z.string().max(8).nullable() }),
+      output: z.custom<RepairPlan>(),
+    },
+    'follow-log': {
+      summary: 'Adopt the log of a repaired node.',
+      role: 'local',
+      risk: 'write',
+      input: z.strictObject({ node: nodeReference, plan: z.string().max(8).nullable() }),
+      output: z.custom<FollowPlan>(),
+    },
+  },
+} as const satisfies Contract;
+
+declare module '#agent/platform/contract.ts' {
+  interface Contracts {
+    voters: typeof contract;
+  }
+}

@@ -1,0 +1,37 @@
+/** What the voters commands print with `--json`. */
+import * as z from 'zod';
+import { aid, count, documentOf, fingerprint, name, text, wall } from '#agent/platform/documents/shared.ts';
+
+export const documents = {
+  voters: documentOf('voters', {
+    quorum: count,
+    term: count,
+    leader: name.nullable(),
+    margin: z.int().describe('how many more voters may fall silent; negative where nothing can be decided'),
+    voters: z.array(z.strictObject({ aid, fingerprint, name, leader: z.boolean(), witness: z.boolean(), liveness: z.string() })),
+  }).describe('`voters`'),
+  'quorum-repair': documentOf('quorum-repair', {
+    id: text.describe('of the plan, for `--confirm`'),
+    why: text,
+    heir: name.describe('this node: the only voter afterwards'),
+    lost: z.array(name).describe('voters that cannot be reached'),
+    survivors: z.array(z.strictObject({ name, voter: z.boolean(), entries: count, term: count })).describe('the newest log first'),
+    silent: z.array(name).describe('other members that did not answer'),
+    entries: count.describe('of the log, which stay'),
+    undecided: count.describe('of those, not known to be decided'),
+    stopped: z.array(text).describe('commands that wait or run'),
+    repair: text.nullable().describe('its number in `audit`; null with `--dry-run`'),
+  }).describe('`voters repair`'),
+  'log-followed': documentOf('log-followed', {
+    id: text.describe('of the plan, for `--confirm`'),
+    from: name,
+    repair: z.strictObject({ id: text, heir: text, at: wall, reason: text }).nullable().describe('the newest one in that log'),
+    voters: z.array(text),
+    entries: count,
+    differences: z.array(text),
+    hasQuorum: z.boolean().describe('the voters of before can still be reached'),
+    done: z.boolean().describe('false with `--dry-run`'),
+  }).describe('`voters follow`'),
+  'voter-added': documentOf('voter-added', { node: z.strictObject({ aid, fingerprint, name }) }).describe('`voters add`'),
+  'voter-removed': documentOf('voter-removed', { node: z.strictObject({ aid, fingerprint, name }) }).describe('`voters remove`'),
+} as const;

@@ -1,0 +1,12 @@
+/** The voter set and quorum recovery. */
+import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
+
+export const voters: Feature = {
+  name: 'voters',
+  requires: ['approvals', 'status'],
+  commands: () => commands,
+  contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  service: () => import('./service.ts'),
+};

@@ -1,0 +1,56 @@
+/** Merges what each feature says about this node into the one announcement that members receive. */
+import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import type { Capabilities, Condition } from '#mesh/swarm/views.ts';
+import type { EffectiveSettings } from './config/load-config.ts';
+
+export interface Announcement {
+  /** The machine itself. Nothing is announced until a feature has given it. */
+  readonly capabilities?: Capabilities;
+  readonly conditions?: readonly Condition[];
+  /** What `--needs` can ask for, such as `ai-inference` or `skill=shrink`. */
+  readonly skills?: readonly string[];
+  readonly drain?: Capabilities['drain'];
+}
+
+export class Announcer {
+  readonly #node: Pick<MeshNode, 'announceSelf'>;
+  readonly #settings: EffectiveSettings;
+  readonly #parts = new Map<string, Announcement>();
+  #isStarted = false;
+
+  constructor(node: Pick<MeshNode, 'announceSelf'>, settings: EffectiveSettings) {
+    this.#node = node;
+    this.#settings = settings;
+  }
+
+  /** Announcing waits for all background services, so that a draining node never appears to be in service. */
+  start(): void {
+    this.#isStarted = true;
+    this.#send();
+  }
+
+  set(feature: string, part: Announcement): void {
+    this.#parts.set(feature, part);
+    if (this.#isStarted) this.#send();
+  }
+
+  #send(): void {
+    const parts = [...this.#parts.values()];
+    const machine = parts.find((part) => part.capabilities !== undefined)?.capabilities;
+    if (machine === undefined) return;
+    const { name, labels, folders, skills } = this.#settings;
+    const drain = parts.find((part) => part.drain !== undefined)?.drain;
+    const all = new Set([
+      ...machine.skills,
+      ...parts.flatMap((part) => part.skills ?? []),
+      ...Object.keys(skills).map((skill) => `skill=${skill}`),
+      ...Object.keys(folders).map((folder) => `folder=${folder}`),
+      ...Object.entries(labels).map(([key, value]) => `${key}=${value}`),
+    ]);
+    this.#node.announceSelf({
+      name,
+      capabilities: { ...machine, skills: [...all], labels, ...(drain === undefined ? {} : { drain }) },
+      conditions: parts.flatMap((part) => part.conditions ?? []),
+    });
+  }
+}

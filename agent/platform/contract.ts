@@ -1,0 +1,120 @@
+/** A feature's contract declares each method once. Types, validation, routing and the reference pages derive from it. */
+import type * as z from 'zod';
+import type { FaultEntry } from '#core/errors/fault-entry.ts';
+
+export type Access = 'member' | 'read' | 'work' | 'site';
+
+/** The lowest operator role that may call a method. `local` methods are served only on the node's own socket. */
+export type Role = 'viewer' | 'user' | 'admin' | 'local';
+
+/** `read` changes nothing, `write` is an ordinary change, `high` needs the voters' approval. */
+export type Risk = 'read' | 'write' | 'high';
+
+/** A method of the local API. Input and output are JSON. */
+export interface ApiMethodSpec {
+  readonly summary: string;
+  readonly input: z.ZodType;
+  /** Not validated at run time, so `z.custom<T>()` is enough. With `streams`, the type of one item. */
+  readonly output: z.ZodType;
+  readonly role: Role;
+  readonly risk: Risk;
+  /** The response is a sequence of JSON items, or of raw bytes (`output: z.custom<Uint8Array>()`). */
+  readonly streams?: 'items' | 'bytes';
+}
+
+/** A method that members call on each other. Both ends validate; use `z.object`, which ignores fields added by newer agents. */
+export interface RpcMethodSpec {
+  readonly summary: string;
+  readonly input: z.ZodType;
+  readonly output: z.ZodType;
+  readonly access: Access;
+}
+
+/** Method names start with the feature's name, as in `kv.put`. Routes released in version 0.1 have no prefix. */
+export interface Contract {
+  readonly api?: Readonly<Record<string, ApiMethodSpec>>;
+  readonly rpc?: Readonly<Record<string, RpcMethodSpec>>;
+  readonly errors?: Readonly<Record<string, FaultEntry>>;
+  /** Event and problem codes, for `robonet explain`. */
+  readonly events?: Readonly<Record<string, string>>;
+}
+
+/** All contracts by feature name. Each `contract.ts` adds its own through `declare module`. */
+export interface Contracts {}
+
+/** The in-process interfaces that `platform.use` returns, added in the same way. */
+export interface Provided {}
+
+type Intersection<Union> = (Union extends unknown ? (part: Union) => void : never) extends (all: infer All) => void ? All : never;
+
+/** One section of every contract, merged. */
+export type Declared<Section extends keyof Contract> = Intersection<
+  { [Name in keyof Contracts]: Contracts[Name] extends Record<Section, infer Specs> ? Specs : never }[keyof Contracts]
+>;
+
+type Immutable<Value> = Value extends string | number | Uint8Array
+  ? Value
+  : Value extends readonly (infer Item)[]
+    ? Item[] extends Value
+      ? readonly Immutable<Item>[]
+      : Readonly<Value>
+    : Value extends object
+      ? { readonly [Key in keyof Value]: Immutable<Value[Key]> }
+      : Value;
+
+/** What a caller passes. */
+export type InputOf<Spec> = Spec extends { input: z.ZodType } ? Immutable<z.input<Spec['input']>> : never;
+/** What a handler receives, with defaults applied. */
+export type ParsedInputOf<Spec> = Spec extends { input: z.ZodType } ? Immutable<z.output<Spec['input']>> : never;
+export type OutputOf<Spec> = Spec extends { output: z.ZodType } ? z.output<Spec['output']> : never;
+
+export type Api = Declared<'api'>;
+export type ApiMethod = keyof Api;
+export type StreamingMethod = { [Method in ApiMethod]: Api[Method] extends { streams: string } ? Method : never }[ApiMethod];
+export type UnaryMethod = Exclude<ApiMethod, StreamingMethod>;
+export type Rpc = Declared<'rpc'>;
+
+export interface ApiContext {
+  /** Aborted when the caller disconnects. */
+  readonly signal: AbortSignal;
+  /** Raw bytes sent with the request; empty unless the caller passed a body. Throws if the upload is cut off. */
+  readonly body: AsyncIterable<Uint8Array>;
+}
+
+export interface RpcContext {
+  /** The authenticated identity of the calling node. */
+  readonly from: string;
+  /** Aborted when the caller cancels or its deadline passes. */
+  readonly signal: AbortSignal;
+  readonly traceId: string;
+}
+
+export type Handlers<Specs, Context> = {
+  readonly [Method in keyof Specs]: (
+    input: ParsedInputOf<Specs[Method]>,
+    context: Context,
+  ) => Specs[Method] extends { streams: string }
+    ? AsyncIterable<Immutable<OutputOf<Specs[Method]>>>
+    : Promise<Immutable<OutputOf<Specs[Method]>>> | Immutable<OutputOf<Specs[Method]>>;
+};
+
+export type ApiHandlers = Handlers<Api, ApiContext>;
+
+/** A declared method together with the code that runs it. */
+export interface Route<Spec, Context> {
+  readonly spec: Spec;
+  invoke(input: unknown, context: Context): Promise<unknown>;
+}
+
+export type ApiRouter = (method: string) => Promise<Route<ApiMethodSpec, ApiContext> | undefined>;
+
+export interface CallOptions {
+  readonly signal?: AbortSignal;
+  readonly body?: AsyncIterable<Uint8Array>;
+}
+
+/** Typed calls to the local API, over its socket or inside the agent. */
+export interface ApiCaller<Options = CallOptions> {
+  call<Method extends UnaryMethod>(method: Method, input: InputOf<Api[Method]>, options?: Options): Promise<OutputOf<Api[Method]>>;
+  stream<Method extends StreamingMethod>(method: Method, input: InputOf<Api[Method]>, options?: Options): AsyncIterable<OutputOf<Api[Method]>>;
+}

@@ -1,0 +1,138 @@
+/** A feature is one folder under agent/features and one line in agent/features.ts (docs/guides/adding-a-feature.md). */
+import type { DatabaseSync } from 'node:sqlite';
+import type { EffectiveSettings } from '#agent/platform/config/load-config.ts';
+import type { Log } from '#core/log/log.ts';
+import type { VerbSpec } from '#core/node/command-line/verb.ts';
+import type { DriverClock } from '#mesh/driver/clock.ts';
+import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import type { Announcement } from './announcer.ts';
+import type { Access, ApiCaller, ApiContext, Contract, Contracts, Handlers, Provided, RpcContext } from './contract.ts';
+import type { Members } from './members.ts';
+import type { RpcClient } from './rpc.ts';
+
+import type * as z from 'zod';
+
+/** The headings of `robonet --help`, in order. */
+export const HELP_TOPICS = [
+  'Inspect the mesh',
+  'Members',
+  'Run work',
+  'Data and configuration',
+  'Manage machines',
+  'Approvals and security',
+  'This node',
+] as const;
+
+/** Top-level commands under a help topic, or subcommands of another feature's command. */
+export type CommandGroup = { readonly commands: readonly VerbSpec[] } & ({ readonly topic: (typeof HELP_TOPICS)[number] } | { readonly parent: string });
+
+/** Loaded by every run of the command line, so everything heavy is behind `import()`. */
+export interface Feature {
+  readonly name: string;
+  /** Features whose modules, methods or interface this one uses. They come earlier in the list. */
+  readonly requires: readonly string[];
+  /** Modules besides `contract.ts` that other features may import. */
+  readonly exports?: readonly string[];
+  readonly commands?: (features: readonly Feature[]) => readonly CommandGroup[];
+  readonly contract?: () => Promise<{ readonly contract: Contract }>;
+  /** Schemas of what its commands print with `--json`; loaded only by tests and the reference generator. */
+  readonly documents?: () => Promise<{ readonly documents: Readonly<Record<string, z.ZodType>> }>;
+  /** Byte-level calls that version 1 agents also make, with the right each needs. New calls go in the contract's `rpc`. */
+  readonly wire?: Readonly<Record<string, Access>>;
+  /**
+   * A service starts on first use unless it has background work. `true` starts it with the agent. A function runs when the agent starts,
+   * calls `wake` once there is work, and may return its clean-up.
+   */
+  readonly background?: true | ((platform: Platform, wake: () => void) => (() => void) | undefined);
+  readonly service?: () => Promise<{ start(platform: Platform): Promise<AnyService> | AnyService }>;
+}
+
+/** Something a person should act on; shown by `robonet status`. */
+export interface Problem {
+  readonly code: string;
+  readonly severity: 'notice' | 'warning' | 'critical';
+  readonly text: string;
+  readonly next: string;
+}
+
+/** One current metric value, named by Prometheus conventions. */
+export interface Sample {
+  readonly name: string;
+  readonly help: string;
+  readonly type: 'gauge' | 'counter';
+  readonly value: number;
+  readonly labels?: Readonly<Record<string, string>>;
+}
+
+export type WireHandler = (body: Uint8Array, from: string) => Promise<Uint8Array> | Uint8Array;
+
+/** One handler for several wire calls. */
+export function wireHandlers<Name extends string>(
+  names: readonly Name[],
+  handle: (name: Name, body: Uint8Array, from: string) => ReturnType<WireHandler>,
+): Record<string, WireHandler> {
+  return Object.fromEntries(names.map((name): [string, WireHandler] => [name, (body, from) => handle(name, body, from)]));
+}
+
+interface ServiceHooks {
+  readonly wire?: Readonly<Record<string, WireHandler>>;
+  /** Called once the whole agent is up and its API answers. */
+  ready?(): Promise<void> | void;
+  problems?(): readonly Problem[];
+  metrics?(): readonly Sample[];
+  stop?(): Promise<void> | void;
+}
+
+/** A running feature, with a handler for everything its contract declares. */
+export type Service<Name extends keyof Contracts> = ServiceHooks &
+  (Contracts[Name] extends { api: infer Specs } ? { readonly api: Handlers<Specs, ApiContext> } : unknown) &
+  (Contracts[Name] extends { rpc: infer Specs } ? { readonly rpc: Handlers<Specs, RpcContext> } : unknown) &
+  (Name extends keyof Provided ? { readonly provides: Provided[Name] } : unknown);
+
+export interface AnyService extends ServiceHooks {
+  readonly api?: Readonly<Record<string, (input: never, context: ApiContext) => unknown>>;
+  readonly rpc?: Readonly<Record<string, (input: never, context: RpcContext) => unknown>>;
+  readonly provides?: unknown;
+}
+
+/** The hardware that this node's identity is bound to. */
+export interface BindingView {
+  readonly kind: string;
+  readonly reason: string;
+  readonly facts: Readonly<Record<string, string>>;
+}
+
+/** The part of the platform that is the same for all features. */
+export interface AgentEnvironment {
+  readonly features: readonly Feature[];
+  readonly node: MeshNode;
+  readonly settings: EffectiveSettings;
+  readonly stateDirectory: string;
+  readonly runDirectory: string;
+  readonly clock: DriverClock;
+  readonly log: Log;
+  binding(): BindingView;
+  /** Stops the agent with this error. */
+  fatal(error: unknown): void;
+}
+
+/** Everything a service may use. */
+export interface Platform extends AgentEnvironment {
+  readonly members: Members;
+  readonly rpc: RpcClient;
+  /** This agent's local API, called in-process. */
+  readonly api: ApiCaller;
+  /** The feature's private folder. It may not exist yet. */
+  readonly directory: string;
+  /** Aborted when the agent stops. */
+  readonly signal: AbortSignal;
+  /** Opens the feature's SQLite database and applies the migrations it lacks. The agent closes it. */
+  database(migrations: readonly string[]): Promise<DatabaseSync>;
+  /** The interface of a required feature; starts it if needed. */
+  use<Name extends keyof Provided>(name: Name): Promise<Provided[Name]>;
+  /** Replaces this feature's part of what the node tells other members about itself. */
+  announce(part: Announcement): void;
+  /** From all running services. */
+  problems(): readonly Problem[];
+  metrics(): readonly Sample[];
+}

@@ -1,0 +1,10 @@
+/** Input schemas that several contracts share. */
+import * as z from 'zod';
+import { parseHostPort } from '#core/terminal/address.ts';
+import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
+
+export const nothing = z.strictObject({});
+export const nodeReference = z.string().min(1).max(80);
+export const address = z.string().refine((text) => parseHostPort(text).kind === 'value', { error: 'expected HOST or HOST:PORT' });
+export const requestNumber = z.string().min(1).max(32);
+export const approvalReason = z.string().max(APPROVAL_LIMITS.reasonBytesMax);

@@ -1,0 +1,58 @@
+/** The member list, cached: building a full status for every call is too slow for hot paths. */
+import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import type { NodeView } from '#mesh/swarm/views.ts';
+import { findMember, membersOf } from './peers/selection.ts';
+
+/** Capabilities and trust change without an event, so the cache also expires. */
+const CACHE_MS = 250;
+const MEMBERSHIP_EVENT = /^(?:MEMBER_|IDENTITY_|LEFT|JOINED$|MESH_FOUNDED$|LEADER_CHANGED$|VOTERS_CHANGED$)/;
+
+interface Snapshot {
+  readonly at: number;
+  readonly self: NodeView;
+  readonly all: readonly NodeView[];
+}
+
+export class Members {
+  readonly #node: Pick<MeshNode, 'status' | 'onEvent'>;
+  #snapshot: Snapshot | null = null;
+
+  constructor(node: Pick<MeshNode, 'status' | 'onEvent'>) {
+    this.#node = node;
+    this.onChange(() => (this.#snapshot = null));
+  }
+
+  self(): NodeView {
+    return this.#current().self;
+  }
+
+  /** All members, this node included. A node without a mesh lists only itself. */
+  list(): readonly NodeView[] {
+    return this.#current().all;
+  }
+
+  online(): readonly NodeView[] {
+    return this.list().filter(({ self, liveness }) => self || liveness === 'up');
+  }
+
+  /** By name, fingerprint or identity. Throws with a suggestion if there is none. */
+  find(reference: string): NodeView {
+    return findMember(this.list(), reference);
+  }
+
+  /** Calls back when a member joins, leaves, or changes liveness or role. Returns the unsubscribe function. */
+  onChange(listener: () => void): () => void {
+    return this.#node.onEvent(({ code }) => {
+      if (MEMBERSHIP_EVENT.test(code)) listener();
+    });
+  }
+
+  #current(): Snapshot {
+    const at = performance.now();
+    if (this.#snapshot === null || at - this.#snapshot.at > CACHE_MS) {
+      const status = this.#node.status();
+      this.#snapshot = { at, self: status.self, all: membersOf(status) };
+    }
+    return this.#snapshot;
+  }
+}

@@ -1,0 +1,25 @@
+/** Feature payloads are plain MessagePack: maps, arrays, strings, numbers, booleans, null and bytes. */
+import { Packr } from 'msgpackr/index-no-eval';
+import { Fault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+
+const packr = new Packr({
+  useRecords: false,
+  variableMapSize: true,
+  structuredClone: false,
+  skipValues: [undefined],
+  copyBuffers: true,
+  int64AsType: 'number',
+});
+
+export function pack(value: unknown): Uint8Array {
+  return packr.pack(value);
+}
+
+export function unpack(bytes: Uint8Array): unknown {
+  try {
+    return packr.unpack(bytes);
+  } catch (error) {
+    throw new Fault('RN-AGENT-008', `a message from another node is not valid MessagePack: ${messageOf(error).slice(0, 100)}`, { cause: error });
+  }
+}

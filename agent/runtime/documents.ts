@@ -1,0 +1,29 @@
+/** What the general commands print with `--json`. */
+import * as z from 'zod';
+import { count, documentOf, flag, text } from '#agent/platform/documents/shared.ts';
+
+export const documents = {
+  'dry-run': documentOf('dry-run', { would: z.array(text) }).describe('every verb with `--dry-run`'),
+  codes: documentOf('codes', { codes: z.array(z.strictObject({ code: text, title: text })) }).describe('`explain`'),
+  explanation: documentOf('explanation', {
+    code: text,
+    kind: z.enum(['fault', 'refusal', 'event']),
+    title: text,
+    why: text.optional(),
+    effect: text.optional(),
+    next: text.optional(),
+    retry: z.enum(['never', 'later', 'now']).optional(),
+    exit: count.optional(),
+  }).describe('`explain CODE`'),
+  version: documentOf('version', { version: text, build: text, packaged: flag, node: text, arch: text, platform: text }).describe('`version`'),
+  error: documentOf('error', {
+    error: z.strictObject({
+      code: text.describe('ERRORS.md'),
+      message: text,
+      effect: text.describe('what was left unchanged, or done'),
+      next: text.describe('what to do'),
+      retry: z.enum(['never', 'later', 'now']),
+      exit: count.describe('exit code of the program'),
+    }),
+  }).describe('every verb that fails'),
+} as const;

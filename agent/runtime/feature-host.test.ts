@@ -1,0 +1,104 @@
+import { once } from 'node:events';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import * as z from 'zod';
+import { features } from '#agent/features.ts';
+import { pack, unpack } from '#agent/platform/payload.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { defineErrors, Fault } from '#core/errors/fault.ts';
+import { eventually, startAgents } from '#test/kit/agents.ts';
+
+const errors = defineErrors({
+  'RN-SAMPLE-001': { title: 'full', why: 'A test.', effect: 'Nothing was stored.', next: 'Make room.', retry: 'later', exit: EXIT.tryAgain },
+});
+const full = { code: 'RN-SAMPLE-001', message: 'no room', next: 'Make room.', retry: 'later', exit: 75 };
+const spec = { summary: '', role: 'user', risk: 'read', access: 'read', input: z.object({}), output: z.unknown() };
+const contract = {
+  api: { 'sample.echo': { ...spec, streams: 'bytes' }, 'sample.count': { ...spec, streams: 'items' }, 'sample.fail': spec },
+  rpc: { 'sample.hello': { ...spec, input: z.object({ text: z.string().max(5) }) }, 'sample.wait': { ...spec, access: 'work' }, 'sample.fail': spec },
+};
+const seen: string[] = [];
+const fail = () => {
+  throw new Fault(errors['RN-SAMPLE-001'], 'no room');
+};
+function start({ settings }) {
+  seen.push(`start ${settings.name}`);
+  return {
+    api: {
+      'sample.echo': (_, { body }) => body,
+      'sample.fail': fail,
+      async *'sample.count'() {
+        yield* [1, 2];
+        fail();
+      },
+    },
+    rpc: {
+      'sample.hello': ({ text }, { from, traceId }) => ({ text, from, traceId }),
+      'sample.fail': fail,
+      'sample.wait': async (_, { signal, traceId }) => {
+        seen.push(`waiting ${traceId}`);
+        await once(signal, 'abort');
+        seen.push(`aborted ${traceId}`);
+      },
+    },
+  };
+}
+const sample = { name: 'sample', requires: [], contract: async () => ({ contract }), service: async () => ({ start }) };
+
+let mesh, attic, rpc;
+beforeAll(async () => {
+  mesh = await startAgents(['attic', 'cellar', 'shed'], { features: [...features, sample] });
+  [attic] = mesh.agents;
+  ({ rpc } = attic.platform('sample'));
+}, 120_000);
+afterAll(() => mesh.stop());
+
+test('a service starts once, on first use, and learns who calls', async () => {
+  expect(seen).toEqual([]);
+  const [reply] = await Promise.all([1, 2].map(() => rpc.call('cellar', 'sample.hello', { text: 'hi' }, { traceId: 't1' })));
+  expect(reply).toEqual({ text: 'hi', from: attic.node.status().self.aid, traceId: 't1' });
+  expect(seen).toEqual(['start cellar']);
+});
+
+test.each(['attic', 'cellar'])('a call to %s is validated, returns declared errors whole, and can be cancelled or time out', async (node) => {
+  await expect(rpc.call(node, 'sample.hello', { text: 'too long' })).rejects.toThrow('invalid text: expected at most 5 characters');
+  await expect(rpc.call(node, 'sample.fail', {})).rejects.toMatchObject(full);
+  const caller = new AbortController();
+  const waiting = rpc.call(node, 'sample.wait', {}, { signal: caller.signal, traceId: node, timeoutMs: 60_000 });
+  await eventually(() => expect(seen).toContain(`waiting ${node}`));
+  caller.abort();
+  await expect(waiting).rejects.toMatchObject({ code: 'RN-CLI-003' });
+  await eventually(() => expect(seen).toContain(`aborted ${node}`));
+  await expect(rpc.call(node, 'sample.wait', {}, { timeoutMs: 50, traceId: `late ${node}` })).rejects.toMatchObject({ name: 'Fault' });
+  await eventually(() => expect(seen).toContain(`aborted late ${node}`));
+});
+
+test('a method cannot be called with a weaker right than it declares', async () => {
+  const reply = await attic.node.request('cellar', 'rpc.member', pack(['1', 'sample.wait', {}, 10_000, '']), 10_000);
+  expect(unpack(reply)).toMatchObject([{ message: 'this request needs work access' }]);
+});
+
+test('the local API streams bytes in both directions', async () => {
+  const chunks = Array.from({ length: 64 }, (_, index) => Buffer.alloc(100_000, index));
+  const echoed = await buffer(attic.client.stream('sample.echo', {}, { body: Readable.from(chunks) }));
+  expect(echoed.equals(Buffer.concat(chunks))).toBe(true);
+  expect(await buffer(attic.client.stream('sample.echo', {}))).toHaveLength(0);
+});
+
+test('an error in the middle of a stream or an upload reaches the caller', async () => {
+  const items = attic.client.stream('sample.count', {});
+  expect([(await items.next()).value, (await items.next()).value]).toEqual([1, 2]);
+  await expect(items.next()).rejects.toMatchObject(full);
+  await expect(attic.client.call('sample.fail', {}, { body: Readable.from(Array(500).fill(Buffer.alloc(100_000))) })).rejects.toMatchObject(full);
+});
+
+test('a database survives a restart and gets only the migrations it lacks', async () => {
+  const shed = mesh.agents[2];
+  const first = "CREATE TABLE notes (text); INSERT INTO notes VALUES ('kept')";
+  await shed.platform('sample').database([first]);
+  await shed.stop();
+  await shed.start();
+  const database = await shed.platform('sample').database([first, 'ALTER TABLE notes ADD pinned DEFAULT 0']);
+  expect(database.prepare('SELECT * FROM notes').all()).toEqual([{ text: 'kept', pinned: 0 }]);
+});

@@ -1,0 +1,142 @@
+/** Runs the features' services: starts each when it is needed, routes calls to it, and stops them in reverse dependency order. */
+import { setMaxListeners } from 'node:events';
+import { join } from 'node:path';
+import type { DatabaseSync } from 'node:sqlite';
+import { inProcessCaller } from '#agent/api/in-process.ts';
+import { Announcer } from '#agent/platform/announcer.ts';
+import type { ApiRouter, Contract, Provided, Route } from '#agent/platform/contract.ts';
+import type { AgentEnvironment, AnyService, Feature, Platform } from '#agent/platform/feature.ts';
+import { Members } from '#agent/platform/members.ts';
+import { PeerRpc } from '#agent/platform/rpc.ts';
+import { assert } from '#core/errors/assert.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { findDeclaration } from './declarations.ts';
+import { type Stop, stopAll } from './stop-all.ts';
+
+export class FeatureHost {
+  readonly route: ApiRouter = (method) => this.#route('api', method);
+  readonly #environment: AgentEnvironment;
+  readonly #members: Members;
+  readonly #rpc: PeerRpc;
+  readonly #announcer: Announcer;
+  readonly #starting = new Map<Feature, Promise<AnyService>>();
+  readonly #running = new Map<Feature, AnyService>();
+  readonly #cleanUps: Stop[] = [];
+  readonly #stopping = new AbortController();
+  readonly #nodeStarted: Promise<void>;
+  #onNodeStarted: () => void = () => undefined;
+  #isReady = false;
+
+  /** Construct before the node starts: it may call a handler at once, for example to finish a reboot. */
+  constructor(environment: AgentEnvironment) {
+    const { node, features, settings } = environment;
+    this.#environment = environment;
+    this.#nodeStarted = new Promise((resolve) => (this.#onNodeStarted = resolve));
+    this.#members = new Members(node);
+    this.#announcer = new Announcer(node, settings);
+    this.#rpc = new PeerRpc(node, this.#members, (method) => this.#route('rpc', method));
+    setMaxListeners(0, this.#stopping.signal);
+    for (const feature of features)
+      for (const name of Object.keys(feature.wire ?? {})) node.handle(name, (body, from) => this.#callWire(feature, name, body, from));
+  }
+
+  /** Starts the background services. Call after the node has started and holds the lock on the state folder. */
+  async start(): Promise<void> {
+    this.#onNodeStarted();
+    for (const feature of this.#environment.features) {
+      if (feature.background === true) await this.#service(feature);
+      else {
+        const cleanUp = feature.background?.(this.platformFor(feature), () => this.#wake(feature));
+        if (cleanUp !== undefined) this.#cleanUps.push(cleanUp);
+      }
+    }
+    this.#announcer.start();
+  }
+
+  async ready(): Promise<void> {
+    this.#isReady = true;
+    for (const service of [...this.#running.values()]) await service.ready?.();
+  }
+
+  async stop(): Promise<void> {
+    this.#stopping.abort();
+    await Promise.allSettled(this.#starting.values());
+    await stopAll([...this.#cleanUps, ...this.#environment.features.map((feature) => () => this.#running.get(feature)?.stop?.())]);
+  }
+
+  platformFor(feature: Feature): Platform {
+    const directory = join(this.#environment.stateDirectory, 'features', feature.name);
+    return {
+      ...this.#environment,
+      directory,
+      members: this.#members,
+      rpc: this.#rpc,
+      api: inProcessCaller(this.route, this.#stopping.signal),
+      signal: this.#stopping.signal,
+      database: (migrations) => this.#database(join(directory, 'data.sqlite'), migrations),
+      use: (name) => this.#use(name),
+      announce: (part) => this.#announcer.set(feature.name, part),
+      problems: () => [...this.#running.values()].flatMap((service) => service.problems?.() ?? []),
+      metrics: () => [...this.#running.values()].flatMap((service) => service.metrics?.() ?? []),
+    };
+  }
+
+  async #route<Section extends 'api' | 'rpc'>(section: Section, method: string): Promise<Route<NonNullable<Contract[Section]>[string], unknown> | undefined> {
+    const declared = await findDeclaration(this.#environment.features, section, method);
+    if (declared === undefined) return undefined;
+    return {
+      spec: declared.spec,
+      invoke: async (input, context) => {
+        const handler = (await this.#service(declared.feature))[section]?.[method];
+        assert(handler !== undefined, 'every declared method has a handler');
+        return handler(input as never, context as never);
+      },
+    };
+  }
+
+  async #callWire(feature: Feature, name: string, body: Uint8Array, from: string): Promise<Uint8Array> {
+    const handler = (await this.#service(feature)).wire?.[name];
+    assert(handler !== undefined, 'every declared wire call has a handler');
+    return handler(body, from);
+  }
+
+  async #use<Name extends keyof Provided>(name: Name): Promise<Provided[Name]> {
+    const feature = this.#environment.features.find((each) => each.name === name);
+    assert(feature !== undefined, `the feature ${name} is in the list`);
+    return (await this.#service(feature)).provides as Provided[Name];
+  }
+
+  async #database(path: string, migrations: readonly string[]): Promise<DatabaseSync> {
+    const database = (await import('#agent/platform/database.ts')).openDatabase(path, migrations);
+    this.#cleanUps.push(() => {
+      if (database.isOpen) database.close();
+    });
+    return database;
+  }
+
+  #wake(feature: Feature): void {
+    this.#service(feature).catch((error: unknown) => {
+      if (!this.#stopping.signal.aborted) this.#environment.log('error', `${feature.name} did not start: ${messageOf(error)}`);
+    });
+  }
+
+  /** A failed start is tried again on the next use. */
+  #service(feature: Feature): Promise<AnyService> {
+    const known = this.#starting.get(feature);
+    if (known !== undefined) return known;
+    const starting = this.#start(feature);
+    this.#starting.set(feature, starting);
+    starting.catch(() => this.#starting.delete(feature));
+    return starting;
+  }
+
+  async #start(feature: Feature): Promise<AnyService> {
+    await this.#nodeStarted;
+    if (this.#stopping.signal.aborted) throw new Fault('RN-AGENT-001', 'the agent is stopping');
+    const service = (await (await feature.service?.())?.start(this.platformFor(feature))) ?? {};
+    this.#running.set(feature, service);
+    if (this.#isReady) await service.ready?.();
+    return service;
+  }
+}

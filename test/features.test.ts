@@ -1,0 +1,51 @@
+/** Features depend on each other only as they declare. */
+import { resolve } from 'node:path';
+import { expect, test } from 'vitest';
+import { features } from '#agent/features.ts';
+import { contractOf } from '#agent/runtime/declarations.ts';
+import { catalogue } from '#core/errors/catalogue.ts';
+import { importsOf } from '#scripts/tidy/imports.ts';
+import { isTest, readTree, typescriptOf } from '#scripts/tidy/source-tree.ts';
+
+const sources = [...typescriptOf(readTree(resolve(import.meta.dirname, '..')))].filter(([path]) => path.startsWith('agent/features/') && !isTest(path));
+const contracts = await Promise.all(features.map(contractOf));
+const names = features.map(({ name }) => name);
+const methodsOf = ({ api, rpc }) => Object.keys({ ...api, ...rpc });
+const owners = new Map(contracts.flatMap((contract, index) => methodsOf(contract).map((method) => [method, names[index]])));
+
+test('every folder is in the list, after the features it requires', () => {
+  expect(new Set(sources.map(([path]) => path.split('/')[2]))).toEqual(new Set(names));
+  for (const [index, { name, requires }] of features.entries())
+    expect(
+      requires.filter((other) => !names.slice(0, index).includes(other)),
+      name,
+    ).toEqual([]);
+});
+
+test('a feature uses only required features, through their contracts and exported modules', () => {
+  const problems = new Set();
+  for (const [path, text] of sources) {
+    const { name, requires } = features[names.indexOf(path.split('/')[2])];
+    const used = [...text.matchAll(/\.(?:call|stream)\(\s*(?:[\w.]+, )?'([\w.-]+)'|\buse\('(\w+)'/g)].map(
+      ([, method, feature]) => feature ?? owners.get(method),
+    );
+    for (const { target = '' } of importsOf(path, text)) {
+      const [, other = name, module] = /^agent\/features\/([^/]+)\/(.+)/.exec(target) ?? [];
+      used.push(other);
+      if (other !== name && module !== 'contract.ts' && !features[names.indexOf(other)].exports?.includes(module))
+        problems.add(`${other} does not export ${module}`);
+    }
+    for (const other of used) if (other !== undefined && other !== name && !requires.includes(other)) problems.add(`${name} does not require ${other}`);
+  }
+  expect([...problems].join('\n')).toBe('');
+});
+
+test('methods, error codes and JSON documents are declared once', async () => {
+  const documents = await Promise.all(features.map(async (feature) => Object.keys((await feature.documents?.())?.documents ?? {})));
+  const codes = [catalogue, ...contracts.map(({ errors = {} }) => errors)].flatMap(Object.keys);
+  for (const all of [contracts.flatMap(methodsOf), codes, documents.flat()]) expect(all.filter((name, index) => all.indexOf(name) !== index)).toEqual([]);
+});
+
+test('a prefixed method belongs to the feature it names', () => {
+  expect([...owners].filter(([method, owner]) => method.includes('.') && !method.startsWith(`${owner}.`))).toEqual([]);
+});

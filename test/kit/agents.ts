@@ -1,0 +1,90 @@
+/** Whole agents with default settings inside the test process, linked by an in-memory network. The cheapest way to test a feature on a real platform. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createClient } from '#agent/api/client.ts';
+import { features as builtIn } from '#agent/features.ts';
+import { type Settings, settingsSchema } from '#agent/platform/config/settings.ts';
+import type { Feature } from '#agent/platform/feature.ts';
+import { type Agent, startAgent } from '#agent/runtime/runtime.ts';
+import { createMeshNode } from '#mesh/driver/create-mesh-node.ts';
+import { MESH_PORT } from '#mesh/driver/mesh-node-options.ts';
+import { createMemoryNetwork, type MemoryNetwork } from '#mesh/transport/memory.ts';
+import { vi } from 'vitest';
+import { runRobonet } from './command-line.ts';
+
+interface Options {
+  readonly features?: readonly Feature[];
+  readonly settings?: (name: string) => Partial<Settings>;
+}
+
+export type TestAgent = ReturnType<typeof agentIn>;
+export type TestAgents = Awaited<ReturnType<typeof startAgents>>;
+
+/** Retries until `check` stops throwing. */
+export function eventually<Value>(check: () => Value | Promise<Value>): Promise<Value> {
+  return vi.waitFor(check, { timeout: 45_000, interval: 50 });
+}
+
+function agentIn(folder: string, network: MemoryNetwork, name: string, names: readonly string[], { features = builtIn, settings }: Options) {
+  const directory = join(folder, name);
+  const client = createClient(join(directory, 'agent.sock'));
+  const logged: string[] = [];
+  let agent: Agent;
+  return {
+    name,
+    directory,
+    client,
+    logged,
+    get node() {
+      return agent.node;
+    },
+    platform: (feature: string) => agent.host.platformFor(features.find((each) => each.name === feature)!),
+    robonet: (words: readonly string[], signal?: AbortSignal) => runRobonet(client.path, words, signal, { HOME: join(folder, 'home') }),
+    stop: () => agent.stop(),
+    start: async () => {
+      agent = await startAgent({
+        features,
+        // The in-memory network has no multicast, so peers are listed.
+        settings: { ...settingsSchema.parse({}), discovery: false, peers: names.filter((other) => other !== name), ...settings?.(name), name, source: null },
+        stateDirectory: join(directory, 'state'),
+        runDirectory: directory,
+        createNode: (options) => createMeshNode({ ...options, transport: network.machine(name), listenHosts: [name] }),
+        log: (level, text) => void logged.push(`${level} ${text}`),
+        fatal: (error) => {
+          throw error;
+        },
+      });
+    },
+  };
+}
+
+/** The first agent creates the mesh; the others join it as verified members. */
+export async function startAgents(names: readonly string[], options: Options = {}) {
+  const folder = mkdtempSync(join(tmpdir(), 'agents-'));
+  const network = createMemoryNetwork();
+  const agents = names.map((name) => agentIn(folder, network, name, names, options));
+  for (const agent of agents) await agent.start();
+  const [founder, ...others] = agents;
+  const created = await founder!.robonet(['init', 'home']);
+  if (created.code !== 0) throw new Error(created.err);
+  for (const { node } of others) {
+    await node.join({ mode: 'request', mesh: null, expect: null, peers: [`${founder!.name}:${MESH_PORT}`] });
+    await eventually(() => founder!.node.approve(node.status().self.fingerprint));
+  }
+  await eventually(() => {
+    for (const { name, node } of agents) {
+      const ready = node.status().nodes.filter(({ self, link, capabilities }) => self || (link === 'open' && capabilities !== null));
+      if (ready.length < names.length) throw new Error(`${name} is linked to ${ready.length} of ${names.length} nodes`);
+    }
+  });
+  return {
+    agents,
+    network,
+    folder,
+    stop: async () => {
+      await Promise.all(agents.map((agent) => agent.stop()));
+      rmSync(folder, { recursive: true, force: true });
+    },
+  };
+}
