@@ -4,6 +4,7 @@
  */
 import { closeSync, openSync, readSync } from 'node:fs';
 import { formatBytes } from '#core/terminal/size.ts';
+import { decodeText } from './text-encoding.ts';
 
 export type TextFile = { readonly kind: 'text'; readonly text: string } | { readonly kind: 'problem'; readonly why: string; readonly missing: boolean };
 
@@ -23,7 +24,7 @@ export function fileTrouble(error: unknown): string {
   return ('code' in error ? reasons.get(String(error.code)) : undefined) ?? error.message;
 }
 
-/** UTF-8 text of a file, or of standard input for `-`. One byte more than the bound is never kept. */
+/** UTF-8 or UTF-16 text of a file, or of standard input for `-`. One byte more than the bound is never kept. */
 export function readTextFile(path: string, bytesMax: number): TextFile {
   if (path === '' || path.includes('\0')) return { kind: 'problem', why: 'that is not the name of a file', missing: false };
   let descriptor: number | undefined;
@@ -35,7 +36,7 @@ export function readTextFile(path: string, bytesMax: number): TextFile {
       const count = readSync(descriptor, bytes, length, bytes.length - length, null);
       length += count;
       if (length > bytesMax) return { kind: 'problem', why: `it has more than ${formatBytes(bytesMax)}, the most that is read`, missing: false };
-      if (count === 0) return { kind: 'text', text: bytes.toString('utf8', 0, length) };
+      if (count === 0) return { kind: 'text', text: decodeText(bytes.subarray(0, length)) };
     }
   } catch (error) {
     if (!(error instanceof Error) || !('code' in error)) throw error;

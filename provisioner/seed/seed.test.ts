@@ -25,6 +25,13 @@ describe('robonet.yaml', () => {
     });
   });
 
+  it('takes other letter cases and common names of keys', () => {
+    expect(readSeed('Hostname: Attic\nTimezone: america/new_york\nWi-Fi: {Country: uk, SSID: Home, psk: quince2031}\n')).toEqual({
+      kind: 'seed',
+      seed: { name: 'Attic', time_zone: 'America/New_York', wifi: { country: 'GB', network: 'Home', password: 'quince2031' } },
+    });
+  });
+
   it('may be empty, all comments, or have keys without a value', () => {
     expect(readSeed('')).toEqual({ kind: 'seed', seed: {} });
     expect(readSeed('# nothing\ninvitation:\nwifi:\n')).toEqual({ kind: 'seed', seed: {} });
@@ -53,7 +60,7 @@ describe('robonet.yaml', () => {
     const secret = 'hunter2hunter2';
     for (const text of [
       `wifi: {country: DE, network: x, password: "${secret}\u0007"}`,
-      `wifi:\n  country: DE\n  network: x\n  password: ${secret}: ${secret}\n`,
+      `wifi:\n  country: DE\n  network: x\n  password ${secret}: ${secret}\n`,
       `wifi:\n  country: DE\n  password: "${secret}\n`,
       `invitation: rnj1.${secret}\n`,
       `name: a\n  ${secret}\n`,

@@ -30,17 +30,28 @@ describe('config.yaml', () => {
     ['an unknown key with the nearest known one', 'port: 1\nclock_rat: 2\n', "config.yaml:2:1: unknown setting 'clock_rat'; did you mean clock_rate?"],
     ['a value of the wrong form with what is expected', 'name: x\nport: many\n', 'config.yaml:2:7: port: "many" is not allowed; expected TCP port'],
     ['a value out of range', 'port: 99999\n', 'config.yaml:1:7: port: 99999 is not allowed; expected TCP port'],
-    ['a folder by no whole path', 'folders: {clips: ../etc}\n', 'config.yaml:1:18: folders.clips: "../etc" is not allowed; expected folders whose files'],
+    ['a folder by no whole path', 'folders: {clips: ../etc}\n', 'config.yaml:1:18: folders.clips: "../etc" is not allowed; expected an absolute path'],
     ['a folder on a way back', 'folders: {clips: /srv/../etc}\n', 'folders.clips: "/srv/../etc" is not allowed'],
     ['a skill without a program', 'skills: {count: []}\n', 'skills.count'],
     ['a list element', 'peers:\n  - ok.local\n  - "-x"\n', 'config.yaml:3:5: peers.1: "-x" is not allowed; expected addresses'],
     ['a name that could upset a terminal', 'name: "a\\e[2J"\n', 'config.yaml:1:7: name:'],
     ['an alias', 'name: &a pi\nlabels: {x: *a}\n', 'config.yaml:2:13: aliases (*name) are not allowed'],
-    ['a key given twice', 'port: 1\nport: 2\n', 'config.yaml:2:1: Map keys must be unique'],
+    ['a key given twice', 'port: 1\nport: 2\n', 'config.yaml:2:1: this key appears twice'],
     ['broken YAML', 'name: [a\n', 'config.yaml:2:1:'],
     ['a list instead of settings', '- a\n', 'config.yaml:1:1: expected settings'],
   ])('%s is named with line and column', (_name, text, message) => {
     expect(complaint(text)).toContain(message);
+  });
+
+  it('takes everyday values', () => {
+    const text = 'labels: {floor: 2}\nfolders: {clips: /srv/clips/}\nskills: {nap: [sleep, 5]}\npeers:\n#  - a\nDiscovery: off\n';
+    expect(parseConfig(text, 'config.yaml')).toMatchObject({
+      labels: { floor: '2' },
+      folders: { clips: '/srv/clips' },
+      skills: { nap: ['sleep', '5'] },
+      peers: [],
+      discovery: false,
+    });
   });
 
   it('reports all problems of a file at once', () => {

@@ -1,12 +1,12 @@
 /** Reads config.yaml; every error names the file, line and column, and all of a file's are in one fault. */
 import { type Settings, settingsSchema } from '#agent/platform/config/settings.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { readSettings } from '#provisioner/seed/read-settings.ts';
+import { formatProblems } from '#core/node/user-files/problem.ts';
+import { readSettings } from '#core/node/user-files/read-settings.ts';
 
 /** Settings of a file's text; `path` is for messages only. Throws a fault that lists every problem. */
 export function parseConfig(text: string, path: string): Settings {
   const reading = readSettings(text, settingsSchema);
   if (reading.kind === 'settings') return reading.settings;
-  const lines = reading.problems.map((problem) => `${path}:${String(problem.line)}:${String(problem.column)}: ${problem.text}`);
-  throw new Fault('RN-AGENT-005', lines.join('\n'));
+  throw new Fault('RN-AGENT-005', formatProblems(path, reading.problems));
 }

@@ -25,9 +25,10 @@ const shortName = z
   .describe('small letters, digits and -, at most 40');
 const folderPath = z
   .string()
+  .overwrite((path) => path.replace(/\/+/g, '/').replace(/(?<=.)\/$/, ''))
   .regex(/^(?:\/(?!\.{1,2}(?:\/|$))[^/\\\p{Cc}]+)+$/u)
   .max(200)
-  .describe('a whole path without . and .., for example /srv/camera');
+  .describe('an absolute path without . and .., for example /srv/camera');
 
 /** All members hear their names, and nobody what they run. */
 const SKILLS_MAX = 16;

@@ -11,10 +11,16 @@ import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { ensureDirectory, replaceFile } from '#core/node/disk.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
-import { readSeed, SEED_BYTES_MAX, seedComplaint, withoutInvitation } from '#provisioner/seed/seed.ts';
-import { describeSeedStep, planReachability, planSeed, type SeedStep } from './plan.ts';
-import { leaveSeedReport, type SeedReport } from './report.ts';
-import { rememberWish } from './wish.ts';
+import { withoutInvitation } from '#provisioner/seed/erase-invitation.ts';
+import { readSeed, SEED_BYTES_MAX, seedComplaint } from '#provisioner/seed/seed.ts';
+import { describeSeedStep, isNeededToJoin, planReachability, planSeed, type SeedStep } from './plan.ts';
+import { followed, leaveSeedReport, type SeedReport } from './report.ts';
+import { isInvitedAlready, rememberWish } from './wish.ts';
+
+/** Time limits for the attempts at one command. A first boot from a slow card can stall systemd for minutes. */
+const ATTEMPT_TIMEOUTS_MS = [60_000, 120_000, 240_000];
+/** The agent starts after the seed, so steps that joining does not need get fewer attempts. */
+const OPTIONAL_ATTEMPTS = 2;
 
 export interface SeedPlaces {
   /** The seed on the card. */
@@ -38,47 +44,57 @@ export function seedOrder({ seed, stateDirectory, onlyMesh = false }: SeedPlaces
     const reason = file.missing ? 'no seed: there is no robonet.yaml on its card' : `the seed cannot be read: ${file.why}`;
     return { report: { state: file.missing ? 'missing' : 'bad', reason }, steps: [] };
   }
+  const marker = followedPath(stateDirectory);
+  if (seed !== '-' && existsSync(marker) && readFileSync(marker, 'utf8') === digestOf(seed)) return { report: followed(), steps: [] };
   const reading = readSeed(file.text);
   if (reading.kind === 'bad') return { report: { state: 'bad', reason: seedComplaint(reading) }, steps: onlyMesh ? [] : planReachability(reading.reachable) };
-  const followed = followedPath(stateDirectory);
-  const isOld = existsSync(followed) && readFileSync(followed, 'utf8') === digestOf(file.text);
-  return { report: { state: 'followed' }, steps: isOld ? [] : planSeed(reading.seed, onlyMesh) };
+  return { report: followed(reading.warnings), steps: planSeed(reading.seed, onlyMesh) };
 }
 
-/** Carry it out. One step that fails does not keep the board from the others: it is told, and tried again at the next start. */
+/** Runs the steps. A failed step is retried now and at the next boot; it is only a warning unless joining needs it. */
 export function followSeed(places: SeedPlaces, { report, steps }: SeedOrder, onStep: (text: string) => void): SeedReport {
   const failures: string[] = [];
-  const attempt = (what: string, action: () => void): boolean => {
-    try {
-      action();
-      return true;
-    } catch (error) {
-      failures.push(`${what}: ${messageOf(error)}`);
-      return false;
+  const warnings: string[] = [];
+  const attempt = (what: string, isNeeded: boolean, action: (timeoutMs: number) => void): boolean => {
+    let failure = '';
+    for (const timeoutMs of isNeeded ? ATTEMPT_TIMEOUTS_MS : ATTEMPT_TIMEOUTS_MS.slice(0, OPTIONAL_ATTEMPTS)) {
+      if (failure !== '') onStep(`${failure}; trying again`);
+      try {
+        action(timeoutMs);
+        return true;
+      } catch (error) {
+        failure = `${what}: ${messageOf(error)}`;
+      }
     }
+    (isNeeded ? failures : warnings).push(failure);
+    return false;
   };
-  attempt('make a folder for its state', () => {
+  attempt('make a folder for its state', true, () => {
     ensureDirectory(places.stateDirectory);
   });
   for (const step of steps) {
     onStep(describeSeedStep(step));
-    const isDone = attempt(describeSeedStep(step), () => {
-      perform(step, places);
+    const isDone = attempt(describeSeedStep(step), isNeededToJoin(step), (timeoutMs) => {
+      perform(step, places, timeoutMs);
     });
     // A full card cannot keep the invitation: then the only copy stays where it is.
     if (step.kind === 'remember-wish' && !isDone) break;
   }
-  if (report.state === 'followed' && failures.length === 0 && steps.length > 0)
-    attempt('remember that it was followed', () => {
-      replaceFile(followedPath(places.stateDirectory), Buffer.from(digestOf(readFileSync(places.seed, 'utf8'))));
+  if (report.state === 'followed' && failures.length + warnings.length === 0 && steps.length > 0)
+    attempt('remember that it was followed', false, () => {
+      replaceFile(followedPath(places.stateDirectory), Buffer.from(digestOf(places.seed)));
     });
-  const outcome: SeedReport =
-    report.state === 'followed' && failures[0] !== undefined ? { state: 'bad', reason: `the seed could not be followed: ${failures[0]}` } : report;
+  let outcome = report;
+  if (report.state === 'followed')
+    outcome =
+      failures[0] === undefined
+        ? followed([...warnings, ...(report.warnings ?? [])])
+        : { state: 'bad', reason: `the seed could not be followed: ${failures[0]}` };
   leaveSeedReport(places.runDirectory, outcome);
   return outcome;
 }
 
-function perform(step: SeedStep, { seed, stateDirectory }: SeedPlaces): void {
+function perform(step: SeedStep, { seed, stateDirectory }: SeedPlaces, timeoutMs: number): void {
   switch (step.kind) {
     case 'write':
       ensureDirectory(dirname(step.path), step.mode === 0o600 ? 0o700 : 0o755);
@@ -96,12 +112,18 @@ function perform(step: SeedStep, { seed, stateDirectory }: SeedPlaces): void {
     case 'run': {
       const [program, ...words] = step.words;
       if (program === 'systemctl' && !hasSystemd()) return;
-      const { status, stderr } = spawnSync(program, words, { encoding: 'utf8', timeout: 60_000 });
-      if (status !== 0) throw new Fault('RN-AGENT-011', `it ended with ${String(status)}: ${(stderr ?? '').trim().split('\n')[0] ?? ''}`);
+      const { status, signal, stderr, error } = spawnSync(program, words, { encoding: 'utf8', timeout: timeoutMs, killSignal: 'SIGKILL' });
+      if (error !== undefined)
+        throw new Fault(
+          'RN-AGENT-011',
+          'code' in error && error.code === 'ETIMEDOUT' ? `it did not finish within ${timeoutMs / 1_000} s` : `it could not be run: ${error.message}`,
+        );
+      if (status !== 0) throw new Fault('RN-AGENT-011', `it ended with ${String(status ?? signal)}: ${stderr.trim().split('\n')[0] ?? ''}`);
       return;
     }
     case 'remember-wish':
-      rememberWish(stateDirectory, step.wish);
+      // When a seed is applied again, its invitation is already off the card, and the stored copy is the only one.
+      if (!isInvitedAlready(stateDirectory, step.wish)) rememberWish(stateDirectory, step.wish);
       return;
     case 'clear-invitation':
       clearInvitation(seed);
@@ -110,19 +132,19 @@ function perform(step: SeedStep, { seed, stateDirectory }: SeedPlaces): void {
 
 /** Over the old bytes, not into a new file: those would stay on the card. */
 function clearInvitation(path: string): void {
-  const text = withoutInvitation(readFileSync(path, 'utf8'));
-  if (text === null) return;
+  const bytes = withoutInvitation(readFileSync(path));
+  if (bytes === null) return;
   const descriptor = openSync(path, 'r+');
   try {
-    writeSync(descriptor, text, 0);
+    writeSync(descriptor, bytes, 0, bytes.length, 0);
     fsyncSync(descriptor);
   } finally {
     closeSync(descriptor);
   }
 }
 
-function digestOf(text: string): string {
-  return createHash('sha256').update(text).digest('hex');
+function digestOf(path: string): string {
+  return createHash('sha256').update(readFileSync(path, 'utf8')).digest('hex');
 }
 
 function followedPath(stateDirectory: string): string {

@@ -5,7 +5,8 @@
 import { stringify } from 'yaml';
 import { CONFIG_DIRECTORY } from '#agent/platform/paths.ts';
 import type { JoinOptions } from '#mesh/swarm/views.ts';
-import type { Reachability, Seed, SeedWifi } from '#provisioner/seed/seed.ts';
+import type { Reachability, Seed } from '#provisioner/seed/seed.ts';
+import { wpaSupplicantConfig } from '#provisioner/seed/wifi.ts';
 
 /** One small change of the machine. */
 export type SeedStep =
@@ -46,10 +47,16 @@ export function planSeed(seed: Seed, onlyMesh = false): readonly SeedStep[] {
 export function planReachability({ name, wifi, ssh_key: keys }: Reachability): readonly SeedStep[] {
   const steps: SeedStep[] = [];
   if (name !== undefined) steps.push({ kind: 'write', path: '/etc/hostname', text: `${name}\n`, mode: 0o644 }, { kind: 'run', words: ['hostname', name] });
-  if (wifi !== undefined) steps.push({ kind: 'write', path: WPA_PATH, text: wpaText(wifi), mode: 0o600 }, service('enable', WPA_UNIT));
+  if (wifi !== undefined) steps.push({ kind: 'write', path: WPA_PATH, text: wpaSupplicantConfig(wifi), mode: 0o600 }, service('enable', WPA_UNIT));
   if (keys === undefined) steps.push({ kind: 'remove', path: AUTHORIZED_KEYS }, service('disable', 'ssh.service'));
   else steps.push({ kind: 'write', path: AUTHORIZED_KEYS, text: `${keys.join('\n')}\n`, mode: 0o600 }, service('enable', 'ssh.service'));
   return steps;
+}
+
+/** Whether the board cannot join as told without this step. Wi-Fi counts, since the board may have no cable. */
+export function isNeededToJoin(step: SeedStep): boolean {
+  if (step.kind === 'write') return step.path === WPA_PATH || step.path.startsWith(CONFIG_DIRECTORY);
+  return step.kind === 'remember-wish' || (step.kind === 'run' && step.words.includes(WPA_UNIT));
 }
 
 /** One line for `--dry-run` and the journal; contents may be secret and stay out. */
@@ -77,11 +84,4 @@ function wishOf({ invitation, mesh, peers = [] }: Seed): JoinOptions | null {
 
 function service(verb: 'enable' | 'disable', unit: string): SeedStep {
   return { kind: 'run', words: ['systemctl', verb, '--now', '--no-block', unit] };
-}
-
-// The name goes in as hexadecimal; a passphrase is printable ASCII and runs to the last quotation mark of its line, so neither can break out.
-function wpaText({ country, network, password }: SeedWifi): string {
-  const secured = password === undefined ? ['key_mgmt=NONE'] : [`psk="${password}"`, 'key_mgmt=WPA-PSK WPA-PSK-SHA256 SAE', 'ieee80211w=1'];
-  const lines = [`ssid=${Buffer.from(network).toString('hex')}`, 'scan_ssid=1', ...secured];
-  return `ctrl_interface=/run/wpa_supplicant\ncountry=${country}\nnetwork={\n${lines.map((line) => `  ${line}\n`).join('')}}\n`;
 }

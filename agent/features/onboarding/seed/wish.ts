@@ -4,7 +4,9 @@
  */
 import { join } from 'node:path';
 import { openSync, closeSync, fsyncSync } from 'node:fs';
+import { hex } from '#core/bytes/bytes.ts';
 import { ensureDirectory, readWholeFile, removeFile, replaceFile, writeAll } from '#core/node/disk.ts';
+import { parseToken } from '#mesh/admission/token.ts';
 import type { JoinOptions } from '#mesh/swarm/views.ts';
 import { decodeIntent, encodeIntent } from '#mesh/swarm/joiner.ts';
 
@@ -20,6 +22,14 @@ export function rememberWish(stateDirectory: string, wish: JoinOptions): void {
 export function openWish(stateDirectory: string): JoinOptions | null {
   const bytes = readWholeFile(pathIn(stateDirectory), WISH_BYTES_MAX);
   return bytes === undefined ? null : (decodeIntent(bytes) ?? null);
+}
+
+/** Whether `wish` asks for admission to a mesh whose invitation is stored. */
+export function isInvitedAlready(stateDirectory: string, wish: JoinOptions): boolean {
+  if (wish.mode !== 'request' || wish.mesh === null) return false;
+  const stored = openWish(stateDirectory);
+  const parsed = stored?.mode === 'token' ? parseToken(stored.token) : undefined;
+  return parsed?.kind === 'token' && [parsed.token.meshName, hex(parsed.token.meshId), hex(parsed.token.meshId).slice(0, 16)].includes(wish.mesh);
 }
 
 /** It came true, or never will: overwritten first, since removing a file leaves its bytes on the card. */

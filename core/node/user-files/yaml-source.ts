@@ -1,0 +1,60 @@
+/** Parses YAML that users type. Syntax errors say how to fix the line and never quote it, since it may hold a secret. */
+import { type Document, type ErrorCode, isNode, isScalar, LineCounter, parseDocument, type Scalar } from 'yaml';
+import { splitLines } from '../text-encoding.ts';
+import type { FileProblem, Position } from './problem.ts';
+
+export interface YamlSource {
+  /** The normalised text that node ranges refer to. */
+  readonly text: string;
+  readonly document: Document.Parsed;
+  readonly errors: readonly FileProblem[];
+  readonly positionOf: (node: unknown) => Position;
+}
+
+export const QUOTE_ADVICE = "put the value in single quotes ('…')";
+const LINE_ADVICE = `expected \`key: value\`; check the indentation and the space after the colon, or ${QUOTE_ADVICE}`;
+const ADVICE: Partial<Record<ErrorCode, string>> = {
+  TAB_AS_INDENT: 'a tab at the beginning of the line; use spaces',
+  BAD_INDENT: 'wrong indentation, or a bracket above is not closed; align keys of one level',
+  DUPLICATE_KEY: 'this key appears twice; remove one',
+  MISSING_CHAR: 'something is missing here: a quotation mark, a bracket, a colon or the space after it',
+  BAD_DQ_ESCAPE: `a backslash in double quotes starts an escape; ${QUOTE_ADVICE}`,
+  MULTIPLE_DOCS: 'a second document begins here (---); the file must hold one',
+  RESOURCE_EXHAUSTION: 'the file is nested far too deeply',
+};
+
+/** Line ends become LF, and the no-break spaces of text pasted from web pages become spaces where they are syntax. */
+export function normaliseYaml(text: string): string {
+  return splitLines(text)
+    .map((line) => line.replace(/^[\s-]*(?:\w[\w-]*:\s*)?/, (syntax) => syntax.replaceAll('\u00a0', ' ')))
+    .join('\n');
+}
+
+export function parseYaml(typed: string): YamlSource {
+  const text = normaliseYaml(typed);
+  const lineCounter = new LineCounter();
+  const document = parseDocument(text, { lineCounter, schema: 'core', prettyErrors: false, uniqueKeys: isSameKey });
+  const at = (offset: number): Position => {
+    const { line, col } = lineCounter.linePos(offset);
+    return { line: Math.max(1, line), column: Math.max(1, col) };
+  };
+  const errors =
+    text.startsWith('{\\rtf') || text.includes('\0')
+      ? [{ line: 1, column: 1, text: 'this is not a plain text file; save it as plain text in UTF-8' }]
+      : document.errors.map(({ code, pos }) => ({ ...at(pos[0]), text: ADVICE[code] ?? LINE_ADVICE }));
+  return { text, document, errors, positionOf: (node) => at(isNode(node) ? (node.range?.[0] ?? 0) : 0) };
+}
+
+/** A scalar as it was typed: `007` and `1.10` stay what they are. */
+export function scalarText(node: Scalar): string {
+  return node.source ?? String(node.value);
+}
+
+/** Whether a key was left without a value. */
+export function isEmpty(node: unknown): boolean {
+  return node === null || node === undefined || (isScalar(node) && node.value === null);
+}
+
+function isSameKey(a: unknown, b: unknown): boolean {
+  return isScalar(a) && isScalar(b) && a.source === b.source;
+}
