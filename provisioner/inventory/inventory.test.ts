@@ -46,7 +46,7 @@ describe('an inventory', () => {
     ['hosts:\n  a: "$(reboot)"\n', '2:6 the host in "$(reboot)" contains a character that no host name has'],
     ['hosts:\n  a:\n    ansible_password: x\n', '3:5 "ansible_password" puts a secret into the file; use password_file, or --ask-password'],
     ['hsots:\n  a: b\n', '1:1 "hsots" is not known here (did you mean "hosts"?)'],
-    ['hosts:\n  a: b\n  a: c\n', '3:3 Map keys must be unique'],
+    ['hosts:\n  a: b\n  a: c\n', '3:3 this key appears twice'],
     ['hosts: {}\n', '1:1 no machine is named'],
   ])('%j is refused with line and column', (text, expected) => {
     expect(problemsOf(text)).toContainEqual(expect.stringContaining(expected));
@@ -58,11 +58,11 @@ describe('an inventory', () => {
 
   it.each([
     ['an alias', 'hosts:\n  - &x pi@1.2.3.4\n  - *x\n', 3, 5, /aliases \(\*x\)/],
-    ['a bomb of aliases', `a: &a [x, x]\nb: &b [${'*a, '.repeat(50)}*a]\nhosts: [${'*b, '.repeat(50)}*b]\n`, 2, 8, /aliases/],
+    ['a bomb of aliases', `all: {vars: {a: &a [x, x], b: &b [${'*a, '.repeat(50)}*a]}}\nhosts: [${'*b, '.repeat(50)}*b]\n`, 2, 9, /aliases/],
     ['the same name twice', 'hosts:\n  - pi@1.2.3.4\n  - pi@1.2.3.4\n', 3, 5, /named twice/],
     ['one machine under two names', 'hosts:\n  a: 1.2.3.4\n  b: pi@1.2.3.4\n', 3, 6, /"b" is the same machine as "a"/],
     ['a second document', 'hosts: [a]\n---\nhosts: [b]\n', 2, 1, /second document/],
-    ['brackets without end', '['.repeat(20_000), 1, null, /nested far too deeply|Flow sequence/],
+    ['brackets without end', '['.repeat(20_000), 1, null, /nested far too deeply|bracket/],
     ['a list as a name', 'hosts:\n  ? [a, b]\n  : 1.2.3.4\n', 2, 5, /plain text/],
     ['nothing as a name', 'hosts:\n  ? \n  : x\n', null, null, /plain text/],
   ])('refuses %s with line and column, at once and in few words', (_what, text, line, column, words) => {

@@ -1,225 +1,98 @@
-/**
- * `hosts.yaml`: the machines of a site, read strictly. Two forms are understood, our own and the part of Ansible's that
- * says how to reach a host. Every complaint names line and column; secrets in the file are refused. Pure.
- */
-import { isMap, isPair, isScalar, isSeq, LineCounter, parseDocument, visit, type Node, type Pair } from 'yaml';
-import { nearest } from '#core/terminal/suggest.ts';
-import { parseHostTarget, userProblem } from '#provisioner/ssh/host-name.ts';
+/** Reads an inventory in any of its formats, told apart by content, and selects hosts from it. Pure. */
+import { posix } from 'node:path';
+import { splitLines } from '#core/node/text-encoding.ts';
+import type { FileProblem } from '#core/node/user-files/problem.ts';
+import { connectionOf, type InventoryHost } from './connection.ts';
+import { readIni } from './ini-format.ts';
+import { type DeclaredHost, hostCountMax, Inventory, type Variables } from './model.ts';
+import { YamlInventoryReader } from './yaml-format.ts';
 
-/** One machine of the file. */
-export interface InventoryHost {
-  /** Its name in the file; also the label of its invitation. */
-  readonly label: string;
-  readonly host: string;
-  readonly user: string | null;
-  readonly port: number | null;
-  readonly identityFiles: readonly string[];
-  /** Files whose first line is the secret. */
-  readonly passwordFile: string | null;
-  readonly sudoPasswordFile: string | null;
-}
+export type InventoryResult =
+  { readonly kind: 'hosts'; readonly hosts: readonly InventoryHost[] } | { readonly kind: 'problems'; readonly problems: readonly FileProblem[] };
 
-export interface InventoryProblem {
-  readonly line: number;
-  readonly column: number;
+export interface VariableFile {
+  readonly path: string;
   readonly text: string;
 }
 
-export type InventoryResult =
-  { readonly kind: 'hosts'; readonly hosts: readonly InventoryHost[] } | { readonly kind: 'problems'; readonly problems: readonly InventoryProblem[] };
+export interface InventoryOptions {
+  /** Hosts and groups, separated by commas; `*` is a wildcard, `!` excludes and `&` intersects. */
+  readonly limit?: string | undefined;
+  /** The files for `group_vars/NAME` or `host_vars/NAME`, in the order in which they apply. */
+  readonly variableFiles?: (name: string) => readonly VariableFile[];
+}
 
-/** More hosts than this in one file are refused: it is a typing mistake, or a job for several runs. */
-export const hostCountMax = 500;
 /** More complaints than this help nobody; the rest comes after the first are mended. */
 export const problemCountMax = 20;
 /** A larger file is not an inventory. */
 export const inventoryBytesMax = 1_048_576;
 
-const hostKeys = [
-  'host',
-  'user',
-  'port',
-  'identity',
-  'password_file',
-  'sudo_password_file',
-  'ansible_host',
-  'ansible_user',
-  'ansible_port',
-  'ansible_ssh_private_key_file',
-];
-const secretKeys = ['password', 'sudo_password', 'ansible_password', 'ansible_ssh_pass', 'ansible_become_password', 'ansible_become_pass', 'ansible_sudo_pass'];
-/** Ansible variables that change nothing about reaching the host are passed over in silence. */
-const ignoredAnsible = /^ansible_(python_interpreter|become|become_method|become_user|connection)$/;
+const START = { line: 1, column: 1 };
 
-/** Read the text of an inventory. */
-export function parseInventory(text: string): InventoryResult {
-  if (text.length > inventoryBytesMax)
-    return {
-      kind: 'problems',
-      problems: [{ line: 1, column: 1, text: `the file has ${text.length} characters, more than the ${inventoryBytesMax} that are read` }],
-    };
-  const lines = new LineCounter();
-  const document = parseDocument(text, { lineCounter: lines, schema: 'core', uniqueKeys: true, prettyErrors: false });
-  const reader = new Reader(lines);
-  for (const error of document.errors) reader.complainAt(error.pos[0], plainly(error.message.split('\n')[0] ?? 'not YAML'));
-  visit(document, {
-    Alias: (_key, node) => reader.complainAt(node.range?.[0] ?? 0, `aliases (*${node.source}) are not understood here; write the value out`),
+export function parseInventory(text: string, options: InventoryOptions = {}): InventoryResult {
+  const inventory = new Inventory();
+  const lines = splitLines(text);
+  if (text.length > inventoryBytesMax) inventory.report(START, `the file has ${text.length} characters, more than the ${inventoryBytesMax} that are read`);
+  else if (text.startsWith('#!/')) inventory.report(START, 'inventory scripts are not run; use the output of `ansible-inventory --list --yaml`');
+  else if (isYaml(lines)) new YamlInventoryReader(inventory, text).readHosts();
+  else readIni(inventory, lines);
+  const hosts = inventory.problems.length > 0 ? [] : resolveHosts(inventory, options);
+  // A mistake in a group is found once for each of its hosts.
+  const problems = [...new Map(inventory.problems.map((problem) => [JSON.stringify(problem), problem])).values()];
+  return problems.length > 0 ? { kind: 'problems', problems: problems.slice(0, problemCountMax) } : { kind: 'hosts', hosts };
+}
+
+function isYaml(lines: readonly string[]): boolean {
+  const [first = '', second] = lines.map((line) => line.replace(/(^|\s)[#;].*/, '').trim()).filter((line) => line !== '');
+  // `[pi]` alone is a YAML list; followed by hosts it is a section.
+  if (first.startsWith('[')) return !/^\[[^\],]+\]\S/.test(first) && (second === undefined || !/^\[[^\],]+\]$/.test(first));
+  return /^([-{%]|[^=]*:(\s|$))/.test(first);
+}
+
+function resolveHosts(inventory: Inventory, { limit, variableFiles }: InventoryOptions): readonly InventoryHost[] {
+  const selected = limit === undefined ? [...inventory.hosts.values()] : select(inventory, limit);
+  if (selected.length === 0 && inventory.problems.length === 0)
+    inventory.report(START, limit === undefined ? 'no machine is named' : '--limit leaves no machine');
+  if (selected.length > hostCountMax) inventory.report(START, `${selected.length} machines are named, more than ${hostCountMax}; select some with --limit`);
+  if (inventory.problems.length > 0) return [];
+  const loaded = new Map<string, readonly Variables[]>();
+  const fromFiles = (name: string): readonly Variables[] => {
+    const layers = loaded.get(name) ?? variableFiles?.(name).map(({ path, text }) => new YamlInventoryReader(inventory, text, path).readVariables()) ?? [];
+    loaded.set(name, layers);
+    return layers;
+  };
+  const byAddress = new Map<string, InventoryHost>();
+  for (const declared of selected) {
+    const groups = inventory.groupsOf(declared);
+    const layers = [
+      ...groups.map((name) => inventory.group(name).variables),
+      ...groups.flatMap((name) => fromFiles(`group_vars/${name}`)),
+      declared.variables,
+      ...fromFiles(`host_vars/${declared.name}`),
+    ];
+    const connection = connectionOf(inventory, declared, new Map(layers.flatMap((layer) => [...layer])));
+    if (connection === null) continue;
+    const { host, at } = connection;
+    const address = `${host.host.toLowerCase()}:${host.port ?? 22}`;
+    const other = byAddress.get(address);
+    if (other === undefined) byAddress.set(address, host);
+    else inventory.report(at, `"${host.label}" is the same machine as "${other.label}"; remove one, or exclude it with --limit`);
+  }
+  return [...byAddress.values()];
+}
+
+function select(inventory: Inventory, limit: string): readonly DeclaredHost[] {
+  const all = [...inventory.hosts.values()];
+  const terms = limit.split(/,|:(?=[!&])/).map((typed) => {
+    const [, operator = '', pattern = ''] = /^([!&]?)(.*)$/.exec(typed.trim()) ?? [];
+    const matches = (name: string): boolean => name === pattern || (pattern.includes('*') && posix.matchesGlob(name, pattern));
+    const hosts = new Set(all.filter((host) => [host.name, ...inventory.groupsOf(host)].some(matches)));
+    if (hosts.size === 0 && !inventory.groups.has(pattern))
+      inventory.report(START, `--limit: "${pattern}" matches no host or group; the groups are ${[...inventory.groups.keys()].join(', ')}`);
+    return { operator, hosts };
   });
-  if (reader.problems.length === 0) reader.root(document.contents);
-  return reader.problems.length > 0
-    ? { kind: 'problems', problems: reader.problems.slice(0, problemCountMax) }
-    : { kind: 'hosts', hosts: reader.hosts.map(({ node: _node, ...host }) => host) };
-}
-
-/** The parser's words where they speak to a programmer. */
-function plainly(message: string): string {
-  if (message.includes('call stack')) return 'the file is nested far too deeply';
-  if (message.includes('multiple documents')) return 'a second document begins here (---); an inventory is one';
-  return message;
-}
-
-/** A machine as it was named, and where. */
-interface Named extends InventoryHost {
-  readonly node: unknown;
-}
-
-class Reader {
-  readonly problems: InventoryProblem[] = [];
-  readonly hosts: Named[] = [];
-  readonly #lines: LineCounter;
-
-  constructor(lines: LineCounter) {
-    this.#lines = lines;
-  }
-
-  complainAt(offset: number, text: string): void {
-    const { line, col } = this.#lines.linePos(offset);
-    this.problems.push({ line, column: col, text });
-  }
-
-  /** `hosts: …`, a bare list, or Ansible's groups. */
-  root(node: unknown): void {
-    if (isSeq(node)) return this.list(node);
-    if (!isMap(node)) return this.#complain(node, 'expected "hosts:" with a list or a map of machines');
-    for (const pair of node.items) {
-      const key = keyOf(pair);
-      if (key === 'hosts') this.collection(pair.value);
-      else if (isMap(pair.value) && pair.value.items.some((item) => ['hosts', 'children', 'vars'].includes(keyOf(item)))) this.group(pair.value);
-      else this.#complain(pair.key, unknownKey(key, ['hosts', 'all']));
-    }
-    if (this.hosts.length === 0 && this.problems.length === 0) this.#complain(node, 'no machine is named');
-    if (this.hosts.length > hostCountMax) this.#complain(node, `${this.hosts.length} machines are named, more than ${hostCountMax}`);
-    const labels = new Set<string>();
-    const places = new Map<string, string>();
-    for (const { label, host, port, node: at } of this.hosts) {
-      const place = `${host.toLowerCase()}:${port ?? 22}`;
-      const other = places.get(place);
-      if (labels.has(label)) this.#complain(at, `"${label}" is named twice`);
-      else if (other !== undefined) this.#complain(at, `"${label}" is the same machine as "${other}"`);
-      labels.add(label);
-      places.set(place, label);
-    }
-  }
-
-  group(node: unknown): void {
-    if (!isMap(node)) return this.#complain(node, 'expected a group with "hosts:"');
-    for (const pair of node.items) {
-      const key = keyOf(pair);
-      if (key === 'hosts') this.collection(pair.value);
-      else if (key === 'children' && isMap(pair.value)) for (const child of pair.value.items) this.group(child.value);
-      else if (key === 'vars') this.#complain(pair.key, 'group variables are not understood here; write them at each host');
-      else this.#complain(pair.key, unknownKey(key, ['hosts', 'children']));
-    }
-  }
-
-  collection(node: unknown): void {
-    if (isSeq(node)) return this.list(node);
-    if (!isMap(node)) return this.#complain(node, 'expected a list or a map of machines');
-    for (const pair of node.items) {
-      const label = keyOf(pair);
-      if (label === '' || (isScalar(pair.key) && pair.key.value === null)) {
-        this.#complain(pair.key, 'the name of a machine must be a plain text');
-        continue;
-      }
-      if (isMap(pair.value)) this.machine(label, pair.key, pair.value);
-      else if (isScalar(pair.value) && typeof pair.value.value === 'string') this.#named(label, pair.value.value, pair.value);
-      else if (pair.value === null || (isScalar(pair.value) && pair.value.value === null)) this.#named(label, label, pair.key);
-      else this.#complain(pair.value, `"${label}" must be an address or a map of its settings`);
-    }
-  }
-
-  list(node: unknown): void {
-    if (!isSeq(node)) return;
-    for (const item of node.items) {
-      if (isScalar(item) && typeof item.value === 'string') this.#named(item.value, item.value, item);
-      else if (isMap(item)) this.machine(null, item, item);
-      else this.#complain(item, 'expected a host (name, address or user@host) or a map of its settings');
-    }
-  }
-
-  machine(label: string | null, at: unknown, node: unknown): void {
-    if (!isMap(node)) return;
-    const settings = new Map<string, { text: string; node: unknown }>();
-    for (const pair of node.items) {
-      const key = keyOf(pair);
-      if (label === null && key === 'name' && isScalar(pair.value)) settings.set('name', { text: String(pair.value.value), node: pair.value });
-      else if (secretKeys.includes(key))
-        this.#complain(
-          pair.key,
-          `"${key}" puts a secret into the file; use ${key.includes('become') || key.includes('sudo') ? 'sudo_password_file' : 'password_file'}, or --ask-password`,
-        );
-      else if (hostKeys.includes(key)) {
-        if (isScalar(pair.value) && (typeof pair.value.value === 'string' || typeof pair.value.value === 'number'))
-          settings.set(key.replace(/^ansible_ssh_private_key_file$/, 'identity').replace(/^ansible_/, ''), {
-            text: String(pair.value.value),
-            node: pair.value,
-          });
-        else this.#complain(pair.value ?? pair.key, `"${key}" needs a text or a number`);
-      } else if (!ignoredAnsible.test(key)) this.#complain(pair.key, unknownKey(key, label === null ? ['name', ...hostKeys] : hostKeys));
-    }
-    const host = settings.get('host');
-    const name = label ?? settings.get('name')?.text ?? host?.text;
-    if (name === undefined) return this.#complain(at, 'this machine has neither "host" nor "name"');
-    const parsed = parseHostTarget(host?.text ?? name);
-    if (parsed.kind === 'problem') return this.#complain(host?.node ?? at, parsed.why);
-    const user = settings.get('user');
-    if (user !== undefined && userProblem(user.text) !== null) return this.#complain(user.node, `"${user.text}" ${userProblem(user.text) ?? ''}`);
-    const port = settings.get('port');
-    const portNumber = port === undefined ? parsed.target.port : Number(port.text);
-    if (portNumber !== null && (!Number.isInteger(portNumber) || portNumber < 1 || portNumber > 65_535))
-      return this.#complain(port?.node, `"${port?.text ?? ''}" is not a port between 1 and 65535`);
-    this.hosts.push({
-      node: host?.node ?? at,
-      label: name,
-      host: parsed.target.host,
-      user: user?.text ?? parsed.target.user,
-      port: portNumber,
-      identityFiles: settings.has('identity') ? [settings.get('identity')?.text ?? ''] : [],
-      passwordFile: settings.get('password_file')?.text ?? null,
-      sudoPasswordFile: settings.get('sudo_password_file')?.text ?? null,
-    });
-  }
-
-  #named(label: string, text: string, node: unknown): void {
-    const parsed = parseHostTarget(text);
-    if (parsed.kind === 'problem') return this.#complain(node, parsed.why);
-    this.hosts.push({ label, ...parsed.target, identityFiles: [], passwordFile: null, sudoPasswordFile: null, node });
-  }
-
-  #complain(node: unknown, text: string): void {
-    this.complainAt(isNode(node) ? (node.range?.[0] ?? 0) : 0, text);
-  }
-}
-
-function isNode(value: unknown): value is Node {
-  return typeof value === 'object' && value !== null && 'range' in value;
-}
-
-function keyOf(pair: Pair<unknown, unknown>): string {
-  return isPair(pair) && isScalar(pair.key) ? String(pair.key.value) : '';
-}
-
-function unknownKey(key: string, known: readonly string[]): string {
-  const near = nearest(key, known);
-  return `"${key}" is not known here${near === undefined ? `; known are ${known.filter((each) => !each.startsWith('ansible_')).join(', ')}` : ` (did you mean "${near}"?)`}`;
+  const included = terms.filter(({ operator }) => operator === '');
+  return all
+    .filter((host) => included.length === 0 || included.some(({ hosts }) => hosts.has(host)))
+    .filter((host) => terms.every(({ operator, hosts }) => operator === '' || hosts.has(host) === (operator === '&')));
 }

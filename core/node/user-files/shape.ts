@@ -42,7 +42,7 @@ export class Shape {
   }
 
   child(key: PropertyKey): Shape {
-    if (typeof key === 'number') return new Shape(this.#options.flatMap(({ prefixItems, items }) => prefixItems?.[key] ?? items));
+    if (typeof key === 'number') return new Shape(this.#options.flatMap(({ prefixItems, items }) => [prefixItems?.[key] ?? items].flat()));
     return new Shape(
       this.#options.map(({ properties = {}, additionalProperties }) => (Object.hasOwn(properties, key) ? properties[String(key)] : additionalProperties)),
     );

@@ -183,6 +183,7 @@ const inventory: FuzzTarget = {
       'hosts:\n  - pi@10.0.0.7\n  - name: k\n    host: 10.0.0.8\n    port: 2222\n',
       'all:\n  hosts:\n    k:\n      ansible_host: 10.0.0.9\n      ansible_user: pi\n',
       '- a\n- b\n',
+      '[pis]\npi[01:03]:22 ansible_user="pi" # x\n[site:children]\npis\n[site:vars]\nansible_host={{ inventory_hostname }}.lan\n',
       'hosts: {a: 10.0.0.1, b: }\n',
     ].map(utf8),
   run: (input) => {

@@ -1,0 +1,76 @@
+/** Hosts, groups and variables as an inventory file declares them, whatever its format. */
+import type { FileProblem, Position } from '#core/node/user-files/problem.ts';
+
+/** More hosts than this in one run are refused: it is a typing mistake, or a job for several runs. */
+export const hostCountMax = 500;
+/** A file may declare more, of which `--limit` selects some. */
+export const DECLARED_MAX = 5_000;
+
+export interface Variable {
+  /** Null for a list, a map or an encrypted value. */
+  readonly text: string | null;
+  readonly keyAt: Position;
+  readonly at: Position;
+}
+
+export type Variables = Map<string, Variable>;
+
+export interface DeclaredHost {
+  readonly name: string;
+  readonly at: Position;
+  readonly variables: Variables;
+  readonly groups: Set<string>;
+}
+
+interface Group {
+  readonly variables: Variables;
+  readonly parents: Set<string>;
+}
+
+export class Inventory {
+  readonly hosts = new Map<string, DeclaredHost>();
+  readonly groups = new Map<string, Group>();
+  readonly problems: FileProblem[] = [];
+
+  report(at: Position, text: string): void {
+    this.problems.push({ ...at, text });
+  }
+
+  group(name: string): Group {
+    const group = this.groups.get(name) ?? { variables: new Map(), parents: new Set() };
+    this.groups.set(name, group);
+    return group;
+  }
+
+  addHost(name: string, group: string, variables: Variables, at: Position): void {
+    const host: DeclaredHost = this.hosts.get(name) ?? { name, at, variables: new Map(), groups: new Set() };
+    for (const [key, variable] of variables) host.variables.set(key, variable);
+    if (group !== 'all' && group !== 'ungrouped') host.groups.add(group);
+    this.hosts.set(name, host);
+  }
+
+  addChild(parent: string, child: string, at: Position): void {
+    if (child === 'all' || this.#withAncestors([parent]).has(child)) this.report(at, `the group "${child}" contains itself; remove this line`);
+    else this.group(child).parents.add(parent);
+  }
+
+  /** A host's groups in the order in which Ansible applies their variables: by depth, then priority, then name. */
+  groupsOf({ groups }: DeclaredHost): readonly string[] {
+    const depths = new Map([['all', 0]]);
+    const depth = (name: string): number => {
+      const known = depths.get(name) ?? 1 + Math.max(0, ...[...this.group(name).parents].map(depth));
+      depths.set(name, known);
+      return known;
+    };
+    const priority = (name: string): number => Number(this.group(name).variables.get('ansible_group_priority')?.text ?? 1);
+    return [...this.#withAncestors(['all', ...(groups.size === 0 ? ['ungrouped'] : groups)])].sort(
+      (a, b) => depth(a) - depth(b) || priority(a) - priority(b) || (a < b ? -1 : 1),
+    );
+  }
+
+  #withAncestors(names: readonly string[]): ReadonlySet<string> {
+    const found = new Set(names);
+    for (const name of found) for (const parent of this.group(name).parents) found.add(parent);
+    return found;
+  }
+}
