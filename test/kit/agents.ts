@@ -26,13 +26,14 @@ export function eventually<Value>(check: () => Value | Promise<Value>): Promise<
   return vi.waitFor(check, { timeout: 45_000, interval: 50 });
 }
 
-function agentIn(folder: string, network: MemoryNetwork, name: string, names: readonly string[], { features = builtIn, settings }: Options) {
+function agentIn(folder: string, network: MemoryNetwork, name: string, host: string, { features = builtIn, settings }: Options) {
   const directory = join(folder, name);
   const client = createClient(join(directory, 'agent.sock'));
   const logged: string[] = [];
   let agent: Agent;
   return {
     name,
+    host,
     directory,
     client,
     logged,
@@ -45,11 +46,11 @@ function agentIn(folder: string, network: MemoryNetwork, name: string, names: re
     start: async () => {
       agent = await startAgent({
         features,
-        // The in-memory network has no multicast, so peers are listed.
-        settings: { ...settingsSchema.parse({}), discovery: false, peers: names.filter((other) => other !== name), ...settings?.(name), name, source: null },
+        // The in-memory network has no multicast.
+        settings: { ...settingsSchema.parse({}), discovery: false, ...settings?.(name), name, source: null },
         stateDirectory: join(directory, 'state'),
         runDirectory: directory,
-        createNode: (options) => createMeshNode({ ...options, transport: network.machine(name), listenHosts: [name] }),
+        createNode: (options) => createMeshNode({ ...options, transport: network.machine(host), listenHosts: [host] }),
         log: (level, text) => void logged.push(`${level} ${text}`),
         fatal: (error) => {
           throw error;
@@ -63,13 +64,13 @@ function agentIn(folder: string, network: MemoryNetwork, name: string, names: re
 export async function startAgents(names: readonly string[], options: Options = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'agents-'));
   const network = createMemoryNetwork();
-  const agents = names.map((name) => agentIn(folder, network, name, names, options));
+  const agents = names.map((name, index) => agentIn(folder, network, name, `127.0.1.${index + 1}`, options));
   for (const agent of agents) await agent.start();
   const [founder, ...others] = agents;
   const created = await founder!.robonet(['init', 'home']);
   if (created.code !== 0) throw new Error(created.err);
   for (const { node } of others) {
-    await node.join({ mode: 'request', mesh: null, expect: null, peers: [`${founder!.name}:${MESH_PORT}`] });
+    await node.join({ mode: 'request', mesh: null, expect: null, peers: [`${founder!.host}:${MESH_PORT}`] });
     await eventually(() => founder!.node.approve(node.status().self.fingerprint));
   }
   await eventually(() => {
