@@ -1,8 +1,10 @@
 /** The seeds that a command line describes: a file of one's own, options over it, one seed per name. */
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import type { OptionSpec } from '#core/node/command-line/verb.ts';
+import type { OptionSpec, VerbContext } from '#core/node/command-line/verb.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
+import { splitLines } from '#core/node/text-encoding.ts';
+import { parsePassword } from '#core/node/user-files/password.ts';
 import type { Asker } from '#provisioner/screens/asker.ts';
 import { readSeed, SEED_BYTES_MAX, SEED_NAME, type Seed, seedComplaint } from '#provisioner/seed/seed.ts';
 import { seedText } from '#provisioner/seed/seed-text.ts';
@@ -19,10 +21,12 @@ export const seedOptions: readonly OptionSpec[] = [
 ];
 
 /** One seed per name, or one without; judged by the very reader that the board uses. */
-export async function seedsOf(invocation: Invocation, asker: Asker): Promise<readonly Seed[]> {
+export async function seedsOf(invocation: Invocation, asker: Asker, output: VerbContext['output']): Promise<readonly Seed[]> {
   const file = invocation.text('seed');
-  const given = file === undefined ? {} : readSeedFile(file);
+  const given = file === undefined ? {} : readSeedFile(file, output);
   const wanted: Seed = { ...given, ...(await wifiOf(invocation, asker)), ...keyOf(invocation), ...plainOf(invocation) };
+  if (invocation.text('wifi') !== undefined && wanted.wifi?.password === undefined)
+    output.note('warning: no Wi-Fi password was given, so the board looks for an open network');
   const names = invocation.texts('name');
   const twice = names.find((name, index) => names.indexOf(name) !== index);
   if (twice !== undefined) throw new Fault('RN-PROV-077', `two boards are to be called ${twice}`);
@@ -41,9 +45,17 @@ async function wifiOf(invocation: Invocation, asker: Asker): Promise<Pick<Seed, 
   if (country === undefined)
     throw new Fault('RN-CLI-001', '--wifi needs --wifi-country', { next: 'Add the country the board will be in, for example --wifi-country DE.' });
   const file = invocation.text('wifiPasswordFile');
-  const password =
-    file === undefined ? await asker.secret(`password of the Wi-Fi ${network} (empty for an open one)`) : textOf(file, 'the Wi-Fi password').split(/\r?\n/)[0];
-  return { wifi: { country, network, ...(password === undefined || password === null || password === '' ? {} : { password }) } };
+  const password = file === undefined ? await asker.secret(`password of the Wi-Fi ${network} (empty for an open one)`) : wifiPassword(file);
+  return { wifi: { country, network, ...(password === null || password === '' ? {} : { password }) } };
+}
+
+/** An empty file means an open network. */
+function wifiPassword(file: string): string {
+  const text = textOf(file, 'the Wi-Fi password');
+  if (splitLines(text).join('') === '') return '';
+  const reading = parsePassword(text);
+  if (reading.kind === 'problem') throw new Fault('RN-PROV-077', `${file} ${reading.why}`);
+  return reading.password;
 }
 
 function keyOf(invocation: Invocation): Pick<Seed, 'ssh_key'> {
@@ -52,19 +64,20 @@ function keyOf(invocation: Invocation): Pick<Seed, 'ssh_key'> {
   const text = textOf(file, 'the SSH key');
   if (text.includes('PRIVATE KEY'))
     throw new Fault('RN-PROV-077', `${file} is a private key, which belongs on no card`, { next: `Name the public one: ${file}.pub` });
-  return { ssh_key: text.split(/\r?\n/).filter((line) => line.trim() !== '' && !line.startsWith('#')) };
+  return { ssh_key: splitLines(text).filter((line) => line.trim() !== '' && !line.startsWith('#')) };
 }
 
-function readSeedFile(file: string): Seed {
+function readSeedFile(file: string, output: VerbContext['output']): Seed {
   const reading = readSeed(textOf(file, 'the seed'));
   if (reading.kind === 'bad') throw new Fault('RN-PROV-077', `${file}: ${seedComplaint(reading)}`);
+  for (const warning of reading.warnings ?? []) output.note(`warning: ${file}, ${warning}`);
   return reading.seed;
 }
 
 /** Options are held to the same rules as the file: what the board would refuse is refused here. */
 function judged(seed: Seed): Seed {
   const reading = readSeed(seedText(seed));
-  if (reading.kind === 'seed') return seed;
+  if (reading.kind === 'seed') return reading.seed;
   throw new Fault('RN-PROV-077', reading.text);
 }
 

@@ -1,38 +1,34 @@
 /** `provision image --personalise`: one disk file or one written card per board, each with an invitation of its own. */
-import { createWriteStream } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm, stat } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
-import { pipeline } from 'node:stream/promises';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, type FaultCode, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { OptionSpec, VerbContext } from '#core/node/command-line/verb.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
-import { DAY } from '#core/time/time.ts';
-import { findAgentImages } from '#provisioner/agents/agent-images.ts';
 import { expectImage, openImage } from '#provisioner/image/open-image.ts';
-import { imageKindOf, machineOf, personalise } from '#provisioner/image/personalise.ts';
+import { imagePartition } from '#provisioner/image/card/boot-partition.ts';
+import { personalise, planCard } from '#provisioner/image/card/personalise.ts';
 import { useTool } from '#provisioner/image/tools.ts';
 import type { Seed } from '#provisioner/seed/seed.ts';
-import { cardLabel } from '#provisioner/seed/silent-cards.ts';
 import type { Sponsor } from '#provisioner/sponsor/sponsor.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
+import { personaliseFolder } from './card-folder.ts';
+import { INVITATION_MS_DEFAULT, needsInvitation, packedAgent, withInvitation } from './card-invitation.ts';
 import { seedOptions, seedsOf } from './card-seeds.ts';
 import { TOO_SMALL, writeCard, writeOptions } from './card-writing.ts';
 import { findSponsor } from './colonize.ts';
 import { viaOption } from './options.ts';
 import { makeWorkbench, type Workbench } from './workbench.ts';
 
-/** A card may lie on a shelf for a while before it is plugged in. */
-const INVITATION_MS_DEFAULT = 7 * DAY;
-
 /** The image or the card is at fault: of these the mesh is told. */
 const TOLD: ReadonlySet<string> = new Set<FaultCode>(['RN-PROV-072', 'RN-PROV-073', 'RN-PROV-075', 'RN-PROV-076']);
 
 /** What belongs to `--personalise`. */
 export const cardOptions: readonly OptionSpec[] = [
-  { flags: '--personalise <image>', text: 'make a card of this image: one of ours, or Raspberry Pi OS from November 2025 on' },
+  { flags: '--personalise <image>', text: 'an image file, or the mounted boot folder of a card: roboNet, or Raspberry Pi OS from November 2025 on' },
   ...seedOptions,
   viaOption,
   { flags: '--expires <duration>', text: 'how long the invitations are good', parse: parseDuration, default: INVITATION_MS_DEFAULT, defaultText: '7d' },
@@ -51,10 +47,18 @@ interface Bench extends Workbench {
 /** Make them all; with a device, exactly one. */
 export async function makeCards(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const { output, signal } = context;
-  const tools = makeWorkbench(invocation, context);
   const image = invocation.text('personalise') ?? '';
+  // On Windows, `E:` alone means the working directory of that drive.
+  if (existsSync(image) && (await stat(image)).isDirectory()) return personaliseFolder(resolve(image.replace(/^[a-z]:$/i, '$&/')), invocation, context);
+  // A slip of the person is no news for the mesh.
+  await expectImage(image);
+  if (process.platform !== 'linux')
+    throw new Fault('RN-PROV-071', 'an image file can be personalised only on Linux', {
+      next: 'Write the card with Raspberry Pi Imager, insert it again, and give its boot folder to --personalise.',
+    });
+  const tools = makeWorkbench(invocation, context);
   const device = invocation.text('write');
-  const seeds = await seedsOf(invocation, tools.asker);
+  const seeds = await seedsOf(invocation, tools.asker, output);
   if (device !== undefined && seeds.length > 1)
     throw new Fault('RN-CLI-001', `${String(seeds.length)} boards were named, but there is one card in ${device}`, {
       next: 'Write one card after the other, or leave out --write.',
@@ -67,8 +71,6 @@ export async function makeCards(invocation: Invocation, context: VerbContext): P
     sayWould(context, ...would);
     return EXIT.ok;
   }
-  // A slip of the person is no news for the mesh.
-  await expectImage(image);
   await mkdir(folder, { recursive: true });
   const work = await mkdtemp(join(folder, '.card-'));
   const kept: Session[] = [];
@@ -79,8 +81,6 @@ export async function makeCards(invocation: Invocation, context: VerbContext): P
   try {
     output.note(`unpacking ${basename(image)}`);
     await openImage(image, master, signal);
-    // An image of no use is refused before anybody is asked for anything.
-    await imageKindOf(master);
     for (const seed of seeds) cards.push(await makeCard(seed, placeOf(seed), bench));
     output.document('cards', { cards });
     return EXIT.ok;
@@ -113,38 +113,15 @@ async function makeCard(plain: Seed, place: string, bench: Bench): Promise<objec
   const name = plain.name ?? 'card';
   const disk = join(work, `${name}.img`);
   const isWritten = invocation.text('write') !== undefined;
+  const plan = await planCard(await imagePartition(master), plain);
   // A device that cannot be used is said before a member is asked for anything.
   const write = isWritten ? await writeCard(place, (await stat(master)).size, bench) : null;
-  const invitation = needsInvitation(plain)
-    ? await (
-        await bench.sponsor()
-      ).invite(cardLabel(await machineOf(master), plain.name), context.signal, invocation.number('expires') ?? INVITATION_MS_DEFAULT)
-    : null;
-  const seed = invitation === null ? plain : { ...plain, mesh: invitation.meshName, invitation: invitation.token };
-  try {
+  const admission = await withInvitation(plan, bench, async (invited) => {
     await useTool(['cp', '--sparse=auto', '--reflink=auto', master, disk], { signal: context.signal });
-    await personalise(disk, seed, (path) => packedAgent(invocation, path));
+    await personalise(await imagePartition(disk), invited, () => packedAgent(invocation));
     if (write === null) await rename(disk, place);
     else await write(disk);
-  } catch (error) {
-    // Nobody will ever use it: an open invitation is an open door.
-    if (invitation !== null) {
-      const { tokenId } = invitation;
-      const isRevoked = await (await bench.sponsor()).revoke(tokenId);
-      context.output.note(isRevoked ? `its invitation ${tokenId} is revoked` : `its invitation is still open: robonet invite revoke ${tokenId}`);
-    }
-    throw error;
-  }
+  });
   context.output.line(isWritten ? `${name}: ${place} is written and checked; put it into the board and switch it on` : `${name}: ${place}`);
-  return { name, place, mesh: seed.mesh ?? null, tokenId: invitation?.tokenId ?? null };
-}
-
-function needsInvitation({ mesh, invitation }: Seed): boolean {
-  return mesh === undefined && invitation === undefined;
-}
-
-/** The packed agent, for a system that has none; all boards with such systems are 64-bit ARM. */
-async function packedAgent(invocation: Invocation, path: string): Promise<void> {
-  const agents = findAgentImages(invocation.text('agents') ?? null);
-  await pipeline(agents.open(await agents.describe('arm64')), createWriteStream(path));
+  return { name, place, ...admission };
 }

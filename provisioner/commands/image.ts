@@ -32,7 +32,7 @@ export const imageVerb: VerbSpec = {
   name: 'image',
   summary: 'build an image, or make cards of one that join by themselves',
   description:
-    'An image is a complete Debian system with the agent, built from Debian packages. A card for one board is made by --personalise: it carries robonet.yaml with an invitation made for this board, which you can edit on any computer.',
+    'For a Raspberry Pi, write Raspberry Pi OS with Imager and give the mounted card to --personalise: it adds the agent and an invitation, and keeps your settings. A recipe builds a small Debian image with the agent, which --personalise takes too.',
   arguments: [{ form: '[recipe]', text: 'what to build: raspberry-pi or mini-pc' }],
   options: [
     { flags: '--out <folder>', text: 'where images and disk files are written (default: this folder)' },
@@ -44,6 +44,7 @@ export const imageVerb: VerbSpec = {
     ...under('Log in to the member of --via', loginOptions),
   ],
   examples: [
+    ['provision image --personalise /media/me/bootfs', 'a card that Raspberry Pi Imager wrote; the board joins your mesh when it starts'],
     ['provision image raspberry-pi', 'build the image, once'],
     ['provision image --personalise robonet-raspberry-pi.img.xz --name attic --write /dev/sdb', 'write a card; the board joins your mesh when it starts'],
     ['provision image --personalise robonet-raspberry-pi.img.xz --name shed --wifi Home --wifi-country DE', 'a disk file for one board with Wi-Fi'],

@@ -8,6 +8,7 @@ import { chmod, mkdir, mkdtemp, readFile, rename, rm, statfs, symlink, writeFile
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { Fault, isFault } from '#core/errors/fault.ts';
+import { checkBoards } from './board-check.ts';
 import { layOutDisk } from './disk-layout.ts';
 import { expectToRun } from './foreign.ts';
 import { type Recipe, type RecipeTree, secondsOf } from './recipes.ts';
@@ -43,8 +44,8 @@ export function imageCache(): string {
 
 /** What a base is made from, as one short word. */
 export function baseKey(recipe: Recipe, mirror: string | null): string {
-  const { architecture, debian, backports, date, packages, boot } = recipe;
-  const inputs = { REVISION, architecture, debian, backports, date, packages, boot, base: [...recipe.base], mirror };
+  const { architecture, debian, backports, date, packages, boot, boards } = recipe;
+  const inputs = { REVISION, architecture, debian, backports, date, packages, boot, boards, base: [...recipe.base], mirror };
   return createHash('sha256').update(JSON.stringify(inputs)).digest('hex').slice(0, 16);
 }
 
@@ -62,6 +63,7 @@ export async function baseOf(recipe: Recipe, options: BaseOptions): Promise<Base
     options.progress(`building the Debian system for ${recipe.id}: once, 5 to 30 minutes`);
     await bootstrap(recipe, work, dirname(unpacked), options);
     const { root, fat } = await unpack(join(work, 'system.tar'), unpacked);
+    checkBoards(recipe, { root, fat });
     await writeFile(join(work, 'packages.txt'), installed(await readFile(join(root, 'var/lib/dpkg/status'), 'utf8')));
     await layOutDisk({ disk: join(work, 'disk.img'), root, fat, date: recipe.date });
     await rm(join(work, 'system.tar'));

@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { readSeed, type Seed } from '#provisioner/seed/seed.ts';
@@ -11,7 +12,8 @@ import { baseKey, writeTree } from './base.ts';
 import { copyToFat, layOutDisk } from './disk-layout.ts';
 import { openImage } from './open-image.ts';
 import { fatOf, partitionsOf, rootOf } from './partitions.ts';
-import { imageKindOf, machineOf, personalise, userData } from './personalise.ts';
+import { imagePartition } from './card/boot-partition.ts';
+import { personalise, planCard } from './card/personalise.ts';
 import { publish, sha256Of } from './publish.ts';
 import { findRecipes, type Recipe } from './recipes.ts';
 import { useTool } from './tools.ts';
@@ -92,7 +94,11 @@ describe.skipIf(missing.length > 0)(`an image${skipped}`, () => {
   it('is packed with checksum, block map and a description that fits it', async () => {
     writeFileSync(at('packages'), 'systemd 257\n');
     const published = await publish(pi, at('ours.img'), at('packages'));
-    const [entry] = JSON.parse(readFileSync(at('ours.rpi-imager-manifest'), 'utf8')).os_list;
+    const {
+      imager,
+      os_list: [entry],
+    } = JSON.parse(readFileSync(at('ours.rpi-imager-manifest'), 'utf8'));
+    expect(imager.devices).toMatchObject([{ tags: entry.devices }]);
     expect(entry).toMatchObject({
       extract_sha256: await sha256Of(at('ours.img')),
       image_download_size: published.bytes,
@@ -122,7 +128,11 @@ describe.skipIf(missing.length > 0)(`a card${skipped}`, () => {
     ssh_key: [`ssh-ed25519 ${'A'.repeat(68)} me`],
     time_zone: 'Europe/Berlin',
   };
-  const noAgent = (): Promise<void> => Promise.reject(new Error('our image has one'));
+  const noAgent = (): Promise<Readable> => Promise.reject(new Error('our image has one'));
+  async function prepare(disk: string, agent = noAgent) {
+    const partition = await imagePartition(disk);
+    await personalise(partition, await planCard(partition, seed), agent);
+  }
 
   it('of ours carries the seed, as a person would write it', async () => {
     await useTool(['cp', at('base.img'), at('card.img')]);
@@ -131,7 +141,7 @@ describe.skipIf(missing.length > 0)(`a card${skipped}`, () => {
       (mkdirSync(at('seed')), writeFileSync(at('seed/robonet.yaml'), 'old'), at('seed')),
       pi.date,
     );
-    await personalise(at('card.img'), seed, noAgent);
+    await prepare(at('card.img'));
     const text = await inFat(at('card.img'), 'robonet.yaml');
     expect(readSeed(text)).toEqual({ kind: 'seed', seed });
     expect(text).toContain('# Who may log in as root over SSH.');
@@ -139,27 +149,27 @@ describe.skipIf(missing.length > 0)(`a card${skipped}`, () => {
 
   it('of Raspberry Pi OS is told by cloud-init to take the agent and the mesh from the card, and nothing twice', async () => {
     const disk = await smallDisk('raspios', { 'user-data': '#cloud-config\n', 'meta-data': 'instance_id: rpios-image\n', 'network-config': '' });
-    await personalise(disk, seed, async (path) => writeFileSync(path, 'packed'));
+    await prepare(disk, async () => Readable.from(['packed']));
     expect(readSeed(await inFat(disk, 'robonet.yaml'))).toEqual({ kind: 'seed', seed: { name: 'attic', mesh: 'home' } });
     expect(await inFat(disk, 'robonet.gz')).toBe('packed');
     const user = await inFat(disk, 'user-data');
     expect(user).toMatch(/^#cloud-config\n/);
-    expect(parse(user)).toMatchObject({ hostname: 'attic', timezone: 'Europe/Berlin', enable_ssh: true, users: [{ name: 'pi', lock_passwd: true }] });
+    expect(parse(user)).toMatchObject({ hostname: 'attic', timezone: 'Europe/Berlin', users: [{ name: 'pi', lock_passwd: true }] });
     expect(parse(await inFat(disk, 'network-config'))).toMatchObject({
       network: { wifis: { wlan0: { 'access-points': { 'My "Wi-Fi"': { password: '0123456789' } } } } },
     });
-    expect(parse(userData({}))).not.toHaveProperty('enable_ssh');
+    expect(await inFat(disk, 'robonet-setup.sh')).toContain('systemctl enable --now --no-block ssh');
   });
 
   it('of the 32-bit Raspberry Pi OS is refused; that of the 64-bit one is known for what it is', async () => {
     const files = { 'user-data': '', 'meta-data': '', 'config.txt': '', 'kernel8.img': '' };
-    await expect(personalise(await smallDisk('armhf', { ...files, 'kernel7.img': '' }), seed, noAgent)).rejects.toThrow('a 32-bit system');
+    await expect(prepare(await smallDisk('armhf', { ...files, 'kernel7.img': '' }))).rejects.toThrow('a 32-bit system');
     const disk = await smallDisk('arm64', files);
-    expect([await imageKindOf(disk), await machineOf(disk)]).toEqual(['cloud-init', 'Raspberry Pi']);
+    expect(await planCard(await imagePartition(disk), seed)).toMatchObject({ needsAgent: true, machine: 'Raspberry Pi' });
   });
 
   it('of an image that can be told nothing is refused with what to do', async () => {
-    await expect(personalise(await smallDisk('bare', { 'cmdline.txt': '' }), seed, noAgent)).rejects.toMatchObject({ code: 'RN-PROV-073' });
+    await expect(prepare(await smallDisk('bare', { 'cmdline.txt': '' }))).rejects.toMatchObject({ code: 'RN-PROV-073' });
     writeFileSync(at('text.img'), 'x'.repeat(600));
     await expect(partitionsOf(at('text.img'))).rejects.toThrow('no image of a card');
   });

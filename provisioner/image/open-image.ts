@@ -15,7 +15,9 @@ const UNPACKERS: readonly (readonly [ending: string, tool: string])[] = [
 /** A fault where there is no such file. */
 export async function expectImage(image: string): Promise<void> {
   if (!existsSync(image) || !(await stat(image)).isFile())
-    throw new Fault('RN-PROV-073', `there is no image ${image}`, { next: '`provision image raspberry-pi` builds one.' });
+    throw new Fault('RN-PROV-073', `there is no image ${image}`, {
+      next: 'Check the path. Imager ejects a card after writing: insert it again. `provision image raspberry-pi` builds an image.',
+    });
 }
 
 /** Copy or unpack the image to `disk`, after comparing it with the checksum beside it. */

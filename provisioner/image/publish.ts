@@ -45,6 +45,8 @@ export async function publish(recipe: Recipe, disk: string, packages: string): P
  */
 export function imagerManifest({ summary, date, devices }: Recipe, image: Omit<Published, 'beside'>): object {
   return {
+    // Imager 2 does not leave its first page until a device is chosen.
+    imager: { devices: [{ name: summary, description: summary, tags: devices, matching_type: 'inclusive', capabilities: [], icon: '', default: true }] },
     os_list: [
       {
         name: 'roboNet',

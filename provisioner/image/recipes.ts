@@ -30,6 +30,8 @@ const recipeSchema = z.strictObject({
   /** What a board needs beyond Debian's start-up files to say that its system does not start; loaded in this order. */
   drivers: z.record(z.string(), z.array(z.string().regex(/^[\w-]+$/))).default({}),
   boot: z.enum(['raspberry-pi', 'grub']),
+  /** The boards that the image claims. The build fails if one of their files is missing. */
+  boards: z.array(z.strictObject({ name: z.string(), deviceTree: z.string(), wifiFirmware: z.array(z.string()) })).default([]),
   /** Boards as Raspberry Pi Imager calls them. */
   devices: z.array(z.string()),
 });

@@ -8,7 +8,8 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { isThere } from '#scripts/toolchain/needs.mjs';
 import { writeTree } from './base.ts';
 import { layOutDisk } from './disk-layout.ts';
-import { machineOf } from './personalise.ts';
+import { imagePartition } from './card/boot-partition.ts';
+import { machineOf } from './card/personalise.ts';
 import { sha256Of } from './publish.ts';
 import { findRecipes } from './recipes.ts';
 import { addCheck, addWarning, type Built, CHECK_NAME } from './start-check.ts';
@@ -70,7 +71,7 @@ describe.skipIf(missing.length > 0)(`the start of an image${missing.length === 0
     expect(onCard(pc, 'EFI/debian/grub.cfg').toString()).toContain(CHECK_NAME);
     expect(gunzipSync(onCard(pc, 'initrd').subarray(8)).toString()).toContain('its card is for a PC (amd64)');
     expect(gunzipSync(onCard(pc, CHECK_NAME)).toString()).not.toContain('its card is for a PC');
-    expect(await machineOf(pc.disk)).toBe('PC');
+    expect(machineOf(await imagePartition(pc.disk))).toBe('PC');
     expect(await sha256Of(again.disk)).toBe(await sha256Of(pc.disk));
   });
 });

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { readSeed, seedComplaint } from './seed.ts';
 
@@ -30,6 +31,11 @@ describe('robonet.yaml', () => {
       kind: 'seed',
       seed: { name: 'Attic', time_zone: 'America/New_York', wifi: { country: 'GB', network: 'Home', password: 'quince2031' } },
     });
+  });
+
+  it('takes the example of the guide', () => {
+    const [, text] = /```yaml\n([^`]+)/.exec(readFileSync(new URL('../../docs/guides/raspberry-pi.md', import.meta.url), 'utf8'))!;
+    expect(readSeed(text!)).toMatchObject({ seed: { wifi: { network: 'Flat #12', password: '!Quince2031' } } });
   });
 
   it('may be empty, all comments, or have keys without a value', () => {

@@ -1,0 +1,49 @@
+/** `provision image --personalise FOLDER`: prepares a card that is already written and mounted. */
+import { join } from 'node:path';
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { mountedPartition } from '#provisioner/image/card/boot-partition.ts';
+import { changedFiles, personalise, planCard, settingsOnCard } from '#provisioner/image/card/personalise.ts';
+import type { Sponsor } from '#provisioner/sponsor/sponsor.ts';
+import type { Session } from '#provisioner/ssh/session.ts';
+import { needsInvitation, packedAgent, withInvitation } from './card-invitation.ts';
+import { seedsOf } from './card-seeds.ts';
+import { findSponsor } from './colonize.ts';
+import { makeWorkbench } from './workbench.ts';
+
+export async function personaliseFolder(folder: string, invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+  if (invocation.texts('name').length > 1 || (invocation.text('write') ?? invocation.text('out')) !== undefined)
+    throw new Fault('RN-CLI-001', `${folder} is one card, and is changed in place`, { next: 'Give at most one --name, and leave out --write and --out.' });
+  const { output } = context;
+  const tools = makeWorkbench(invocation, context);
+  const partition = await mountedPartition(folder);
+  const [seed] = await seedsOf(invocation, tools.asker, output);
+  const plan = await planCard(partition, { ...(await settingsOnCard(partition)), ...seed });
+  const name = plan.name ?? 'card';
+  if (invocation.flag('dryRun')) {
+    sayWould(
+      context,
+      ...(needsInvitation(plan.seed) ? [`ask a member for an invitation for ${name}`] : []),
+      ...changedFiles(plan).map((file) => `write ${join(folder, file)}`),
+    );
+    return EXIT.ok;
+  }
+  const sessions: Session[] = [];
+  try {
+    const sponsor = (): Promise<Sponsor> => findSponsor(invocation, context, tools, sessions);
+    const admission = await withInvitation(plan, { invocation, context, sponsor }, async (invited) => {
+      output.note(`writing ${changedFiles(plan).join(', ')}`);
+      await personalise(partition, invited, () => packedAgent(invocation));
+    });
+    output.line(`${name}: ${folder} is ready; eject the card, put it into the board and switch it on`);
+    if (plan.needsAgent) output.note('this takes effect at the first boot; for a card that has booted before, use `provision HOST`');
+    output.document('cards', { cards: [{ name, place: folder, ...admission }] });
+    return EXIT.ok;
+  } finally {
+    tools.live.clear();
+    for (const session of sessions) await session.close();
+  }
+}

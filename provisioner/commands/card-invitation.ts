@@ -1,0 +1,55 @@
+/** What personalising an image and a mounted card share: the invitation and the agent. */
+import type { Readable } from 'node:stream';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { DAY } from '#core/time/time.ts';
+import { findAgentImages } from '#provisioner/agents/agent-images.ts';
+import type { CardPlan } from '#provisioner/image/card/personalise.ts';
+import type { Seed } from '#provisioner/seed/seed.ts';
+import { cardLabel } from '#provisioner/seed/silent-cards.ts';
+import type { Sponsor } from '#provisioner/sponsor/sponsor.ts';
+
+/** A card may lie on a shelf for a while before it is plugged in. */
+export const INVITATION_MS_DEFAULT = 7 * DAY;
+
+interface Inviter {
+  readonly invocation: Invocation;
+  readonly context: VerbContext;
+  readonly sponsor: () => Promise<Sponsor>;
+}
+
+export function needsInvitation({ mesh, invitation }: Seed): boolean {
+  return mesh === undefined && invitation === undefined;
+}
+
+/** Adds an invitation to the plan if it needs one, and revokes it if `write` fails. */
+export async function withInvitation(
+  plan: CardPlan,
+  { invocation, context, sponsor }: Inviter,
+  write: (plan: CardPlan) => Promise<void>,
+): Promise<{ readonly mesh: string | null; readonly tokenId: string | null }> {
+  if (!needsInvitation(plan.seed)) {
+    await write(plan);
+    return { mesh: plan.seed.mesh ?? null, tokenId: null };
+  }
+  const member = await sponsor();
+  const {
+    meshName: mesh,
+    token,
+    tokenId,
+  } = await member.invite(cardLabel(plan.machine, plan.name), context.signal, invocation.number('expires') ?? INVITATION_MS_DEFAULT);
+  try {
+    await write({ ...plan, seed: { ...plan.seed, mesh, invitation: token } });
+  } catch (error) {
+    const isRevoked = await member.revoke(tokenId);
+    context.output.note(isRevoked ? `its invitation ${tokenId} is revoked` : `its invitation is still open: robonet invite revoke ${tokenId}`);
+    throw error;
+  }
+  return { mesh, tokenId };
+}
+
+/** The gzipped agent, for a system that has none; all boards with such systems are 64-bit ARM. */
+export async function packedAgent(invocation: Invocation): Promise<Readable> {
+  const agents = findAgentImages(invocation.text('agents') ?? null);
+  return agents.open(await agents.describe('arm64'));
+}

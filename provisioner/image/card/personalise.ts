@@ -1,0 +1,63 @@
+/** Prepares a boot partition for one board. A roboNet image needs only the seed; Raspberry Pi OS gets the agent too. */
+import type { Readable } from 'node:stream';
+import { Fault } from '#core/errors/fault.ts';
+import { readSeed, type Seed, SEED_NAME, seedComplaint } from '#provisioner/seed/seed.ts';
+import { seedText } from '#provisioner/seed/seed-text.ts';
+import type { CardMachine } from '#provisioner/seed/silent-cards.ts';
+import { CHECK_NAME } from '../start-check.ts';
+import type { BootPartition } from './boot-partition.ts';
+import { raspberryPiOsChanges } from './raspberry-pi-os.ts';
+import { AGENT_NAME } from './setup-script.ts';
+
+export interface CardPlan {
+  readonly machine: CardMachine;
+  /** The board's name, from the seed or from the card. */
+  readonly name: string | undefined;
+  readonly seed: Seed;
+  readonly needsAgent: boolean;
+  /** Files other than the seed and the agent. */
+  readonly files: ReadonlyMap<string, string>;
+}
+
+/** Changes nothing, and refuses a card that cannot be used. */
+export async function planCard(partition: BootPartition, seed: Seed): Promise<CardPlan> {
+  const { names } = partition;
+  const machine = machineOf(partition);
+  // Only the 32-bit Raspberry Pi OS brings these kernels; it has the 64-bit one as well.
+  if (names.some((name) => /^kernel(7l?)?\.img$/.test(name)))
+    throw new Fault('RN-PROV-073', 'the image is a 32-bit system, on which the agent does not run', {
+      next: 'Take the 64-bit Raspberry Pi OS; it needs a Pi 3, a Zero 2 W or newer.',
+    });
+  if (names.includes('user-data') && names.includes('meta-data')) {
+    const { files, hostname } = await raspberryPiOsChanges(partition, seed);
+    const { invitation, mesh, name, labels, peers } = seed;
+    return { machine, name: name ?? hostname, seed: { invitation, mesh, name, labels, peers }, needsAgent: true, files };
+  }
+  if (names.includes(SEED_NAME)) return { machine, name: seed.name, seed, needsAgent: false, files: new Map() };
+  throw new Fault('RN-PROV-073', `this boot partition has neither ${SEED_NAME} nor cloud-init's user-data and meta-data`, {
+    next: 'Name the card itself (bootfs), with Raspberry Pi OS from November 2025 on or an image of `provision image`. Other systems join by `provision HOST` once they run.',
+  });
+}
+
+export function machineOf({ names }: BootPartition): CardMachine {
+  // The card of a PC starts a Raspberry Pi, too, but only to say that it is the wrong one.
+  return names.includes('config.txt') && !names.includes(CHECK_NAME) ? 'Raspberry Pi' : 'PC';
+}
+
+/** The settings of a seed that is on the card already, without its mesh and invitation. */
+export async function settingsOnCard(partition: BootPartition): Promise<Seed> {
+  const reading = readSeed(await partition.read(SEED_NAME));
+  if (reading.kind === 'bad')
+    throw new Fault('RN-PROV-077', `${SEED_NAME} on the card: ${seedComplaint(reading)}`, { next: 'Correct that line, or empty the file.' });
+  return { ...reading.seed, mesh: undefined, invitation: undefined };
+}
+
+export function changedFiles({ needsAgent, files }: CardPlan): readonly string[] {
+  return [...(needsAgent ? [AGENT_NAME] : []), SEED_NAME, ...files.keys()];
+}
+
+/** `openAgent` gives the gzipped executable. */
+export async function personalise(partition: BootPartition, plan: CardPlan, openAgent: () => Promise<Readable>): Promise<void> {
+  const agent = plan.needsAgent ? [[AGENT_NAME, await openAgent()] as const] : [];
+  await partition.write(new Map<string, string | Readable>([...agent, [SEED_NAME, seedText(plan.seed)], ...plan.files]));
+}

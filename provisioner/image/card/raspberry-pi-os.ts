@@ -1,0 +1,88 @@
+/** The changes to a Raspberry Pi OS card. What Imager or the user configured stays, unless the seed sets the same thing. */
+import { isMap, isSeq } from 'yaml';
+import { Fault } from '#core/errors/fault.ts';
+import { splitLines } from '#core/node/text-encoding.ts';
+import type { Seed } from '#provisioner/seed/seed.ts';
+import type { SeedWifi } from '#provisioner/seed/wifi.ts';
+import type { BootPartition } from './boot-partition.ts';
+import { CloudConfig, type ConfigPath } from './cloud-config.ts';
+import { BOOT_COMMAND, ENABLE_SSH, SETUP_NAME, setupScript } from './setup-script.ts';
+
+const HEADER = '#cloud-config';
+const COUNTRY_PARAMETER = 'cfg80211.ieee80211_regdom=';
+const GROUPS = 'users,adm,dialout,audio,netdev,video,plugdev,input,gpio,spi,i2c,render,sudo';
+
+export interface SystemChanges {
+  readonly files: ReadonlyMap<string, string>;
+  readonly hostname: string | undefined;
+}
+
+export async function raspberryPiOsChanges(partition: BootPartition, seed: Seed): Promise<SystemChanges> {
+  const userData = editUserData(await partition.read('user-data'), seed);
+  const cmdline = editCmdline(await partition.read('cmdline.txt'), seed.wifi?.country);
+  const wifiCountry = /ieee80211_regdom=([A-Z]{2})\b/.exec(cmdline)?.[1];
+  const enableSsh = seed.ssh_key !== undefined || (await partition.read(SETUP_NAME)).includes(ENABLE_SSH);
+  const files = new Map([[SETUP_NAME, setupScript({ wifiCountry, enableSsh })]]);
+  if (partition.names.includes('cmdline.txt')) files.set('cmdline.txt', cmdline);
+  if (seed.wifi !== undefined) files.set('network-config', editNetwork(await partition.read('network-config'), seed.wifi));
+  const text = userData.toString();
+  files.set('user-data', text.startsWith(HEADER) ? text : `${HEADER}\n${text}`);
+  const hostname = userData.get(['hostname']);
+  return { files, hostname: typeof hostname === 'string' ? hostname : undefined };
+}
+
+function editUserData(text: string, { name, time_zone: timeZone, ssh_key: keys = [] }: Seed): CloudConfig {
+  if (text.trim() !== '' && !text.trimStart().startsWith(HEADER))
+    throw new Fault('RN-PROV-073', `user-data on the card does not begin with ${HEADER}, so it cannot be extended`, {
+      next: 'Boot the board as it is, then run `provision HOST`.',
+    });
+  const config = new CloudConfig('user-data', text);
+  if (name !== undefined) {
+    config.set(['hostname'], name);
+    if (config.get(['manage_etc_hosts']) === undefined) config.set(['manage_etc_hosts'], true);
+  }
+  if (timeZone !== undefined) config.set(['timezone'], timeZone);
+  for (const key of keys) config.add([...ensureLoginUser(config), 'ssh_authorized_keys'], key);
+  config.add(['bootcmd'], BOOT_COMMAND);
+  return config;
+}
+
+/** Imager writes `user:`, and its earlier versions `users:`. The empty path stands for the system's default user. */
+function ensureLoginUser(config: CloudConfig): ConfigPath {
+  const [user, users] = [config.get(['user']), config.get(['users'])];
+  if (isMap(user)) return ['user'];
+  if (user === undefined && users === undefined) {
+    config.set(['users'], [{ name: 'pi', groups: GROUPS, shell: '/bin/bash', lock_passwd: true, sudo: 'ALL=(ALL) NOPASSWD:ALL' }]);
+    return ['users', 0];
+  }
+  return isSeq(users) && isMap(users.items[0]) ? ['users', 0] : [];
+}
+
+function editNetwork(text: string, { country, network, password, security }: SeedWifi): string {
+  const config = new CloudConfig('network-config', text);
+  const root = config.get(['version']) === undefined ? ['network'] : [];
+  if (config.get([...root, 'version']) === '1')
+    throw new Fault('RN-PROV-073', 'network-config on the card has version 1, which cannot describe Wi-Fi', {
+      next: 'Set the Wi-Fi in Raspberry Pi Imager, and leave out --wifi.',
+    });
+  const useDhcp = (device: ConfigPath): void => {
+    for (const key of ['dhcp4', 'optional']) config.set([...device, key], true);
+  };
+  const wlan = [...root, 'wifis', 'wlan0'];
+  if (config.get(root) === undefined) useDhcp([...root, 'ethernets', 'eth0']);
+  if (config.get(wlan) === undefined) useDhcp(wlan);
+  config.set([...root, 'version'], 2);
+  config.set([...wlan, 'regulatory-domain'], country);
+  const secured = security === 'wpa3' ? { auth: { 'key-management': 'sae', password } } : { password };
+  config.set([...wlan, 'access-points', network], password === undefined ? { auth: { 'key-management': 'none' } } : secured);
+  return config.toString();
+}
+
+/** The firmware reads only the first line. Without the memory controller, limits apply per process instead of per task. */
+function editCmdline(text: string, country: string | undefined): string {
+  const [first = '', ...rest] = splitLines(text.trim());
+  const words = first.split(' ').filter((word) => country === undefined || !word.startsWith(COUNTRY_PARAMETER));
+  if (!words.some((word) => /^cgroup_(en|dis)able=.*memory/.test(word))) words.push('cgroup_enable=memory');
+  if (country !== undefined) words.push(COUNTRY_PARAMETER + country);
+  return [words.join(' '), ...rest, ''].join('\n');
+}
