@@ -41,7 +41,7 @@ describe('the repository keeps its own rules', () => {
   test('every numbered rule of a protocol is named by a test', () => {
     expectTidy(checkRules(tree), 3);
   });
-  test('every named limit is in docs/LIMITS.md', () => {
+  test('every named limit is in docs/reference/limits.md', () => {
     expectTidy(checkLimits(tree), 3);
   });
   test('no registry host and no machine path is in the repository', () => {

@@ -1,5 +1,5 @@
 /**
- * The exit codes of both programs (sysexits.h where it has one); documented in `--help` and docs/ERRORS.md.
+ * The exit codes of both programs (sysexits.h where it has one); documented in `--help` and docs/reference/errors.md.
  */
 export const EXIT = {
   ok: 0,

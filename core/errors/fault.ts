@@ -1,6 +1,6 @@
 /**
  * Faults: the world misbehaved, and somebody must be told. One class and one catalogue; codes and `effect` are API,
- * texts are not (docs/ERRORS.md is generated from the catalogue, `robonet explain CODE` prints it).
+ * texts are not (docs/reference/errors.md is generated from the catalogue, `robonet explain CODE` prints it).
  */
 import { catalogue } from '#core/errors/catalogue.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';

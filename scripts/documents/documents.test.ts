@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { errorsPage } from '#scripts/documents/errors-page.ts';
-import { limitsOf, withLimitsTable } from '#scripts/documents/limits-table.ts';
+import { limitsOf, limitsPage } from '#scripts/documents/limits-table.ts';
 
 describe('the errors page', () => {
   test('has a heading, the effect and the next step of every fault', () => {
@@ -42,14 +42,7 @@ describe('the table of limits', () => {
     ]);
   });
 
-  test('replaces what is between the marks and nothing else', () => {
-    const page = withLimitsTable('# Limits\n<!-- limits -->\nold\n<!-- /limits -->\nafter\n', limits);
-    expect(page).toContain('| `framesMax` | 1_024 | Frames in flight; above it the peer waits. |');
-    expect(page).not.toContain('old');
-    expect(page).toMatch(/^# Limits\n[\s\S]*\nafter\n$/);
-  });
-
-  test('a page without marks is left alone, with an error', () => {
-    expect(() => withLimitsTable('# Limits\n', limits)).toThrow('lacks the marks');
+  test('becomes a row of the page', () => {
+    expect(limitsPage(limits)).toContain('| `framesMax` | 1_024 | Frames in flight; above it the peer waits. |');
   });
 });

@@ -1,5 +1,5 @@
 /**
- * docs/ERRORS.md, made from the catalogue of faults, the refusal codes of the wire and the exit codes. The page is never edited by hand.
+ * docs/reference/errors.md, made from the catalogue of faults, the refusal codes of the wire and the exit codes. The page is never edited by hand.
  */
 import { features } from '#agent/features.ts';
 import { allErrors } from '#agent/runtime/declarations.ts';

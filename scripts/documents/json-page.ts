@@ -1,5 +1,5 @@
 /**
- * docs/JSON.md, made from the schemas of the documents that `robonet … --json` prints. The page is never edited by hand.
+ * docs/reference/json.md, made from the schemas of the documents that `robonet … --json` prints. The page is never edited by hand.
  */
 import * as z from 'zod';
 import { documentSchemas } from './document-schemas.ts';

@@ -3,6 +3,7 @@
  * about it shows.
  */
 import type { SourceTree } from '#scripts/tidy/source-tree.ts';
+import { GENERATED } from './markdown.ts';
 
 /** One named limit. */
 export interface Limit {
@@ -13,21 +14,14 @@ export interface Limit {
   readonly meaning: string;
 }
 
-const begin = '<!-- limits -->';
-const end = '<!-- /limits -->';
-
 /** All limits of a tree, in the order of folders and lines. */
 export function limitsOf(tree: SourceTree): readonly Limit[] {
   const files = [...tree].filter(([path]) => /(^|\/)limits\.ts$/.test(path)).sort(([a], [b]) => (a < b ? -1 : 1));
   return files.flatMap(([path, text]) => limitsIn(path.replace(/\/limits\.ts$/, ''), text));
 }
 
-/** The page with the text between its two marks replaced by the table; a page without marks is an error. */
-export function withLimitsTable(page: string, limits: readonly Limit[]): string {
-  const from = page.indexOf(begin);
-  const to = page.indexOf(end);
-  if (from === -1 || to < from) throw new Error(`docs/LIMITS.md lacks the marks ${begin} and ${end}; nothing was written`);
-  return `${page.slice(0, from + begin.length)}\n${table(limits)}\n${page.slice(to)}`;
+export function limitsPage(limits: readonly Limit[]): string {
+  return `# Limits in the code\n\n${GENERATED}\n${table(limits)}\n`;
 }
 
 function table(limits: readonly Limit[]): string {
@@ -35,7 +29,7 @@ function table(limits: readonly Limit[]): string {
   const rows = (folder: string): readonly string[] =>
     limits.filter((limit) => limit.folder === folder).map(({ name, value, meaning }) => `| \`${name}\` | ${cell(value)} | ${cell(meaning)} |`);
   return folders
-    .map((folder) => ['', `### ${folder}`, '', '| limit | value | what it bounds, and what happens there |', '|---|---|---|', ...rows(folder)].join('\n'))
+    .map((folder) => ['', `## ${folder}`, '', '| limit | value | what it bounds, and what happens there |', '|---|---|---|', ...rows(folder)].join('\n'))
     .join('\n');
 }
 

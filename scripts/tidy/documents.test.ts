@@ -72,10 +72,10 @@ describe('protocol rules', () => {
 
 describe('limits', () => {
   test('a limit that the page does not name is reported', () => {
-    const files = tree({ 'mesh/wire/limits.ts': 'export const framesMax = 1;\nexport const bytesMax = 2;', 'docs/LIMITS.md': '| framesMax | 1 |' });
+    const files = tree({ 'mesh/wire/limits.ts': 'export const framesMax = 1;\nexport const bytesMax = 2;', 'docs/reference/limits.md': '| framesMax | 1 |' });
     expect(checkLimits(files)).toEqual({
       looked: 1,
-      problems: ['mesh/wire/limits.ts: bytesMax is not in docs/LIMITS.md; say what it limits and what happens there'],
+      problems: ['mesh/wire/limits.ts: bytesMax is not in docs/reference/limits.md; say what it limits and what happens there'],
     });
   });
 });

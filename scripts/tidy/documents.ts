@@ -1,5 +1,5 @@
 /**
- * The documents keep their word: links lead somewhere, every numbered rule of a protocol is named by a test, and every named limit is in docs/LIMITS.md.
+ * The documents keep their word: links lead somewhere, every numbered rule of a protocol is named by a test, and every named limit is in docs/reference/limits.md.
  */
 import { lineAt } from '#scripts/tidy/code-text.ts';
 import { type Finding, type SourceTree, isTest, look } from '#scripts/tidy/source-tree.ts';
@@ -65,15 +65,15 @@ export function rulesOf(page: string): readonly string[] {
   return [...page.matchAll(/^\s*(?:[-*]\s+|\|\s*|\d+\.\s+)?(?:\*\*|`)?([A-Z]{1,4}-\d+[a-z]?)(?:\*\*|`)?[\s.:|–—-]/gm)].map((match) => match[1] ?? '');
 }
 
-/** Every constant exported by a `limits.ts` that docs/LIMITS.md does not name. */
+/** Every constant exported by a `limits.ts` that docs/reference/limits.md does not name. */
 export function checkLimits(tree: SourceTree): Finding {
-  const page = tree.get('docs/LIMITS.md') ?? '';
+  const page = tree.get('docs/reference/limits.md') ?? '';
   const files = new Map([...tree].filter(([path]) => /(^|\/)limits\.ts$/.test(path)));
   return look(files, (path, text) =>
     [...text.matchAll(/^export const (\w+)/gm)]
       .map((match) => match[1] ?? '')
       .filter((name) => !new RegExp(`\\b${name}\\b`).test(page))
-      .map((name) => `${path}: ${name} is not in docs/LIMITS.md; say what it limits and what happens there`),
+      .map((name) => `${path}: ${name} is not in docs/reference/limits.md; say what it limits and what happens there`),
   );
 }
 

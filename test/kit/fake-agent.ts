@@ -13,7 +13,7 @@ export interface FakeAgent {
   /** What was asked of it, in order. */
   readonly calls: (readonly [ApiMethod, unknown])[];
   readonly folder: string;
-  /** Run `robonet` with these words; every document it prints must be as docs/JSON.md says. */
+  /** Run `robonet` with these words; every document it prints must be as docs/reference/json.md says. */
   robonet(words: readonly string[], signal?: AbortSignal): Promise<Printed>;
   stop(): Promise<void>;
 }

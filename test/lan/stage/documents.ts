@@ -58,11 +58,11 @@ export async function robonetRefused(host: Host, args: readonly string[], option
   return document.error;
 }
 
-/** The document of a run of `robonet`, which must be as docs/JSON.md says. */
+/** The document of a run of `robonet`, which must be as docs/reference/json.md says. */
 function documented<T>(result: CommandResult): T {
   const document = parseDocument<T>(result);
   const fault = documentFault(document);
-  if (fault !== undefined) throw new Error(`a document is not as docs/JSON.md says: ${fault}\n${describeResult(result)}`);
+  if (fault !== undefined) throw new Error(`a document is not as docs/reference/json.md says: ${fault}\n${describeResult(result)}`);
   return document;
 }
 

@@ -1,0 +1,58 @@
+/** The reference of the local API and of calls between members, from the features' contracts. */
+import * as z from 'zod';
+import { features } from '#agent/features.ts';
+import { contractOf } from '#agent/runtime/declarations.ts';
+import { GENERATED, markdownTable } from './markdown.ts';
+
+export async function apiPage(): Promise<string> {
+  const lines = [
+    '# API',
+    '',
+    GENERATED,
+    '',
+    'The agent serves HTTP on its UNIX socket. Each method is `POST /v1/METHOD` with a JSON body, and answers `{ v, result }` or `{ v, error }`.',
+    '',
+    '```sh',
+    "curl --unix-socket /run/robonet/agent.sock -d '{}' http://agent/v1/status",
+    '```',
+    '',
+    'A streaming method answers with one JSON item per line, or with raw bytes. An error after the first item comes as base64url JSON in the `robonet-error`',
+    'trailer. To upload raw bytes, send the input as base64url JSON in the `robonet-input` header. `GET /v1/events` streams events.',
+    '',
+    "*Role* is the lowest operator role that may call the method; `local` means only on the node's own socket. `?` marks an optional field.",
+  ];
+  for (const feature of features) {
+    const { api, rpc } = await contractOf(feature);
+    if (api === undefined && rpc === undefined) continue;
+    const methods = Object.entries(api ?? {}).map(([name, { summary, streams, input, role, risk }]) => [
+      `\`${name}\``,
+      streams === undefined ? summary : `${summary} Streams ${streams}.`,
+      fieldsOf(input),
+      role,
+      risk,
+    ]);
+    const calls = Object.entries(rpc ?? {}).map(([name, { summary, input, output, access }]) => [
+      `\`${name}\``,
+      summary,
+      fieldsOf(input),
+      fieldsOf(output),
+      access,
+    ]);
+    lines.push('', `## ${feature.name}`, ...markdownTable(['Method', 'Purpose', 'Input', 'Role', 'Risk'], methods));
+    lines.push(...markdownTable(['Call between members', 'Purpose', 'Input', 'Output', 'Access'], calls));
+  }
+  return `${lines.join('\n')}\n`;
+}
+
+function fieldsOf(schema: z.ZodType): string {
+  const shape = z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' });
+  return (shape.oneOf ?? shape.anyOf ?? [shape])
+    .map(({ properties, required, type }) =>
+      properties === undefined
+        ? String(type ?? '')
+        : Object.keys(properties)
+            .map((key) => `\`${key}${required?.includes(key) === true ? '' : '?'}\``)
+            .join(', '),
+    )
+    .join('; or ');
+}

@@ -1,0 +1,20 @@
+/** Every generated page by its path. */
+import { robonetProgram } from '#agent/program.ts';
+import { program as provisionProgram } from '#provisioner/commands/program.ts';
+import type { SourceTree } from '#scripts/tidy/source-tree.ts';
+import { apiPage } from './api-page.ts';
+import { commandsPage } from './commands-page.ts';
+import { errorsPage } from './errors-page.ts';
+import { jsonPage } from './json-page.ts';
+import { limitsOf, limitsPage } from './limits-table.ts';
+
+export async function generatedPages(tree: SourceTree): Promise<Readonly<Record<string, string>>> {
+  return {
+    'docs/reference/robonet.md': commandsPage(robonetProgram),
+    'docs/reference/provision.md': commandsPage(provisionProgram),
+    'docs/reference/api.md': await apiPage(),
+    'docs/reference/errors.md': errorsPage(),
+    'docs/reference/json.md': jsonPage(),
+    'docs/reference/limits.md': limitsPage(limitsOf(tree)),
+  };
+}
