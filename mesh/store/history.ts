@@ -1,0 +1,49 @@
+/** Recent changes, shared by all watchers of a node. A watcher is only a revision number, so a slow one costs no memory. */
+import { STORE_LIMITS as LIMITS } from './limits.ts';
+import { partitionPoint } from './sorted-keys.ts';
+import type { Change } from './types.ts';
+
+/** Approximate heap cost of a change besides its key and value. */
+const CHANGE_OVERHEAD_BYTES = 256;
+
+const sizeOf = ({ key, entry }: Change): number => key.length + (entry?.value.length ?? 0) + CHANGE_OVERHEAD_BYTES;
+
+/** Not replicated: after a restart or a snapshot it begins at the snapshot's revision. */
+export class History {
+  #changes: Change[] = [];
+  #bytes = 0;
+  #floor: number;
+
+  constructor(revision: number) {
+    this.#floor = revision;
+  }
+
+  /** Every change after this revision is available. */
+  get floor(): number {
+    return this.#floor;
+  }
+
+  add(change: Change): void {
+    this.#changes.push(change);
+    this.#bytes += sizeOf(change);
+  }
+
+  /** Over the limit, drops the oldest quarter. */
+  trim(): void {
+    if (this.#bytes <= LIMITS.historyBytesMax) return;
+    let count = 0;
+    for (const change of this.#changes) {
+      if (this.#bytes <= 0.75 * LIMITS.historyBytesMax && change.revision > this.#floor) break;
+      this.#bytes -= sizeOf(change);
+      this.#floor = change.revision;
+      count += 1;
+    }
+    this.#changes = this.#changes.slice(count);
+  }
+
+  /** Changes under a prefix after a revision, oldest first; undefined if some may have been dropped. */
+  after(revision: number, prefix: string): readonly Change[] | undefined {
+    if (revision < this.#floor) return undefined;
+    return this.#changes.slice(partitionPoint(this.#changes, (change) => change.revision <= revision)).filter(({ key }) => key.startsWith(prefix));
+  }
+}

@@ -1,0 +1,74 @@
+/** The store's section of a snapshot. Equal states give equal bytes, because voters compare digests. */
+import { RmpReader } from '#core/msgpack/reader.ts';
+import { readList } from '#core/msgpack/shape.ts';
+import { RmpWriter } from '#core/msgpack/writer.ts';
+import { ID_BYTES_MAX, readRule, writeList, writeRule } from './codec.ts';
+import { STORE_LIMITS as LIMITS } from './limits.ts';
+import { type LastBatch, type LeaseRecord, StoreState } from './state.ts';
+import type { Entry } from './types.ts';
+
+const FORMAT = 1;
+
+/** Empty for a store that was never written to. */
+export function encodeStore(state: StoreState): Uint8Array {
+  const { revision, rules, leases, batches, entries } = state.image();
+  if (revision === 0 && batches.length === 0) return new Uint8Array(0);
+  const writer = new RmpWriter(state.bytes + 4_096);
+  writer.int(FORMAT);
+  writer.int(revision);
+  writeList(writer, rules, writeRule);
+  writeList(writer, leases, (_, { holder, id, ttlMs }) => {
+    writer.str(holder);
+    writer.int(id);
+    writer.int(ttlMs);
+  });
+  writeList(writer, batches, (_, { author, sequence, nonce }) => {
+    writer.str(author);
+    writer.int(sequence);
+    writer.int(nonce);
+  });
+  // Entries run to the end: there can be more of them than a list may hold.
+  for (const entry of entries) {
+    writer.str(entry.key);
+    writer.bin(entry.value);
+    writer.int(entry.revision);
+    writer.int(entry.created);
+    writer.int(entry.lease);
+  }
+  return writer.written();
+}
+
+/** Undefined if the bytes are malformed or in a newer format. */
+export function decodeStore(bytes: Uint8Array): StoreState | undefined {
+  if (bytes.length === 0) return new StoreState();
+  const reader = new RmpReader(bytes);
+  if (reader.uint() !== FORMAT) return undefined;
+  const revision = reader.uint();
+  const rules = readList(reader, LIMITS.rulesMax, readRule);
+  const leases = readList(reader, LIMITS.leasesMax, readLease);
+  const batches = readList(reader, bytes.length, readLastBatch);
+  if (revision === undefined || rules === undefined || leases === undefined || batches === undefined) return undefined;
+  const entries: Entry[] = [];
+  while (!reader.atEnd) {
+    const entry = readEntry(reader);
+    if (entry === undefined) return undefined;
+    entries.push(entry);
+  }
+  return new StoreState({ revision, rules, leases, batches, entries });
+}
+
+function readLease(reader: RmpReader): LeaseRecord | undefined {
+  const [holder, id, ttlMs] = [reader.str(ID_BYTES_MAX), reader.uint(), reader.uint()];
+  return holder === undefined || id === undefined || ttlMs === undefined ? undefined : { id, holder, ttlMs };
+}
+
+function readLastBatch(reader: RmpReader): LastBatch | undefined {
+  const [author, sequence, nonce] = [reader.str(ID_BYTES_MAX), reader.uint(), reader.uint()];
+  return author === undefined || sequence === undefined || nonce === undefined ? undefined : { author, sequence, nonce };
+}
+
+function readEntry(reader: RmpReader): Entry | undefined {
+  const [key, value, revision, created, lease] = [reader.str(LIMITS.keyBytesMax), reader.bin(), reader.uint(), reader.uint(), reader.uint()];
+  if (key === undefined || value === undefined || revision === undefined || created === undefined || lease === undefined) return undefined;
+  return { key, value: new Uint8Array(value), revision, created, lease };
+}

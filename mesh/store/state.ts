@@ -1,0 +1,250 @@
+/** The store's state machine. It is deterministic: nodes that apply the same entries hold the same keys, leases and rules. */
+import type { Millis } from '#core/time/time.ts';
+import { decodeMutation } from './codec.ts';
+import { History } from './history.ts';
+import { STORE_LIMITS as LIMITS } from './limits.ts';
+import { chargeOf, checkWriter, quotaOf, quotaPrefixes, withRule } from './rules.ts';
+import { SortedKeys } from './sorted-keys.ts';
+import { type Author, type Check, type Committed, type Entry, type Outcome, type Rule, STORE_ERRORS, type StoreEntry, type StoreError, type Transaction, type Write } from './types.ts';
+import { validateMutation } from './validate.ts';
+
+/** A live lease. Its deadline is not replicated: the leader tracks it, and expires the lease with a log entry. */
+export interface LeaseRecord {
+  readonly id: number;
+  readonly holder: string;
+  readonly ttlMs: Millis;
+}
+
+/** The last batch applied for a member. */
+export interface LastBatch {
+  readonly author: string;
+  readonly sequence: number;
+  readonly nonce: number;
+  /** Snapshots do not carry outcomes. */
+  readonly outcomes?: readonly Outcome[];
+}
+
+/** The replicated state as plain data. */
+export interface StoreImage {
+  readonly revision: number;
+  readonly rules: readonly Rule[];
+  readonly leases: readonly LeaseRecord[];
+  readonly batches: readonly LastBatch[];
+  readonly entries: readonly Entry[];
+}
+
+/** The effect of a transaction before it is committed; undefined deletes the key. */
+type Draft = Map<string, Entry | undefined>;
+
+const EMPTY: StoreImage = { revision: 0, rules: [], leases: [], batches: [], entries: [] };
+
+/** Mutable. Callers must not modify the values that it returns. */
+export class StoreState {
+  readonly history: History;
+  #revision: number;
+  #rules: readonly Rule[];
+  #leaseChanges = 0;
+  readonly #entries = new Map<string, Entry>();
+  readonly #keys = new SortedKeys();
+  readonly #leases = new Map<number, LeaseRecord & { readonly keys: Set<string> }>();
+  readonly #batches = new Map<string, LastBatch>();
+  /** Bytes used, by quota prefix. */
+  readonly #usage = new Map<string, number>();
+
+  constructor(image: StoreImage = EMPTY) {
+    this.#revision = image.revision;
+    this.#rules = image.rules;
+    this.history = new History(image.revision);
+    for (const lease of image.leases) this.#leases.set(lease.id, { ...lease, keys: new Set() });
+    for (const batch of image.batches) this.#batches.set(batch.author, batch);
+    for (const entry of image.entries) this.#set(entry.key, entry);
+    this.#recount();
+  }
+
+  get revision(): number {
+    return this.#revision;
+  }
+
+  /** Bytes counted against the quota of the whole store. */
+  get bytes(): number {
+    return this.#usage.get('') ?? 0;
+  }
+
+  get leases(): ReadonlyMap<number, LeaseRecord> {
+    return this.#leases;
+  }
+
+  /** Rises whenever a lease begins or ends. */
+  get leaseChanges(): number {
+    return this.#leaseChanges;
+  }
+
+  get(key: string): Entry | undefined {
+    return this.#entries.get(key);
+  }
+
+  /** Entries under a prefix in key order, starting after the key `after`. */
+  list(prefix: string, after = '', limit: number = Number.POSITIVE_INFINITY): readonly Entry[] {
+    return this.#keys.range(prefix, after, limit).map((key) => this.#entries.get(key) as Entry);
+  }
+
+  lastBatch(author: string): LastBatch | undefined {
+    return this.#batches.get(author);
+  }
+
+  /** The sequence number that a member's next batch must have. */
+  nextSequence(author: string): number {
+    return (this.#batches.get(author)?.sequence ?? 0) + 1;
+  }
+
+  image(): StoreImage {
+    return { revision: this.#revision, rules: this.#rules, leases: [...this.#leases.values()], batches: [...this.#batches.values()], entries: this.list('') };
+  }
+
+  /** Applies a committed entry. `memberOf` returns undefined for a node that is not a member at this point of the log. */
+  applyEntry({ expired, batches }: StoreEntry, memberOf: (id: string) => { readonly voter: boolean } | undefined): void {
+    // Before the entry, so that a watcher that keeps up sees even a very large deletion.
+    this.history.trim();
+    for (const lease of expired) this.#endLease(lease);
+    for (const { author: id, trusted, sequence, nonce, mutations } of batches) {
+      const member = memberOf(id);
+      if (member === undefined || sequence !== this.nextSequence(id)) continue;
+      const author = { id, trusted, voter: member.voter, approved: false };
+      this.#batches.set(id, { author: id, sequence, nonce, outcomes: mutations.map((bytes) => this.apply(bytes, author)) });
+    }
+  }
+
+  /** Applies one encoded mutation, entirely or not at all. */
+  apply(bytes: Uint8Array, author: Author): Outcome {
+    const mutation = decodeMutation(bytes);
+    if (mutation === undefined) return { code: STORE_ERRORS.invalid, text: 'the transaction is malformed' };
+    const error = validateMutation(mutation);
+    if (error !== undefined) return error;
+    if (mutation.kind === 'transaction') return this.#transact(mutation, author);
+    if (mutation.kind === 'grant') return this.#grant(mutation.ttlMs, author.id);
+    const holder = this.#leases.get(mutation.lease)?.holder ?? author.id;
+    return holder === author.id ? this.#endLease(mutation.lease) : { code: STORE_ERRORS.forbidden, text: `lease ${mutation.lease} belongs to another node` };
+  }
+
+  #transact({ checks = [], writes }: Transaction, author: Author): Outcome {
+    if (!checks.every((check) => this.#holds(check))) return this.#result(false);
+    const draft: Draft = new Map();
+    let rules = this.#rules;
+    let error: StoreError | undefined;
+    for (const write of writes) {
+      if (write.kind === 'rule') rules = withRule(rules, write);
+      else error ??= this.#stage(draft, write);
+    }
+    if (rules !== this.#rules && !author.approved) return { code: STORE_ERRORS.forbidden, text: 'only an approved high-risk command can change a rule' };
+    if (rules.length > LIMITS.rulesMax) return { code: STORE_ERRORS.quota, text: `the store can hold ${LIMITS.rulesMax} rules` };
+    for (const key of draft.keys()) error ??= checkWriter(this.#rules, key, author);
+    error ??= this.#charge(draft);
+    if (error !== undefined) return error;
+    const result = this.#commit(draft, rules !== this.#rules);
+    if (rules !== this.#rules) {
+      this.#rules = rules;
+      this.#recount();
+    }
+    return result;
+  }
+
+  #holds(check: Check): boolean {
+    return check.kind === 'lease' ? this.#leases.has(check.lease) : (this.#entries.get(check.key)?.[check.kind] ?? 0) === check.equals;
+  }
+
+  #stage(draft: Draft, write: Exclude<Write, { kind: 'rule' }>): StoreError | undefined {
+    if (write.kind === 'put') {
+      const { key, lease = 0 } = write;
+      if (lease !== 0 && !this.#leases.has(lease)) return { code: STORE_ERRORS.leaseEnded, text: `lease ${lease} has ended` };
+      const revision = this.#revision + 1;
+      const created = (draft.has(key) ? draft : this.#entries).get(key)?.created ?? revision;
+      // A copy: a view would keep the whole log entry in memory.
+      draft.set(key, { key, value: new Uint8Array(write.value), revision, created, lease });
+    } else if (write.kind === 'delete') draft.set(write.key, undefined);
+    else {
+      for (const key of draft.keys()) if (key.startsWith(write.prefix)) draft.set(key, undefined);
+      for (const { key } of this.list(write.prefix)) draft.set(key, undefined);
+    }
+    return undefined;
+  }
+
+  /** Counts a draft against the quotas, unless it would grow a prefix beyond its quota. */
+  #charge(draft: Draft): StoreError | undefined {
+    let growth: Map<string, number> | undefined;
+    for (const [key, entry] of draft) {
+      const bytes = chargeOf(entry) - chargeOf(this.#entries.get(key));
+      if (bytes !== 0) for (const prefix of quotaPrefixes(this.#rules, key)) addTo((growth ??= new Map<string, number>()), prefix, bytes);
+    }
+    if (growth === undefined) return undefined;
+    for (const [prefix, bytes] of growth) {
+      const used = this.#usage.get(prefix) ?? 0;
+      const quota = quotaOf(this.#rules, prefix);
+      if (bytes < 0 || used + bytes <= quota) continue;
+      const what = prefix === '' ? 'the store' : `the prefix "${prefix}"`;
+      return { code: STORE_ERRORS.quota, text: `${what} uses ${used} of ${quota} bytes, and this write needs ${bytes} more` };
+    }
+    for (const [prefix, bytes] of growth) addTo(this.#usage, prefix, bytes);
+    return undefined;
+  }
+
+  #recount(): void {
+    this.#usage.clear();
+    for (const entry of this.#entries.values()) for (const prefix of quotaPrefixes(this.#rules, entry.key)) addTo(this.#usage, prefix, chargeOf(entry));
+  }
+
+  #commit(draft: Draft, changesMore: boolean): Committed {
+    const revision = this.#revision + 1;
+    if (changesMore) this.#revision = revision;
+    let deleted = 0;
+    for (const [key, entry] of draft) {
+      if (entry === undefined && !this.#entries.has(key)) continue;
+      if (entry === undefined) deleted += 1;
+      this.#revision = revision;
+      this.#set(key, entry);
+      this.history.add({ key, revision, entry: entry ?? null });
+    }
+    return this.#result(true, deleted);
+  }
+
+  #set(key: string, entry: Entry | undefined): void {
+    const old = this.#entries.get(key);
+    if (old === undefined) this.#keys.add(key);
+    else this.#leases.get(old.lease)?.keys.delete(key);
+    if (entry === undefined) {
+      this.#entries.delete(key);
+      this.#keys.delete(key);
+    } else {
+      this.#entries.set(key, entry);
+      this.#leases.get(entry.lease)?.keys.add(key);
+    }
+  }
+
+  #grant(ttlMs: Millis, holder: string): Outcome {
+    if (this.#leases.size >= LIMITS.leasesMax) return { code: STORE_ERRORS.quota, text: `the store can hold ${LIMITS.leasesMax} leases` };
+    this.#revision += 1;
+    this.#leaseChanges += 1;
+    this.#leases.set(this.#revision, { id: this.#revision, holder, ttlMs, keys: new Set() });
+    return this.#result(true);
+  }
+
+  #endLease(id: number): Committed {
+    const lease = this.#leases.get(id);
+    if (lease === undefined) return this.#result(false);
+    this.#leases.delete(id);
+    this.#leaseChanges += 1;
+    // Sorted, because the order of attachment does not survive a snapshot.
+    const draft: Draft = new Map([...lease.keys].sort().map((key) => [key, undefined]));
+    this.#charge(draft);
+    return this.#commit(draft, true);
+  }
+
+  #result(succeeded: boolean, deleted = 0): Committed {
+    return { succeeded, revision: this.#revision, deleted };
+  }
+}
+
+function addTo(sums: Map<string, number>, key: string, amount: number): void {
+  const sum = (sums.get(key) ?? 0) + amount;
+  if (sum === 0) sums.delete(key);
+  else sums.set(key, sum);
+}

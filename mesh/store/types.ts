@@ -1,0 +1,125 @@
+/** The store's data model: entries, transactions, rules and errors. */
+import type { FaultCode } from '#core/errors/fault.ts';
+import type { Millis } from '#core/time/time.ts';
+
+/** A key with its value. The store's revision rises by one with each transaction that changes something. */
+export interface Entry<Value = Uint8Array> {
+  readonly key: string;
+  readonly value: Value;
+  /** Revision of the last write. */
+  readonly revision: number;
+  /** Revision that created the key. For a lock, this is the fencing token. */
+  readonly created: number;
+  /** The lease whose end deletes the key; 0 for none. */
+  readonly lease: number;
+}
+
+/** What a watcher receives. `entry` is null for a deletion. */
+export interface Change<Value = Uint8Array> {
+  readonly key: string;
+  readonly revision: number;
+  readonly entry: Entry<Value> | null;
+}
+
+/** A precondition of a transaction. A missing key has `revision` and `created` 0. */
+export type Check =
+  | { readonly kind: 'revision' | 'created'; readonly key: string; readonly equals: number }
+  /** The lease has not ended. */
+  | { readonly kind: 'lease'; readonly lease: number };
+
+/** Who may write under a prefix. The position of each is its code in the log. */
+export const WRITERS = ['members', 'trusted', 'voters', 'owner', 'approved'] as const;
+
+/**
+ * `trusted`: members that may start work on other nodes. `owner`: the node whose id is the key segment after the prefix.
+ * `approved`: only an approved high-risk command.
+ */
+export type Writers = (typeof WRITERS)[number];
+
+/** Restricts a prefix. `members` without a quota restricts nothing, and so removes the rule. */
+export interface Rule {
+  readonly prefix: string;
+  readonly writers: Writers;
+  readonly quotaBytes: number | null;
+}
+
+/** One step of a transaction. */
+export type Write<Value = Uint8Array> =
+  | { readonly kind: 'put'; readonly key: string; readonly value: Value; readonly lease?: number }
+  | { readonly kind: 'delete'; readonly key: string }
+  | { readonly kind: 'delete-prefix'; readonly prefix: string }
+  /** Needs approval. */
+  | ({ readonly kind: 'rule' } & Rule);
+
+/** If every check holds, all writes take effect under one revision; otherwise none does. */
+export interface Transaction<Value = Uint8Array> {
+  readonly checks?: readonly Check[];
+  readonly writes: readonly Write<Value>[];
+}
+
+/** Everything a member can submit. A lease's id is the revision of its grant. */
+export type Mutation =
+  | ({ readonly kind: 'transaction' } & Transaction)
+  | { readonly kind: 'grant'; readonly ttlMs: Millis }
+  | { readonly kind: 'revoke'; readonly lease: number };
+
+/** The result of a mutation that was not refused. */
+export interface Committed {
+  /** False if a check failed. */
+  readonly succeeded: boolean;
+  /** The store's revision afterwards. */
+  readonly revision: number;
+  /** Number of keys deleted. */
+  readonly deleted: number;
+}
+
+/** A refusal as data; the driver throws it as a fault. */
+export interface StoreError {
+  readonly code: FaultCode;
+  readonly text: string;
+}
+
+/** What applying a mutation yields, identically on every node. */
+export type Outcome = Committed | StoreError;
+
+/** The author of a mutation and its rights. */
+export interface Author {
+  readonly id: string;
+  readonly trusted: boolean;
+  readonly voter: boolean;
+  readonly approved: boolean;
+}
+
+/** Encoded mutations of one member. A batch applies only if `sequence` follows that member's last, so resending is safe. */
+export interface Batch {
+  readonly sequence: number;
+  /** Tells apart two batches with one sequence number, such as before and after a restart. */
+  readonly nonce: number;
+  readonly mutations: readonly Uint8Array[];
+}
+
+/** A batch with its sender, as the leader authenticated it. */
+export interface AuthoredBatch extends Batch {
+  readonly author: string;
+  readonly trusted: boolean;
+}
+
+/** The body of one log entry. */
+export interface StoreEntry {
+  readonly expired: readonly number[];
+  readonly batches: readonly AuthoredBatch[];
+}
+
+/** Fault codes by cause. */
+export const STORE_ERRORS = {
+  invalid: 'RN-STORE-001',
+  tooLarge: 'RN-STORE-002',
+  quota: 'RN-STORE-003',
+  forbidden: 'RN-STORE-004',
+  unavailable: 'RN-STORE-005',
+  unknownOutcome: 'RN-STORE-006',
+  compacted: 'RN-STORE-007',
+  leaseEnded: 'RN-STORE-008',
+  busy: 'RN-STORE-009',
+  upgradeRequired: 'RN-STORE-010',
+} as const satisfies Record<string, FaultCode>;
