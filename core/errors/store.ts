@@ -75,12 +75,4 @@ export const storeFaults = {
     retry: 'later',
     exit: EXIT.tryAgain,
   },
-  'RN-STORE-010': {
-    title: 'the store needs newer agents',
-    why: 'The store becomes available once every member runs an agent that supports it.',
-    effect: 'Nothing was changed.',
-    next: 'Update the older members; `robonet status` shows the versions.',
-    retry: 'later',
-    exit: EXIT.unavailable,
-  },
 } as const satisfies Record<string, FaultEntry>;

@@ -25,6 +25,8 @@ export interface DiskCalls {
   lstatSync(path: string, options: { readonly throwIfNoEntry: false }): FileStat | undefined;
   fsyncSync(descriptor: number): void;
   fdatasyncSync(descriptor: number): void;
+  /** Without it, background syncs use `fdatasyncSync`. */
+  fdatasync?(descriptor: number, done: (error: Error | null) => void): void;
   ftruncateSync(descriptor: number, bytes: number): void;
   renameSync(path: string, newPath: string): void;
   linkSync(path: string, newPath: string): void;

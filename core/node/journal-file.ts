@@ -12,6 +12,9 @@ import { concat } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type DiskCalls, attempt, moveAside, openForAppend, readAll, readWholeFile, replaceFile, writeAll } from './disk.ts';
 
+/** Called once records are durable, or with the fault that prevented it. */
+type Durable = (fault: unknown) => void;
+
 /** What was found when a journal was opened. */
 export interface JournalOpened {
   readonly journal: JournalFile;
@@ -75,6 +78,11 @@ export class JournalFile {
   #unsynced = false;
   #closed = false;
   #fault: Fault | undefined;
+  /** Payloads that wait for the next background sync, and who waits for them. */
+  #queued: Uint8Array[] = [];
+  #waiting: Durable[] = [];
+  /** The descriptor that a background sync is using. */
+  #syncing: number | null = null;
 
   constructor(path: string, checksum: Checksum, descriptor: number, bytes: number, calls: DiskCalls = fs) {
     this.path = path;
@@ -91,7 +99,7 @@ export class JournalFile {
 
   /** Append records, as one where they fit; durable only after {@link sync}. */
   append(...payloads: readonly Uint8Array[]): void {
-    for (const record of encodeBatches(this.#checksum, payloads)) {
+    for (const record of encodeBatches(this.#checksum, [...this.#queued.splice(0), ...payloads])) {
       this.sync();
       this.#guard(() => {
         writeAll(this.#descriptor, record, this.#calls, this.#bytes);
@@ -101,8 +109,46 @@ export class JournalFile {
     }
   }
 
+  /** Group commit: syncs on the thread pool, and everything appended during one sync shares the next. `done` is never called synchronously. */
+  appendInBackground(payloads: readonly Uint8Array[], done: Durable): void {
+    this.#queued.push(...payloads);
+    this.#waiting.push(done);
+    if (this.#syncing === null) this.#commitGroup();
+  }
+
+  #commitGroup(): void {
+    const waiting = this.#waiting.splice(0);
+    const descriptor = this.#descriptor;
+    let end = 0;
+    const finish = (error: unknown): void => {
+      this.#syncing = null;
+      if (this.#closed || descriptor !== this.#descriptor) this.#calls.closeSync(descriptor);
+      else if (error === null && end === this.#bytes) this.#unsynced = false;
+      if (this.#closed) return;
+      if (error !== null) this.#fault ??= new Fault('RN-MESH-102', `${this.path} cannot be written`, { cause: error });
+      if (this.#waiting.length > 0) this.#commitGroup();
+      for (const done of waiting) done(this.#fault);
+    };
+    this.#syncing = descriptor;
+    try {
+      this.append();
+      end = this.#bytes;
+      if (this.#calls.fdatasync !== undefined) return this.#calls.fdatasync(descriptor, finish);
+      this.sync();
+      setImmediate(finish, null);
+    } catch (error) {
+      setImmediate(finish, error);
+    }
+  }
+
+  /** A descriptor under a background sync is closed when that ends. */
+  #closeDescriptor(): void {
+    if (this.#syncing !== this.#descriptor) this.#calls.closeSync(this.#descriptor);
+  }
+
   /** Have the disk confirm everything appended; does nothing when there is nothing new. */
   sync(): void {
+    if (this.#queued.length > 0) this.append();
     if (!this.#unsynced && this.#fault === undefined) return;
     this.#guard(() => {
       this.#calls.fdatasyncSync(this.#descriptor);
@@ -115,7 +161,8 @@ export class JournalFile {
     this.#guard(() => {
       const bytes = concat(...encodeBatches(this.#checksum, payloads));
       replaceFile(this.path, bytes, undefined, this.#calls);
-      this.#calls.closeSync(this.#descriptor);
+      this.#queued = [];
+      this.#closeDescriptor();
       this.#descriptor = openForAppend(this.path, this.#calls);
       this.#bytes = bytes.length;
       this.#unsynced = false;
@@ -138,7 +185,7 @@ export class JournalFile {
     try {
       if (this.#fault === undefined) this.sync();
     } finally {
-      this.#calls.closeSync(this.#descriptor);
+      this.#closeDescriptor();
       this.#fault ??= new Fault('RN-MESH-102', `${this.path} has been closed`);
     }
   }

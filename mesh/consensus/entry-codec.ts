@@ -8,7 +8,7 @@ import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
 import { packObject, unpackObject } from '#mesh/hcth/packed-object.ts';
 import { LOG_LIMITS as LIMITS } from './limits.ts';
-import type { LogEntry, SealedEntry } from './log.ts';
+import { bodyBytesMaxOf, type LogEntry, type SealedEntry } from './log.ts';
 
 /** What a voter's signature over an entry covers in front of the bytes. */
 export const ENTRY_LABEL = concat(utf8('HCTH1:log'), new Uint8Array(1));
@@ -30,6 +30,7 @@ export function sealEntry(crypto: CryptoPort, key: SignKey, entry: LogEntry): Se
   writer.bin(entry.previous);
   writer.str(entry.kind);
   writer.bin(entry.body);
+  const bodyEnd = writer.length;
   writer.bin(entry.key.aid);
   writer.arrayHead(2);
   writer.int(entry.key.incarnation);
@@ -37,7 +38,8 @@ export function sealEntry(crypto: CryptoPort, key: SignKey, entry: LogEntry): Se
   writer.int(entry.at);
   writer.bin(entry.voter);
   const bytes = writer.copy();
-  return { entry, bytes, signature: crypto.sign(key, ENTRY_LABEL, bytes), digest: crypto.sha256(ENTRY_LABEL, bytes) };
+  const body = bytes.subarray(bodyEnd - entry.body.length, bodyEnd);
+  return { entry: { ...entry, body }, bytes, signature: crypto.sign(key, ENTRY_LABEL, bytes), digest: crypto.sha256(ENTRY_LABEL, bytes) };
 }
 
 /** Decode what somebody sent; the signature is not looked at. `undefined` where it is no entry. */
@@ -49,6 +51,7 @@ export function openEntry(crypto: CryptoPort, bytes: Uint8Array, signature: Uint
   const previous = reader.bin(32);
   const kind = reader.str(KIND_BYTES_MAX);
   const body = reader.bin();
+  const bodyEnd = reader.offset;
   const aid = reader.bin(32);
   const pair = reader.arrayHead();
   const incarnation = reader.uint();
@@ -57,7 +60,7 @@ export function openEntry(crypto: CryptoPort, bytes: Uint8Array, signature: Uint
   const voter = reader.bin(32);
   if (index === undefined || index < 1 || term === undefined || previous === undefined || kind === undefined || body === undefined) return undefined;
   if (aid === undefined || pair !== 2 || incarnation === undefined || request === undefined || at === undefined || voter === undefined) return undefined;
-  if (!reader.atEnd || body.length > LIMITS.bodyBytesMax || signature.length !== 64) return undefined;
+  if (!reader.atEnd || body.length > bodyBytesMaxOf(kind) || signature.length !== 64) return undefined;
   // The bytes are views into a received record; what is kept must be ours.
   const own = bytes.slice();
   const entry: LogEntry = {
@@ -65,12 +68,22 @@ export function openEntry(crypto: CryptoPort, bytes: Uint8Array, signature: Uint
     term,
     previous: previous.slice(),
     kind,
-    body: body.slice(),
+    body: own.subarray(bodyEnd - body.length, bodyEnd),
     key: { aid: aid.slice(), incarnation, request },
     at,
     voter: voter.slice(),
   };
   return { entry, bytes: own, signature: signature.slice(), digest: crypto.sha256(ENTRY_LABEL, own) };
+}
+
+/** Whether encoded bytes are too long for an entry of their kind. */
+export function isEntryTooLong(bytes: Uint8Array): boolean {
+  if (bytes.length <= LIMITS.entryBytesMax) return false;
+  const reader = new RmpReader(bytes);
+  reader.arrayHead();
+  for (let field = 0; field < 3; field += 1) reader.uint();
+  reader.skipBin();
+  return bytes.length > bodyBytesMaxOf(reader.str(KIND_BYTES_MAX) ?? '') + LIMITS.entryBytesMax - LIMITS.bodyBytesMax;
 }
 
 /** Whether the entry is signed by this key. */

@@ -4,6 +4,10 @@ import { JOURNAL_BYTES_MAX } from '#core/journal/limits.ts';
 export const LOG_LIMITS = {
   /** Body of one entry; larger proposals are refused (`too-large`). */
   bodyBytesMax: 3_072,
+  /** Body of one entry of the key-value store, which holds many transactions. */
+  storeBodyBytesMax: 131_072,
+  /** Bytes of entries kept in front of a snapshot for nodes that are a little behind. */
+  keptBytesMax: 2_097_152,
   /** One entry with everything around its body; a longer one does not decode. */
   entryBytesMax: 3_400,
   /**

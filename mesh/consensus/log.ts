@@ -3,6 +3,22 @@
  * Nothing above it knows how many voted. Entries are chained by SHA-256 and signed by the voter that made them.
  */
 import type { Millis } from '#core/time/time.ts';
+import { LOG_LIMITS } from './limits.ts';
+
+/** Kind of the entries of the key-value store. Only these may be large, and are written to disk in the background. */
+export const STORE_ENTRY = 'store';
+/** Kind of an empty entry after which every node takes a snapshot. */
+const CHECKPOINT_ENTRY = 'checkpoint';
+
+/** The largest body that an entry of this kind may have. */
+export function bodyBytesMaxOf(kind: string): number {
+  return kind === STORE_ENTRY ? LOG_LIMITS.storeBodyBytesMax : LOG_LIMITS.bodyBytesMax;
+}
+
+/** Whether nodes take a snapshot after this entry. */
+export function isSnapshotPoint({ index, kind }: LogEntry, everyEntries: number): boolean {
+  return index % everyEntries === 0 || kind === CHECKPOINT_ENTRY;
+}
 
 /** What makes a proposal the same proposal: a retry under the same key never applies twice (protocol.md §3.3, rule 11). */
 export interface ProposalKey {

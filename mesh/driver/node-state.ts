@@ -17,6 +17,7 @@ import { unwrapDocument, wrapDocument } from '#core/journal/document.ts';
 import type { Sealer } from '#mesh/hcth/log-seal.ts';
 import { pruneStatements } from '#mesh/hcth/own-statements.ts';
 import type { CachedAddress, DocumentName, Persist, StoredEvidence } from '#mesh/swarm/step.ts';
+import type { WriteTicket } from '#mesh/consensus/node/log-effects.ts';
 import { readEvidence, writeEvidence } from './evidence-store.ts';
 import { DRIVER_LIMITS as LIMITS } from './limits.ts';
 
@@ -49,6 +50,8 @@ export class NodeState {
   readonly repairs: Repair[] = [];
   /** Seals what is pruned of the statements; nothing is pruned without. */
   sealer: Sealer | null = null;
+  /** Hears that a background write of the log is durable, or the fault that prevented it. */
+  onDurable: (ticket: WriteTicket, fault: unknown) => void = () => undefined;
   /** How many statements precede bytes that cannot be read; null where all can. */
   statementsUnreadableAt: number | null;
   readonly #crypto: CryptoPort;
@@ -153,9 +156,16 @@ export class NodeState {
         this.#ledgerRecords = [...record.records];
       }
     }
-    this.#ledger.append(...ledger);
+    const tickets = records.map((record) => (record.kind === 'ledger' ? record.ticket : undefined));
+    const ticket = tickets.findLast((each) => each !== undefined);
+    const inBackground = ticket !== undefined && !tickets.includes(undefined);
+    if (!inBackground) {
+      this.#ledger.append(...ledger);
+      this.#ledger.sync();
+    }
     this.#ledgerRecords.push(...ledger);
-    this.#ledger.sync();
+    if (ticket !== undefined) this.#ledger.appendInBackground(inBackground ? ledger : [], (fault) => this.onDurable(ticket, fault));
+    if (inBackground) return;
     this.#peers.append(...peers);
     for (const packed of peers) rememberPeer(this.#peerRecords, packed);
     this.#peers.sync();

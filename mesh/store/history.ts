@@ -41,9 +41,19 @@ export class History {
     this.#changes = this.#changes.slice(count);
   }
 
+  /** Whether nothing under the prefix has changed after a revision. */
+  isQuiet(revision: number, prefix: string): boolean {
+    for (let index = this.#indexAfter(revision); index < this.#changes.length; index += 1) if (this.#changes[index]?.key.startsWith(prefix) === true) return false;
+    return revision >= this.#floor;
+  }
+
   /** Changes under a prefix after a revision, oldest first; undefined if some may have been dropped. */
   after(revision: number, prefix: string): readonly Change[] | undefined {
     if (revision < this.#floor) return undefined;
-    return this.#changes.slice(partitionPoint(this.#changes, (change) => change.revision <= revision)).filter(({ key }) => key.startsWith(prefix));
+    return this.#changes.slice(this.#indexAfter(revision)).filter(({ key }) => key.startsWith(prefix));
+  }
+
+  #indexAfter(revision: number): number {
+    return partitionPoint(this.#changes, (change) => change.revision <= revision);
   }
 }

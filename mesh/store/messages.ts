@@ -1,4 +1,4 @@
-/** Messages between a member and the leader about the store: kinds 10 to 13 of the bodies of RAFT frames. */
+/** Messages between a member and the leader about the store: kinds 28 to 31 of the bodies of RAFT frames. */
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
 import { readBatch, readLeaseIds, writeBatch, writeLeaseIds } from './codec.ts';
@@ -13,7 +13,7 @@ export type StoreMessage =
   | { readonly kind: 'read'; readonly nonce: number; readonly renew: readonly number[] }
   | { readonly kind: 'read-index'; readonly nonce: number; readonly index: number; readonly renewed: readonly number[] };
 
-const KINDS = { write: 10, 'write-refused': 11, read: 12, 'read-index': 13 } as const;
+const KINDS = { write: 28, 'write-refused': 29, read: 30, 'read-index': 31 } as const;
 const REASON_LENGTH_MAX = 256;
 
 const scratch = new RmpWriter();

@@ -61,7 +61,6 @@ function validateKey(key: string): StoreError | undefined {
   return UNPRINTABLE.test(key) ? invalid(`the key ${JSON.stringify(key)} contains a control character`) : undefined;
 }
 
-/** An error unless the value is a whole number of at least 0. */
-export function validateNumber(what: string, value: number): StoreError | undefined {
+function validateNumber(what: string, value: number): StoreError | undefined {
   return Number.isSafeInteger(value) && value >= 0 ? undefined : invalid(`${what} must be a whole number of at least 0, not ${value}`);
 }

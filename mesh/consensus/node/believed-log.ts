@@ -52,6 +52,7 @@ export class BelievedLog {
   /** Indexes of entries that repeat an earlier proposal. */
   readonly #repeats = new Set<number>();
   #bytes = 0;
+  #bytesSinceSnapshot = 0;
   #repairs: readonly SealedEntry[] = [];
 
   constructor(origin: LogOrigin, snapshot: OpenSnapshot | null) {
@@ -75,6 +76,7 @@ export class BelievedLog {
     this.#repeats.clear();
     this.#repairs = snapshot?.kept.filter(({ entry }) => entry.kind === ENTRY_KINDS.repair) ?? [];
     this.#bytes = 0;
+    this.#bytesSinceSnapshot = 0;
   }
 
   get lastIndex(): number {
@@ -124,6 +126,10 @@ export class BelievedLog {
     return this.#bytes + RECORD_HEAD_BYTES * (this.#log.lastIndex - this.#log.base.index) + (this.#snapshot?.stored.bytes.length ?? 0);
   }
 
+  get bytesSinceSnapshot(): number {
+    return this.#bytesSinceSnapshot;
+  }
+
   /** All entries at hand, in order: of those before the snapshot only what outlives it, and some that others may still ask for. */
   get entries(): readonly SealedEntry[] {
     const kept = this.#snapshot?.kept.filter(({ entry }) => entry.index <= this.#log.base.index) ?? [];
@@ -171,6 +177,7 @@ export class BelievedLog {
     this.#keys.took(entry);
     this.#configs.appended(sealed);
     this.#bytes += sealed.bytes.length;
+    this.#bytesSinceSnapshot += sealed.bytes.length;
     if (entry.kind === ENTRY_KINDS.repair) this.#repairs = [...this.#repairs, sealed];
     if (Object.values<string>(ENTRY_KINDS).includes(entry.kind)) return false;
     const isRepeat = this.#proposals.indexOf(entry.key) !== undefined;
@@ -193,9 +200,10 @@ export class BelievedLog {
   /** A snapshot takes the place of what led to it; `spare` entries before it stay at hand for those who are a little behind. */
   keep(snapshot: OpenSnapshot, spare: number): void {
     this.#snapshot = snapshot;
-    const through = snapshot.stored.base.index - spare;
+    const through = this.#log.compactionPoint(snapshot.stored.base.index, spare);
     const before = this.#log.base.index;
     for (const { bytes } of this.#log.between(before, through + 1)) this.#bytes -= bytes.length;
+    this.#bytesSinceSnapshot = this.behind(snapshot.stored.base.index).reduce((sum, { bytes }) => sum + bytes.length, 0);
     this.#log.compact(through);
     this.#configs.compact(through);
     for (const index of this.#repeats) if (index <= through) this.#repeats.delete(index);

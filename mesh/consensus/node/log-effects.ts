@@ -5,8 +5,13 @@ import type { ConsensusMessage } from '../raft/messages.ts';
 import type { LogState } from './believed-log.ts';
 import type { LogKeyPort } from './other-history.ts';
 
-/** One change of `ledger.journal`. */
-export type LedgerWrite = { readonly kind: 'append'; readonly record: Uint8Array } | { readonly kind: 'rewrite'; readonly records: readonly Uint8Array[] };
+/** Names a background write. Compared by identity, so one from before a restart confirms nothing. */
+export interface WriteTicket {
+  readonly id: number;
+}
+
+/** One change of `ledger.journal`. Without a ticket, it and all earlier ones must be durable before the step's other effects. */
+export type LedgerWrite = { readonly kind: 'append'; readonly record: Uint8Array; readonly ticket?: WriteTicket } | { readonly kind: 'rewrite'; readonly records: readonly Uint8Array[] };
 
 /** Effects of one step: persisted before anything is sent or believed. */
 export interface LogOutput {

@@ -8,7 +8,7 @@ import { ENTRY_KINDS } from '../raft/config-history.ts';
 import type { HardState } from '../raft/inputs.ts';
 import { NO_BASE, RaftLog } from '../raft/raft-log.ts';
 import type { StoredSnapshot } from '../snapshot/snapshot.ts';
-import type { LedgerWrite } from './log-effects.ts';
+import type { LedgerWrite, WriteTicket } from './log-effects.ts';
 import { packHardState, packSnapshotPieces } from './stored-log.ts';
 
 /** Hard states in the journal before it is written anew with one. */
@@ -72,6 +72,16 @@ export class LogJournal {
       this.#log.append(sealed);
       if (sealed.entry.kind === ENTRY_KINDS.config) this.#lastConfig = sealed;
       this.#writes.push({ kind: 'append', record: packEntry(sealed) });
+    }
+  }
+
+  /** Appends without making the step wait for the disk. Snapshots keep these hard states from piling up. */
+  appendInBackground(entries: readonly SealedEntry[], hard: HardState | null, ticket: WriteTicket): void {
+    if (hard !== null) this.setHard(hard);
+    if (this.#hard !== null) this.#writes.push({ kind: 'append', record: packHardState(this.#hard), ticket });
+    for (const sealed of entries) {
+      this.#log.append(sealed);
+      this.#writes.push({ kind: 'append', record: packEntry(sealed), ticket });
     }
   }
 

@@ -32,6 +32,10 @@ export interface MeshLogOptions {
   readonly votes: VotePort;
   readonly timing: Timing;
   readonly fullness: Fullness;
+  /** The largest message that the link to a peer accepts. Without it, messages fit the smallest link. */
+  readonly messageBytesMax?: (peer: string) => number | undefined;
+  /** The runner syncs store entries in the background and reports back with `persisted`. */
+  readonly groupCommit?: boolean;
   /** Every so many entries a snapshot is taken, and so many before it stay at hand: for laboratories. */
   readonly snapshots?: SnapshotPace;
   /** Whether this version understands the state of a snapshot. */

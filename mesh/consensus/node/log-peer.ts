@@ -23,6 +23,8 @@ export class LogPeer {
   fetchedAt: Millis = Number.NEGATIVE_INFINITY;
   fetchedFrom = 0;
   #servedBytes = 0;
+  /** The newest entry that it was sent on request. */
+  #servedIndex = 0;
   #servedSince: Millis;
 
   constructor(commit: number, mono: Millis) {
@@ -41,9 +43,11 @@ export class LogPeer {
   answer(asked: Fetch, source: Source, mono: Millis): Fetched | undefined {
     if (mono - this.#servedSince >= LIMITS.servedMs) [this.#servedBytes, this.#servedSince] = [0, mono];
     // Whoever catches up needs all of it once; a frame full of fetches must not cost a hundred times that.
-    if (this.#servedBytes > 2 * source.log.bytes + LIMITS.servedBytesMin) return undefined;
+    const isNew = asked.kind === 'fetch' && asked.from > Math.max(this.#servedIndex, source.log.baseIndex);
+    if (!isNew && this.#servedBytes > 2 * source.log.bytes + LIMITS.servedBytesMin) return undefined;
     const part = partOf(source, asked);
-    if (part !== undefined) this.#servedBytes += part.kind === 'snapshot' ? part.piece.length : part.entries.reduce((sum, { bytes }) => sum + bytes.length, 0);
+    if (isNew && part?.kind === 'append') this.#servedIndex = asked.from + part.entries.length - 1;
+    else if (part !== undefined) this.#servedBytes += part.kind === 'snapshot' ? part.piece.length : part.entries.reduce((sum, { bytes }) => sum + bytes.length, 0);
     return part;
   }
 }

@@ -13,7 +13,7 @@ import type { ConfigChange } from '../config/change.ts';
 import { type Configuration, decodeConfiguration, isVoter, quorumOf, serversOf } from '../config/configuration.ts';
 import { openEntry, verifyEntry } from '../entry-codec.ts';
 import { LOG_LIMITS as LIMITS } from '../limits.ts';
-import type { LogEntry, LogMessage, Proposal, ProposalKey, SealedEntry } from '../log.ts';
+import { isSnapshotPoint, type LogEntry, type LogMessage, type Proposal, type ProposalKey, type SealedEntry, STORE_ENTRY } from '../log.ts';
 import { ConfigHistory, ENTRY_KINDS } from '../raft/config-history.ts';
 import type { ConsensusEvent, ConsensusInput, ConsensusOutput, HardState, Write } from '../raft/inputs.ts';
 import { RAFT_LIMITS } from '../raft/limits.ts';
@@ -26,7 +26,7 @@ import { type CapturedState, SnapshotTaker } from '../snapshot/taker.ts';
 import { BelievedLog, keptIn, type LogState, type OpenSnapshot } from './believed-log.ts';
 import { type HistoryStep, HistoryWatch } from './history-watch.ts';
 import { hasRepairs, lineageOf, OTHER_HISTORY } from './lineage.ts';
-import { type LogFault, type LogInput, type LogOutput, noOutput, type Parting } from './log-effects.ts';
+import { type LogFault, type LogInput, type LogOutput, noOutput, type Parting, type WriteTicket } from './log-effects.ts';
 import { LogJournal } from './log-journal.ts';
 import type { MeshLogOptions, SnapshotPace } from './log-options.ts';
 import { LogPeer } from './log-peer.ts';
@@ -42,12 +42,17 @@ const FORSAKEN_ELECTIONS = 3;
 const WARY_ELECTIONS = 5;
 /** Nobody is to be blamed for this one. */
 const UNKNOWN_STATE = 'this version does not understand its state';
-/** What the machine sends fits into the smallest frame that a member accepts. */
-const MACHINE_LIMITS = { ...RAFT_LIMITS, appendBytesMax: 3_000, snapshotPieceBytes: 3_000 };
+/** Entries of this size fit into the smallest frame that a member accepts. */
+const LINK_BYTES_MIN = 3_000;
+/** Room for the fields around the entries of a message. */
+const MESSAGE_HEAD_BYTES = 256;
+
+/** Kinds of entries that can change the store. */
+const CHANGES_STORE: ReadonlySet<string> = new Set([STORE_ENTRY, 'approval-commit']);
 
 export class MeshLog {
   readonly #options: MeshLogOptions;
-  readonly #limits: Omit<typeof MACHINE_LIMITS, keyof SnapshotPace> & SnapshotPace;
+  readonly #limits: Omit<typeof RAFT_LIMITS, keyof SnapshotPace> & SnapshotPace;
   readonly #log: BelievedLog;
   readonly #journal: LogJournal;
   /** A snapshot of somebody else, with its proof in front of the pending entries: it counts when those do. */
@@ -69,6 +74,10 @@ export class MeshLog {
   /** The newest word of everybody linked; only that of voters counts, and who votes may be what it is about. */
   readonly #notices = new Map<string, Notice>();
   #told = '';
+  /** Background writes of the running machine. */
+  #tickets = new WeakSet<WriteTicket>();
+  /** When a store entry was last committed, unless the journal has recorded that since. */
+  #storeCommitAt: Millis = NEVER;
   /** It joined in this run, and has not caught up yet: of those who vote by what it knows, everybody may have left. */
   #isNew: boolean;
   /** When enough of those who vote, as it believes, were linked last. */
@@ -78,7 +87,7 @@ export class MeshLog {
   constructor(options: MeshLogOptions) {
     const { snapshot, entries, hard } = options.stored;
     this.#options = options;
-    this.#limits = { ...MACHINE_LIMITS, ...options.snapshots };
+    this.#limits = { ...RAFT_LIMITS, ...options.snapshots };
     this.#fullness = options.fullness;
     this.#taker = new SnapshotTaker(options.crypto);
     this.#log = new BelievedLog(options, snapshot);
@@ -104,6 +113,14 @@ export class MeshLog {
   /** What it takes on the disk, a little more at most. */
   get bytes(): number {
     return this.#log.bytes;
+  }
+
+  get bytesSinceSnapshot(): number {
+    return this.#log.bytesSinceSnapshot;
+  }
+
+  get electionMsMax(): Millis {
+    return this.#options.timing.electionMsMax;
   }
 
   /** Digest of the newest committed entry. */
@@ -316,6 +333,20 @@ export class MeshLog {
     return this.#take();
   }
 
+  /** Raft ReadIndex: answered `readable` once this node is known to have led after the call. Call only while it {@link decides}. */
+  read(id: number, now: Instant): LogOutput {
+    if (this.#isOnlyVoter) this.#maybeServe(now);
+    if (this.#machine?.isAlone === true) this.#out.answers.push({ kind: 'readable', id, index: this.commitIndex });
+    else this.#run({ kind: 'read', id }, now);
+    return this.#take();
+  }
+
+  /** A background write, and every write before it, is durable. */
+  persisted(ticket: WriteTicket, now: Instant): LogOutput {
+    if (this.#tickets.has(ticket)) this.#run({ kind: 'persisted', upTo: ticket.id }, now);
+    return this.#take();
+  }
+
   /** This node is about to stop: where it leads, another one is told to stand (C-61). */
   giveWay(now: Instant): LogOutput {
     if (this.#leads) this.#run({ kind: 'give-way' }, now);
@@ -460,6 +491,7 @@ export class MeshLog {
         timing,
         opening,
         limits: this.#limits,
+        linkBytes: (server) => this.#linkBytes(server),
         founded,
         stored: { hard, snapshot, entries, intact: intact || this.#isOnlyVoter },
       },
@@ -467,6 +499,7 @@ export class MeshLog {
     );
     this.#taker.forget();
     this.#servesSince = now.mono;
+    this.#tickets = new WeakSet();
     this.#run({ kind: 'storage', fullness: this.#fullness }, now);
     this.#run({ kind: 'start' }, now);
   }
@@ -477,11 +510,14 @@ export class MeshLog {
     const output = machine.step(input, { ...now, chance: this.#options.chance() });
     this.#leaderlessSince = machine.leader === null ? (this.#leaderlessSince ?? now.mono) : null;
     const isForked = (event: ConsensusEvent): boolean => event.kind === 'snapshot-refused' && event.why === OTHER_HISTORY;
-    this.#perform({ ...output, events: output.events.filter((event) => !isForked(event)) });
+    const write = output.write !== null && this.#writeInBackground(output.write) ? null : output.write;
+    this.#perform({ ...output, write, events: output.events.filter((event) => !isForked(event)) });
     if (input.kind === 'receive' && output.events.some(isForked)) this.#follow(this.#histories.isCovered(input.from), now);
     // It leads, and its log does not go with what is committed here: one of the two has lost decisions.
     for (const event of output.events) if (event.kind === 'peer-misbehaved') this.#follow(this.#histories.lookInto(event.from, this.commitIndex, now), now);
-    if (output.write !== null) return this.#run({ kind: 'persisted', upTo: output.write.id }, now);
+    if (output.committed.some(({ sealed }) => CHANGES_STORE.has(sealed.entry.kind))) this.#storeCommitAt = now.mono;
+    if (write !== null) return this.#run({ kind: 'persisted', upTo: write.id }, now);
+    if (now.mono - this.#storeCommitAt >= this.#options.timing.electionMsMin) this.#recordCommit();
     this.#spread();
     this.#maybeRetire();
   }
@@ -505,6 +541,35 @@ export class MeshLog {
     }
     this.#out.answers.push(...answers);
     this.#out.events.push(...events.filter(isNews));
+  }
+
+  /** Takes a write that only appends store entries. The machine holds back whatever depends on it until {@link persisted}. */
+  #writeInBackground({ id, truncateFrom, append, hard, snapshot }: Write): boolean {
+    if (this.#options.groupCommit !== true || truncateFrom !== null || snapshot !== null) return false;
+    if (append.length === 0 || !append.every(({ entry }) => entry.kind === STORE_ENTRY)) return false;
+    // A sole voter's signature commits an entry, so no learner may see one that a power cut could still take back.
+    if (this.#isOnlyVoter && (serversOf(this.appended).length > 1 || serversOf(this.config).length > 1)) return false;
+    const stored = this.#journal.hard;
+    const isSameVote = stored === null ? this.#isOnlyVoter : hard?.term === stored.term && hard.vote === stored.vote && hard.damagedSince === stored.damagedSince;
+    if (!isSameVote) return false;
+    const ticket = { id };
+    this.#tickets.add(ticket);
+    this.#journal.appendInBackground(append, stored === null ? null : hard, ticket);
+    return true;
+  }
+
+  /** The commit index normally reaches the disk with the next entry. Without this, a restart with no quorum would hide the last write from local reads. */
+  #recordCommit(): void {
+    const { hard } = this.#journal;
+    this.#storeCommitAt = NEVER;
+    this.#told = '';
+    if (hard === null || hard.commit >= this.commitIndex) return;
+    this.#journal.setHard({ ...hard, commit: this.commitIndex });
+    this.#journal.writeHard();
+  }
+
+  #linkBytes(peer: string): number {
+    return Math.max(LINK_BYTES_MIN, (this.#options.messageBytesMax?.(peer) ?? 0) - MESSAGE_HEAD_BYTES);
   }
 
   /** The hard state first, and never ahead of what stands before it: every beginning of the journal is a state that was. */
@@ -618,12 +683,16 @@ export class MeshLog {
     this.#told = mark;
     const fresh = this.#out.committed.map(({ sealed }) => sealed);
     const isChange = fresh.some(({ entry }) => entry.kind === ENTRY_KINDS.config);
-    // As much as every member takes in one frame; who is told of more than it is sent fetches the rest.
-    const entries = fresh[0] !== undefined && this.decides ? this.entriesFrom(fresh[0].entry.index, this.#limits.appendBytesMax) : null;
+    const first = this.decides ? fresh[0]?.entry.index : undefined;
+    // Servers learn of store commits from the leader; a notice for each would double their traffic.
+    const isRoutine = fresh.length > 0 && fresh.every(({ entry }) => entry.kind === STORE_ENTRY);
     for (const peer of this.#linked.keys()) {
       // Who is made a server hears of it as an observer.
       const observes = !this.isServer(peer) || isChange;
-      if (observes && entries !== null) this.#out.send.push({ to: peer, message: { kind: 'append', entries, term: this.term, commit: this.commitIndex } });
+      if (isRoutine && !observes) continue;
+      // As much as fits into one frame; the peer fetches the rest.
+      const entries = observes && first !== undefined ? this.entriesFrom(first, this.#linkBytes(peer)) : null;
+      if (entries !== null) this.#out.send.push({ to: peer, message: { kind: 'append', entries, term: this.term, commit: this.commitIndex } });
       if (!this.#isOnlyVoter) this.#out.send.push({ to: peer, message: this.#notice });
     }
   }
@@ -895,7 +964,7 @@ export class MeshLog {
   #commit(sealed: SealedEntry): void {
     const { index, kind } = sealed.entry;
     const again = this.#log.commit(sealed);
-    const capture = index % this.#limits.captureEntries === 0 && this.#fullness === 'ample';
+    const capture = isSnapshotPoint(sealed.entry, this.#limits.captureEntries) && this.#fullness === 'ample';
     if (capture) this.#taker.ask(index, this.#log.configAt(index), this.#log.proposals);
     this.#out.committed.push({ sealed, again, capture });
     if (kind === ENTRY_KINDS.digest) this.#taker.named(sealed);

@@ -3,7 +3,7 @@
  * log's own entries have their meaning here: configurations, digests of the state.
  */
 import { type Configuration, quorumOf } from '../config/configuration.ts';
-import type { SealedEntry } from '../log.ts';
+import { isSnapshotPoint, type SealedEntry } from '../log.ts';
 import { ENTRY_KINDS } from './config-history.ts';
 import type { RaftNode } from './node.ts';
 import { proposalText } from './proposal-table.ts';
@@ -30,7 +30,7 @@ function applyOne(node: RaftNode, sealed: SealedEntry): void {
     if (duplicateOf === null) node.proposals.add(key, index);
     settle(node, sealed, duplicateOf);
   }
-  const capture = index % node.limits.captureEntries === 0 && node.storage.fullness === 'ample';
+  const capture = isSnapshotPoint(sealed.entry, node.limits.captureEntries) && node.storage.fullness === 'ample';
   if (capture) node.taker.ask(index, node.configs.at(index), node.proposals);
   node.commitOut({ sealed, duplicateOf, capture });
 }

@@ -17,7 +17,7 @@ export function maybeKeep(node: RaftNode): void {
   const proof = node.log.between(base.index, settled.by.entry.index + 1);
   if (proof.length > node.limits.proofEntriesMax) return;
   node.keepSnapshot({ base, bytes, digest, proof }, false);
-  const through = Math.min(base.index, node.log.lastIndex) - node.limits.keptEntriesMax;
+  const through = node.log.compactionPoint(Math.min(base.index, node.log.lastIndex), node.limits.keptEntriesMax);
   node.log.compact(through);
   node.configs.compact(through);
   node.event({ kind: 'snapshot-taken', index: base.index });

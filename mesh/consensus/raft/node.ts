@@ -39,6 +39,8 @@ export interface ConsensusOptions {
   readonly votes: VotePort;
   readonly timing: Timing;
   readonly limits: { readonly [Name in keyof typeof RAFT_LIMITS]: number };
+  /** Bytes of entries or snapshot that fit into one message on the link to a server. */
+  readonly linkBytes?: (server: ServerId) => number;
   /** What this server says first when it leads, in the place of the empty entry: others verify the rest by it. */
   readonly opening?: () => { readonly kind: string; readonly body: Uint8Array } | null;
   /** The configuration of an empty log: the founders. */

@@ -4,8 +4,7 @@
  */
 import type { ConfigChange } from '../config/change.ts';
 import { isVoter, type ServerId } from '../config/configuration.ts';
-import { LOG_LIMITS } from '../limits.ts';
-import type { Proposal, ProposalKey } from '../log.ts';
+import { bodyBytesMaxOf, type Proposal, type ProposalKey } from '../log.ts';
 import type { ProposalClass, Refusal } from './inputs.ts';
 import { beginTransfer, changeNow, isReady, leaseAt, maybeCommit, releaseReads } from './lead.ts';
 import type { Leading, RaftNode } from './node.ts';
@@ -39,7 +38,7 @@ export function onPropose(node: RaftNode, proposal: Proposal, importance: Propos
 }
 
 function refusalOf(node: RaftNode, { kind, body }: Proposal, importance: ProposalClass): Refusal | null {
-  if (body.length > LOG_LIMITS.bodyBytesMax) return no(node, 'too-large', `${body.length} bytes are more than ${LOG_LIMITS.bodyBytesMax}`);
+  if (body.length > bodyBytesMaxOf(kind)) return no(node, 'too-large', `${body.length} bytes are more than ${bodyBytesMaxOf(kind)}`);
   if (kind.startsWith('raft-')) return no(node, 'bad-change', `entries of the kind ${kind} are made by the log itself`);
   if (importance === 'bulk' && node.storage.fullness !== 'ample') return no(node, 'disk-full', 'the disk of the leader is nearly full: nothing bulky is taken');
   return null;

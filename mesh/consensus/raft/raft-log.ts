@@ -4,6 +4,7 @@
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import { assert } from '#core/errors/assert.ts';
+import { LOG_LIMITS } from '../limits.ts';
 import type { SealedEntry } from '../log.ts';
 import type { LogEnd } from './messages.ts';
 
@@ -68,6 +69,16 @@ export class RaftLog {
   truncate(from: number): void {
     assert(from > this.#base.index, 'what is in a snapshot is never taken back');
     this.#entries.length = Math.min(this.#entries.length, from - this.#base.index - 1);
+  }
+
+  /** How far to compact for a snapshot at `index`, sparing at most `entriesMax` entries and `keptBytesMax` bytes before it. */
+  compactionPoint(index: number, entriesMax: number): number {
+    let bytes = 0;
+    for (let at = index; at > Math.max(this.#base.index, index - entriesMax); at -= 1) {
+      bytes += this.at(at)?.bytes.length ?? 0;
+      if (bytes > LOG_LIMITS.keptBytesMax) return at;
+    }
+    return index - entriesMax;
   }
 
   /** Entries up to here are in a snapshot. */

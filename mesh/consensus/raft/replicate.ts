@@ -61,7 +61,7 @@ export function sendTo(node: RaftNode, id: ServerId, progress: Progress, always:
   let spoken = !always;
   for (;;) {
     const entries = progress.maySend(limits.inflightMessagesMax)
-      ? log.from(progress.next, { entriesMax: limits.uncommittedEntriesMax, bytesMax: limits.appendBytesMax })
+      ? log.from(progress.next, { entriesMax: limits.uncommittedEntriesMax, bytesMax: sizeFor(node, id, limits.appendBytesMax) })
       : [];
     if (entries.length === 0 && spoken) return;
     const index = progress.next - 1;
@@ -82,6 +82,10 @@ export function sendTo(node: RaftNode, id: ServerId, progress: Progress, always:
   }
 }
 
+function sizeFor({ options }: RaftNode, id: ServerId, bytesMax: number): number {
+  return Math.min(bytesMax, options.linkBytes?.(id) ?? bytesMax);
+}
+
 function sendSnapshot(node: RaftNode, id: ServerId, progress: Progress, again: boolean): void {
   const { parcel, snapshot } = node;
   if (snapshot === null || parcel.length === 0) return;
@@ -91,7 +95,7 @@ function sendSnapshot(node: RaftNode, id: ServerId, progress: Progress, again: b
   } else if (progress.snapshot.index !== snapshot.base.index) progress.snapshot = { index: snapshot.base.index, offset: 0 };
   else if (!again && !progress.maySend(node.limits.inflightMessagesMax)) return;
   const { offset } = progress.snapshot;
-  const piece = parcel.subarray(offset, offset + node.limits.snapshotPieceBytes);
+  const piece = parcel.subarray(offset, offset + sizeFor(node, id, node.limits.snapshotPieceBytes));
   node.tell(id, {
     kind: 'snapshot-request',
     term: node.term,

@@ -7,7 +7,7 @@ import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
 import { HCTH_LIMITS } from '#mesh/hcth/limits.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
-import { LOG_LIMITS } from '../limits.ts';
+import { isEntryTooLong } from '../entry-codec.ts';
 import { RAFT_LIMITS } from '../raft/limits.ts';
 import type { ConsensusMessage, LogEnd, PackedEntry, SnapshotRequest } from '../raft/messages.ts';
 
@@ -247,7 +247,7 @@ function readEntries(reader: RmpReader, countMax: number): readonly PackedEntry[
     if (fields !== 2 || bytes === undefined || signature === undefined) return undefined;
     total += bytes.length;
     // One entry may be larger than a message is meant to be, several together may not (C-32).
-    if (bytes.length > LOG_LIMITS.entryBytesMax || (entries.length > 0 && total > RAFT_LIMITS.appendBytesMax)) return undefined;
+    if (isEntryTooLong(bytes) || (entries.length > 0 && total > RAFT_LIMITS.appendBytesMax)) return undefined;
     entries.push({ bytes: bytes.slice(), signature: signature.slice() });
   }
   return entries;

@@ -1,0 +1,70 @@
+/** Delivers the changes of this node's copy of the store to watchers. */
+import { Fault } from '#core/errors/fault.ts';
+import { StoreState } from '#mesh/store/state.ts';
+import { type Change, STORE_ERRORS } from '#mesh/store/types.ts';
+
+const EMPTY = new StoreState();
+
+/** Outlives the state object, which a snapshot or a new incarnation replaces. */
+export class ChangeFeed {
+  #state = EMPTY;
+  #revision = 0;
+  /** Rises when the revision goes back, as after leaving a mesh. Positions from before mean nothing then. */
+  #epoch = 0;
+  readonly #listeners = new Set<() => void>();
+
+  get state(): StoreState {
+    return this.#state;
+  }
+
+  /** @param current null outside a mesh */
+  observe(current: StoreState | null): void {
+    const state = current ?? EMPTY;
+    if (state === this.#state && state.revision === this.#revision) return;
+    if (state.revision < this.#revision) this.#epoch += 1;
+    this.#state = state;
+    this.#revision = state.revision;
+    // Listeners may call back into the node, so they run after its step.
+    for (const listener of this.#listeners) queueMicrotask(listener);
+  }
+
+  onChange(prefix: string, listener: () => void): () => void {
+    let [seen, epoch] = [this.#state.revision, this.#epoch];
+    const check = (): void => {
+      const isChanged = epoch !== this.#epoch || !this.#state.history.isQuiet(seen, prefix);
+      [seen, epoch] = [this.#state.revision, this.#epoch];
+      if (isChanged && this.#listeners.has(check)) listener();
+    };
+    this.#listeners.add(check);
+    return () => void this.#listeners.delete(check);
+  }
+
+  async *watch(prefix: string, after: number, signal: AbortSignal): AsyncGenerator<Change> {
+    const epoch = this.#epoch;
+    let seen = after;
+    let resume: (() => void) | undefined;
+    const wake = (): void => {
+      // A reader that is busy does not fall behind because of writes to other prefixes.
+      if (seen < this.#state.revision && this.#state.history.isQuiet(seen, prefix)) seen = this.#state.revision;
+      resume?.();
+    };
+    const woken = async (): Promise<void> => new Promise((resolve) => (resume = resolve));
+    this.#listeners.add(wake);
+    signal.addEventListener('abort', wake);
+    try {
+      while (!signal.aborted) {
+        const { history, revision } = this.#state;
+        if (epoch !== this.#epoch) throw new Fault(STORE_ERRORS.compacted, `this node's copy of the store was reloaded at revision ${revision}`);
+        const changes = history.after(seen, prefix);
+        if (changes === undefined)
+          throw new Fault(STORE_ERRORS.compacted, `the watch is at revision ${seen}, but this node only has the changes after revision ${history.floor}`);
+        seen = Math.max(seen, revision);
+        if (changes.length === 0) await woken();
+        for (const change of changes) if (!signal.aborted) yield change;
+      }
+    } finally {
+      this.#listeners.delete(wake);
+      signal.removeEventListener('abort', wake);
+    }
+  }
+}

@@ -1,0 +1,69 @@
+/** The replicated key-value store as programs use it. Failures are faults with the codes of `STORE_ERRORS`. */
+import type { Millis } from '#core/time/time.ts';
+import type { Change, Committed, Entry, Transaction } from '#mesh/store/types.ts';
+
+/** Pagination of a list: at most `limit` keys that sort after the key `after`. */
+export interface ListOptions {
+  readonly after?: string;
+  readonly limit?: number;
+}
+
+/** Entries in key order. To follow them without a gap, watch with `after: revision`. */
+export interface Listing<Value> {
+  readonly entries: readonly Entry<Value>[];
+  readonly revision: number;
+  /** The limit cut the list short. */
+  readonly more: boolean;
+}
+
+export interface WatchOptions {
+  /** Deliver the changes after this revision. The default is this node's revision when `watch` is called. */
+  readonly after?: number;
+  /** Ends the iteration without an error. */
+  readonly signal?: AbortSignal;
+}
+
+/** A lease that this node renews in the background. */
+export interface Lease {
+  /** Greater than the id of every earlier lease. */
+  readonly id: number;
+  /** Aborted when the lease is released or could not be renewed in time. A paused process learns that late, so fence writes with a `lease` check. */
+  readonly signal: AbortSignal;
+  /** Ends the lease and deletes its keys. Never rejects: without a quorum the lease expires by itself. */
+  release(): Promise<void>;
+}
+
+/** A transaction that waits for approval. */
+export interface PendingWrite {
+  /** The id of the high-risk request. */
+  readonly request: string;
+  /** Waits for the decision. Rejects if the request is denied or expires. */
+  result(signal?: AbortSignal): Promise<Committed>;
+}
+
+/** Reads of this node's copy. They need no quorum and include this node's finished writes, but can miss recent writes of others. */
+export interface LocalReads<Value> {
+  get(key: string): Entry<Value> | undefined;
+  list(prefix: string, options?: ListOptions): Listing<Value>;
+}
+
+/** Everything but `local` and `watch` is linearizable and needs a quorum. Do not modify returned byte arrays. */
+export interface Store<Value = Uint8Array> {
+  readonly local: LocalReads<Value>;
+  get(key: string): Promise<Entry<Value> | undefined>;
+  list(prefix: string, options?: ListOptions): Promise<Listing<Value>>;
+  /** With `ifRevision` this is a compare-and-swap; 0 means that the key must not exist. */
+  put(key: string, value: Value, options?: { readonly ifRevision?: number; readonly lease?: number }): Promise<Committed>;
+  delete(key: string, options?: { readonly ifRevision?: number }): Promise<Committed>;
+  transact(transaction: Transaction<Value>): Promise<Committed>;
+  /** Submits a transaction as a high-risk command. Once approved it may write any key and change rules; checks and quotas still apply. */
+  requestApproval(transaction: Transaction<Value>, reason: string): Promise<PendingWrite>;
+  /** Every change under the prefix, in order. Throws RN-STORE-007 instead of skipping any. */
+  watch(prefix: string, options?: WatchOptions): AsyncIterable<Change<Value>>;
+  /** Calls back after keys under the prefix may have changed; read them with `local`. Never falls behind. Returns a function that unsubscribes. */
+  onChange(prefix: string, listener: () => void): () => void;
+  /** Grants a lease and keeps it alive until it is released or this node stops. */
+  lease(ttlMs: Millis): Promise<Lease>;
+  /** Grants a lease that is not renewed, for keys that should expire. Resolves with its id. */
+  expiringLease(ttlMs: Millis): Promise<number>;
+}
