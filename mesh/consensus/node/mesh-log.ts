@@ -335,8 +335,7 @@ export class MeshLog {
 
   /** Raft ReadIndex: answered `readable` once this node is known to have led after the call. Call only while it {@link decides}. */
   read(id: number, now: Instant): LogOutput {
-    if (this.#isOnlyVoter) this.#maybeServe(now);
-    if (this.#machine?.isAlone === true) this.#out.answers.push({ kind: 'readable', id, index: this.commitIndex });
+    if (this.#machine?.isAlone ?? this.#isOnlyVoter) this.#out.answers.push({ kind: 'readable', id, index: this.commitIndex });
     else this.#run({ kind: 'read', id }, now);
     return this.#take();
   }
@@ -350,6 +349,7 @@ export class MeshLog {
   /** This node is about to stop: where it leads, another one is told to stand (C-61). */
   giveWay(now: Instant): LogOutput {
     if (this.#leads) this.#run({ kind: 'give-way' }, now);
+    if (this.#storeCommitAt !== NEVER) this.#recordCommit();
     return this.#take();
   }
 
