@@ -10,12 +10,14 @@ import { hardwareFaults } from '#core/errors/hardware-faults.ts';
 import { meshFaults } from '#core/errors/mesh-faults.ts';
 import { provisionFaults } from '#core/errors/provision-faults.ts';
 import { taskFaults } from '#core/errors/task-faults.ts';
+import { storeFaults } from '#core/errors/store-faults.ts';
 
 export const catalogue = {
   ...commandLineFaults,
   ...agentFaults,
   ...hardwareFaults,
   ...meshFaults,
+  ...storeFaults,
   ...provisionFaults,
   ...taskFaults,
   ...actionFaults,

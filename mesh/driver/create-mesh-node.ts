@@ -52,6 +52,7 @@ import { TRUST_PROFILES } from '#mesh/trust/profiles.ts';
 import { createTcpTransport } from '#mesh/transport/tcp.ts';
 import { bytesVerb, type Verb } from '#mesh/wire/verb.ts';
 import type { Access, Grant, RightsPolicy } from '#mesh/trust/rights.ts';
+import type { WriteTicket } from '#mesh/consensus/node/log-effects.ts';
 import { Alarm } from './alarm.ts';
 import { BorderKeeper } from './border-keeper.ts';
 import type { BorderPort } from './border-port.ts';
@@ -72,6 +73,7 @@ import { NodeState } from './node-state.ts';
 import { ownAddresses } from './own-addresses.ts';
 import { ServedVerbs } from './served-verbs.ts';
 import { lockState, type StateLock } from './state-lock.ts';
+import { NodeStore } from './store/node-store.ts';
 
 /** A node that has not been started. */
 export function createMeshNode(options: MeshNodeOptions): MeshNode {
@@ -120,6 +122,7 @@ class RunningNode implements MeshNode {
   #repairsTold = 0;
   readonly #border: BorderKeeper;
   readonly federation: Federation;
+  readonly store: NodeStore;
 
   constructor(options: MeshNodeOptions) {
     this.#options = options;
@@ -138,6 +141,12 @@ class RunningNode implements MeshNode {
         this.#turn = now;
         this.#input({ kind: 'tick' });
       },
+    });
+    this.store = new NodeStore({
+      crypto: this.#crypto,
+      request: (request) => this.#command({ kind: 'store', request }),
+      requestApproval: async (words, reason) => (await this.act('store-write' as OperationName, words, [], reason)).request ?? '',
+      phaseOf: (request) => this.highRiskRequest(request).phase,
     });
     const port = this.#borderPort();
     this.#border = new BorderKeeper(port);
@@ -262,6 +271,7 @@ class RunningNode implements MeshNode {
       throw isFault(error) ? error : new Fault('RN-MESH-001', `${folder} cannot be used: ${wordsOf(error)}`, { cause: error });
     }
     this.#state = state;
+    state.onDurable = (ticket, fault) => this.#onDurable(ticket, fault);
     this.#ring = new EventRing(folder, this.#options.disk);
     for (const listener of this.#ringListeners) this.#ring.listen(listener);
     for (const problem of this.#ring.problems) this.#log('warning', `the diary is not kept on disk: ${problem}`);
@@ -356,6 +366,7 @@ class RunningNode implements MeshNode {
         ownBoots: ownBoots(state.statements, this.#crypto),
         handshakesPerSecond: this.#handshakesPerSecond,
         clockRate: this.#clock.rate,
+        groupCommit: true,
         accessOf: this.#served.accessOf,
         ...(rates === undefined ? {} : { rates }),
         ...(levelFloor === undefined ? {} : { levelFloor }),
@@ -377,6 +388,7 @@ class RunningNode implements MeshNode {
     this.#room.stop();
     this.#alarm.stop();
     this.#border.close();
+    this.store.close();
     const freed = this.#pool.destroy();
     for (const { reject } of this.#pending.takeAll()) reject(new Fault('RN-MESH-032', 'the node was stopped before the answer came'));
     const [state, lock] = [this.#state, this.#lock];
@@ -400,6 +412,7 @@ class RunningNode implements MeshNode {
     const swarm = this.#swarm;
     if (swarm === null) return;
     this.#perform(swarm.step(input, this.#now()));
+    this.store.observe(swarm.store);
   }
 
   #perform(effects: SwarmEffects): void {
@@ -452,6 +465,12 @@ class RunningNode implements MeshNode {
     } catch (error) {
       this.#fail(error);
     }
+  }
+
+  #onDurable(ticket: WriteTicket, fault: unknown): void {
+    if (this.#failed) return;
+    if (fault !== undefined) this.#fail(fault);
+    this.#input({ kind: 'persisted', ticket });
   }
 
   /** The node's memory failed: nothing more is said, the process above decides. */
@@ -835,7 +854,7 @@ class RunningNode implements MeshNode {
     const commands = this.#commands.splice(0);
     if (!this.#running || swarm === null) return;
     try {
-      this.#perform(swarm.step({ kind: 'commands', commands }, this.#now()));
+      this.#input({ kind: 'commands', commands });
       this.#alarm.set();
     } catch (error) {
       // Whoever gave them hears why, and that none of them was carried out.

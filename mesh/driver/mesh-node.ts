@@ -34,6 +34,7 @@ import type { Access, Grant, RightsPolicy } from '#mesh/trust/rights.ts';
 
 import type { Federation } from './federation.ts';
 import type { NextKeyWhere } from './identity-keeper.ts';
+import type { Store } from './store/store.ts';
 
 /** An address somebody claims a node listens on; only ever a hint (protocol.md §2.14, mDNS). */
 export interface AddressHint {
@@ -93,6 +94,9 @@ export interface MeshNode {
   deny(fingerprint: string, reason: string): Promise<AdmissionRequest>;
   /** Record that the owner vouches for a member. Only a verified member or a voter may ask. */
   verify(aidOrName: string): Promise<NamedIdentity>;
+
+  /** The replicated key-value store. */
+  readonly store: Store;
 
   /** Other meshes. */
   readonly federation: Federation;

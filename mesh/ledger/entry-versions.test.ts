@@ -17,7 +17,7 @@ test('an unknown entry halts the ledger: nothing behind it is applied', () => {
 
 test('a new entry kind waits for its mesh version', () => {
   const mesh = new TestLedger(['ada']);
-  expect(mesh.append('kv', Uint8Array.of(1)).refused).toContain('needs mesh version 2');
+  expect(mesh.append('store', Uint8Array.of(1)).refused).toContain('needs mesh version 2');
   expect(mesh.append(VERSION_ENTRY, encodeVersionEntry(2).body).ledger).toMatchObject({ version: 2, halted: null });
 });
 

@@ -43,7 +43,8 @@ const ENTRY_VERSIONS: Readonly<Record<string, number>> = {
   'rights-policy': 2,
   'operator-key': 2,
   'approval-cancel': 2,
-  kv: 2,
+  store: 2,
+  checkpoint: 2,
 };
 
 /** Undefined for a kind this agent does not know. */

@@ -37,6 +37,8 @@ export interface Ledger {
   readonly voices: Voices;
   /** Other meshes, and what is under way between them and this one. */
   readonly sites: Sites;
+  /** The encoded key-value store; present only on the way into and out of a snapshot. */
+  readonly storeSnapshot?: Uint8Array;
 }
 
 /** What of a committed entry matters here. */
@@ -179,7 +181,7 @@ function carryOut(crypto: CryptoPort, ledger: Ledger, { order }: RequestState, e
     return { ledger: { ...ledger, voices: grantVoices(ledger.voices, names, voters, isSpecialVote(order.args)) }, effect: null };
   }
   if (order.operation === 'voter-remove') return { ledger: { ...ledger, voices: silence(ledger.voices, names, isSpecialVote(order.args)) }, effect: null };
-  if (order.operation === 'quorum-set') return { ledger, effect: null };
+  if (['quorum-set', 'store-write'].includes(order.operation)) return { ledger, effect: null };
   if (order.operation === 'federation-create' || order.operation === 'federation-delete') return federate(ledger, order, entry);
   const change = changeOf(order);
   if (change === undefined)

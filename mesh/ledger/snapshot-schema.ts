@@ -300,5 +300,6 @@ export function ledgerSchema(mesh: Mesh): Codec<Omit<Ledger, 'halted'>> {
     approvals: ['approvals', approvals],
     voices: ['voices', approvers],
     sites: ['sites', sites],
+    storeSnapshot: added(2, 'store', bytes as Codec<Uint8Array | undefined>, undefined),
   });
 }

@@ -43,7 +43,8 @@ export class History {
 
   /** Whether nothing under the prefix has changed after a revision. */
   isQuiet(revision: number, prefix: string): boolean {
-    for (let index = this.#indexAfter(revision); index < this.#changes.length; index += 1) if (this.#changes[index]?.key.startsWith(prefix) === true) return false;
+    for (let index = this.#indexAfter(revision); index < this.#changes.length; index += 1)
+      if (this.#changes[index]?.key.startsWith(prefix) === true) return false;
     return revision >= this.#floor;
   }
 

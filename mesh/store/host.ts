@@ -39,7 +39,7 @@ export interface StoreHost {
   send(to: string, message: StoreMessage): void;
   /** `done` is called once: after the entry is applied, or with the reason why it may not be. */
   append(kind: 'store' | 'checkpoint', body: Uint8Array, done: (failure: string | undefined) => void): void;
-  /** Starts a Raft ReadIndex round, which ends in `StoreReplica.onReadIndex`. */
+  /** Starts a Raft ReadIndex round, which ends in `StoreReplica.onLog`. */
   confirmLeadership(id: number): void;
   reply(id: number, outcome: Outcome): void;
 }

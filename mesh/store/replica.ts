@@ -37,14 +37,10 @@ export class StoreReplica {
     else if (from === this.#host.view()?.leader) this.#client.onReply(message);
   }
 
-  /** The log may have a new commit index or leader. */
-  onLogChanged(): void {
+  /** The log may have a new commit index or leader, and answers to ReadIndex rounds. */
+  onLog(answers: readonly { readonly kind: string; readonly id?: number; readonly index?: number }[]): void {
     this.#hasWork = true;
-  }
-
-  onReadIndex(id: number, index: number | null): void {
-    this.#hasWork = true;
-    this.#leader.onReadIndex(id, index);
+    for (const { kind, id = 0, index = null } of answers) if (kind === 'readable' || kind === 'unreadable') this.#leader.onReadIndex(id, index);
   }
 
   endStep(now: Millis): void {

@@ -88,7 +88,10 @@ describe('rules', () => {
     const rule = tx([{ kind: 'rule', prefix: 'app/q/', writers: 'members', quotaBytes: 50 }]);
     expect(state.apply(rule, ADA)).toMatchObject({ code: STORE_ERRORS.forbidden });
     state.apply(rule, APPROVED);
-    expect(state.apply(tx([put('app/b'), put('app/q/b')]), ADA)).toEqual({ code: STORE_ERRORS.quota, text: 'the prefix "app/q/" uses 139 of 50 bytes, and this write needs 40 more' });
+    expect(state.apply(tx([put('app/b'), put('app/q/b')]), ADA)).toEqual({
+      code: STORE_ERRORS.quota,
+      text: 'the prefix "app/q/" uses 139 of 50 bytes, and this write needs 40 more',
+    });
     expect(state.apply(tx([put('app/q/a', 'x'.repeat(99))]), ADA)).toMatchObject({ succeeded: true });
     expect(keys(state)).toEqual(['app/q/a']);
   });

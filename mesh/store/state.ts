@@ -5,7 +5,19 @@ import { History } from './history.ts';
 import { STORE_LIMITS as LIMITS } from './limits.ts';
 import { chargeOf, checkWriter, quotaOf, quotaPrefixes, withRule } from './rules.ts';
 import { SortedKeys } from './sorted-keys.ts';
-import { type Author, type Check, type Committed, type Entry, type Outcome, type Rule, STORE_ERRORS, type StoreEntry, type StoreError, type Transaction, type Write } from './types.ts';
+import {
+  type Author,
+  type Check,
+  type Committed,
+  type Entry,
+  type Outcome,
+  type Rule,
+  STORE_ERRORS,
+  type StoreEntry,
+  type StoreError,
+  type Transaction,
+  type Write,
+} from './types.ts';
 import { validateMutation } from './validate.ts';
 
 /** A live lease. Its deadline is not replicated: the leader tracks it, and expires the lease with a log entry. */

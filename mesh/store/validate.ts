@@ -28,7 +28,10 @@ export function validateMutation(mutation: Mutation): StoreError | undefined {
   }
   const { checks = [], writes } = mutation;
   if (Math.max(checks.length, writes.length) > LIMITS.itemsMax)
-    return { code: STORE_ERRORS.tooLarge, text: `the transaction has ${checks.length} checks and ${writes.length} writes; the limit is ${LIMITS.itemsMax} of each` };
+    return {
+      code: STORE_ERRORS.tooLarge,
+      text: `the transaction has ${checks.length} checks and ${writes.length} writes; the limit is ${LIMITS.itemsMax} of each`,
+    };
   let error: StoreError | undefined;
   for (const check of checks) error ??= validateCheck(check);
   for (const write of writes) error ??= validateWrite(write);

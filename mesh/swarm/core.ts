@@ -93,6 +93,8 @@ export interface SwarmOptions {
   readonly snapshots?: SnapshotPace;
   /** The mesh version that this node advertises and founds meshes at: for simulating other releases. */
   readonly supportedVersion?: number;
+  /** The runner syncs store entries in the background and answers with `persisted`. */
+  readonly groupCommit?: boolean;
   /** Unfinished frames of all connections together: for laboratories; 64 MiB where absent. */
   readonly inboundBytesMax?: number;
 }

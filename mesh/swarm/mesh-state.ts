@@ -15,14 +15,18 @@ import type { LogState } from '#mesh/consensus/node/believed-log.ts';
 import type { MeshLog } from '#mesh/consensus/node/mesh-log.ts';
 import { type Aid, type AidText, aidText, fingerprintOf } from '#mesh/hcth/identity-text.ts';
 import { type AppliedLedger, applyToLedger, electorateOf, foundLedger, type Ledger, skipInLedger } from '#mesh/ledger/ledger.ts';
-import { decodeLedger } from '#mesh/ledger/ledger-state.ts';
+import { decodeLedger, encodeLedger } from '#mesh/ledger/ledger-state.ts';
 import { encodeMessage } from '#mesh/wire/codec.ts';
+import { applyToStore, detachStore } from '#mesh/ledger/store-entries.ts';
+import { encodeStore } from '#mesh/store/snapshot.ts';
+import type { StoreState } from '#mesh/store/state.ts';
 
 export class MeshState {
   readonly mesh: Mesh;
   #log: MeshLog;
   readonly #crypto: CryptoPort;
   #ledger: Ledger;
+  #store: StoreState;
   /** Our own membership record; null for a founder, whom the genesis proves. */
   ownRecord: Uint8Array | null;
   readonly #provisional = new Map<AidText, Member>();
@@ -33,7 +37,7 @@ export class MeshState {
     this.#crypto = crypto;
     this.ownRecord = options.ownRecord;
     this.#log = log;
-    this.#ledger = this.#fold(log.commitIndex);
+    ({ ledger: this.#ledger, store: this.#store } = this.#fold(log.commitIndex));
   }
 
   get log(): MeshLog {
@@ -47,6 +51,15 @@ export class MeshState {
   /** The mesh version. */
   get version(): number {
     return this.#ledger.version;
+  }
+
+  get store(): StoreState {
+    return this.#store;
+  }
+
+  /** The ledger and the store, as a snapshot holds them. */
+  encode(): Uint8Array {
+    return encodeLedger({ ...this.#ledger, storeSnapshot: encodeStore(this.#store) });
   }
 
   get registry(): Registry {
@@ -74,6 +87,7 @@ export class MeshState {
   /** Fold one committed entry; what it did. */
   apply(sealed: SealedEntry): AppliedLedger {
     const applied = applyToLedger(this.#crypto, this.#ledger, sealed.entry);
+    applyToStore(this.#crypto, this.#store, sealed.entry, applied);
     this.#ledger = applied.ledger;
     this.#forgetProvisional();
     return applied;
@@ -87,13 +101,13 @@ export class MeshState {
 
   /** Go back to what the first entries say: others are to follow. */
   rewind(count: number): void {
-    this.#ledger = this.#fold(count);
+    ({ ledger: this.#ledger, store: this.#store } = this.#fold(count));
   }
 
   /** Begin anew with another log. */
   exchange(log: MeshLog): void {
     this.#log = log;
-    this.#ledger = this.#fold(log.commitIndex);
+    ({ ledger: this.#ledger, store: this.#store } = this.#fold(log.commitIndex));
     this.#provisional.clear();
   }
 
@@ -101,25 +115,32 @@ export class MeshState {
   restore({ state }: LogState): void {
     const ledger = decodeLedger(this.mesh, state);
     assert(ledger !== undefined, 'a snapshot is taken over only when its state is understood');
-    this.#ledger = ledger;
+    ({ ledger: this.#ledger, store: this.#store } = detachStore(ledger));
     this.#forgetProvisional();
   }
 
   /** What the mesh would be if these entries followed the first ones. */
   folded(count: number, entries: readonly SealedEntry[]): Registry {
-    return this.#fold(count, entries).registry;
+    return this.#fold(count, entries).ledger.registry;
   }
 
   /** From the newest snapshot on, where that is not behind what is asked for. */
-  #fold(count: number, more: readonly SealedEntry[] = []): Ledger {
+  #fold(count: number, more: readonly SealedEntry[] = []): ReturnType<typeof detachStore> {
     const { state } = this.log;
     const base = state !== null && state.index <= count ? state : null;
     let ledger = base === null ? foundLedger(this.mesh) : decodeLedger(this.mesh, base.state);
     ledger ??= { ...foundLedger(this.mesh), halted: 'this agent cannot read the stored snapshot' };
     const entries = this.log.committed.filter(({ entry }) => entry.index > (base?.index ?? 0) && entry.index <= count);
-    for (const { entry } of entries) ledger = (this.log.isRepeat(entry.index) ? skipInLedger : applyToLedger)(this.#crypto, ledger, entry).ledger;
+    const { store, ledger: detached } = detachStore(ledger);
+    ledger = detached;
+    for (const { entry } of entries) {
+      const isRepeat = this.log.isRepeat(entry.index);
+      const applied = (isRepeat ? skipInLedger : applyToLedger)(this.#crypto, ledger, entry);
+      if (!isRepeat) applyToStore(this.#crypto, store, entry, applied);
+      ({ ledger } = applied);
+    }
     for (const { entry } of more) ledger = applyToLedger(this.#crypto, ledger, entry).ledger;
-    return ledger;
+    return { ledger, store };
   }
 
   /** A proposal that was committed before, under the same key: counted, and not applied again. */

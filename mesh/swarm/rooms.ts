@@ -9,6 +9,7 @@ import type { ConnectionDoor, HandshakeDoor, LinkDoor, MemberDoor, PresenceDoor,
 import type { DecisionDoor, ForkDoor, ForwardDoor, GrowthDoor, LedgerDoor, ScoreDoor, VersionDoor, VoterDoor } from './doors/log.ts';
 import type { FenceDoor, FollowDoor, RepairDoor } from './doors/repair.ts';
 import type { CallDoor, CommandDoor, GossipDoor, ViewDoor } from './doors/talk.ts';
+import type { StoreReplica } from '#mesh/store/replica.ts';
 
 /** All rooms of a node, by what others may ask of them. */
 export interface Rooms {
@@ -36,6 +37,7 @@ export interface Rooms {
   readonly fences: FenceDoor;
   readonly repairs: RepairDoor;
   readonly follows: FollowDoor;
+  readonly store: StoreReplica;
   readonly decisions: DecisionDoor;
   readonly forwards: ForwardDoor;
   readonly secrets: SecretDoor;

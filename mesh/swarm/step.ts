@@ -15,6 +15,8 @@ import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import type { Address } from '#mesh/membership/address-policy.ts';
 import type { Verb } from '#mesh/wire/verb.ts';
 import type { Grant, RightsPolicy } from '#mesh/trust/rights.ts';
+import type { WriteTicket } from '#mesh/consensus/node/log-effects.ts';
+import type { StoreRequest } from '#mesh/store/host.ts';
 import type { AdmissionMode, Capabilities, Condition, EventRecord, FoundOptions, InviteOptions, JoinOptions } from './views.ts';
 
 /** Number of a connection, unique within one run. */
@@ -78,6 +80,7 @@ export type Command =
   /** A member's signed request for the log, at the leader. */
   | { readonly kind: 'submit'; readonly entry: Uint8Array }
   | { readonly kind: 'finalize-upgrade'; readonly dryRun: boolean }
+  | { readonly kind: 'store'; readonly request: StoreRequest }
   | { readonly kind: 'explain-trust'; readonly who: string }
   | { readonly kind: 'ping'; readonly who: string };
 
@@ -126,6 +129,8 @@ export type SwarmInput =
   /** Our own event loop stood still. */
   /** How full the disk is that keeps this node's votes. */
   | { readonly kind: 'storage'; readonly fullness: Fullness }
+  /** A background write of the log is durable. */
+  | { readonly kind: 'persisted'; readonly ticket: WriteTicket }
   | { readonly kind: 'stalled'; readonly lagMs: Millis }
   /** End of the runner's turn: everything collected for one connection goes out as one frame. */
   | { readonly kind: 'flush' }
@@ -147,7 +152,8 @@ export type Reply = { readonly id: number } & ({ readonly kind: 'done'; readonly
 
 /** Something that must be on disk before anything else of the same step happens. */
 export type Persist =
-  | { readonly kind: 'ledger'; readonly record: Uint8Array }
+  /** With a ticket it may be synced in the background; the runner then answers with `persisted`. */
+  | { readonly kind: 'ledger'; readonly record: Uint8Array; readonly ticket?: WriteTicket }
   /** The stored ledger is damaged behind its last good entry: only these records stay. */
   | { readonly kind: 'ledger-rewrite'; readonly records: readonly Uint8Array[] }
   | { readonly kind: 'peer'; readonly key: string; readonly record: Uint8Array | null; readonly urgent: boolean }

@@ -50,7 +50,10 @@ export function createStoreReplica(core: SwarmCore, log: () => LogAccess): Store
     reply: (id, outcome) => core.fx.reply('code' in outcome ? { id, kind: 'refused', refusal: outcome } : { id, kind: 'done', value: outcome }),
   };
   // The boot nonce is random in each run, even on a restored disk.
-  return new StoreReplica(host, core.self.boot.nonce.subarray(0, 6).reduce((sum, byte) => sum * 256 + byte, 0));
+  return new StoreReplica(
+    host,
+    core.self.boot.nonce.subarray(0, 6).reduce((sum, byte) => sum * 256 + byte, 0),
+  );
 }
 
 function upgradeRefusal({ ledger, version }: MeshState): Refusal | undefined {

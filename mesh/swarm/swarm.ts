@@ -15,6 +15,7 @@ import { type PolicyView, policyView } from '#mesh/ledger/policy-view.ts';
 import type { LocalIdentity } from '#mesh/session/host.ts';
 import type { Verb } from '#mesh/wire/verb.ts';
 import type { Access } from '#mesh/trust/rights.ts';
+import type { StoreState } from '#mesh/store/state.ts';
 import { SwarmCore, type SwarmOptions } from './core.ts';
 import type { SplitAccount } from './split-account.ts';
 import type { SwarmEffects, SwarmInput } from './step.ts';
@@ -59,6 +60,7 @@ import { TurnDesk } from './desks/turn-desk.ts';
 import { VersionDesk } from './desks/version-desk.ts';
 import { ViewDesk } from './desks/view-desk.ts';
 import { VoterDesk } from './desks/voter-desk.ts';
+import { createStoreReplica } from './store-host.ts';
 
 export class Swarm {
   readonly #core: SwarmCore;
@@ -92,6 +94,7 @@ export class Swarm {
         fences: new FenceDesk(core),
         repairs: new RepairDesk(core),
         follows: new FollowDesk(core),
+        store: createStoreReplica(core, () => core.rooms),
         decisions: new DecisionDesk(core),
         forwards: new ForwardDesk(core),
         secrets: new SecretDesk(core),
@@ -145,6 +148,11 @@ export class Swarm {
   /** What the mesh demands before it lets machines in and lets commands run; null without a mesh. */
   policy(): PolicyView | null {
     return this.#core.mesh === null ? null : policyView(this.#core.mesh.ledger);
+  }
+
+  /** This node's copy of the key-value store; null without a mesh. */
+  get store(): StoreState | null {
+    return this.#core.mesh?.store ?? null;
   }
 
   /** Other meshes, as the log knows them; null without a mesh. */
@@ -269,6 +277,9 @@ export class Swarm {
         this.#core.fullness = input.fullness;
         if (this.#core.mesh !== null) this.#core.rooms.ledger.onLog(this.#core.mesh.log.storage(input.fullness, this.#core.now));
         break;
+      case 'persisted':
+        if (this.#core.mesh !== null) this.#core.rooms.ledger.onLog(this.#core.mesh.log.persisted(input.ticket, now));
+        break;
       case 'stalled':
         this.#core.rooms.presence.onStalled(input.lagMs);
         break;
@@ -311,6 +322,7 @@ export class Swarm {
 
   #effects(): SwarmEffects {
     const { fx, rooms } = this.#core;
+    rooms.store.endStep(this.#core.now.mono);
     while (fx.served.length > 0) {
       const reply = fx.served.shift();
       if (reply !== undefined) rooms.forwards.onServed(reply);
@@ -324,7 +336,7 @@ export class Swarm {
   get wakeAt(): Millis {
     let earliest = Math.min(this.#core.rooms.presence.wakeAt, this.#core.calls.wakeAt(), this.#core.factsAt, this.#core.flushPeersAt, this.#core.promoteAt);
     earliest = Math.min(earliest, this.#core.rooms.identities.wakeAt);
-    earliest = Math.min(earliest, this.#core.strangers.wakeAt);
+    earliest = Math.min(earliest, this.#core.strangers.wakeAt, this.#core.rooms.store.wakeAt);
     earliest = Math.min(earliest, this.#core.rooms.statements.wakeAt, this.#core.rooms.decisions.wakeAt);
     const { orders, approvals, turns, voters, leaderWatch, forwards, scores, growth, splits, fences, follows } = this.#core.rooms;
     earliest = Math.min(earliest, orders.wakeAt, approvals.wakeAt, turns.wakeAt, voters.wakeAt, leaderWatch.wakeAt);

@@ -12,7 +12,17 @@ export interface Floor {
 
 const core = ['core/bytes', 'core/crypto', 'core/errors', 'core/journal', 'core/log', 'core/msgpack', 'core/random', 'core/terminal', 'core/time'];
 const handshake = ['mesh/wire', 'mesh/channel', 'mesh/hcth'];
-const machines = ['mesh/trust', 'mesh/admission', 'mesh/approvals', 'mesh/consensus', 'mesh/membership', 'mesh/routing', 'mesh/queue', 'mesh/federation'];
+const machines = [
+  'mesh/trust',
+  'mesh/admission',
+  'mesh/approvals',
+  'mesh/consensus',
+  'mesh/membership',
+  'mesh/routing',
+  'mesh/queue',
+  'mesh/store',
+  'mesh/federation',
+];
 const mesh = [...handshake, ...machines, 'mesh/ledger', 'mesh/session', 'mesh/swarm', 'mesh/border', 'mesh/transport', 'mesh/driver'];
 const everything = ['core', 'mesh', 'provisioner', 'agent', 'scripts', 'bench', 'test', 'hw-profiles', 'images'];
 

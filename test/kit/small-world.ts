@@ -73,6 +73,8 @@ export interface WorldNodeOptions {
   readonly choosesVoters?: boolean;
   readonly rates?: readonly LevelRate[];
   readonly inboundBytesMax?: number;
+  /** Store entries reach the disk this long after they are written; a power cut loses those that have not. */
+  readonly syncMs?: Millis;
   readonly snapshots?: SnapshotPace;
   readonly supportedVersion?: number;
 }
@@ -93,6 +95,8 @@ export class WorldNode {
   readonly ends = new Map<number, End>();
   wakeAt: Millis = NEVER;
   nextAccepted = 1;
+  /** Written in the background and not yet durable. */
+  unsynced: Persist[] = [];
   reincarnate: SwarmEffects['reincarnate'] = null;
   forgotMesh = false;
   /** Identities that it gave up. */
@@ -226,6 +230,7 @@ export class World {
         evidence: [...node.disk.evidence].map(([name, record]) => ({ name, record })),
         ownBoots: node.disk.boots,
         handshakesPerSecond: 20,
+        groupCommit: node.options.syncMs !== undefined,
         ...(node.options.supportedVersion === undefined ? {} : { supportedVersion: node.options.supportedVersion }),
         ...(node.options.levelFloor === undefined ? {} : { levelFloor: node.options.levelFloor }),
         ...(node.options.accessOf === undefined ? {} : { accessOf: node.options.accessOf }),
@@ -266,6 +271,7 @@ export class World {
   /** Power cut: no farewell, connections break, what was not persisted is gone. */
   kill(node: WorldNode): void {
     node.swarm = null;
+    node.unsynced = [];
     node.wakeAt = NEVER;
     for (const end of [...node.ends.values()]) this.#break(end);
   }
@@ -373,7 +379,7 @@ export class World {
 
   #perform(node: WorldNode, effects: SwarmEffects): void {
     if (effects.persist.length > 0) node.onPersist(effects.persist);
-    for (const record of effects.persist) this.#persist(node, record);
+    for (const record of effects.persist) this.#write(node, record);
     for (const { connection, bytes } of effects.send) {
       const end = node.ends.get(connection);
       if (end?.open === true && end.other !== null) this.#deliver(end.other, bytes);
@@ -405,6 +411,19 @@ export class World {
       });
     }
     if (effects.flushWanted) this.#later(() => this.input(node, { kind: 'flush' }), 0);
+  }
+
+  #write(node: WorldNode, record: Persist): void {
+    node.unsynced.push(record);
+    const sync = (): void => {
+      for (const each of node.unsynced.splice(0, node.unsynced.indexOf(record) + 1)) this.#persist(node, each);
+    };
+    const ticket = record.kind === 'ledger' ? record.ticket : undefined;
+    if (ticket === undefined) return sync();
+    this.#later(() => {
+      sync();
+      if (!node.unsynced.some((each) => each.kind === 'ledger' && each.ticket === ticket)) this.input(node, { kind: 'persisted', ticket });
+    }, node.options.syncMs);
   }
 
   #persist(node: WorldNode, record: Persist): void {

@@ -11,7 +11,9 @@ export interface WriteTicket {
 }
 
 /** One change of `ledger.journal`. Without a ticket, it and all earlier ones must be durable before the step's other effects. */
-export type LedgerWrite = { readonly kind: 'append'; readonly record: Uint8Array; readonly ticket?: WriteTicket } | { readonly kind: 'rewrite'; readonly records: readonly Uint8Array[] };
+export type LedgerWrite =
+  | { readonly kind: 'append'; readonly record: Uint8Array; readonly ticket?: WriteTicket }
+  | { readonly kind: 'rewrite'; readonly records: readonly Uint8Array[] };
 
 /** Effects of one step: persisted before anything is sent or believed. */
 export interface LogOutput {

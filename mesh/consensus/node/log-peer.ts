@@ -47,7 +47,8 @@ export class LogPeer {
     if (!isNew && this.#servedBytes > 2 * source.log.bytes + LIMITS.servedBytesMin) return undefined;
     const part = partOf(source, asked);
     if (isNew && part?.kind === 'append') this.#servedIndex = asked.from + part.entries.length - 1;
-    else if (part !== undefined) this.#servedBytes += part.kind === 'snapshot' ? part.piece.length : part.entries.reduce((sum, { bytes }) => sum + bytes.length, 0);
+    else if (part !== undefined)
+      this.#servedBytes += part.kind === 'snapshot' ? part.piece.length : part.entries.reduce((sum, { bytes }) => sum + bytes.length, 0);
     return part;
   }
 }

@@ -550,7 +550,8 @@ export class MeshLog {
     // A sole voter's signature commits an entry, so no learner may see one that a power cut could still take back.
     if (this.#isOnlyVoter && (serversOf(this.appended).length > 1 || serversOf(this.config).length > 1)) return false;
     const stored = this.#journal.hard;
-    const isSameVote = stored === null ? this.#isOnlyVoter : hard?.term === stored.term && hard.vote === stored.vote && hard.damagedSince === stored.damagedSince;
+    const isSameVote =
+      stored === null ? this.#isOnlyVoter : hard?.term === stored.term && hard.vote === stored.vote && hard.damagedSince === stored.damagedSince;
     if (!isSameVote) return false;
     const ticket = { id };
     this.#tickets.add(ticket);

@@ -28,7 +28,7 @@ interface StoreBackend {
   phaseOf(request: string): Phase;
 }
 
-/** The node calls {@link observe} after each step that had effects. */
+/** The node calls {@link observe} after each input. */
 export class NodeStore implements Store {
   readonly #backend: StoreBackend;
   readonly #feed = new ChangeFeed();

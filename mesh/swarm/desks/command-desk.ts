@@ -68,6 +68,8 @@ export class CommandDesk implements CommandDoor {
 
   #onMemberCommand(id: number, command: Exclude<Command, { kind: 'found' | 'join' | 'ping' }>, by: Aid, mesh: MeshState): void {
     switch (command.kind) {
+      case 'store':
+        return this.#core.rooms.store.request(id, command.request, this.#core.now.mono);
       case 'leave':
         return this.#core.rooms.departures.leave(id, command.votersLost === true, mesh);
       case 'invite':

@@ -25,11 +25,12 @@ import { encodeVote } from '#mesh/hcth/vote.ts';
 import { encodeLogMessage } from '#mesh/consensus/wire/log-message-codec.ts';
 import { encodeConsensusMessage } from '#mesh/consensus/wire/message-codec.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
-import { decodeLedger, encodeLedger, foundedBy, outlives } from '#mesh/ledger/ledger-state.ts';
+import { decodeLedger, foundedBy, outlives } from '#mesh/ledger/ledger-state.ts';
 import { vouchersOf } from '#mesh/ledger/voices.ts';
 import { encodeMessage } from '#mesh/wire/codec.ts';
 import type { Welcome } from '#mesh/wire/message.ts';
 import { VERSION_ENTRY } from '#mesh/ledger/entry-versions.ts';
+import { fragment } from '#mesh/consensus/wire/fragments.ts';
 import type { SwarmCore } from '../core.ts';
 import { MeshState } from '../mesh-state.ts';
 import type { FoundOptions } from '../views.ts';
@@ -49,7 +50,7 @@ export class LedgerDesk implements LedgerDoor {
 
   onLog(output: LogOutput): void {
     for (const write of output.persist)
-      this.#core.fx.persist(write.kind === 'append' ? { kind: 'ledger', record: write.record } : { kind: 'ledger-rewrite', records: write.records });
+      this.#core.fx.persist(write.kind === 'append' ? { ...write, kind: 'ledger' } : { kind: 'ledger-rewrite', records: write.records });
     for (const { to, message } of output.send) this.send(to, isLogMessage(message) ? encodeLogMessage(message) : encodeConsensusMessage(message));
     this.#queue.push(output);
     // What an entry means may lead to the next decision: that one is applied after all that came before it.
@@ -64,7 +65,7 @@ export class LedgerDesk implements LedgerDoor {
   send(to: string, body: Uint8Array): void {
     const session = this.#core.peers.get(to)?.session;
     if (session == null) return;
-    session.send({ kind: 'raft', body });
+    for (const part of session.peerVersion > 1 ? fragment(body, this.#core.messageBytesMax(session)) : [body]) session.send({ kind: 'raft', body: part });
     this.#core.touched.add(session);
   }
 
@@ -97,7 +98,7 @@ export class LedgerDesk implements LedgerDoor {
       turns.onApproved(approvals);
       forwards.onCommitted();
       if (capture) {
-        const state = { form: mesh.version, state: encodeLedger(mesh.ledger) };
+        const state = { form: mesh.version, state: mesh.encode() };
         this.onLog(mesh.log.captured(sealed.entry.index, state, outlives(mesh.ledger), this.#core.now));
       }
     }
@@ -107,6 +108,7 @@ export class LedgerDesk implements LedgerDoor {
       for (const parting of output.parted) this.#core.rooms.forks.onParted(parting, mesh);
     }
     for (const answer of output.answers) this.#core.rooms.decisions.onAnswer(answer);
+    this.#core.rooms.store.onLog(output.answers);
     for (const event of output.events) this.#core.rooms.voters.onEvent(event);
     if (this.#core.mesh !== null) this.#core.rooms.forwards.onLeaderHeard(this.#core.mesh);
   }
@@ -362,6 +364,11 @@ export class LedgerDesk implements LedgerDoor {
         },
       },
       fullness: this.#core.fullness,
+      groupCommit: options.groupCommit ?? false,
+      messageBytesMax: (peer) => {
+        const session = this.#core.peers.get(peer)?.session;
+        return session == null ? undefined : this.#core.messageBytesMax(session);
+      },
       ...(options.snapshots === undefined ? {} : { snapshots: options.snapshots }),
       // A leader that has rotated its key signs with one that nobody finds in the log yet.
       opening: () => {

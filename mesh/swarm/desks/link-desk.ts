@@ -12,6 +12,8 @@ import type { Session } from '#mesh/session/session.ts';
 import type { ReqInPlace, ResInPlace } from '#mesh/wire/codec/call.ts';
 import { type Accept, GOSSIP_TOPIC, type LinkMessage } from '#mesh/wire/message.ts';
 import { isFarewellCode, type RefusalCode } from '#mesh/wire/refusal.ts';
+import { Reassembler } from '#mesh/consensus/wire/fragments.ts';
+import { decodeStoreMessage } from '#mesh/store/messages.ts';
 import type { Context } from '../context.ts';
 import { type SwarmCore, turned } from '../core.ts';
 import type { Peer } from '../peer.ts';
@@ -26,6 +28,7 @@ const UNREADABLE: ReadonlySet<RefusalCode> = new Set(['RMP_INVALID', 'FRAME_TYPE
 export class LinkDesk implements LinkDoor {
   readonly #core: SwarmCore;
   #nextPing = 1;
+  readonly #fragments = new Reassembler();
   /** Whose frame is being read, as long as it says nothing but calls and answers: these need no looking up each time. */
   #speaker: { readonly session: Session; readonly peer: Peer } | null = null;
 
@@ -162,7 +165,11 @@ export class LinkDesk implements LinkDoor {
         if (message.checkpoint !== null) this.#core.rooms.history.onCheckpoint(session, peer, message.checkpoint);
         return;
       case 'raft': {
-        const decoded = decodeLogMessage(message.body) ?? decodeConsensusMessage(message.body) ?? decodeStanding(message.body);
+        const body = this.#fragments.take(session, message.body);
+        if (body === null) return;
+        const decoded = decodeLogMessage(body) ?? decodeConsensusMessage(body) ?? decodeStanding(body);
+        const forStore = decoded === undefined ? decodeStoreMessage(body) : undefined;
+        if (forStore !== undefined) return this.#core.rooms.fences.isApart(peer.text) ? undefined : this.#core.rooms.store.onMessage(peer.text, forStore);
         if (decoded === undefined && this.#isNewer(session)) return;
         if (decoded === undefined) return this.misbehaved(session, 'RMP_INVALID', 'a ledger message does not decode');
         return this.#core.rooms.fences.onMessage(peer.text, decoded, this.#core.messageBytesMax(session));

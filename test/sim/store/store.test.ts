@@ -16,12 +16,14 @@ const SEEDS = Number(process.env['STORE_SEEDS'] ?? 3);
 function start(count: number, voters: number, seed = 'store') {
   const world = new World(new KeyRegistry().port(), seed);
   const nodes = meshOfNodes(world, count, voters, { syncMs: 15, snapshots: { captureEntries: 40, keptEntriesMax: 10 } });
-  const submit = (node: WorldNode, mutation: Mutation) => world.command(node, { kind: 'store', request: { kind: 'write', mutation: encodeMutation(mutation) as Uint8Array } });
+  const submit = (node: WorldNode, mutation: Mutation) =>
+    world.command(node, { kind: 'store', request: { kind: 'write', mutation: encodeMutation(mutation) as Uint8Array } });
   return {
     world,
     nodes,
     submit,
-    put: (node: WorldNode, key: string, value: string, checks: Check[] = [], lease = 0) => submit(node, { kind: 'transaction', checks, writes: [{ kind: 'put', key, value: utf8(value), lease }] }),
+    put: (node: WorldNode, key: string, value: string, checks: Check[] = [], lease = 0) =>
+      submit(node, { kind: 'transaction', checks, writes: [{ kind: 'put', key, value: utf8(value), lease }] }),
     read: (node: WorldNode, renew = 0) => world.command(node, { kind: 'store', request: { kind: 'read', renew } }),
     leader: () => nodes.find((node) => node.swarm?.leads === true),
   };
@@ -53,16 +55,24 @@ function runHistory(seed: number, voters: number, reads: 'linearizable' | 'local
       const reply = node.replies.get(call.id);
       if (reply === undefined && node.swarm === call.run) continue;
       open.delete(call);
-      if (reply?.kind === 'done') calls.push({ operation, from, to: (clock += 1), result: operation.kind === 'get' ? numberAt(node, operation.key) : (reply.value as Committed).succeeded });
+      if (reply?.kind === 'done')
+        calls.push({
+          operation,
+          from,
+          to: (clock += 1),
+          result: operation.kind === 'get' ? numberAt(node, operation.key) : (reply.value as Committed).succeeded,
+        });
       // Any other refusal promises that nothing changed, so the history leaves it out.
-      else if (reply === undefined || reply.refusal.code === STORE_ERRORS.unknownOutcome) calls.push({ operation, from, to: Number.POSITIVE_INFINITY, result: null });
+      else if (reply === undefined || reply.refusal.code === STORE_ERRORS.unknownOutcome)
+        calls.push({ operation, from, to: Number.POSITIVE_INFINITY, result: null });
     }
   }
 
   function load(ms: number, chance: number, keys: readonly string[]) {
     for (let at = 0; at < ms; at += 5) {
       const node = pick(nodes);
-      if (rng.next() < chance && node.swarm !== null && [...open].filter((call) => call.node === node).length < 2) begin(node, pick(keys), pick(['get', 'set', 'swap'] as const));
+      if (rng.next() < chance && node.swarm !== null && [...open].filter((call) => call.node === node).length < 2)
+        begin(node, pick(keys), pick(['get', 'set', 'swap'] as const));
       collect();
       world.run(5);
       collect();
