@@ -1,4 +1,5 @@
 /** Many agents on one link do not all ask what one has asked: real multicast, on the loopback of the lab's namespace. */
+import { Resolver } from 'node:dns/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { readInterfaceFacts } from '#provisioner/discover/interface-facts.ts';
@@ -36,4 +37,12 @@ test('who misses somebody asks again; who misses nobody does not, and takes the 
   content.browser.askUnlessAsked(performance.now() - since + REQUERY_MS_MIN);
   await sleep(200);
   expect(content.heard()).toBe(2);
+});
+
+test('an ordinary DNS client gets a unicast reply with a short TTL', async () => {
+  const { browser } = await browse('_legacy._tcp', true);
+  browser.advertise({ instance: 'pi', type: '_legacy._tcp', host: 'legacy.local', port: 7_411, txt: new Map([['v', '1']]) });
+  const resolver = new Resolver();
+  resolver.setServers(['127.0.0.1:5353']);
+  expect(await resolver.resolve4('legacy.local', { ttl: true })).toMatchObject([{ address: '127.0.0.1', ttl: 10 }]);
 });

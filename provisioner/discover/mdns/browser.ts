@@ -77,7 +77,7 @@ export class MdnsBrowser {
   /** Ask once, on the links where nobody has within so long. */
   askUnlessAsked(withinMs: Millis): void {
     const questions = this.#options.types.map((type): MdnsQuestion => ({ name: `${type}.local`, type: 'PTR' }));
-    for (const link of this.#links.values()) if (performance.now() - (this.#askedAt.get(link.interface) ?? -Infinity) >= withinMs) link.query(questions);
+    for (const link of this.#links.values()) if (performance.now() - (this.#askedAt.get(link.interface) ?? -Infinity) >= withinMs) link.query(questions, this.#knownAnswers(link));
   }
 
   /** Ask further questions on every link (host names, reverse lookups); answers come through `onRecords`. */
@@ -104,18 +104,28 @@ export class MdnsBrowser {
     await Promise.all(links.map((link) => link.close()));
   }
 
+  /** Known answers (RFC 6762 §7.1). An agent lists none, because each reply tells it that a neighbour is still reachable. */
+  #knownAnswers(link: MdnsLink): readonly Extract<MdnsRecord, { type: 'PTR' }>[] {
+    if (this.#options.missesNobody !== undefined) return [];
+    const now = Date.now();
+    return this.#cache
+      .list()
+      .filter((service) => service.interface === link.interface && service.host !== null && now < (service.lastSeenAt + service.expiresAt) / 2)
+      .map(({ instance, type, expiresAt }) => ({ type: 'PTR', name: `${type}.local`, ttl: Math.floor((expiresAt - now) / 1_000), data: `${instance}.${type}.local` }));
+  }
+
   #open(verdict: InterfaceVerdict): MdnsLink {
     const { onQuestions, onProblem, onRecords, onSeen, onGone } = this.#options;
     return new MdnsLink(
       verdict.name,
-      verdict.ipv4.map(({ address }) => address),
+      verdict.ipv4,
       {
         onProblem: (problem) => {
           onProblem(problem, verdict.name);
         },
-        onQuestions: (questions, from) => {
+        onQuestions: (questions, from, answeredByAll) => {
           const isOurs = this.#options.types.every((ours) => questions.some(({ name, type }) => type === 'PTR' && name.toLowerCase() === `${ours}.local`));
-          if (isOurs && isOnInterface(from, verdict.ipv4)) this.#askedAt.set(verdict.name, performance.now());
+          if (isOurs && answeredByAll && isOnInterface(from, verdict.ipv4)) this.#askedAt.set(verdict.name, performance.now());
           onQuestions?.(questions, from, verdict.name);
         },
         onRecords: (records, from) => {

@@ -13,7 +13,13 @@ export const PACKETS_PER_SECOND_MAX = 200;
 export const RECORDS_PER_PACKET_MAX = 128;
 /** Questions answered per packet. */
 export const QUESTIONS_PER_PACKET_MAX = 16;
-/** Responses sent per second and interface; further questions in that second go unanswered. */
+/** Multicast responses on one interface are at least this far apart; answers due sooner are merged (RFC 6762 §6). */
+export const MULTICAST_INTERVAL_MS = SECOND;
+/** Time to live in a reply to an ordinary DNS client, in seconds (RFC 6762 §6.7). */
+export const LEGACY_TTL_S = 10;
+/** Known answers listed in a query, so that it fits one packet; the other hosts answer again. */
+export const KNOWN_ANSWERS_MAX = 10;
+/** Unicast replies sent per second and interface; further questions in that second go unanswered. */
 export const RESPONSES_PER_SECOND_MAX = 20;
 /** A record is kept at least this long, whatever time to live it claims. */
 export const TTL_MS_MIN = SECOND;

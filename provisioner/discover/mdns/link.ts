@@ -6,45 +6,51 @@
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { Server } from 'bonjour-service/dist/lib/mdns-server.js';
 import { assert } from '#core/errors/assert.ts';
-import { ANNOUNCE_DELAYS_MS, QUESTIONS_PER_PACKET_MAX, RESPONSES_PER_SECOND_MAX } from '#provisioner/discover/mdns/limits.ts';
+import { type InterfaceAddress, isOnInterface } from '#provisioner/discover/interfaces.ts';
+import { ANNOUNCE_DELAYS_MS, KNOWN_ANSWERS_MAX, QUESTIONS_PER_PACKET_MAX, RESPONSES_PER_SECOND_MAX } from '#provisioner/discover/mdns/limits.ts';
 import { PacketGuard } from '#provisioner/discover/mdns/packet-guard.ts';
-import { type Advertisement, answersTo, type MdnsQuestion, type MdnsRecord, questionsIn, recordsIn, recordsOf } from '#provisioner/discover/mdns/records.ts';
+import { type Advertisement, type MdnsQuestion, type MdnsRecord, questionsIn, recordsIn, recordsOf } from '#provisioner/discover/mdns/records.ts';
+import { type MdnsResponse, Responder } from '#provisioner/discover/mdns/responder.ts';
+
+const MDNS_PORT = 5_353;
 
 /** The few members of the multicast socket that we use. */
 interface MulticastSocket {
-  on(event: string, listener: (packet: unknown, from: { readonly address: string }) => void): unknown;
+  on(event: string, listener: (packet: unknown, from: RemoteInfo) => void): unknown;
   removeAllListeners(event: string): unknown;
-  query(query: { questions: readonly MdnsQuestion[] }, sent: (error?: Error | null) => void): void;
+  query(query: { questions: readonly MdnsQuestion[]; answers: readonly MdnsRecord[] }, sent: (error?: Error | null) => void): void;
   respond(response: { answers: readonly MdnsRecord[]; additionals?: readonly MdnsRecord[] }, sent: (error?: Error | null) => void): void;
+  respond(response: MdnsResponse & { id: number; questions: readonly MdnsQuestion[] }, to: RemoteInfo, sent: (error?: Error | null) => void): void;
   destroy(done: () => void): void;
 }
 
 export interface LinkEvents {
   /** Records somebody multicast, with the sender's address. */
   readonly onRecords: (records: readonly MdnsRecord[], from: string) => void;
-  /** Questions somebody asked, our own among them (they loop back). */
-  readonly onQuestions?: (questions: readonly MdnsQuestion[], from: string) => void;
+  /** Questions somebody asked, our own among them (they loop back). `answeredByAll`: every host will answer by multicast. */
+  readonly onQuestions?: (questions: readonly MdnsQuestion[], from: string, answeredByAll: boolean) => void;
   /** The socket complains; discovery goes on where it can. */
   readonly onProblem: (problem: string) => void;
 }
 
 export class MdnsLink {
   readonly interface: string;
-  readonly addresses: readonly string[];
+  readonly #addresses: readonly InterfaceAddress[];
   readonly #mdns: MulticastSocket;
   readonly #events: LinkEvents;
   readonly #timers = new Set<ReturnType<typeof setTimeout>>();
-  #own: readonly MdnsRecord[] = [];
+  readonly #responder = new Responder();
+  #responseTimer: ReturnType<typeof setTimeout> | undefined;
   #responsesLeft = RESPONSES_PER_SECOND_MAX;
   #responsesResetAt = 0;
 
   /** @param addresses IPv4 addresses of the interface; the first one selects it */
-  constructor(interfaceName: string, addresses: readonly string[], events: LinkEvents) {
+  constructor(interfaceName: string, addresses: readonly InterfaceAddress[], events: LinkEvents) {
     this.interface = interfaceName;
-    this.addresses = addresses;
+    this.#addresses = addresses;
     this.#events = events;
     const udp = createSocket({ type: 'udp4', reuseAddr: true });
-    const options = { port: 5_353, interface: addresses[0], bind: '0.0.0.0', socket: udp };
+    const options = { port: MDNS_PORT, interface: addresses[0]?.address, bind: '0.0.0.0', socket: udp };
     const server = new Server(options, (error: Error) => {
       events.onProblem(error.message);
     });
@@ -63,27 +69,31 @@ export class MdnsLink {
     });
     this.#mdns.on('query', (packet, from) => {
       const questions = questionsIn(packet);
-      events.onQuestions?.(questions, from.address);
-      this.#answer(questions);
+      const known = recordsIn(packet);
+      events.onQuestions?.(questions, from.address, from.port === MDNS_PORT && known.length === 0);
+      if (from.port !== MDNS_PORT) return this.#replyByUnicast((packet as { id: number }).id, questions, from);
+      this.#responder.query(questions, known, performance.now(), Math.random());
+      this.#respondWhenDue();
     });
   }
 
   /** Ask; answers arrive as records. */
-  query(questions: readonly MdnsQuestion[]): void {
+  query(questions: readonly MdnsQuestion[], known: readonly Extract<MdnsRecord, { type: 'PTR' }>[] = []): void {
     const sendable = questions.filter(({ name }) => isSendable(name));
-    if (sendable.length > 0) this.#mdns.query({ questions: sendable }, this.#sent);
+    if (sendable.length > 0) this.#mdns.query({ questions: sendable, answers: known.filter(({ data }) => isSendable(data)).slice(0, KNOWN_ANSWERS_MAX) }, this.#sent);
   }
 
   /** Publish, replacing what was published before; announced now and twice again. Another instance's records are revoked. */
   advertise(advertisement: Advertisement): void {
-    const before = this.#own;
-    this.#own = recordsOf(advertisement, this.addresses).map(encodable);
-    const renamed = before.some((record) => record.type === 'SRV' && !this.#own.some((other) => other.name === record.name));
+    const before = this.#responder.records;
+    const own = recordsOf(advertisement, this.#addresses.map(({ address }) => address)).map(encodable);
+    const renamed = before.some((record) => record.type === 'SRV' && !own.some((other) => other.name === record.name));
     if (renamed) this.#mdns.respond({ answers: farewellOf(before) }, this.#sent);
     for (const timer of this.#timers) clearTimeout(timer);
     this.#timers.clear();
     const announce = (): void => {
-      this.#mdns.respond({ answers: this.#own }, this.#sent);
+      this.#responder.announce(own, performance.now());
+this.#respondWhenDue();
     };
     announce();
     for (const delay of ANNOUNCE_DELAYS_MS) this.#timers.add(setTimeout(announce, delay).unref());
@@ -92,8 +102,9 @@ export class MdnsLink {
   /** Say goodbye (TTL 0) for what was published, then close. Resolves when the socket is closed. */
   async close(): Promise<void> {
     for (const timer of this.#timers) clearTimeout(timer);
-    const farewell = farewellOf(this.#own);
-    this.#own = [];
+    const farewell = farewellOf(this.#responder.records);
+    this.#responder.announce([], performance.now());
+clearTimeout(this.#responseTimer);
     if (farewell.length > 0)
       await new Promise<void>((resolve) =>
         this.#mdns.respond({ answers: farewell }, () => {
@@ -107,19 +118,24 @@ export class MdnsLink {
     if (error instanceof Error) this.#events.onProblem(error.message);
   };
 
-  #answer(questions: readonly MdnsQuestion[]): void {
-    for (const question of questions.slice(0, QUESTIONS_PER_PACKET_MAX)) {
-      const { answers, additionals } = answersTo(question, this.#own);
-      if (answers.length === 0) continue;
-      const now = performance.now();
-      if (now >= this.#responsesResetAt) {
-        this.#responsesResetAt = now + 1_000;
-        this.#responsesLeft = RESPONSES_PER_SECOND_MAX;
-      }
-      if (this.#responsesLeft <= 0) return;
-      this.#responsesLeft -= 1;
-      this.#mdns.respond({ answers, additionals }, this.#sent);
-    }
+  #respondWhenDue(): void {
+    clearTimeout(this.#responseTimer);
+    const now = performance.now();
+    const { dueAt } = this.#responder;
+    if (dueAt <= now) this.#mdns.respond(this.#responder.take(now), this.#sent);
+    else if (dueAt < Infinity) this.#responseTimer = setTimeout(() => this.#respondWhenDue(), dueAt - now).unref();
+  }
+
+  /** Only within the subnet, so that the reply cannot be reflected elsewhere (RFC 6762 §5.5). */
+  #replyByUnicast(id: number, asked: readonly MdnsQuestion[], to: RemoteInfo): void {
+    if (to.port === 0 || !isOnInterface(to.address, this.#addresses)) return;
+    const questions = asked.filter(({ name }) => isSendable(name)).slice(0, QUESTIONS_PER_PACKET_MAX);
+    const reply = this.#responder.legacyReply(questions);
+    const now = performance.now();
+    if (now >= this.#responsesResetAt) [this.#responsesLeft, this.#responsesResetAt] = [RESPONSES_PER_SECOND_MAX, now + 1_000];
+    if (reply.answers.length === 0 || this.#responsesLeft <= 0) return;
+    this.#responsesLeft -= 1;
+    this.#mdns.respond({ id, questions, ...reply }, to, this.#sent);
   }
 }
 

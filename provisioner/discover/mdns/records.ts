@@ -2,13 +2,13 @@
  * DNS records as the multicast socket decodes them, read with suspicion: whatever is not of the expected form is left
  * out. Also our own records, and which of them answer a question. Pure.
  */
-import { textOf } from '#core/bytes/bytes.ts';
+import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { HOST_TTL_S, RECORDS_PER_PACKET_MAX, SERVICE_TTL_S } from '#provisioner/discover/mdns/limits.ts';
 
 /** A record that has the form its type asks for. */
 export type MdnsRecord =
   | { readonly type: 'PTR'; readonly name: string; readonly ttl: number; readonly data: string }
-  | { readonly type: 'A' | 'AAAA'; readonly name: string; readonly ttl: number; readonly data: string }
+  | { readonly type: 'A' | 'AAAA'; readonly flush?: boolean; readonly name: string; readonly ttl: number; readonly data: string }
   | { readonly type: 'SRV'; readonly name: string; readonly ttl: number; readonly data: { readonly target: string; readonly port: number } }
   | { readonly type: 'TXT'; readonly name: string; readonly ttl: number; readonly data: readonly Uint8Array[] };
 
@@ -52,7 +52,7 @@ function readRecord(record: unknown): MdnsRecord | undefined {
   if (!isObject(record)) return undefined;
   const { name, ttl, type, data } = { name: record['name'], ttl: record['ttl'], type: record['type'], data: record['data'] };
   if (typeof name !== 'string' || typeof ttl !== 'number' || name.length > 255) return undefined;
-  if ((type === 'PTR' || type === 'A' || type === 'AAAA') && typeof data === 'string' && data.length <= 255) return { type, name, ttl, data };
+  if ((type === 'PTR' || type === 'A' || type === 'AAAA') && typeof data === 'string' && data.length <= 255) return { type, name, ttl, data, ...(record['flush'] === true ? { flush: true } : {}) };
   if (type === 'SRV' && isObject(data)) {
     const { target, port } = { target: data['target'], port: data['port'] };
     return typeof target === 'string' && target.length <= 255 && typeof port === 'number' && port > 0 && port < 65_536
@@ -84,7 +84,7 @@ export function recordsOf(advertisement: Advertisement, addresses: readonly stri
   return [
     { type: 'PTR', name: service, ttl: SERVICE_TTL_S, data: name },
     { type: 'SRV', name, ttl: HOST_TTL_S, data: { target: host, port } },
-    { type: 'TXT', name, ttl: SERVICE_TTL_S, data: [...txt].map(([key, value]) => ascii(`${key}=${value}`)) },
+    { type: 'TXT', name, ttl: SERVICE_TTL_S, data: [...txt].map(([key, value]) => utf8(`${key}=${value}`)) },
     ...addresses.map((data): MdnsRecord => ({ type: 'A', name: host, ttl: HOST_TTL_S, data })),
     { type: 'PTR', name: META, ttl: SERVICE_TTL_S, data: service },
   ];
@@ -101,10 +101,6 @@ export function answersTo(
     ? own.filter((record) => !answers.includes(record) && record.name !== META)
     : [];
   return { answers, additionals };
-}
-
-function ascii(text: string): Uint8Array {
-  return Uint8Array.from(text, (character) => character.charCodeAt(0) & 0x7f);
 }
 
 function isObject(value: unknown): value is Record<string, unknown> {

@@ -3,7 +3,7 @@
  * their host, port, properties and addresses, until they say goodbye or expire. Pure and bounded; believes nothing (a
  * sighting is a hint, the handshake decides).
  */
-import type { Millis } from '#core/time/time.ts';
+import { SECOND, type Millis } from '#core/time/time.ts';
 import { HOSTS_MAX, SERVICES_MAX, TTL_MS_MAX, TTL_MS_MIN } from '#provisioner/discover/mdns/limits.ts';
 import { type MdnsQuestion, type MdnsRecord, readTxt } from '#provisioner/discover/mdns/records.ts';
 
@@ -41,7 +41,7 @@ export class ServiceCache {
   readonly #types: readonly string[];
   readonly #services = new Map<string, ServiceSighting>();
   /** Addresses by lower-case host name, with their expiry. */
-  readonly #hosts = new Map<string, { readonly addresses: readonly string[]; readonly expiresAt: Millis }>();
+  readonly #hosts = new Map<string, { readonly addresses: readonly string[]; readonly heardAt: Millis; readonly expiresAt: Millis }>();
 
   constructor(types: readonly string[]) {
     this.#types = types;
@@ -55,7 +55,7 @@ export class ServiceCache {
   absorb(records: readonly MdnsRecord[], from: string, interfaceName: string, now: Millis): CacheChange {
     const touched = new Set<string>();
     const gone: ServiceSighting[] = [];
-    for (const record of records) if (record.type === 'A' || record.type === 'AAAA') this.#absorbAddress(record.name, record.data, record.ttl, now);
+    for (const record of records) if (record.type === 'A' || record.type === 'AAAA') this.#absorbAddress(record, now);
     for (const record of records) {
       if (record.type === 'PTR') {
         const type = this.#types.find((candidate) => `${candidate}.local` === record.name.toLowerCase());
@@ -109,7 +109,7 @@ export class ServiceCache {
     return gone;
   }
 
-  #absorbAddress(name: string, address: string, ttl: number, now: Millis): void {
+  #absorbAddress({ name, data: address, ttl, flush }: Extract<MdnsRecord, { type: 'A' | 'AAAA' }>, now: Millis): void {
     const key = name.toLowerCase().replace(/\.$/, '');
     const known = this.#hosts.get(key);
     if (ttl === 0) {
@@ -118,8 +118,11 @@ export class ServiceCache {
       return;
     }
     if (known === undefined && this.#hosts.size >= HOSTS_MAX) return;
-    const addresses = [...new Set([...(known?.addresses ?? []), address])].slice(-8);
-    this.#hosts.set(key, { addresses, expiresAt: now + clampTtl(ttl) });
+    // The cache-flush bit replaces addresses of the same family that are over a second old (RFC 6762 §10.2).
+    const replaces = flush === true && known !== undefined && now - known.heardAt > SECOND;
+    const kept = (known?.addresses ?? []).filter((other) => !replaces || other.includes(':') !== address.includes(':'));
+    const addresses = [...new Set([...kept, address])].slice(-8);
+    this.#hosts.set(key, { addresses, heardAt: now, expiresAt: now + clampTtl(ttl) });
   }
 }
 
