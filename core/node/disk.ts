@@ -203,6 +203,8 @@ function lstatOrNothing(path: string, calls: DiskCalls): FileStat | undefined {
 }
 
 function syncDirectory(path: string, calls: DiskCalls): void {
+  // Windows refuses to flush a folder; NTFS journals the rename instead.
+  if (process.platform === 'win32') return;
   const descriptor = calls.openSync(path, O_RDONLY | O_DIRECTORY);
   try {
     calls.fsyncSync(descriptor);

@@ -6,8 +6,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { findAgentImages } from '#provisioner/agents/agent-images.ts';
-import { readInterfaceFacts } from '#provisioner/discover/interface-facts.ts';
-import { judgeInterfaces } from '#provisioner/discover/interfaces.ts';
+import { localInterfaces } from '#provisioner/discover/local-interfaces.ts';
 import { homeFolder } from '#provisioner/os/account.ts';
 import { localSystem } from '#provisioner/os/local-system.ts';
 import { Sponsor } from '#provisioner/sponsor/sponsor.ts';
@@ -26,7 +25,7 @@ interface Finding {
 export async function doctor(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const home = homeFolder(context.env);
   const findings = [
-    ...network(),
+    ...(await network()),
     ...(await agents(invocation.text('agents') ?? null)),
     ...(await sshAgent()),
     ...(await knownHosts(join(home, '.ssh', 'known_hosts'))),
@@ -40,8 +39,8 @@ export async function doctor(invocation: Invocation, context: VerbContext): Prom
   return findings.some((finding) => finding.state === 'problem') ? EXIT.failed : EXIT.ok;
 }
 
-function network(): readonly Finding[] {
-  const verdicts = judgeInterfaces(readInterfaceFacts());
+async function network(): Promise<readonly Finding[]> {
+  const verdicts = await localInterfaces();
   const rows = verdicts.map((verdict): Finding => ({ subject: `interface ${verdict.name}`, state: verdict.used ? 'ok' : 'note', text: verdict.text }));
   return verdicts.some((verdict) => verdict.used)
     ? rows

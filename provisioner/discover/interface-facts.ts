@@ -57,7 +57,8 @@ function factsOf(name: string, folder: string, procNet: string, addresses: NonNu
   };
 }
 
-function addressesOf(addresses: NonNullable<ReturnType<typeof networkInterfaces>[string]>, family: 'IPv4' | 'IPv6'): readonly InterfaceAddress[] {
+/** The addresses of one family, with their prefix lengths. */
+export function addressesOf(addresses: NonNullable<ReturnType<typeof networkInterfaces>[string]>, family: 'IPv4' | 'IPv6'): readonly InterfaceAddress[] {
   return addresses
     .filter((address) => address.family === family)
     .map(({ address, cidr }) => ({ address, prefix: Number(cidr?.split('/')[1] ?? (family === 'IPv4' ? 32 : 128)) }));

@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import { bannerIn, osOfBanner } from './banner.ts';
 import { makerOf } from './maker.ts';
 import { SightingMerge } from './merge.ts';
-import { fromArp, fromIp } from './neighbours.ts';
 import type { Sighting } from './sighting.ts';
 import { addressOfReverse, reverseName, subnetsOf } from './subnets.ts';
 
@@ -113,17 +112,6 @@ describe('the sources', () => {
     expect(['b8:27:eb', 'dc:a6:32', 'e4:5f:01', '28:cd:c1', 'd8:3a:dd', '2c:cf:67'].map((prefix) => makerOf(`${prefix}:00:00:01`))).toEqual(
       Array(6).fill('Raspberry Pi'),
     );
-  });
-
-  it('read the neighbour table, without the dead and without other interfaces', () => {
-    const used = new Set(['eth0']);
-    const ip =
-      '[{"dst":"10.0.0.5","dev":"eth0","lladdr":"dc:a6:32:00:00:01","state":["STALE"]},{"dst":"10.0.0.6","dev":"eth0","state":["FAILED"]},{"dst":"172.17.0.2","dev":"docker0","lladdr":"02:42:ac:11:00:02","state":["REACHABLE"]}]';
-    expect(fromIp(ip, used)).toEqual([{ kind: 'neighbour', address: '10.0.0.5', mac: 'dc:a6:32:00:00:01' }]);
-    expect(fromIp('nonsense', used)).toEqual([]);
-    const arp =
-      'IP address       HW type     Flags       HW address            Mask     Device\n10.0.0.5         0x1         0x2         dc:a6:32:00:00:01     *        eth0\n10.0.0.6         0x1         0x0         00:00:00:00:00:00     *        eth0\n';
-    expect(fromArp(arp, used)).toHaveLength(1);
   });
 
   it('look only through small private networks', () => {

@@ -1,47 +1,30 @@
-/** The kernel's neighbour table: machines this one has lately spoken with, and their MAC addresses. Reads only. */
-import { readFileSync } from 'node:fs';
-import * as z from 'zod';
+/** The operating system's neighbour (ARP) table: machines that this one has recently talked to. */
+import { isFault } from '#core/errors/fault.ts';
+import { localSystem } from '#provisioner/os/local-system.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
 import type { Sighting } from './sighting.ts';
 
-const entrySchema = z.array(z.object({ dst: z.string(), dev: z.string().optional(), lladdr: z.string().optional(), state: z.array(z.string()).optional() }));
-const dead = new Set(['FAILED', 'INCOMPLETE', 'NONE']);
-
-/** Neighbours on the given interfaces; `ip` where it is there, /proc/net/arp otherwise. */
-export async function readNeighbours(here: Session, interfaces: ReadonlySet<string>): Promise<readonly Sighting[]> {
-  const result = await here.run({ argv: ['ip', '-j', '-4', 'neigh', 'show'], timeoutMs: 3_000 });
-  return result.exitCode === 0 ? fromIp(result.stdout, interfaces) : fromArp(readFileSync('/proc/net/arp', 'utf8'), interfaces);
-}
-
-/** Parse `ip -j neigh`. */
-export function fromIp(text: string, interfaces: ReadonlySet<string>): readonly Sighting[] {
-  let value: unknown;
-  try {
-    value = JSON.parse(text.trim() === '' ? '[]' : text);
-  } catch (error) {
-    if (error instanceof SyntaxError) return [];
-    throw error;
+/** Neighbours on all interfaces. Empty when the table cannot be read, since a scan has other sources. */
+export async function readNeighbours(here: Session): Promise<readonly Sighting[]> {
+  for (const argv of localSystem.neighbourCommands) {
+    try {
+      const result = await here.run({ argv, timeoutMs: 3_000 });
+      if (result.exitCode === 0) return parseNeighbours(result.stdout);
+    } catch (error) {
+      if (!isFault(error, 'RN-PROV-009')) throw error;
+    }
   }
-  const parsed = entrySchema.safeParse(value);
-  if (!parsed.success) return [];
-  return parsed.data.flatMap(({ dst, dev, lladdr, state }) =>
-    lladdr === undefined || dev === undefined || !interfaces.has(dev) || (state ?? []).some((each) => dead.has(each)) ? [] : neighbour(dst, lladdr),
-  );
+  return [];
 }
 
-/** Parse /proc/net/arp: address, type, flags (0x2 = complete), MAC, mask, interface. */
-export function fromArp(text: string, interfaces: ReadonlySet<string>): readonly Sighting[] {
-  return text
-    .split('\n')
-    .slice(1)
-    .flatMap((line) => {
-      const [address, , flags, mac, , device] = line.trim().split(/\s+/);
-      return address === undefined || mac === undefined || device === undefined || !interfaces.has(device) || (Number(flags) & 0x2) === 0
-        ? []
-        : neighbour(address, mac);
-    });
-}
-
-function neighbour(address: string, mac: string): readonly Sighting[] {
-  return /^[0-9a-f]{2}(:[0-9a-f]{2}){5}$/i.test(mac) && mac !== '00:00:00:00:00:00' ? [{ kind: 'neighbour', address, mac }] : [];
+/** Parse `ip neigh`, /proc/net/arp, or `arp` of macOS or Windows in any language: each has an address and a MAC per line. */
+export function parseNeighbours(text: string): readonly Sighting[] {
+  return text.split('\n').flatMap((line): readonly Sighting[] => {
+    const address = /\b\d{1,3}(\.\d{1,3}){3}\b/.exec(line)?.[0];
+    const octets = /\b[0-9a-f]{1,2}([:-][0-9a-f]{1,2}){5}\b/.exec(line.toLowerCase())?.[0].split(/[:-]/);
+    if (address === undefined || octets === undefined || /\b(FAILED|INCOMPLETE|0x0)\b/.test(line)) return [];
+    // macOS omits leading zeros; macOS and Windows also list broadcast and multicast addresses.
+    const mac = octets.map((octet) => octet.padStart(2, '0')).join(':');
+    return mac === '00:00:00:00:00:00' || Number.parseInt(mac, 16) % 2 === 1 ? [] : [{ kind: 'neighbour', address, mac }];
+  });
 }

@@ -4,8 +4,8 @@
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { sessionHere } from '#provisioner/ssh/here.ts';
-import { isOnInterface, judgeInterfaces, type InterfaceVerdict } from './interfaces.ts';
-import { readInterfaceFacts } from './interface-facts.ts';
+import { isOnInterface, type InterfaceVerdict } from './interfaces.ts';
+import { localInterfaces } from './local-interfaces.ts';
 import { MdnsBrowser } from './mdns/browser.ts';
 import type { MdnsRecord } from './mdns/records.ts';
 import type { ServiceSighting } from './mdns/service-cache.ts';
@@ -55,8 +55,8 @@ const types = [ROBONET_SERVICE, '_ssh._tcp', '_workstation._tcp'];
 
 /** Look at the LAN. */
 export async function scan(options: ScanOptions): Promise<ScanResult> {
+  const interfaces = await localInterfaces();
   const began = performance.now();
-  const interfaces = judgeInterfaces(readInterfaceFacts());
   const used = interfaces.filter((verdict) => verdict.used);
   const merge = new SightingMerge({
     ownMeshTag: options.ownMeshTag,
@@ -89,7 +89,6 @@ export async function scan(options: ScanOptions): Promise<ScanResult> {
   });
   if (used.length === 0) return { rows: [], interfaces, swept: [], skipped, problems: [], milliseconds: Math.round(performance.now() - began) };
   const here = sessionHere();
-  const names = new Set(used.map((verdict) => verdict.name));
   try {
     await browser.useInterfaces(interfaces);
     const asking = askNames(browser, subnets, options.signal);
@@ -100,7 +99,7 @@ export async function scan(options: ScanOptions): Promise<ScanResult> {
       const now = performance.now();
       if (now - neighboursAt >= neighbourIntervalMs) {
         neighboursAt = now;
-        (await readNeighbours(here, names)).forEach(take);
+        (await readNeighbours(here)).forEach(take);
         // Neighbours of networks too large to ask through are asked for one by one.
         const nameless = merge.addresses().filter((address) => !merge.hasName(address) && !reversed.has(address));
         nameless.forEach((address) => reversed.add(address));

@@ -5,14 +5,15 @@
  * by a later one.
  */
 import { readdirSync } from 'node:fs';
-import { homedir, hostname } from 'node:os';
-import { join } from 'node:path';
+import { hostname } from 'node:os';
+import { isAbsolute, join } from 'node:path';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { ensureDirectory, readWholeFile, replaceFile } from '#core/node/disk.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { IDENTITY_DOCUMENT_CHARACTERS_MAX, type IdentityDocument, readIdentityDocument } from '#mesh/hcth/identity-document.ts';
+import { homeFolder } from '#provisioner/os/account.ts';
 
 /** What a file holds: the document, the host it was taken from, when. */
 export interface EscrowFile extends IdentityDocument {
@@ -35,7 +36,7 @@ export function escrowPlace(): string {
 /** `$XDG_DATA_HOME/robonet/escrow`, by default below `~/.local/share`. */
 export function escrowFolder(env: Readonly<Record<string, string | undefined>>): string {
   const data = env['XDG_DATA_HOME'];
-  const base = data !== undefined && data.startsWith('/') ? data : join(env['HOME'] ?? homedir(), '.local', 'share');
+  const base = data !== undefined && isAbsolute(data) ? data : join(homeFolder(env), '.local', 'share');
   return join(base, 'robonet', 'escrow');
 }
 

@@ -5,8 +5,8 @@
 import { readFile } from 'node:fs/promises';
 import type { Plugin } from 'esbuild';
 
-/** Of systeminformation only these two functions are called (agent/features/hardware); the rest, which runs other programs, is not even there. */
-const systeminformationFunctions: Readonly<Record<string, string>> = { cpu: './cpu.js', system: './system.js' };
+/** Of systeminformation only these functions are called; the rest, which runs other programs, is not even there. */
+const systeminformationFunctions: Readonly<Record<string, string>> = { cpu: './cpu.js', system: './system.js', networkInterfaces: './network.js' };
 
 /** The plugin for the bundler. */
 export const trim: Plugin = {
@@ -23,7 +23,7 @@ export const trim: Plugin = {
     });
     build.onLoad({ filter: /[\\/]systeminformation[\\/]lib[\\/]index\.js$/ }, () => ({
       contents: Object.entries(systeminformationFunctions)
-        .map(([name, file]) => `exports.${name} = require('${file}').${name};\n`)
+        .map(([name, file]) => `exports.${name} = (...values) => require('${file}').${name}(...values);\n`)
         .join(''),
       loader: 'js',
     }));

@@ -1,0 +1,45 @@
+/** The network interfaces of the machine that runs `provision`, on any operating system. */
+import { networkInterfaces } from 'node:os';
+import { setTimeout as wait } from 'node:timers/promises';
+import { localSystem } from '#provisioner/os/local-system.ts';
+import { addressesOf, readInterfaceFacts } from './interface-facts.ts';
+import { judgeInterfaces, type InterfaceFacts, type InterfaceVerdict } from './interfaces.ts';
+
+const vpn = /^(utun|tun|tap|ipsec|ppp|gif|stf|feth|wg)\d|vpn|wireguard|wintun|tailscale|zerotier|tap-windows|anyconnect|pangp|fortinet|nordlynx|hamachi/i;
+/** A Hyper-V external switch and a guest's adapter do face the LAN, so "virtual" alone does not decide. */
+const hostOnly = /^(bridge1\d\d|vboxnet|vnic\d)|vmnet|host-only|^vEthernet \((WSL|Default Switch|nat\))/i;
+/** PowerShell can be slow or blocked; names and addresses then decide alone. */
+const descriptionWaitMs = 5_000;
+
+/** Which interfaces face the LAN. */
+export async function localInterfaces(): Promise<readonly InterfaceVerdict[]> {
+  if (localSystem.sysfs) return judgeInterfaces(readInterfaceFacts());
+  const { networkInterfaces: describe } = await import('systeminformation');
+  return judgeInterfaces(portableFacts(networkInterfaces(), await Promise.race([describe(), wait(descriptionWaitMs, [], { ref: false })])));
+}
+
+/** Facts without sysfs. On Windows a VPN adapter may be called "Ethernet 2", and only its description reveals it. */
+export function portableFacts(interfaces: ReturnType<typeof networkInterfaces>, descriptions: readonly { readonly iface: string; readonly ifaceName: string }[]): readonly InterfaceFacts[] {
+  return Object.entries(interfaces).map(([name, addresses = []]) => {
+    const label = `${name} ${descriptions.find(({ iface }) => iface === name)?.ifaceName ?? ''}`;
+    const mac = addresses.find((address) => address.mac !== '00:00:00:00:00:00')?.mac ?? null;
+    const ipv4 = addressesOf(addresses, 'IPv4');
+    const tunnel = mac === null || vpn.test(label);
+    return {
+      name,
+      mac,
+      ipv4,
+      ipv6: addressesOf(addresses, 'IPv6'),
+      up: true,
+      carrier: null,
+      loopback: addresses.some(({ internal }) => internal),
+      pointToPoint: ipv4.length > 0 && ipv4.every(({ prefix }) => prefix === 32),
+      multicast: null,
+      physical: !tunnel && !hostOnly.test(label),
+      bridgePorts: hostOnly.test(label) ? [] : null,
+      vlanOf: null,
+      master: null,
+      tunnel,
+    };
+  });
+}
