@@ -101,11 +101,13 @@ export function colonizeTable(rows: readonly ColonizeRow[]): string {
     'Colonize: blank hosts to confirmed members, beside the same steps one host after another with ssh and scp',
     [
       { heading: 'hosts', align: RIGHT },
+      { heading: 'transport' },
+      { heading: 'compression' },
       { heading: 'provision, s', align: RIGHT },
       { heading: 'ssh + scp, s', align: RIGHT },
       { heading: 'ratio', align: RIGHT },
     ],
-    rows.map((row) => [String(row.hosts), row.provisionSeconds.toFixed(1), row.scpSeconds.toFixed(1), (row.scpSeconds / row.provisionSeconds).toFixed(1)]),
+    rows.map((row) => [String(row.hosts), row.transport, row.compression, row.provisionSeconds.toFixed(1), row.scpSeconds.toFixed(1), (row.scpSeconds / row.provisionSeconds).toFixed(1)]),
   );
 }
 

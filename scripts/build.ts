@@ -13,7 +13,7 @@ import { writeMaterials } from '#scripts/executable/materials.ts';
 import type { Made } from '#scripts/executable/stamp.ts';
 import { buildPackages, type PackagesOptions } from '#scripts/packages/packages.ts';
 
-const usage = `usage: npm run build -- [--only UNIT[,UNIT…]] [--packages] [--laptop] [--out DIR]\nunits: ${unitNames.join(', ')}`;
+const usage = `usage: npm run build -- [--only UNIT[,UNIT…]] [--release] [--packages] [--laptop] [--out DIR]\nunits: ${unitNames.join(', ')}`;
 
 function isUnit(name: string): name is UnitName {
   return unitNames.some((unit) => unit === name);
@@ -24,6 +24,7 @@ async function main(words: readonly string[]): Promise<number> {
     args: [...words],
     options: {
       only: { type: 'string' },
+      release: { type: 'boolean', default: false },
       packages: { type: 'boolean', default: false },
       laptop: { type: 'boolean', default: false },
       out: { type: 'string', default: 'dist' },
@@ -49,7 +50,7 @@ async function main(words: readonly string[]): Promise<number> {
   };
   const startedAt = performance.now();
   const options = { root, output, agentEntry: values['agent-entry'], provisionEntry: values['provision-entry'], progress };
-  const made = await buildRelease({ ...options, units: asked.filter(isUnit) });
+  const made = await buildRelease({ ...options, units: asked.filter(isUnit), release: values.release });
   const laptop = values.laptop ? await buildLaptop(options) : [];
   if (values.only === undefined || values.packages) await writeMaterials(options);
   const packages = values.packages ? await packagesOf(made, options) : [];

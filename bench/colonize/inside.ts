@@ -1,5 +1,5 @@
 /**
- * One measurement of the colonize benchmark, run inside the lab's namespace: `inside.ts provision|scp HOSTS`.
+ * One measurement of the colonize benchmark, run inside the lab's namespace: `inside.ts builtin|openssh|scp HOSTS zstd|gzip`.
  * The clock runs from the first command to the last host being an up member in the founder's list.
  */
 import { readFile } from 'node:fs/promises';
@@ -9,19 +9,21 @@ import type { Host } from '#test/lan/lab/host/host.ts';
 import { Lab } from '#test/lan/lab/lab.ts';
 
 const LINK_MBIT = 100;
-const [, , way, count] = process.argv;
+const [, , way = 'builtin', count, compression] = process.argv;
 const robonet = resolve('dist/robonet-linux-x64');
 const lab = await Lab.up((text) => void process.stderr.write(`${text}\n`));
 
 try {
   const laptop = await lab.addHost({ name: 'laptop', maker: 'intel', ownsKey: true, programs: { robonet, provision: resolve('dist/provision-linux-x64') } });
-  const hosts = await lab.addHosts(Array.from({ length: Number(count) }, (_, index) => ({ name: `board-${String(index + 1)}` })));
+  // A lab host is a minimal Debian, without the zstd and openssl of a standard installation.
+  const programs = compression === 'zstd' ? { zstd: '/usr/bin/zstd', openssl: '/usr/bin/openssl' } : {};
+  const hosts = await lab.addHosts(Array.from({ length: Number(count) }, (_, index) => ({ name: `board-${String(index + 1)}`, programs })));
   for (const host of hosts) await slowLink(host);
   await laptop.writeFile('/root/robonet.gz', await readFile('dist/robonet-linux-x64.gz'));
   await laptop.check(['robonet', 'init', 'bench']);
   const start = performance.now();
-  if (way === 'provision') {
-    await laptop.check(['provision', ...hosts.map((host) => `admin@${host.address}`), '--accept-new', '--yes', '--parallel', '10', '--json']);
+  if (way !== 'scp') {
+    await laptop.check(['provision', ...hosts.map((host) => `admin@${host.address}`), '--accept-new', '--yes', '--transport', way, '--json']);
   } else {
     for (const host of hosts) await byHand(laptop, host);
   }

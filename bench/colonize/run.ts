@@ -7,6 +7,8 @@ import { measuredInLab } from '#bench/in-lab.ts';
 
 export interface ColonizeRow {
   readonly hosts: number;
+  readonly transport: string;
+  readonly compression: string;
   readonly provisionSeconds: number;
   readonly scpSeconds: number;
 }
@@ -19,17 +21,19 @@ export interface ColonizeOptions {
 /** Needs root and the executables in dist/. */
 export async function runColonize(options: ColonizeOptions): Promise<readonly ColonizeRow[]> {
   for (const file of ['dist/robonet-linux-x64.gz', 'dist/provision-linux-x64']) {
-    if (!existsSync(file)) throw new Error(`${file} is missing; run npm run build first`);
+    if (!existsSync(file)) throw new Error(`${file} is missing; run npm run build -- --release first`);
   }
   const rows: ColonizeRow[] = [];
   for (const hosts of options.hostCounts) {
-    options.say(`colonizing ${String(hosts)} host(s), both ways`);
-    rows.push({ hosts, provisionSeconds: await seconds('provision', hosts), scpSeconds: await seconds('scp', hosts) });
+    options.say(`colonizing ${String(hosts)} host(s)`);
+    const scpSeconds = await seconds('scp', hosts, 'gzip');
+    for (const compression of ['zstd', 'gzip']) for (const transport of ['builtin', 'openssh'])
+ rows.push({ hosts, transport, compression, provisionSeconds: await seconds(transport, hosts, compression), scpSeconds });
   }
   return rows;
 }
 
-async function seconds(way: string, hosts: number): Promise<number> {
-  const measured = (await measuredInLab('bench/colonize/inside.ts', way, String(hosts))) as { seconds: number };
+async function seconds(way: string, hosts: number, compression: string): Promise<number> {
+  const measured = (await measuredInLab('bench/colonize/inside.ts', way, String(hosts), compression)) as { seconds: number };
   return measured.seconds;
 }

@@ -12,15 +12,15 @@ import * as z from 'zod';
 import { Fault } from '#core/errors/fault.ts';
 import { embeddedAsset } from '#core/node/embedded-asset.ts';
 import type { AgentArch } from '#provisioner/inspect/judge.ts';
-import type { AgentImage } from '#provisioner/plan/step.ts';
+import { archiveOf, type AgentImage } from '#provisioner/plan/step.ts';
 
 /** A place with agents in it. */
 export interface AgentImages {
   /** For messages: `inside this program`, `/opt/agents`. */
   readonly where: string;
   readonly available: readonly AgentArch[];
-  /** Size and digest; measured once per run. */
-  describe(arch: AgentArch): Promise<AgentImage>;
+  /** Size and digest; measured once per run. `zstd`: the target can unpack it. */
+  describe(arch: AgentArch, zstd?: boolean): Promise<AgentImage>;
   /** The compressed bytes, from the beginning. */
   open(image: AgentImage): Readable;
 }
@@ -30,7 +30,7 @@ const indexName = 'agents.json';
 const indexSchema = z.object({
   agents: z.partialRecord(
     z.enum(['x64', 'arm64']),
-    z.object({ bytes: z.number().int().positive(), sha256: z.string().regex(/^[0-9a-f]{64}$/), gzipBytes: z.number().int().positive() }),
+    z.object({ bytes: z.number().int().positive(), sha256: z.string().regex(/^[0-9a-f]{64}$/), gzipBytes: z.number().int().positive(), zstdBytes: z.number().int().positive().optional() }),
   ),
 });
 const chunkBytes = 262_144;
@@ -51,59 +51,57 @@ function fileName(arch: AgentArch): string {
 }
 
 function fromFolder(folder: string): AgentImages {
-  const path = (arch: AgentArch): string => join(folder, fileName(arch));
-  const index = existsSync(join(folder, indexName)) ? readFileSync(join(folder, indexName), 'utf8') : null;
-  return imagesOf(folder, (arch) => existsSync(path(arch)), {
-    index,
-    gzipBytes: (arch) => statSync(path(arch)).size,
-    open: (arch) => createReadStream(path(arch), { highWaterMark: chunkBytes }),
+  return imagesOf(folder, {
+    index: existsSync(join(folder, indexName)) ? readFileSync(join(folder, indexName), 'utf8') : null,
+    size: (name) => (existsSync(join(folder, name)) ? statSync(join(folder, name)).size : undefined),
+    open: (name) => createReadStream(join(folder, name), { highWaterMark: chunkBytes }),
   });
 }
 
 function fromAssets(): AgentImages {
-  const bytes = (arch: AgentArch): Uint8Array => embeddedAsset(fileName(arch)) ?? new Uint8Array(0);
   const index = embeddedAsset(indexName);
-  return imagesOf('inside this program', (arch) => embeddedAsset(fileName(arch)) !== undefined, {
+  return imagesOf('inside this program', {
     index: index === undefined ? null : Buffer.from(index).toString('utf8'),
-    gzipBytes: (arch) => bytes(arch).length,
-    open: (arch) => Readable.from(slices(bytes(arch)), { objectMode: false }),
+    size: (name) => embeddedAsset(name)?.length,
+    open: (name) => Readable.from(slices(embeddedAsset(name) ?? new Uint8Array(0)), { objectMode: false }),
   });
 }
 
 interface Source {
   readonly index: string | null;
-  readonly gzipBytes: (arch: AgentArch) => number;
-  readonly open: (arch: AgentArch) => Readable;
+  /** Undefined for a missing file. */
+  readonly size: (name: string) => number | undefined;
+  readonly open: (name: string) => Readable;
 }
 
-function imagesOf(where: string, has: (arch: AgentArch) => boolean, source: Source): AgentImages {
+function imagesOf(where: string, source: Source): AgentImages {
   const known = new Map<AgentArch, Promise<AgentImage>>();
-  const available = arches.filter(has);
+  const available = arches.filter((arch) => source.size(fileName(arch)) !== undefined);
   return {
     where,
     available,
-    open: (image) => source.open(image.arch),
-    describe: (arch) => {
+    open: (image) => source.open(archiveOf(image).name),
+    describe: (arch, zstd = false) => {
       if (!available.includes(arch)) {
         const there = available.length === 0 ? 'none' : available.join(', ');
         return Promise.reject(new Fault('RN-PROV-026', `there is no agent for ${arch} (${where} has: ${there})`));
       }
       const described = known.get(arch) ?? describe(arch, where, source);
       known.set(arch, described);
-      return described;
+      return zstd ? described.then((image) => withZstd(image, source)) : described;
     },
   };
 }
 
 /** From the index of the build when it fits the file at hand; measured otherwise. */
 async function describe(arch: AgentArch, where: string, source: Source): Promise<AgentImage> {
-  const gzipBytes = source.gzipBytes(arch);
-  const entry = source.index === null ? undefined : indexSchema.safeParse(parseIndex(source.index)).data?.agents[arch];
+  const gzipBytes = source.size(fileName(arch)) ?? 0;
+  const entry = indexEntry(arch, source);
   if (entry !== undefined && entry.gzipBytes === gzipBytes) return { arch, bytes: entry.bytes, gzipBytes, sha256: entry.sha256 };
   const hash = createHash('sha256');
   let bytes = 0;
   try {
-    await pipeline(source.open(arch), createGunzip(), async (unpacked: AsyncIterable<Buffer>) => {
+    await pipeline(source.open(fileName(arch)), createGunzip(), async (unpacked: AsyncIterable<Buffer>) => {
       for await (const chunk of unpacked) {
         bytes += chunk.length;
         hash.update(chunk);
@@ -115,6 +113,18 @@ async function describe(arch: AgentArch, where: string, source: Source): Promise
     });
   }
   return { arch, bytes, gzipBytes, sha256: hash.digest('hex') };
+}
+
+/** The zstd file is used only when the index says that it holds the same agent. */
+function withZstd(image: AgentImage, source: Source): AgentImage {
+  const entry = indexEntry(image.arch, source);
+  if (entry?.zstdBytes === undefined || entry.sha256 !== image.sha256) return image;
+  const packed = { ...image, zstdBytes: entry.zstdBytes };
+  return source.size(archiveOf(packed).name) === entry.zstdBytes ? packed : image;
+}
+
+function indexEntry(arch: AgentArch, source: Source): z.infer<typeof indexSchema>['agents'][AgentArch] {
+  return source.index === null ? undefined : indexSchema.safeParse(parseIndex(source.index)).data?.agents[arch];
 }
 
 function parseIndex(text: string): unknown {

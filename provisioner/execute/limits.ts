@@ -23,3 +23,5 @@ export const confirmTimeoutMs = 40_000;
 export const confirmIntervalMs = 700;
 /** Taking back on the target, when we still can reach it. */
 export const rollbackTimeoutMs = 60_000;
+/** After a failed join the host tries the sponsor's port for this long; silence then counts as a firewall. */
+export const portProbeSeconds = 4;

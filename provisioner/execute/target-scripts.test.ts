@@ -85,7 +85,7 @@ describe('the staging folder on a target', () => {
 
   it('ends a writer that waits for data that will never come', async () => {
     const dir = open(2);
-    const writer = spawn('sh', ['-c', pushScript, 'test', dir], { stdio: ['pipe', 'ignore', 'ignore'] });
+    const writer = spawn('sh', ['-c', pushScript, 'test', dir, 'gzip'], { stdio: ['pipe', 'ignore', 'ignore'] });
     const ended = new Promise((resolve) => writer.on('exit', (_code, signal) => resolve(signal)));
     await gone(dir);
     expect(await ended).toBe('SIGKILL');

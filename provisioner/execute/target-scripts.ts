@@ -82,11 +82,11 @@ rm -rf "$1"
 /** `$1` the folder, `$2` a new number. Fails when the folder is gone: then the target has taken everything back. */
 export const leaseScript = `[ -d "$1" ] && [ ! -e "$1/verdict/rollback" ] && echo "$2" > "$1/lease"`;
 
-/** `$1` the folder; the compressed agent on stdin. The pid is noted so that a stuck writer can be ended by the guard. */
-export const pushScript = `set -eu; umask 077; echo $$ > "$1/pid.push"; exec gzip -dc > "$1/agent"`;
+/** `$1` the folder, `$2` gzip or zstd; the compressed agent on stdin. The pid is noted so that a stuck writer can be ended by the guard. */
+export const pushScript = `set -eu; umask 077; echo $$ > "$1/pid.push"; exec "$2" -dc > "$1/agent"`;
 
-/** `$1` the folder. Reads the copy with a program and a process of its own. */
-export const verifyScript = `rm -f "$1/pid.push"; sync "$1/agent" 2>/dev/null || sync; sha256sum < "$1/agent"`;
+/** `$1` the folder. Reads the copy with a program and a process of its own; openssl uses the processor's SHA instructions. */
+export const verifyScript = `rm -f "$1/pid.push"; sync "$1/agent" 2>/dev/null || sync; openssl dgst -sha256 -r < "$1/agent" 2>/dev/null || sha256sum < "$1/agent"`;
 
 /** `$1` the folder, `$2` state folder, `$3` manifest path; the manifest on stdin. */
 export const manifestScript = `

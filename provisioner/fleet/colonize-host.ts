@@ -73,7 +73,7 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
     const founded = options.found !== null && facts.agent?.state === 'member' && facts.agent.meshName === options.found;
     const meshId = founded ? (facts.agent?.meshId ?? null) : (options.sponsor?.meshId ?? null);
     const arch = archOf(facts.machine);
-    const image = arch === null ? null : await options.images.describe(arch).catch((error: unknown) => (isFault(error) ? error : Promise.reject(error)));
+    const image = arch === null ? null : await options.images.describe(arch, facts.hasZstd).catch((error: unknown) => (isFault(error) ? error : Promise.reject(error)));
     const verdict = judge(facts, { meshId, agentBytes: image === null || image instanceof Fault ? null : image.bytes });
     if (verdict.kind === 'refused') throw new Fault(verdict.code, `${host.label}: ${verdict.message}`);
     if (verdict.kind === 'member') {

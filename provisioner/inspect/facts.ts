@@ -30,6 +30,7 @@ export interface Facts {
   readonly musl: boolean;
   readonly missingLibraries: readonly string[];
   readonly missingTools: readonly string[];
+  readonly hasZstd?: boolean;
   readonly init: string;
   readonly clockSkewSeconds: number;
   readonly disks: Readonly<Record<'programs' | 'state', { readonly freeKib: number; readonly writable: boolean }>>;
@@ -93,6 +94,7 @@ export function parseFacts(
       musl: text('musl') !== null,
       missingLibraries: under('library.').flatMap(([name, path]) => (path === '' ? [name] : [])),
       missingTools: ['sha256sum', 'gzip', 'mktemp'].filter((tool) => text(`tool.${tool}`) === null),
+      hasZstd: text('tool.zstd') !== null,
       init: text('init') ?? 'unknown',
       clockSkewSeconds: clock - nowSeconds,
       disks: { programs, state },

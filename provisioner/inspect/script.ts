@@ -12,7 +12,10 @@ export const factsEnd = 'robonet-facts-end';
 export const inspectScript = `
 LC_ALL=C; export LC_ALL
 PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; export PATH
-say() { printf '%s=%s\\n' "$1" "$(printf '%s' "$2" | tr -d '\\000-\\037\\177' | cut -c1-"\${3:-400}")"; }
+say() {
+  case $2 in *[![:print:]]*) ;; *) if [ \${#2} -le 400 ]; then printf '%s=%s\\n' "$1" "$2"; return; fi ;; esac
+  printf '%s=%s\\n' "$1" "$(printf '%s' "$2" | tr -d '\\000-\\037\\177' | cut -c1-"\${3:-400}")"
+}
 has() { command -v "$1" >/dev/null 2>&1; }
 near() { p=$1; while [ ! -e "$p" ]; do p=$(dirname "$p"); done; printf '%s' "$p"; }
 echo ${factsBegin}
@@ -43,7 +46,7 @@ for pair in programs:/usr/local/bin state:/var/lib; do
 done
 if [ -d /run/systemd/system ]; then say init systemd; else say init "$(cat /proc/1/comm 2>/dev/null)"; fi
 say clock "$(date +%s)"
-for t in sha256sum gzip mktemp setsid; do has "$t" && say "tool.$t" yes; done
+for t in sha256sum gzip zstd mktemp setsid; do has "$t" && say "tool.$t" yes; done
 ${touchedPaths.map((path) => `[ -e ${path} ] && say "exists.${path}" yes`).join('\n')}
 for d in ${stagingPrefix}*; do
   [ -d "$d" ] || continue

@@ -2,7 +2,7 @@
 import { formatBytes } from '#core/terminal/size.ts';
 import { quoteArgv } from '#provisioner/ssh/quoting.ts';
 import { executablePath, manifestPath, stagingPrefix } from './paths.ts';
-import type { Step } from './step.ts';
+import { archiveOf, type Step } from './step.ts';
 
 /** One line, imperative, with the numbers. */
 export function describeStep(step: Step): string {
@@ -12,7 +12,7 @@ export function describeStep(step: Step): string {
     case 'open-staging':
       return `make a private staging folder ${stagingPrefix}… that cleans itself up when we fall silent`;
     case 'push-agent':
-      return `send the agent for ${step.image.arch}: ${formatBytes(step.image.gzipBytes)} compressed, ${formatBytes(step.image.bytes)} there`;
+      return `send the agent for ${step.image.arch}: ${formatBytes(archiveOf(step.image).bytes)} compressed, ${formatBytes(step.image.bytes)} there`;
     case 'verify-agent':
       return `read it back there and compare SHA-256 ${step.image.sha256.slice(0, 16)}…`;
     case 'write-manifest':
@@ -71,7 +71,7 @@ export function shellLines(step: Step, host: string): readonly string[] {
     case 'open-staging':
       return [`staging=$(ssh ${host} sudo mktemp -d ${stagingPrefix}XXXXXXXX)`];
     case 'push-agent':
-      return [`ssh ${host} "gzip -dc | sudo tee $staging/agent >/dev/null" < robonet-linux-${step.image.arch}.gz`];
+      return [`ssh ${host} "${archiveOf(step.image).tool} -dc | sudo tee $staging/agent >/dev/null" < ${archiveOf(step.image).name}`];
     case 'verify-agent':
       return [`ssh ${host} "echo '${step.image.sha256}  $staging/agent' | sudo sha256sum -c"`];
     case 'write-manifest':

@@ -10,7 +10,14 @@ export interface AgentImage {
   readonly arch: AgentArch;
   readonly bytes: number;
   readonly gzipBytes: number;
+  /** Present when the zstd file is sent instead of the gzip file. */
+  readonly zstdBytes?: number;
   readonly sha256: string;
+}
+
+/** The compressed file that is sent, and the program that unpacks it. */
+export function archiveOf({ arch, gzipBytes, zstdBytes }: AgentImage): { readonly name: string; readonly bytes: number; readonly tool: 'gzip' | 'zstd' } {
+  return zstdBytes === undefined ? { name: `robonet-linux-${arch}.gz`, bytes: gzipBytes, tool: 'gzip' } : { name: `robonet-linux-${arch}.zst`, bytes: zstdBytes, tool: 'zstd' };
 }
 
 /** `manifest` of the two joining steps is the completed one, put in place in the moment of success; null for an agent somebody installed by hand. */

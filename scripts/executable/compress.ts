@@ -2,9 +2,10 @@ import { hash } from 'node:crypto';
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { constants, crc32, deflateRaw } from 'node:zlib';
+import { constants, crc32, deflateRaw, zstdCompress } from 'node:zlib';
 
 const GZIP_BLOCK_BYTES = 2 ** 20;
+const ZSTD_BLOCK_BYTES = 2 ** 23;
 /** No name and no time, so the output depends on the content alone. */
 const GZIP_HEADER = Buffer.from('1f8b0800000000000003', 'hex');
 const FINAL_EMPTY_BLOCK = Buffer.from('0300', 'hex');
@@ -38,4 +39,10 @@ export async function gzipIncrementally(data: Buffer, cache: string): Promise<Bu
   trailer.writeUInt32LE(crc32(data), 0);
   trailer.writeUInt32LE(data.length, 4);
   return Buffer.concat([GZIP_HEADER, ...blocks, FINAL_EMPTY_BLOCK, trailer]);
+}
+
+/** Concatenated zstd frames, which `zstd -d` unpacks as one file with at most 8 MiB of window. */
+export async function zstdIncrementally(data: Buffer, level: number, cache: string): Promise<Buffer> {
+  const params = { [constants.ZSTD_c_compressionLevel]: level };
+  return Buffer.concat(await compressBlocks(data, ZSTD_BLOCK_BYTES, cache, (block) => promisify(zstdCompress)(block, { params })));
 }

@@ -7,7 +7,7 @@ import { mkdir, readFile, readdir, rename, rm, writeFile } from 'node:fs/promise
 import { basename, dirname, join } from 'node:path';
 import { readRecipeTree, RECIPES_ASSET } from '#provisioner/image/recipes.ts';
 import { type Bundle, bundle, pieces } from '#scripts/executable/bundle.ts';
-import { gzipIncrementally } from '#scripts/executable/compress.ts';
+import { gzipIncrementally, zstdIncrementally } from '#scripts/executable/compress.ts';
 import { type NodePackage, nodeBase, pinnedNodePackage } from '#scripts/executable/node-base.ts';
 import { pageLayouts } from '#scripts/executable/page-layout.ts';
 import { type Program, executableTemplate, writeExecutable, writeProgramBlob } from '#scripts/executable/single-executable.ts';
@@ -30,6 +30,8 @@ export interface ReleaseOptions {
   readonly root: string;
   readonly output: string;
   readonly units: readonly UnitName[];
+  /** Compress the agents as far as possible, at about a minute of CPU each. */
+  readonly release: boolean;
   /** The main files; others than the product's own serve development of the build itself. */
   readonly agentEntry: string;
   readonly provisionEntry: string;
@@ -52,10 +54,12 @@ export async function buildRelease(options: ReleaseOptions): Promise<readonly Ma
   const agents = await Promise.all(
     agentArchitectures.map(async (architecture) => {
       const binary = await executable(options, recipe, agent, `robonet-linux-${architecture}`, architecture);
-      return { architecture, binary, packed: await gzipped(binary) };
+      const level = options.release ? 19 : 3;
+      const zstd = await compressed(binary, 'zst', `-${level}`, (data, cache) => zstdIncrementally(data, level, cache));
+      return { architecture, binary, packed: await compressed(binary, 'gz', '', gzipIncrementally), zstd };
     }),
   );
-  for (const { binary, packed } of agents) made.push(binary, packed);
+  for (const { binary, packed, zstd } of agents) made.push(binary, packed, zstd);
   if (agents.length === architectures.length) made.push(await agentIndex(options, agentBundle, agents));
 
   if (provisionArchitectures.length > 0) {
@@ -64,7 +68,7 @@ export async function buildRelease(options: ReleaseOptions): Promise<readonly Ma
     const assets = new Map([
       [RECIPES_ASSET, recipes.path],
       ['agents.json', join(options.output, 'agents.json')],
-      ...agents.map(({ architecture, packed }): [string, string] => [`robonet-linux-${architecture}.gz`, packed.path]),
+      ...agents.flatMap(({ packed, zstd }) => [packed, zstd]).map(({ path }): [string, string] => [basename(path), path]),
     ]);
     const provision: Program = { pieces: await pieces(options.root, options.provisionEntry, provisionBundle), assets };
     // One after the other: each holds several copies of 200 MB while it is injected.
@@ -108,12 +112,12 @@ async function generatorFor(options: ReleaseOptions, target: NodePackage): Promi
   return process.version === `v${host.version}` ? process.execPath : await nodeBase(host, options.progress);
 }
 
-/** A gzip file whose bytes depend on the content alone (no name, no time). */
-async function gzipped(raw: Made): Promise<Made> {
-  const path = `${raw.path}.gz`;
-  return await madeFrom(path, inputKey({ raw: raw.sha256 }), async () => {
+/** A compressed file whose bytes depend on the content alone (no name, no time). */
+async function compressed(raw: Made, extension: string, variant: string, compress: (data: Buffer, cache: string) => Promise<Buffer>): Promise<Made> {
+  const path = `${raw.path}.${extension}`;
+  return await madeFrom(path, inputKey({ raw: raw.sha256, variant }), async () => {
     const part = `${path}.part-${process.pid}`;
-    await writeFile(part, await gzipIncrementally(await readFile(raw.path), join(dirname(path), '.stamps', `${basename(path)}.blocks`)));
+    await writeFile(part, await compress(await readFile(raw.path), join(dirname(path), '.stamps', `${basename(path)}${variant}.blocks`)));
     await rename(part, path);
   });
 }
@@ -121,11 +125,11 @@ async function gzipped(raw: Made): Promise<Made> {
 async function agentIndex(
   options: ReleaseOptions,
   { version, build }: Bundle,
-  agents: readonly { readonly architecture: Architecture; readonly binary: Made; readonly packed: Made }[],
+  agents: readonly { readonly architecture: Architecture; readonly binary: Made; readonly packed: Made; readonly zstd: Made }[],
 ): Promise<Made> {
-  const entries = agents.map(({ architecture, binary, packed }): [Architecture, object] => [
+  const entries = agents.map(({ architecture, binary, packed, zstd }): [Architecture, object] => [
     architecture,
-    { asset: `robonet-linux-${architecture}.gz`, bytes: binary.bytes, sha256: binary.sha256, gzipBytes: packed.bytes, gzipSha256: packed.sha256 },
+    { asset: `robonet-linux-${architecture}.gz`, bytes: binary.bytes, sha256: binary.sha256, gzipBytes: packed.bytes, gzipSha256: packed.sha256, zstdBytes: zstd.bytes },
   ]);
   const text = `${JSON.stringify({ version, build, agents: Object.fromEntries(entries) }, undefined, 2)}\n`;
   const path = join(options.output, 'agents.json');

@@ -41,8 +41,10 @@ test('SHA256SUMS names every output with its hash', async () => {
       'provision-linux-x64',
       'robonet-linux-arm64',
       'robonet-linux-arm64.gz',
+      'robonet-linux-arm64.zst',
       'robonet-linux-x64',
       'robonet-linux-x64.gz',
+      'robonet-linux-x64.zst',
     ]),
   );
   for (const line of lines) expect(line.slice(0, 64)).toBe(await sha256(join(dist, line.slice(66))));

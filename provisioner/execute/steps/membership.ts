@@ -8,6 +8,7 @@ import { agentCommand, manifestPath } from '#provisioner/plan/paths.ts';
 import type { Manifest } from '#provisioner/plan/manifest.ts';
 import type { StepOf } from '#provisioner/plan/step.ts';
 import { readReply, statusSchema } from '#provisioner/sponsor/agent-replies.ts';
+import { checkSponsorPort } from './firewall.ts';
 
 /** One single-use invitation, made for this host only. */
 export async function makeInvitation(step: StepOf<'make-invitation'>, run: HostRun): Promise<void> {
@@ -35,6 +36,7 @@ async function enter(run: HostRun, argv: readonly string[], manifest: Manifest |
     await mustRun(run, 'depositing the manifest', depositScript, [staging, 'manifest.complete'], { stdin: `${JSON.stringify(manifest)}\n` });
   const result = await runScript(run, joinScript, [staging, agentCommand, manifestPath, ...argv], { stdin, timeoutMs: joinTimeoutMs });
   if (result.exitCode !== 0) {
+    await checkSponsorPort(run);
     const reply = readReply(result, statusSchema);
     const said = reply.kind === 'refused' ? `${reply.code === null ? '' : `${reply.code}: `}${reply.message}` : lastWords(result);
     throw new Fault('RN-PROV-024', `${run.label} was not admitted: ${said}`, reply.kind === 'refused' && reply.next !== null ? { next: reply.next } : {});

@@ -3,12 +3,13 @@ import { Transform } from 'node:stream';
 import { pushTimeoutMs } from '#provisioner/execute/limits.ts';
 import { mustRun, stagingOf, type HostRun } from '#provisioner/execute/run.ts';
 import { pushScript } from '#provisioner/execute/target-scripts.ts';
-import type { StepOf } from '#provisioner/plan/step.ts';
+import { archiveOf, type StepOf } from '#provisioner/plan/step.ts';
 
 const reportIntervalMs = 200;
 
 /** Reports the bytes handed to the connection and their rate since the beginning. */
 export async function pushAgent(step: StepOf<'push-agent'>, run: HostRun): Promise<void> {
+  const archive = archiveOf(step.image);
   const began = performance.now();
   let bytes = 0;
   let reportedAt = 0;
@@ -16,9 +17,9 @@ export async function pushAgent(step: StepOf<'push-agent'>, run: HostRun): Promi
     transform(chunk: Buffer, _encoding, done) {
       bytes += chunk.length;
       const now = performance.now();
-      if (now - reportedAt >= reportIntervalMs || bytes === step.image.gzipBytes) {
+      if (now - reportedAt >= reportIntervalMs || bytes === archive.bytes) {
         reportedAt = now;
-        run.report({ kind: 'sent', bytes, bytesAll: step.image.gzipBytes, bytesPerSecond: Math.round((bytes * 1000) / Math.max(1, now - began)) });
+        run.report({ kind: 'sent', bytes, bytesAll: archive.bytes, bytesPerSecond: Math.round((bytes * 1000) / Math.max(1, now - began)) });
       }
       done(null, chunk);
     },
@@ -26,5 +27,5 @@ export async function pushAgent(step: StepOf<'push-agent'>, run: HostRun): Promi
   const source = run.openImage(step.image);
   source.on('error', (error) => meter.destroy(error));
   meter.on('close', () => source.destroy());
-  await mustRun(run, 'receiving the agent', pushScript, [stagingOf(run)], { stdin: source.pipe(meter), timeoutMs: pushTimeoutMs });
+  await mustRun(run, 'receiving the agent', pushScript, [stagingOf(run), archive.tool], { stdin: source.pipe(meter), timeoutMs: pushTimeoutMs });
 }
