@@ -5,6 +5,7 @@
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
+import { parsePassword } from '#core/node/user-files/password.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { FleetHost } from '#provisioner/fleet/colonize-host.ts';
 import type { Asker } from '#provisioner/screens/asker.ts';
@@ -140,10 +141,9 @@ export class Reach {
 
 /** First line of a file, or of standard input for `-`; fewer surprises than "the whole file with its newline". */
 function readSecret(file: string, standardInput: () => string): string {
-  const [line = ''] = (file === '-' ? standardInput() : readSecretText(file)).split('\n');
-  const secret = line.replace(/\r$/, '');
-  if (secret === '') throw new Fault('RN-PROV-007', `${nameOf(file)} holds no password in its first line`);
-  return secret;
+  const parsed = parsePassword(file === '-' ? standardInput() : readSecretText(file));
+  if (parsed.kind === 'problem') throw new Fault('RN-PROV-007', `${nameOf(file)} ${parsed.why}`);
+  return parsed.password;
 }
 
 function readSecretText(file: string): string {

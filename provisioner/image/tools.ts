@@ -1,5 +1,7 @@
 /** The programs that make and change images, run without a shell; what is missing is named with the package that brings it. */
+import { delimiter } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
+import { localSystem } from '#provisioner/os/local-system.ts';
 import { sessionHere } from '#provisioner/ssh/here.ts';
 import type { Command } from '#provisioner/ssh/session.ts';
 
@@ -25,7 +27,7 @@ const PACKAGES: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Tools that system administrators have on their path and others do not. */
-const PATH = `${process.env['PATH'] ?? ''}:/usr/local/sbin:/usr/sbin:/sbin`;
+const PATH = [process.env['PATH'] ?? '', '/usr/local/sbin', '/usr/sbin', '/sbin'].join(delimiter);
 
 /** Run a tool to its good end and give back its output; anything else is a fault with the tool's own words. */
 export async function useTool(
@@ -37,7 +39,7 @@ export async function useTool(
   if (result.exitCode === 0) return result.stdout;
   const [tool = ''] = argv;
   if (result.exitCode === 127 && result.stderr.endsWith('not found'))
-    throw new Fault('RN-PROV-071', `${tool} is not installed here`, { next: `Install it: apt install ${PACKAGES.get(tool) ?? tool}` });
+    throw new Fault('RN-PROV-071', `${tool} is not installed here`, { next: localSystem.diskTools ? `Install it: apt install ${PACKAGES.get(tool) ?? tool}` : 'Editing a disk image needs Linux. Write the card with Raspberry Pi Imager, then give its mounted boot folder to --personalise.' });
   const said = result.stderr.trim().split('\n').slice(-3).join(' / ').slice(0, 500);
   throw new Fault('RN-PROV-072', `${tool} ended with ${String(result.exitCode ?? result.signal)}: ${said}`);
 }

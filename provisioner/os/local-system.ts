@@ -5,6 +5,8 @@ import { basename, join } from 'node:path';
 export interface LocalSystem {
   /** Whether /sys/class/net describes the network interfaces. */
   readonly sysfs: boolean;
+  /** Whether the tools that edit disk images and list block devices can be installed. */
+  readonly diskTools: boolean;
   /** Commands that print the IPv4 neighbour table, in order of preference. */
   readonly neighbourCommands: readonly (readonly string[])[];
   /** The SSH agent to try when SSH_AUTH_SOCK is not set. */
@@ -21,6 +23,7 @@ export interface LocalSystem {
 
 const linux: LocalSystem = {
   sysfs: true,
+  diskTools: true,
   neighbourCommands: [
     ['ip', '-4', 'neigh', 'show'],
     ['cat', '/proc/net/arp'],
@@ -37,12 +40,14 @@ const linux: LocalSystem = {
 const macos: LocalSystem = {
   ...linux,
   sysfs: false,
+  diskTools: false,
   neighbourCommands: [['/usr/sbin/arp', '-an']],
   installOpenSsh: 'Add /usr/bin, which holds `ssh`, to the PATH, then run again.',
 };
 
 const windows: LocalSystem = {
   sysfs: false,
+  diskTools: false,
   neighbourCommands: [['arp', '-a']],
   defaultSshAgent: '\\\\.\\pipe\\openssh-ssh-agent',
   sshMultiplexing: false,
