@@ -107,7 +107,14 @@ export function colonizeTable(rows: readonly ColonizeRow[]): string {
       { heading: 'ssh + scp, s', align: RIGHT },
       { heading: 'ratio', align: RIGHT },
     ],
-    rows.map((row) => [String(row.hosts), row.transport, row.compression, row.provisionSeconds.toFixed(1), row.scpSeconds.toFixed(1), (row.scpSeconds / row.provisionSeconds).toFixed(1)]),
+    rows.map((row) => [
+      String(row.hosts),
+      row.transport,
+      row.compression,
+      row.provisionSeconds.toFixed(1),
+      row.scpSeconds.toFixed(1),
+      (row.scpSeconds / row.provisionSeconds).toFixed(1),
+    ]),
   );
 }
 

@@ -8,7 +8,7 @@ import { planInstall, planUninstall, type ServiceFacts, type ServiceStep } from 
 import { selfCommand } from '#agent/service/self-command.ts';
 import { PID_PATH, supervisorPid } from '#agent/service/supervisor-pid.ts';
 import { previousPath } from '#provisioner/plan/gate.ts';
-import { packagedUnitPath } from '#provisioner/plan/paths.ts';
+import { packagedUnitPath } from '#provisioner/target/paths.ts';
 import { unitText } from '#provisioner/plan/unit.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';

@@ -27,8 +27,9 @@ export async function runColonize(options: ColonizeOptions): Promise<readonly Co
   for (const hosts of options.hostCounts) {
     options.say(`colonizing ${String(hosts)} host(s)`);
     const scpSeconds = await seconds('scp', hosts, 'gzip');
-    for (const compression of ['zstd', 'gzip']) for (const transport of ['builtin', 'openssh'])
- rows.push({ hosts, transport, compression, provisionSeconds: await seconds(transport, hosts, compression), scpSeconds });
+    for (const compression of ['zstd', 'gzip'])
+      for (const transport of ['builtin', 'openssh'])
+        rows.push({ hosts, transport, compression, provisionSeconds: await seconds(transport, hosts, compression), scpSeconds });
   }
   return rows;
 }

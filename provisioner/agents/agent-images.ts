@@ -30,7 +30,12 @@ const indexName = 'agents.json';
 const indexSchema = z.object({
   agents: z.partialRecord(
     z.enum(['x64', 'arm64']),
-    z.object({ bytes: z.number().int().positive(), sha256: z.string().regex(/^[0-9a-f]{64}$/), gzipBytes: z.number().int().positive(), zstdBytes: z.number().int().positive().optional() }),
+    z.object({
+      bytes: z.number().int().positive(),
+      sha256: z.string().regex(/^[0-9a-f]{64}$/),
+      gzipBytes: z.number().int().positive(),
+      zstdBytes: z.number().int().positive().optional(),
+    }),
   ),
 });
 const chunkBytes = 262_144;

@@ -6,7 +6,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { findAgentImages } from '#provisioner/agents/agent-images.ts';
-import { localInterfaces } from '#provisioner/discover/local-interfaces.ts';
+import { localInterfaces } from '#provisioner/network/local-interfaces.ts';
 import { homeFolder } from '#provisioner/os/account.ts';
 import { localSystem } from '#provisioner/os/local-system.ts';
 import { Sponsor } from '#provisioner/sponsor/sponsor.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { sessionHere } from '#provisioner/ssh/here.ts';
-import { judgeInterfaces } from './interfaces.ts';
-import { portableFacts } from './local-interfaces.ts';
+import { judgeInterfaces } from '#provisioner/network/interfaces.ts';
+import { portableFacts } from '#provisioner/network/local-interfaces.ts';
 import { parseNeighbours, readNeighbours } from './neighbours.ts';
 
 it.each([

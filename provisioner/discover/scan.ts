@@ -4,8 +4,8 @@
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { sessionHere } from '#provisioner/ssh/here.ts';
-import { isOnInterface, type InterfaceVerdict } from './interfaces.ts';
-import { localInterfaces } from './local-interfaces.ts';
+import { isOnInterface, type InterfaceVerdict } from '#provisioner/network/interfaces.ts';
+import { localInterfaces } from '#provisioner/network/local-interfaces.ts';
 import { MdnsBrowser } from './mdns/browser.ts';
 import type { MdnsRecord } from './mdns/records.ts';
 import type { ServiceSighting } from './mdns/service-cache.ts';

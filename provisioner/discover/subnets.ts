@@ -1,5 +1,5 @@
 /** Which addresses a scan may ask about: directly attached private networks, and no larger than a household or workshop needs. Pure. */
-import { ipv4Number, type InterfaceVerdict } from './interfaces.ts';
+import { ipv4Number, type InterfaceVerdict } from '#provisioner/network/interfaces.ts';
 
 /** A /22 has 1 022 hosts; larger networks are looked at by mDNS and the neighbour table only. */
 export const prefixMin = 22;

@@ -4,7 +4,7 @@
  */
 import * as z from 'zod';
 import { Fault } from '#core/errors/fault.ts';
-import { agentCommand } from '#provisioner/plan/paths.ts';
+import { agentCommand } from '#provisioner/target/paths.ts';
 import { readReply } from '#provisioner/sponsor/agent-replies.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
 import { type EscrowStore, escrowPlace } from './escrow-store.ts';

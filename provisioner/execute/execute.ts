@@ -7,11 +7,11 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Step } from '#provisioner/plan/step.ts';
 import { leaseIntervalMs, rollbackTimeoutMs } from './limits.ts';
 import type { HostRun } from './run.ts';
-import { escrowNextKey } from './steps/escrow.ts';
-import { installExecutable, installService, verifyAgent, writeManifest } from './steps/install.ts';
-import { confirmMembership, foundMesh, joinMesh, makeInvitation } from './steps/membership.ts';
-import { pushAgent } from './steps/push-agent.ts';
-import { clearLeftovers, closeStaging, openStaging } from './steps/staging.ts';
+import { escrowNextKey } from './escrow.ts';
+import { installExecutable, installService, verifyAgent, writeManifest } from './install.ts';
+import { confirmMembership, foundMesh, joinMesh, makeInvitation } from './membership.ts';
+import { pushAgent } from './push-agent.ts';
+import { clearLeftovers, closeStaging, openStaging } from './staging.ts';
 import { leaseScript, revertScript, rollbackScript } from './target-scripts.ts';
 
 /** All steps, or a fault after everything begun was taken back. */

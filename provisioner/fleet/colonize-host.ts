@@ -5,7 +5,7 @@ import type { AgentImages } from '#provisioner/agents/agent-images.ts';
 import type { EscrowStore } from '#provisioner/escrow/escrow-store.ts';
 import { execute } from '#provisioner/execute/execute.ts';
 import { collisionPauseMs, collisionPauseMsMax } from '#provisioner/execute/limits.ts';
-import { awaitOthers } from '#provisioner/execute/steps/staging.ts';
+import { awaitOthers } from '#provisioner/execute/staging.ts';
 import type { HostRun, Progress } from '#provisioner/execute/run.ts';
 import { findRootAccess, inspect } from '#provisioner/inspect/inspect.ts';
 import { archOf, judge } from '#provisioner/inspect/judge.ts';
@@ -73,7 +73,8 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
     const founded = options.found !== null && facts.agent?.state === 'member' && facts.agent.meshName === options.found;
     const meshId = founded ? (facts.agent?.meshId ?? null) : (options.sponsor?.meshId ?? null);
     const arch = archOf(facts.machine);
-    const image = arch === null ? null : await options.images.describe(arch, facts.hasZstd).catch((error: unknown) => (isFault(error) ? error : Promise.reject(error)));
+    const image =
+      arch === null ? null : await options.images.describe(arch, facts.hasZstd).catch((error: unknown) => (isFault(error) ? error : Promise.reject(error)));
     const verdict = judge(facts, { meshId, agentBytes: image === null || image instanceof Fault ? null : image.bytes });
     if (verdict.kind === 'refused') throw new Fault(verdict.code, `${host.label}: ${verdict.message}`);
     if (verdict.kind === 'member') {

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { ELF_HEAD_BYTES, processorOf } from '#core/bytes/elf.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { executablePath } from '#provisioner/plan/paths.ts';
+import { executablePath } from '#provisioner/target/paths.ts';
 import { unitText } from '#provisioner/plan/unit.ts';
 import { copyToFat } from './disk-layout.ts';
 import { changeFiles, fatOf, partitionsOf, rootOf } from './partitions.ts';

@@ -39,7 +39,11 @@ export async function useTool(
   if (result.exitCode === 0) return result.stdout;
   const [tool = ''] = argv;
   if (result.exitCode === 127 && result.stderr.endsWith('not found'))
-    throw new Fault('RN-PROV-071', `${tool} is not installed here`, { next: localSystem.diskTools ? `Install it: apt install ${PACKAGES.get(tool) ?? tool}` : 'Editing a disk image needs Linux. Write the card with Raspberry Pi Imager, then give its mounted boot folder to --personalise.' });
+    throw new Fault('RN-PROV-071', `${tool} is not installed here`, {
+      next: localSystem.diskTools
+        ? `Install it: apt install ${PACKAGES.get(tool) ?? tool}`
+        : 'Editing a disk image needs Linux. Write the card with Raspberry Pi Imager, then give its mounted boot folder to --personalise.',
+    });
   const said = result.stderr.trim().split('\n').slice(-3).join(' / ').slice(0, 500);
   throw new Fault('RN-PROV-072', `${tool} ended with ${String(result.exitCode ?? result.signal)}: ${said}`);
 }

@@ -1,6 +1,6 @@
 /** What is known of a target after the inspection, parsed strictly from the script's answer. Pure. */
 import * as z from 'zod';
-import { parseManifest, type Manifest } from '#provisioner/plan/manifest.ts';
+import { parseManifest, type Manifest } from '#provisioner/target/manifest.ts';
 import { factsBegin, factsEnd } from './script.ts';
 
 /** What the agent on a target says of itself. */

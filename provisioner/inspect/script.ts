@@ -3,7 +3,7 @@
  * takes no parameters, and answers with `key=value` lines between two marks, so that a chatty login cannot be mistaken
  * for an answer.
  */
-import { agentCommand, manifestPath, stagingPrefix, stateDir, touchedPaths } from '#provisioner/plan/paths.ts';
+import { agentCommand, manifestPath, stagingPrefix, stateDir, touchedPaths } from '#provisioner/target/paths.ts';
 
 export const factsBegin = 'robonet-facts-1';
 export const factsEnd = 'robonet-facts-end';

@@ -1,7 +1,7 @@
 /** Steps as sentences and as shell lines a person could type, for `--dry-run`. Pure text; the executor never reads it back. */
 import { formatBytes } from '#core/terminal/size.ts';
 import { quoteArgv } from '#provisioner/ssh/quoting.ts';
-import { executablePath, manifestPath, stagingPrefix } from './paths.ts';
+import { executablePath, manifestPath, stagingPrefix } from '#provisioner/target/paths.ts';
 import { archiveOf, type Step } from './step.ts';
 
 /** One line, imperative, with the numbers. */

@@ -5,7 +5,7 @@
  * commands. Pure: text only.
  */
 import { dirname, join } from 'node:path/posix';
-import { stateDir } from './paths.ts';
+import { stateDir } from '#provisioner/target/paths.ts';
 
 /** There while a release is on trial. The agent deletes it when all is well, and adds a line `bad: …` when not. */
 export const TRIAL_NAME = 'trial';

@@ -4,8 +4,8 @@
  */
 import { assert } from '#core/errors/assert.ts';
 import type { Facts } from '#provisioner/inspect/facts.ts';
-import type { Manifest } from './manifest.ts';
-import { executablePath, stateDir, touchedPaths } from './paths.ts';
+import type { Manifest } from '#provisioner/target/manifest.ts';
+import { executablePath, stateDir, touchedPaths } from '#provisioner/target/paths.ts';
 import { contracts, type AgentImage, type Condition, type Step, type StepKind } from './step.ts';
 
 /** What the run wants. */

@@ -3,7 +3,7 @@
  * holds after it; `planner.ts` derives the order from that, nobody writes it by hand.
  */
 import type { AgentArch } from '#provisioner/inspect/judge.ts';
-import type { Manifest } from './manifest.ts';
+import type { Manifest } from '#provisioner/target/manifest.ts';
 
 /** The executable that is to run on the target. */
 export interface AgentImage {
@@ -17,7 +17,9 @@ export interface AgentImage {
 
 /** The compressed file that is sent, and the program that unpacks it. */
 export function archiveOf({ arch, gzipBytes, zstdBytes }: AgentImage): { readonly name: string; readonly bytes: number; readonly tool: 'gzip' | 'zstd' } {
-  return zstdBytes === undefined ? { name: `robonet-linux-${arch}.gz`, bytes: gzipBytes, tool: 'gzip' } : { name: `robonet-linux-${arch}.zst`, bytes: zstdBytes, tool: 'zstd' };
+  return zstdBytes === undefined
+    ? { name: `robonet-linux-${arch}.gz`, bytes: gzipBytes, tool: 'gzip' }
+    : { name: `robonet-linux-${arch}.zst`, bytes: zstdBytes, tool: 'zstd' };
 }
 
 /** `manifest` of the two joining steps is the completed one, put in place in the moment of success; null for an agent somebody installed by hand. */

@@ -3,7 +3,7 @@
  * start. Pure.
  */
 import { gateScript } from './gate.ts';
-import { packagedExecutablePath } from './paths.ts';
+import { packagedExecutablePath } from '#provisioner/target/paths.ts';
 
 /** Exit code that must not be answered with a restart: the configuration is wrong until somebody changes it. */
 const EXIT_BAD_CONFIGURATION = 78;

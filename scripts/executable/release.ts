@@ -129,7 +129,14 @@ async function agentIndex(
 ): Promise<Made> {
   const entries = agents.map(({ architecture, binary, packed, zstd }): [Architecture, object] => [
     architecture,
-    { asset: `robonet-linux-${architecture}.gz`, bytes: binary.bytes, sha256: binary.sha256, gzipBytes: packed.bytes, gzipSha256: packed.sha256, zstdBytes: zstd.bytes },
+    {
+      asset: `robonet-linux-${architecture}.gz`,
+      bytes: binary.bytes,
+      sha256: binary.sha256,
+      gzipBytes: packed.bytes,
+      gzipSha256: packed.sha256,
+      zstdBytes: zstd.bytes,
+    },
   ]);
   const text = `${JSON.stringify({ version, build, agents: Object.fromEntries(entries) }, undefined, 2)}\n`;
   const path = join(options.output, 'agents.json');

@@ -7,7 +7,7 @@ import { gzipSync } from 'node:zlib';
 import { robonetProgram } from '#agent/program.ts';
 import type { ProgramSpec } from '#core/node/command-line/verb.ts';
 import { program as provisionProgram } from '#provisioner/commands/program.ts';
-import { packagedExecutablePath, packagedUnitPath } from '#provisioner/plan/paths.ts';
+import { packagedExecutablePath, packagedUnitPath } from '#provisioner/target/paths.ts';
 import { unitText } from '#provisioner/plan/unit.ts';
 import { applianceUnit, PACKAGED_APPLIANCE } from '#provisioner/watch/unit.ts';
 import { inputKey, type Made, madeFrom } from '#scripts/executable/stamp.ts';

@@ -2,8 +2,8 @@
 import { Resolver } from 'node:dns/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
-import { readInterfaceFacts } from '#provisioner/discover/interface-facts.ts';
-import { judgeInterfaces } from '#provisioner/discover/interfaces.ts';
+import { readInterfaceFacts } from '#provisioner/network/interface-facts.ts';
+import { judgeInterfaces } from '#provisioner/network/interfaces.ts';
 import { MdnsBrowser } from '#provisioner/discover/mdns/browser.ts';
 import { REQUERY_MS_MIN } from '#provisioner/discover/mdns/limits.ts';
 

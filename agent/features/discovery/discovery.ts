@@ -5,8 +5,8 @@
 import type { Log } from '#core/log/log.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { AddressHint } from '#mesh/driver/mesh-node.ts';
-import { readInterfaceFacts } from '#provisioner/discover/interface-facts.ts';
-import { type InterfaceVerdict, isOnInterface, judgeInterfaces } from '#provisioner/discover/interfaces.ts';
+import { readInterfaceFacts } from '#provisioner/network/interface-facts.ts';
+import { type InterfaceVerdict, isOnInterface, judgeInterfaces } from '#provisioner/network/interfaces.ts';
 import { MdnsBrowser } from '#provisioner/discover/mdns/browser.ts';
 import type { MdnsQuestion } from '#provisioner/discover/mdns/records.ts';
 import type { ServiceSighting } from '#provisioner/discover/mdns/service-cache.ts';

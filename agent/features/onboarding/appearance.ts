@@ -4,7 +4,7 @@ import type { Mood } from '#agent/features/onboarding/face/light.ts';
 import { isSelfGiven, type ScreenFacts } from '#agent/features/onboarding/face/screen.ts';
 import type { Newcomer } from '#agent/features/onboarding/seed/newcomer.ts';
 import type { StatusView } from '#mesh/swarm/views.ts';
-import type { InterfaceVerdict } from '#provisioner/discover/interfaces.ts';
+import type { InterfaceVerdict } from '#provisioner/network/interfaces.ts';
 import type { PendingProperties } from '#provisioner/discover/mdns/txt.ts';
 
 const MEBIBYTE = 1024 ** 2;

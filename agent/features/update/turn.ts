@@ -10,7 +10,7 @@ import { SECOND } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import { readPushArgs } from '#mesh/ledger/push-args.ts';
 import { RETURNED_NAME, TRIAL_NAME } from '#provisioner/plan/gate.ts';
-import { packagedExecutablePath } from '#provisioner/plan/paths.ts';
+import { packagedExecutablePath } from '#provisioner/target/paths.ts';
 import { fetchFirst } from './fetch.ts';
 import { releaseInUse } from './kept.ts';
 import { refuseOlder, signedAt, worthFetching } from './offer.ts';

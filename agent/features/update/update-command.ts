@@ -23,7 +23,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { ensureDirectory, removeFile, replaceFile } from '#core/node/disk.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
-import { packagedExecutablePath } from '#provisioner/plan/paths.ts';
+import { packagedExecutablePath } from '#provisioner/target/paths.ts';
 
 /** What is to be installed: unpacked and checked, beside the executable in use. */
 interface Found {

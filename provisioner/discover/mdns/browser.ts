@@ -3,8 +3,8 @@
  * back-off, expiry, one cache. Interfaces may come and go while it runs. What it reports is hearsay.
  */
 import type { Millis } from '#core/time/time.ts';
-import type { InterfaceVerdict } from '#provisioner/discover/interfaces.ts';
-import { isOnInterface } from '#provisioner/discover/interfaces.ts';
+import type { InterfaceVerdict } from '#provisioner/network/interfaces.ts';
+import { isOnInterface } from '#provisioner/network/interfaces.ts';
 import { REQUERY_MS_MAX, REQUERY_MS_MIN } from '#provisioner/discover/mdns/limits.ts';
 import { MdnsLink } from '#provisioner/discover/mdns/link.ts';
 import type { Advertisement, MdnsQuestion, MdnsRecord } from '#provisioner/discover/mdns/records.ts';
@@ -77,7 +77,8 @@ export class MdnsBrowser {
   /** Ask once, on the links where nobody has within so long. */
   askUnlessAsked(withinMs: Millis): void {
     const questions = this.#options.types.map((type): MdnsQuestion => ({ name: `${type}.local`, type: 'PTR' }));
-    for (const link of this.#links.values()) if (performance.now() - (this.#askedAt.get(link.interface) ?? -Infinity) >= withinMs) link.query(questions, this.#knownAnswers(link));
+    for (const link of this.#links.values())
+      if (performance.now() - (this.#askedAt.get(link.interface) ?? -Infinity) >= withinMs) link.query(questions, this.#knownAnswers(link));
   }
 
   /** Ask further questions on every link (host names, reverse lookups); answers come through `onRecords`. */
@@ -111,36 +112,37 @@ export class MdnsBrowser {
     return this.#cache
       .list()
       .filter((service) => service.interface === link.interface && service.host !== null && now < (service.lastSeenAt + service.expiresAt) / 2)
-      .map(({ instance, type, expiresAt }) => ({ type: 'PTR', name: `${type}.local`, ttl: Math.floor((expiresAt - now) / 1_000), data: `${instance}.${type}.local` }));
+      .map(({ instance, type, expiresAt }) => ({
+        type: 'PTR',
+        name: `${type}.local`,
+        ttl: Math.floor((expiresAt - now) / 1_000),
+        data: `${instance}.${type}.local`,
+      }));
   }
 
   #open(verdict: InterfaceVerdict): MdnsLink {
     const { onQuestions, onProblem, onRecords, onSeen, onGone } = this.#options;
-    return new MdnsLink(
-      verdict.name,
-      verdict.ipv4,
-      {
-        onProblem: (problem) => {
-          onProblem(problem, verdict.name);
-        },
-        onQuestions: (questions, from, answeredByAll) => {
-          const isOurs = this.#options.types.every((ours) => questions.some(({ name, type }) => type === 'PTR' && name.toLowerCase() === `${ours}.local`));
-          if (isOurs && answeredByAll && isOnInterface(from, verdict.ipv4)) this.#askedAt.set(verdict.name, performance.now());
-          onQuestions?.(questions, from, verdict.name);
-        },
-        onRecords: (records, from) => {
-          if (this.#closed) return;
-          // Every socket of the group hears every interface: attribute by subnet, and take each packet only once.
-          const heardOn = this.#verdicts.find((candidate) => candidate.used && isOnInterface(from, candidate.ipv4))?.name ?? verdict.name;
-          if (heardOn !== verdict.name && this.interfaces().includes(heardOn)) return;
-          onRecords?.(records, from, verdict.name);
-          const change = this.#cache.absorb(records, from, verdict.name, Date.now());
-          for (const service of change.changed) onSeen(service);
-          for (const service of change.gone) onGone?.(service);
-          if (change.questions.length > 0) this.query(change.questions);
-        },
+    return new MdnsLink(verdict.name, verdict.ipv4, {
+      onProblem: (problem) => {
+        onProblem(problem, verdict.name);
       },
-    );
+      onQuestions: (questions, from, answeredByAll) => {
+        const isOurs = this.#options.types.every((ours) => questions.some(({ name, type }) => type === 'PTR' && name.toLowerCase() === `${ours}.local`));
+        if (isOurs && answeredByAll && isOnInterface(from, verdict.ipv4)) this.#askedAt.set(verdict.name, performance.now());
+        onQuestions?.(questions, from, verdict.name);
+      },
+      onRecords: (records, from) => {
+        if (this.#closed) return;
+        // Every socket of the group hears every interface: attribute by subnet, and take each packet only once.
+        const heardOn = this.#verdicts.find((candidate) => candidate.used && isOnInterface(from, candidate.ipv4))?.name ?? verdict.name;
+        if (heardOn !== verdict.name && this.interfaces().includes(heardOn)) return;
+        onRecords?.(records, from, verdict.name);
+        const change = this.#cache.absorb(records, from, verdict.name, Date.now());
+        for (const service of change.changed) onSeen(service);
+        for (const service of change.gone) onGone?.(service);
+        if (change.questions.length > 0) this.query(change.questions);
+      },
+    });
   }
 
   #ask(unlessAskedMs: Millis): void {

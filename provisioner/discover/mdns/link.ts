@@ -6,7 +6,7 @@
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { Server } from 'bonjour-service/dist/lib/mdns-server.js';
 import { assert } from '#core/errors/assert.ts';
-import { type InterfaceAddress, isOnInterface } from '#provisioner/discover/interfaces.ts';
+import { type InterfaceAddress, isOnInterface } from '#provisioner/network/interfaces.ts';
 import { ANNOUNCE_DELAYS_MS, KNOWN_ANSWERS_MAX, QUESTIONS_PER_PACKET_MAX, RESPONSES_PER_SECOND_MAX } from '#provisioner/discover/mdns/limits.ts';
 import { PacketGuard } from '#provisioner/discover/mdns/packet-guard.ts';
 import { type Advertisement, type MdnsQuestion, type MdnsRecord, questionsIn, recordsIn, recordsOf } from '#provisioner/discover/mdns/records.ts';
@@ -80,20 +80,24 @@ export class MdnsLink {
   /** Ask; answers arrive as records. */
   query(questions: readonly MdnsQuestion[], known: readonly Extract<MdnsRecord, { type: 'PTR' }>[] = []): void {
     const sendable = questions.filter(({ name }) => isSendable(name));
-    if (sendable.length > 0) this.#mdns.query({ questions: sendable, answers: known.filter(({ data }) => isSendable(data)).slice(0, KNOWN_ANSWERS_MAX) }, this.#sent);
+    if (sendable.length > 0)
+      this.#mdns.query({ questions: sendable, answers: known.filter(({ data }) => isSendable(data)).slice(0, KNOWN_ANSWERS_MAX) }, this.#sent);
   }
 
   /** Publish, replacing what was published before; announced now and twice again. Another instance's records are revoked. */
   advertise(advertisement: Advertisement): void {
     const before = this.#responder.records;
-    const own = recordsOf(advertisement, this.#addresses.map(({ address }) => address)).map(encodable);
+    const own = recordsOf(
+      advertisement,
+      this.#addresses.map(({ address }) => address),
+    ).map(encodable);
     const renamed = before.some((record) => record.type === 'SRV' && !own.some((other) => other.name === record.name));
     if (renamed) this.#mdns.respond({ answers: farewellOf(before) }, this.#sent);
     for (const timer of this.#timers) clearTimeout(timer);
     this.#timers.clear();
     const announce = (): void => {
       this.#responder.announce(own, performance.now());
-this.#respondWhenDue();
+      this.#respondWhenDue();
     };
     announce();
     for (const delay of ANNOUNCE_DELAYS_MS) this.#timers.add(setTimeout(announce, delay).unref());
@@ -104,7 +108,7 @@ this.#respondWhenDue();
     for (const timer of this.#timers) clearTimeout(timer);
     const farewell = farewellOf(this.#responder.records);
     this.#responder.announce([], performance.now());
-clearTimeout(this.#responseTimer);
+    clearTimeout(this.#responseTimer);
     if (farewell.length > 0)
       await new Promise<void>((resolve) =>
         this.#mdns.respond({ answers: farewell }, () => {

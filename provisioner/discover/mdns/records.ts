@@ -52,7 +52,8 @@ function readRecord(record: unknown): MdnsRecord | undefined {
   if (!isObject(record)) return undefined;
   const { name, ttl, type, data } = { name: record['name'], ttl: record['ttl'], type: record['type'], data: record['data'] };
   if (typeof name !== 'string' || typeof ttl !== 'number' || name.length > 255) return undefined;
-  if ((type === 'PTR' || type === 'A' || type === 'AAAA') && typeof data === 'string' && data.length <= 255) return { type, name, ttl, data, ...(record['flush'] === true ? { flush: true } : {}) };
+  if ((type === 'PTR' || type === 'A' || type === 'AAAA') && typeof data === 'string' && data.length <= 255)
+    return { type, name, ttl, data, ...(record['flush'] === true ? { flush: true } : {}) };
   if (type === 'SRV' && isObject(data)) {
     const { target, port } = { target: data['target'], port: data['port'] };
     return typeof target === 'string' && target.length <= 255 && typeof port === 'number' && port > 0 && port < 65_536

@@ -2,7 +2,7 @@
  * The script that installs the agent on Raspberry Pi OS. cloud-init's `runcmd` would be too late: it waits for multi-user.target, which
  * the first-user dialog can block for ever, and it runs only once. `bootcmd` runs early at every boot, and starts this as a service.
  */
-import { executablePath } from '#provisioner/plan/paths.ts';
+import { executablePath } from '#provisioner/target/paths.ts';
 
 export const SETUP_NAME = 'robonet-setup.sh';
 export const AGENT_NAME = 'robonet.gz';

@@ -14,7 +14,7 @@ const lan = useLan(
   async () => found(lan.host('laptop')),
 );
 
-test("a firewall on the laptop is named, with the port to open", async () => {
+test('a firewall on the laptop is named, with the port to open', async () => {
   const [laptop, near] = [lan.host('laptop'), lan.host('near')];
   await laptop.check(['nft', 'add table inet t; add chain inet t c { type filter hook input priority 0; }; add rule inet t c iif != lo tcp dport 7411 reject']);
   const run = await provision(laptop, [asAdmin(near), '--accept-new']);
@@ -24,7 +24,10 @@ test("a firewall on the laptop is named, with the port to open", async () => {
 
 test('the host behind a ProxyCommand joins by password and is undone, and the one at its HostName is left alone', async () => {
   const [laptop, near, far] = [lan.host('laptop'), lan.host('near'), lan.host('far')];
-  await laptop.writeFile('/root/.ssh/config', `Host cabin\n HostName ${near.address}\n HostKeyAlias cabin\n User pi\n ProxyCommand ssh -W localhost:22 ${asAdmin(far)}\n`);
+  await laptop.writeFile(
+    '/root/.ssh/config',
+    `Host cabin\n HostName ${near.address}\n HostKeyAlias cabin\n User pi\n ProxyCommand ssh -W localhost:22 ${asAdmin(far)}\n`,
+  );
   const login = ['cabin', '--accept-new', '--password-file', await passwordFile(laptop, 'password', labPasswords.pi)];
   const installed = () => Promise.all([near, far].map(async (host) => (await host.run(['test', '-e', '/usr/local/bin/robonet'])).code === 0));
   expect(await laptop.check(['provision', ...login, '--dry-run', '--verbose'])).toContain('zstd -dc');

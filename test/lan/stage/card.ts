@@ -11,7 +11,7 @@ import { writeTree } from '#provisioner/image/base.ts';
 import { layOutDisk } from '#provisioner/image/disk-layout.ts';
 import { fatOf, partitionsOf } from '#provisioner/image/partitions.ts';
 import { findRecipes } from '#provisioner/image/recipes.ts';
-import { executablePath } from '#provisioner/plan/paths.ts';
+import { executablePath } from '#provisioner/target/paths.ts';
 import { SEED_NAME } from '#provisioner/seed/seed.ts';
 import { seedText } from '#provisioner/seed/seed-text.ts';
 import { runChecked } from '../lab/command.ts';

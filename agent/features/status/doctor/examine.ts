@@ -11,7 +11,7 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { TIMING_PROFILES, timingFaults } from '#mesh/consensus/config/timing.ts';
 import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
-import type { InterfaceVerdict } from '#provisioner/discover/interfaces.ts';
+import type { InterfaceVerdict } from '#provisioner/network/interfaces.ts';
 
 /** One TCP attempt at a place somebody should listen. */
 export interface Attempt {

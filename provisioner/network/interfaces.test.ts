@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type InterfaceFacts, isOnInterface, judgeInterfaces } from '#provisioner/discover/interfaces.ts';
+import { type InterfaceFacts, isOnInterface, judgeInterfaces } from '#provisioner/network/interfaces.ts';
 
 const lan: InterfaceFacts = {
   name: 'eth0',

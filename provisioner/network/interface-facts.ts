@@ -6,7 +6,7 @@
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { basename, join } from 'node:path';
-import type { InterfaceAddress, InterfaceFacts } from '#provisioner/discover/interfaces.ts';
+import type { InterfaceAddress, InterfaceFacts } from '#provisioner/network/interfaces.ts';
 
 const FLAG_UP = 0x1;
 const FLAG_LOOPBACK = 0x8;

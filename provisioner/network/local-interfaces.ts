@@ -19,7 +19,10 @@ export async function localInterfaces(): Promise<readonly InterfaceVerdict[]> {
 }
 
 /** Facts without sysfs. On Windows a VPN adapter may be called "Ethernet 2", and only its description reveals it. */
-export function portableFacts(interfaces: ReturnType<typeof networkInterfaces>, descriptions: readonly { readonly iface: string; readonly ifaceName: string }[]): readonly InterfaceFacts[] {
+export function portableFacts(
+  interfaces: ReturnType<typeof networkInterfaces>,
+  descriptions: readonly { readonly iface: string; readonly ifaceName: string }[],
+): readonly InterfaceFacts[] {
   return Object.entries(interfaces).map(([name, addresses = []]) => {
     const label = `${name} ${descriptions.find(({ iface }) => iface === name)?.ifaceName ?? ''}`;
     const mac = addresses.find((address) => address.mac !== '00:00:00:00:00:00')?.mac ?? null;

@@ -4,7 +4,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { guardPatienceSeconds, leftoverWaitMs } from '#provisioner/execute/limits.ts';
 import { lastWords, mustRun, runScript, stagingOf, type HostRun } from '#provisioner/execute/run.ts';
 import { clearLeftoverScript, guardScript, OCCUPIED_EXIT, openStagingScript, rollbackScript } from '#provisioner/execute/target-scripts.ts';
-import { stagingPrefix } from '#provisioner/plan/paths.ts';
+import { stagingPrefix } from '#provisioner/target/paths.ts';
 import type { StepOf } from '#provisioner/plan/step.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
 

@@ -3,7 +3,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { serviceTimeoutMs, verifyTimeoutMs } from '#provisioner/execute/limits.ts';
 import { mustRun, stagingOf, type HostRun } from '#provisioner/execute/run.ts';
 import { installScript, manifestScript, serviceScript, verifyScript } from '#provisioner/execute/target-scripts.ts';
-import { executablePath, manifestPath, stateDir } from '#provisioner/plan/paths.ts';
+import { executablePath, manifestPath, stateDir } from '#provisioner/target/paths.ts';
 import type { StepOf } from '#provisioner/plan/step.ts';
 
 /** Compare what lies on the target with what was meant, before anything is executed. */
