@@ -1,4 +1,5 @@
 /** Every feature of the agent, each after those it requires. */
+import { access } from './features/access/feature.ts';
 import { actions } from './features/actions/feature.ts';
 import { approvals } from './features/approvals/feature.ts';
 import { discovery } from './features/discovery/feature.ts';
@@ -25,6 +26,7 @@ export const features: readonly Feature[] = [
   approvals,
   voters,
   members,
+  access,
   identity,
   onboarding,
   tasks,

@@ -37,11 +37,12 @@ export function roleWords(node: NodeView): string {
   ].join(', ');
 }
 
-/** "T1 0.23"; a dash for oneself. */
+/** "T2 0.41", or "new (T0 0.00)" for a healthy newcomer; a dash for oneself. */
 export function trustWords(node: NodeView): string {
   if (node.trust === null) return '-';
-  const standing = node.trust.standing === 'clear' ? '' : ` ${node.trust.standing}`;
-  return `T${String(node.trust.level)} ${node.trust.score.toFixed(2)}${standing}`;
+  const standing = node.trust.standing === 'clear' ? (node.access?.suspended == null ? '' : ' suspended') : ` ${node.trust.standing}`;
+  const trust = `T${String(node.trust.level)} ${node.trust.score.toFixed(2)}`;
+  return node.access?.isNew === true ? `new (${trust})` : `${trust}${standing}`;
 }
 
 /** "ok", or the kinds of what is wrong now. */

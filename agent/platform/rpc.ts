@@ -41,8 +41,8 @@ export class PeerRpc implements RpcClient {
     this.#node = node;
     this.#members = members;
     this.#route = route;
-    for (const access of ACCESS_LEVELS) node.handle(`rpc.${access}`, (body, from) => this.#serve(access, body, from));
-    node.handle(CANCEL, (body, from) => this.#cancel(body, from));
+    for (const access of ACCESS_LEVELS) node.handle(`rpc.${access}`, (body, from) => this.#serve(access, body, from), access);
+    node.handle(CANCEL, (body, from) => this.#cancel(body, from), 'member');
   }
 
   async call<Method extends keyof Rpc>(node: string, method: Method, input: InputOf<Rpc[Method]>, options: RpcOptions = {}): Promise<OutputOf<Rpc[Method]>> {

@@ -99,7 +99,9 @@ function permissionSentence(level: TrustLevel): string {
   const may = ASKED.filter(([action]) => permits(level, action)).map(([, words]) => words);
   const mayNot = ASKED.filter(([action]) => !permits(level, action)).map(([, words]) => words);
   const heartbeat = `At T${level} it may send heartbeats and status${may.length === 0 ? '' : `, ${may.join(', ')}`}`;
-  return mayNot.length === 0 ? `${heartbeat}.` : `${heartbeat}; it may not ${mayNot.join(', ')}.`;
+  return mayNot.length === 0
+    ? `${heartbeat}.`
+    : `${heartbeat}; by trust alone it may not ${mayNot.join(', ')}. \`robonet node NAME\` shows what its admission adds.`;
 }
 
 function sentence(event: TrustEvent, before: TrustState, after: TrustState): string {

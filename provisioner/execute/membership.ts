@@ -66,6 +66,9 @@ export async function confirmMembership(run: HostRun): Promise<void> {
       const seen = await run.sponsor.sees(self.fingerprint, run.signal);
       if (seen?.liveness === 'up') {
         run.confirmedName = seen.name;
+        // The fingerprint came over SSH, so it is this host's even if the token was intercepted.
+        const refusal = await run.sponsor.verify(self.fingerprint, run.signal);
+        if (refusal !== null) run.warnings.push(`it is not verified (${refusal}); to let it start work on others, run \`robonet node verify ${seen.name}\``);
         return;
       }
       last = seen === null ? `the sponsor lists nobody with the fingerprint ${self.fingerprint}` : `the sponsor sees it ${seen.liveness}`;

@@ -2,7 +2,7 @@
  * The member that vouches for new hosts: it makes one invitation per host, says afterwards who is in the mesh, and takes
  * an invitation back. Spoken to only through its command line, here or over SSH. Voters can, and members that the mesh trusts.
  */
-import type { z } from 'zod';
+import * as z from 'zod';
 import { Fault } from '#core/errors/fault.ts';
 import { HOUR, SECOND, type Millis } from '#core/time/time.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
@@ -78,6 +78,12 @@ export class Sponsor {
     const reply = await this.#ask(['nodes'], nodesSchema, signal);
     if (reply.kind === 'refused') throw new Fault('RN-PROV-022', `${this.where} does not list its mesh: ${reply.message}`);
     return reply.value.nodes.find((node) => node.fingerprint === fingerprint) ?? null;
+  }
+
+  /** Vouch for the member with this fingerprint. Returns why that was refused, or null. */
+  async verify(fingerprint: string, signal?: AbortSignal): Promise<string | null> {
+    const reply = await this.#ask(['node', 'verify', fingerprint], z.object({ type: z.literal('node-verified') }), signal);
+    return reply.kind === 'refused' ? reply.message : null;
   }
 
   /** Remove a member whose host is gone or was refused at the last moment. */

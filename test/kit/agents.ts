@@ -14,6 +14,8 @@ import { vi } from 'vitest';
 import { runRobonet } from './command-line.ts';
 
 interface Options {
+  /** With a token, the others are invited members, not verified ones. */
+  readonly join?: 'token';
   readonly features?: readonly Feature[];
   readonly settings?: (name: string) => Partial<Settings>;
 }
@@ -70,6 +72,11 @@ export async function startAgents(names: readonly string[], options: Options = {
   const created = await founder!.robonet(['init', 'home']);
   if (created.code !== 0) throw new Error(created.err);
   for (const { node } of others) {
+    if (options.join === 'token') {
+      const { token } = await founder!.node.invite({ role: 'member', uses: 1, expiresInMs: 600_000, label: null });
+      await node.join({ mode: 'token', token, peers: [`${founder!.host}:${MESH_PORT}`] });
+      continue;
+    }
     await node.join({ mode: 'request', mesh: null, expect: null, peers: [`${founder!.host}:${MESH_PORT}`] });
     await eventually(() => founder!.node.approve(node.status().self.fingerprint));
   }

@@ -8,6 +8,7 @@ export const documents = {
   drill: documentOf('drill', { command }).describe('`drill`'),
   policy: documentOf('policy', {
     admission: z.enum(['closed', 'approve', 'token', 'open']),
+    rights: z.enum(['admission', 'strict']),
     voters: count.describe('voters that have a say'),
     decisions: count.describe('voters that must agree before anything is decided'),
     commands: z.array(

@@ -16,7 +16,10 @@ export async function showPolicy(invocation: Invocation, { output, signal }: Ver
   const policy = await clientFor(invocation).call('policy', {}, { signal });
   output.document('policy', policy);
   const { admission, voters, decisions, commands } = policy;
-  output.line(`admission: ${admission}; ${String(voters)} voter${voters === 1 ? '' : 's'}, ${String(decisions)} must agree to a decision`, '');
+  output.line(
+    `admission: ${admission}; ${String(voters)} voter${voters === 1 ? '' : 's'}, ${String(decisions)} must agree to a decision; rights: ${policy.rights}`,
+    '',
+  );
   const rows = commands.map(({ name, risk, what, needed, set, person }) => [
     name,
     risk,

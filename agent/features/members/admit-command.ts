@@ -28,6 +28,7 @@ export async function invite(invocation: Invocation, context: VerbContext): Prom
     uses: invocation.number('uses') ?? 1,
     expiresInMs: invocation.number('expires') ?? 3_600_000,
     label: invocation.text('label') ?? null,
+    ...(invocation.flag('unattended') ? { unattended: true } : {}),
   };
   if (invocation.flag('dryRun'))
     return sayWould(

@@ -152,6 +152,7 @@ export const commands: readonly CommandGroup[] = [
           { flags: '--uses <count>', text: 'how many machines may use it', parse: parseCount, default: 1 },
           { flags: '--expires <duration>', text: 'how long it is valid', parse: parseDuration, default: 3_600_000, defaultText: '1h' },
           { flags: '--label <text>', text: 'a note for the list, for example the machine it is for' },
+          { flags: '--unattended', text: 'for machines you have not chosen: they get rights only as they earn trust' },
           dryRunOption,
         ],
         examples: [

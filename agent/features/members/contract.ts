@@ -56,6 +56,7 @@ export const contract = {
         uses: z.int().min(1).max(ADMISSION_LIMITS.tokenUsesMax),
         expiresInMs: z.int().min(ADMISSION_LIMITS.invitationMsMin).max(ADMISSION_LIMITS.invitationMsMax),
         label: z.string().max(253).nullable(),
+        unattended: z.boolean().optional(),
       }),
       output: z.custom<Invitation>(),
     },

@@ -53,6 +53,7 @@ export async function showNode(invocation: Invocation, { output, signal }: VerbC
       ['online', onlineWords(node, now, output.palette)],
       ['role', roleWords(node)],
       ['trust', trustWords(node)],
+      ...accessRows(node),
       ...(node.contest === null ? [] : ([['contested', output.palette.bad(printable(node.contest.text))]] as const)),
       ['address', printable(node.address ?? '-')],
       ['round trip', rttWords(node)],
@@ -82,6 +83,25 @@ export async function showNode(invocation: Invocation, { output, signal }: VerbC
     ...node.conditions.map((condition) => `  ${conditionLine(condition, now)}`),
   );
   return undefined;
+}
+
+const RIGHT_WORDS = [
+  ['read', 'query'],
+  ['host', 'run tasks and hold data'],
+  ['work', 'start work on others'],
+  ['receivesPrompts', 'receive private prompts'],
+  ['receivesAudio', 'receive audio'],
+  ['receivesSecrets', 'receive secrets'],
+] as const;
+
+function accessRows({ access, self }: NodeView): readonly (readonly [string, string])[] {
+  if (access == null) return [];
+  const may = RIGHT_WORDS.flatMap(([right, words]) => (access.rights[right] ? [words] : []));
+  return [
+    ['admission', access.admission],
+    ['may', may.join(', ') || 'nothing yet'],
+    ...(self || access.remedy === null ? [] : [['limited', printable(access.remedy)] as const]),
+  ];
 }
 
 function keyWords({ rotation }: NodeView): string {

@@ -70,6 +70,7 @@ export const contract = {
     DRAINED: 'a node is out of service and safe to unplug',
     UNPLUGGED_EARLY: 'a node went off before it was safe to unplug; the event names the tasks that were put at risk',
     JOINING: 'this node looks for a member of the mesh it was told to join',
+    RIGHTS_SUSPENDED: 'a member has lost its rights from admission until the owner confirms or settles it',
     TRUST_FROZEN: 'a member used an incarnation twice; it earns nothing until the owner settles it with `robonet identity settle NAME --restored`',
     SKILLS_UNTOLD: 'this node has more skills, folders and labels than it can tell the others; `robonet status` names those that are left out',
     NODE_DOWN: 'a member does not answer any more',

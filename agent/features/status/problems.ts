@@ -159,6 +159,8 @@ function nodeProblems(node: NodeView, now: Millis): readonly Problem[] {
         `If it is one machine: \`robonet identity settle ${node.name} --restored\` on a voter. If you restored nothing, look for a copy of its disk.`,
       ),
     );
+  if (node.trust?.standing === 'clear' && node.access?.suspended != null)
+    problems.push(problem('RIGHTS_SUSPENDED', 'warning', `the rights of ${node.name} are suspended`, `${node.name}: ${node.access.remedy ?? ''}.`));
   if (node.trust?.standing === 'convicted')
     problems.push(
       problem(

@@ -341,7 +341,7 @@ describe('the explanation', () => {
     expect(lines.at(-2)).toContain((trust.score / 10_000).toFixed(4));
     expect(explainTrust(NEW_HISTORY, profile).slice(-2)).toEqual([
       'Trust is now 0.0000: level T0, stranger.',
-      'At T0 it may send heartbeats and status; it may not receive tasks, call others, have its gossip passed on, receive secrets, request high-risk operations, become a voter.',
+      'At T0 it may send heartbeats and status; by trust alone it may not receive tasks, call others, have its gossip passed on, receive secrets, request high-risk operations, become a voter. `robonet node NAME` shows what its admission adds.',
     ]);
   });
 

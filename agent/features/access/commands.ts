@@ -1,0 +1,57 @@
+import { agentSilent, nodeArgument, notApproved, refused } from '#agent/cli/options.ts';
+import type { CommandGroup } from '#agent/platform/feature.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { dryRunOption } from '#core/node/command-line/verb.ts';
+import { GRANTS, RIGHTS_POLICIES } from '#mesh/trust/rights.ts';
+
+export const commands: readonly CommandGroup[] = [
+  {
+    parent: 'node',
+    commands: [
+      {
+        name: 'verify',
+        summary: 'vouch for a member, so that it may start work on the others',
+        description:
+          'A token can be stolen, and a machine chooses its own name. To be sure, give the fingerprint that `robonet status` shows on that machine. Run this on a verified member or a voter. `provision` and `approve` verify by themselves.',
+        arguments: [nodeArgument],
+        options: [dryRunOption],
+        examples: [
+          ['robonet node verify attic-pi', 'after it joined with a token'],
+          ['robonet node verify GGMN-AI62-B62E-IVIM', 'by the fingerprint on its own screen'],
+        ],
+        exits: [agentSilent, refused, [EXIT.badInput, 'no such node']],
+        run: async (invocation, context) => (await import('./access-command.ts')).verify(invocation, context),
+      },
+      {
+        name: 'allow',
+        summary: 'let a member receive sensitive data before it has earned the trust',
+        description: 'The list replaces the previous one. A member at trust level T2 needs none. This is a high-risk command.',
+        arguments: [nodeArgument, { form: '<data>', text: `comma-separated: ${GRANTS.join(', ')}; or "nothing"` }],
+        options: [dryRunOption],
+        examples: [
+          ['robonet node allow attic-pi audio,secrets', 'at once, whatever its trust'],
+          ['robonet node allow attic-pi nothing', 'earned trust decides again'],
+        ],
+        exits: [agentSilent, notApproved, [EXIT.badInput, 'no such node']],
+        run: async (invocation, context) => (await import('./access-command.ts')).allow(invocation, context),
+      },
+    ],
+  },
+  {
+    parent: 'policy',
+    commands: [
+      {
+        name: 'rights',
+        summary: 'whether members get rights from admission, or only from earned trust',
+        arguments: [{ form: '<policy>', text: 'where rights come from', choices: RIGHTS_POLICIES }],
+        options: [dryRunOption],
+        examples: [
+          ['robonet policy rights strict', 'new members get no work until they reach T2'],
+          ['robonet policy rights admission', 'the default: verified and invited members work at once'],
+        ],
+        exits: [agentSilent, notApproved],
+        run: async (invocation, context) => (await import('./access-command.ts')).setPolicy(invocation, context),
+      },
+    ],
+  },
+];

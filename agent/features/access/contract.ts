@@ -1,0 +1,39 @@
+import * as z from 'zod';
+import type { Contract } from '#agent/platform/contract.ts';
+import { nodeReference } from '#agent/platform/inputs.ts';
+import type { NamedIdentity } from '#mesh/driver/mesh-node.ts';
+import type { Ordered } from '#mesh/swarm/views.ts';
+import { GRANTS, RIGHTS_POLICIES } from '#mesh/trust/rights.ts';
+
+export const contract = {
+  api: {
+    'access.verify': {
+      summary: 'Record that the owner vouches for a member.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ node: nodeReference }),
+      output: z.custom<NamedIdentity>(),
+    },
+    'access.allow': {
+      summary: 'Replace the list of sensitive data that a member may receive whatever its trust.',
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({ node: nodeReference, grants: z.array(z.enum(GRANTS)).max(GRANTS.length) }),
+      output: z.custom<Ordered<null>>(),
+    },
+    'access.policy': {
+      summary: 'Choose whether admission gives rights.',
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({ rights: z.enum(RIGHTS_POLICIES) }),
+      output: z.custom<Ordered<null>>(),
+    },
+  },
+  events: { MEMBER_VERIFIED: 'the owner vouched for a member; it may start work on others' },
+} as const satisfies Contract;
+
+declare module '#agent/platform/contract.ts' {
+  interface Contracts {
+    access: typeof contract;
+  }
+}

@@ -1,0 +1,11 @@
+import * as z from 'zod';
+import { aid, documentOf, fingerprint, name } from '#agent/platform/documents/shared.ts';
+import { GRANTS, RIGHTS_POLICIES } from '#mesh/trust/rights.ts';
+
+const node = z.strictObject({ aid, fingerprint, name });
+
+export const documents = {
+  'node-verified': documentOf('node-verified', { node }).describe('`node verify`'),
+  'node-allowed': documentOf('node-allowed', { node, grants: z.array(z.enum(GRANTS)) }).describe('`node allow`'),
+  'rights-policy': documentOf('rights-policy', { rights: z.enum(RIGHTS_POLICIES) }).describe('`policy rights`'),
+} as const;

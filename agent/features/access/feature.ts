@@ -1,0 +1,12 @@
+/** What each member may do: verification, grants and the rights policy. */
+import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
+
+export const access: Feature = {
+  name: 'access',
+  requires: ['approvals', 'members', 'status'],
+  commands: () => commands,
+  contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  service: () => import('./service.ts'),
+};
