@@ -30,10 +30,32 @@ export interface RpcMethodSpec {
   readonly access: Access;
 }
 
+/**
+ * A flow-controlled stream between members, of any length. A schema describes one message (at most 2 MiB; both ends validate).
+ * `'bytes'` is faster: chunks of any size are split but not copied, so do not reuse a buffer after yielding it.
+ */
+export interface StreamSpec {
+  readonly summary: string;
+  readonly input: z.ZodType;
+  /** What the caller sends after the input, if anything. */
+  readonly upload?: z.ZodType | 'bytes';
+  readonly output: z.ZodType | 'bytes';
+  readonly access: Access;
+}
+
+/** Best-effort messages of at most 64 KiB. `access` says who may subscribe. A topic cannot share its name with a stream. */
+export interface TopicSpec {
+  readonly summary: string;
+  readonly message: z.ZodType;
+  readonly access: Access;
+}
+
 /** Method names start with the feature's name, as in `kv.put`. Routes released in version 0.1 have no prefix. */
 export interface Contract {
   readonly api?: Readonly<Record<string, ApiMethodSpec>>;
   readonly rpc?: Readonly<Record<string, RpcMethodSpec>>;
+  readonly streams?: Readonly<Record<string, StreamSpec>>;
+  readonly topics?: Readonly<Record<string, TopicSpec>>;
   readonly errors?: Readonly<Record<string, FaultEntry>>;
   /** Event and problem codes, for `robonet explain`. */
   readonly events?: Readonly<Record<string, string>>;
@@ -68,6 +90,11 @@ export type InputOf<Spec> = Spec extends { input: z.ZodType } ? Immutable<z.inpu
 export type ParsedInputOf<Spec> = Spec extends { input: z.ZodType } ? Immutable<z.output<Spec['input']>> : never;
 export type OutputOf<Spec> = Spec extends { output: z.ZodType } ? z.output<Spec['output']> : never;
 
+/** One message of a stream or topic, as received and as sent. */
+export type MessageOf<Spec, Field extends string> =
+  Spec extends Record<Field, infer Format> ? (Format extends z.ZodType ? z.output<Format> : Uint8Array) : never;
+export type SentMessageOf<Spec, Field extends string> = Immutable<MessageOf<Spec, Field>>;
+
 export type Api = Declared<'api'>;
 export type ApiMethod = keyof Api;
 export type StreamingMethod = { [Method in ApiMethod]: Api[Method] extends { streams: string } ? Method : never }[ApiMethod];
@@ -88,6 +115,22 @@ export interface RpcContext {
   readonly signal: AbortSignal;
   readonly traceId: string;
 }
+
+export interface StreamContext<Upload> {
+  /** The authenticated identity of the calling node. */
+  readonly from: string;
+  /** Aborted when the stream is over: finished, cancelled or cut off. */
+  readonly signal: AbortSignal;
+  /** Throws if the upload is cut off. */
+  readonly upload: AsyncIterable<Upload>;
+}
+
+export type StreamHandlers<Specs> = {
+  readonly [Name in keyof Specs]: (
+    input: ParsedInputOf<Specs[Name]>,
+    context: StreamContext<MessageOf<Specs[Name], 'upload'>>,
+  ) => AsyncIterable<SentMessageOf<Specs[Name], 'output'>>;
+};
 
 export type Handlers<Specs, Context> = {
   readonly [Method in keyof Specs]: (

@@ -6,9 +6,11 @@ import type { VerbSpec } from '#core/node/command-line/verb.ts';
 import type { DriverClock } from '#mesh/driver/clock.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { Announcement } from './announcer.ts';
-import type { Access, ApiCaller, ApiContext, Contract, Contracts, Handlers, Provided, RpcContext } from './contract.ts';
+import type { Access, ApiCaller, ApiContext, Contract, Contracts, Handlers, Provided, RpcContext, StreamHandlers } from './contract.ts';
 import type { Members } from './members.ts';
 import type { RpcClient } from './rpc.ts';
+import type { StreamClient } from './streams.ts';
+import type { TopicClient } from './topics.ts';
 
 import type * as z from 'zod';
 
@@ -87,11 +89,13 @@ interface ServiceHooks {
 export type Service<Name extends keyof Contracts> = ServiceHooks &
   (Contracts[Name] extends { api: infer Specs } ? { readonly api: Handlers<Specs, ApiContext> } : unknown) &
   (Contracts[Name] extends { rpc: infer Specs } ? { readonly rpc: Handlers<Specs, RpcContext> } : unknown) &
+  (Contracts[Name] extends { streams: infer Specs } ? { readonly streams: StreamHandlers<Specs> } : unknown) &
   (Name extends keyof Provided ? { readonly provides: Provided[Name] } : unknown);
 
 export interface AnyService extends ServiceHooks {
   readonly api?: Readonly<Record<string, (input: never, context: ApiContext) => unknown>>;
   readonly rpc?: Readonly<Record<string, (input: never, context: RpcContext) => unknown>>;
+  readonly streams?: Readonly<Record<string, (input: never, context: never) => unknown>>;
   readonly provides?: unknown;
 }
 
@@ -120,6 +124,8 @@ export interface AgentEnvironment {
 export interface Platform extends AgentEnvironment {
   readonly members: Members;
   readonly rpc: RpcClient;
+  readonly streams: StreamClient;
+  readonly topics: TopicClient;
   /** This agent's local API, called in-process. */
   readonly api: ApiCaller;
   /** The feature's private folder. It may not exist yet. */

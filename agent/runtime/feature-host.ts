@@ -8,6 +8,8 @@ import type { ApiRouter, Contract, Provided, Route } from '#agent/platform/contr
 import type { AgentEnvironment, AnyService, Feature, Platform } from '#agent/platform/feature.ts';
 import { Members } from '#agent/platform/members.ts';
 import { PeerRpc } from '#agent/platform/rpc.ts';
+import { PeerStreams } from '#agent/platform/streams.ts';
+import { PeerTopics } from '#agent/platform/topics.ts';
 import { assert } from '#core/errors/assert.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -19,6 +21,8 @@ export class FeatureHost {
   readonly #environment: AgentEnvironment;
   readonly #members: Members;
   readonly #rpc: PeerRpc;
+  readonly #streams: PeerStreams;
+  readonly #topics: PeerTopics;
   readonly #announcer: Announcer;
   readonly #starting = new Map<Feature, Promise<AnyService>>();
   readonly #running = new Map<Feature, AnyService>();
@@ -36,6 +40,9 @@ export class FeatureHost {
     this.#members = new Members(node);
     this.#announcer = new Announcer(node, settings);
     this.#rpc = new PeerRpc(node, this.#members, (method) => this.#route('rpc', method));
+    this.#streams = new PeerStreams(node.streams, this.#members, (name) => this.#route('streams', name));
+    this.#topics = new PeerTopics(node.topics, async (name) => (await findDeclaration(features, 'topics', name))?.spec, environment.log);
+    node.streams.onUnknown = async (name) => void (await Promise.all([this.#streams.load(name), this.#topics.load(name)]));
     setMaxListeners(0, this.#stopping.signal);
     for (const feature of features)
       for (const name of Object.keys(feature.wire ?? {})) node.handle(name, (body, from) => this.#callWire(feature, name, body, from));
@@ -72,6 +79,8 @@ export class FeatureHost {
       directory,
       members: this.#members,
       rpc: this.#rpc,
+      streams: this.#streams,
+      topics: this.#topics,
       api: inProcessCaller(this.route, this.#stopping.signal),
       signal: this.#stopping.signal,
       database: (migrations) => this.#database(join(directory, 'data.sqlite'), migrations),
@@ -82,7 +91,10 @@ export class FeatureHost {
     };
   }
 
-  async #route<Section extends 'api' | 'rpc'>(section: Section, method: string): Promise<Route<NonNullable<Contract[Section]>[string], unknown> | undefined> {
+  async #route<Section extends 'api' | 'rpc' | 'streams'>(
+    section: Section,
+    method: string,
+  ): Promise<Route<NonNullable<Contract[Section]>[string], unknown> | undefined> {
     const declared = await findDeclaration(this.#environment.features, section, method);
     if (declared === undefined) return undefined;
     return {

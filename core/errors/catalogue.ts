@@ -9,6 +9,7 @@ import { fileFaults } from '#core/errors/file-faults.ts';
 import { hardwareFaults } from '#core/errors/hardware-faults.ts';
 import { meshFaults } from '#core/errors/mesh-faults.ts';
 import { provisionFaults } from '#core/errors/provision-faults.ts';
+import { streamFaults } from '#core/errors/stream-faults.ts';
 import { taskFaults } from '#core/errors/task-faults.ts';
 import { storeFaults } from '#core/errors/store-faults.ts';
 
@@ -17,6 +18,7 @@ export const catalogue = {
   ...agentFaults,
   ...hardwareFaults,
   ...meshFaults,
+  ...streamFaults,
   ...storeFaults,
   ...provisionFaults,
   ...taskFaults,

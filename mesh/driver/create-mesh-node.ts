@@ -73,6 +73,8 @@ import { NodeState } from './node-state.ts';
 import { ownAddresses } from './own-addresses.ts';
 import { ServedVerbs } from './served-verbs.ts';
 import { lockState, type StateLock } from './state-lock.ts';
+import { Streams } from './streams/streams.ts';
+import { Topics } from './streams/topics.ts';
 import { NodeStore } from './store/node-store.ts';
 
 /** A node that has not been started. */
@@ -122,6 +124,8 @@ class RunningNode implements MeshNode {
   #repairsTold = 0;
   readonly #border: BorderKeeper;
   readonly federation: Federation;
+  readonly streams: Streams;
+  readonly topics: Topics;
   readonly store: NodeStore;
 
   constructor(options: MeshNodeOptions) {
@@ -147,6 +151,11 @@ class RunningNode implements MeshNode {
       request: (request) => this.#command({ kind: 'store', request }),
       requestApproval: async (words, reason) => (await this.act('store-write' as OperationName, words, [], reason)).request ?? '',
       phaseOf: (request) => this.highRiskRequest(request).phase,
+    });
+    this.streams = new Streams({ ask: this.ask.bind(this), serve: this.serve.bind(this), findMember: (who) => this.#swarm?.findMember(who) });
+    this.topics = new Topics(this.streams, () => this.status());
+    this.onEvent(({ code, aid }) => {
+      if (code === 'RESUMED' && aid !== null) this.streams.linked(aid);
     });
     const port = this.#borderPort();
     this.#border = new BorderKeeper(port);
@@ -240,6 +249,8 @@ class RunningNode implements MeshNode {
   }
 
   async stop(): Promise<void> {
+    this.topics.close();
+    this.streams.close();
     if (!this.#running || this.#failed) return this.#close();
     this.#input({ kind: 'give-way' });
     this.#input({ kind: 'stop' });

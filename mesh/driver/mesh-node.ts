@@ -34,6 +34,8 @@ import type { Access, Grant, RightsPolicy } from '#mesh/trust/rights.ts';
 
 import type { Federation } from './federation.ts';
 import type { NextKeyWhere } from './identity-keeper.ts';
+import type { Streams } from './streams/streams.ts';
+import type { Topics } from './streams/topics.ts';
 import type { Store } from './store/store.ts';
 
 /** An address somebody claims a node listens on; only ever a hint (protocol.md §2.14, mDNS). */
@@ -97,6 +99,9 @@ export interface MeshNode {
 
   /** The replicated key-value store. */
   readonly store: Store;
+
+  readonly streams: Streams;
+  readonly topics: Topics;
 
   /** Other meshes. */
   readonly federation: Federation;

@@ -135,6 +135,15 @@ export class Swarm {
     return peer === undefined ? `${aid} is not a member of this mesh` : this.#core.accessRefusal(peer, access);
   }
 
+  /** A member or this node, without the cost of a full status. `version` is the highest mesh version it is known to support. */
+  findMember(who: string): { readonly aid: string; readonly name: string; readonly self: boolean; readonly version: number } | undefined {
+    const { mesh, self, facts, peers } = this.#core;
+    const member = who === self.text ? { text: who, name: facts.name } : (mesh?.member(who) ?? mesh?.find(who));
+    if (member === undefined) return undefined;
+    const version = Math.max(mesh?.version ?? 1, peers.get(member.text)?.version ?? 1);
+    return { aid: member.text, name: member.name, self: member.text === self.text, version };
+  }
+
   /** Where the link with a member leads, as seen here: no word of its own; null where there is none. */
   linkedHost(aid: string): string | null {
     return this.#core.peers.get(aid)?.session?.remote.host ?? null;

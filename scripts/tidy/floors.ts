@@ -20,6 +20,8 @@ const machines = [
   'mesh/membership',
   'mesh/routing',
   'mesh/queue',
+  'mesh/streams',
+  'mesh/pubsub',
   'mesh/store',
   'mesh/federation',
 ];

@@ -11,7 +11,7 @@ export interface BannedWord {
 
 /** Folders whose code decides and does nothing else. */
 export const pureFolder =
-  /^(core\/(?!node\/)|mesh\/(wire|channel|hcth|trust|admission|approvals|consensus|membership|federation|ledger|session|swarm|border)\/)/;
+  /^(core\/(?!node\/)|mesh\/(wire|channel|hcth|trust|admission|approvals|consensus|membership|federation|streams|pubsub|ledger|session|swarm|border)\/)/;
 
 /** What deciding code must not contain. */
 export const impureWords: readonly BannedWord[] = [

@@ -1,0 +1,120 @@
+/** Typed streams between members, as declared in the features' contracts. */
+import type * as z from 'zod';
+import { assert } from '#core/errors/assert.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import type { StreamEnd } from '#mesh/driver/streams/stream.ts';
+import { STREAM_LIMITS } from '#mesh/streams/limits.ts';
+import type { Declared, InputOf, MessageOf, Route, SentMessageOf, StreamContext, StreamSpec } from './contract.ts';
+import type { Members } from './members.ts';
+import { pack, unpack } from './payload.ts';
+import { validate } from './validate.ts';
+
+type Specs = Declared<'streams'>;
+type Format = z.ZodType | 'bytes';
+type RawStream = StreamEnd<Uint8Array, Uint8Array>;
+type StreamRouter = (name: string) => Promise<Route<StreamSpec, StreamContext<unknown>> | undefined>;
+
+interface StreamOptions<Upload> {
+  readonly signal?: AbortSignal;
+  /** Fails the stream if the next message takes longer than this. By default it waits as long as the peer is alive. */
+  readonly idleTimeoutMs?: number;
+  /** Sent while the output is read. If it throws, the stream is cancelled and the reader gets that error. */
+  readonly upload?: AsyncIterable<Upload> | Iterable<Upload>;
+}
+
+export interface StreamClient {
+  /**
+   * Streams from a member, or from this node. The stream opens when iteration starts and is cancelled when the loop is left.
+   * The loop ends normally only if the handler returned. A link failure of up to a minute only delays it.
+   */
+  open<Name extends keyof Specs>(
+    node: string,
+    name: Name,
+    input: InputOf<Specs[Name]>,
+    options?: StreamOptions<SentMessageOf<Specs[Name], 'upload'>>,
+  ): AsyncGenerator<MessageOf<Specs[Name], 'output'>, void>;
+  /** False for a member that runs a version 1 agent. */
+  isSupportedBy(node: string): boolean;
+}
+
+export class PeerStreams implements StreamClient {
+  readonly #streams: MeshNode['streams'];
+  readonly #members: Pick<Members, 'find'>;
+  readonly #route: StreamRouter;
+
+  constructor(streams: MeshNode['streams'], members: Pick<Members, 'find'>, route: StreamRouter) {
+    this.#streams = streams;
+    this.#members = members;
+    this.#route = route;
+  }
+
+  isSupportedBy(node: string): boolean {
+    return this.#streams.isSupportedBy(this.#members.find(node).aid);
+  }
+
+  async *open<Name extends keyof Specs>(
+    node: string,
+    name: Name,
+    input: InputOf<Specs[Name]>,
+    { signal, upload, idleTimeoutMs }: StreamOptions<SentMessageOf<Specs[Name], 'upload'>> = {},
+  ): AsyncGenerator<MessageOf<Specs[Name], 'output'>, void> {
+    const spec = (await this.#route(name))?.spec;
+    assert(spec !== undefined, 'a stream is named after the feature that declares it');
+    const member = this.#members.find(node);
+    const stream = this.#streams.open(member.aid, { name, access: spec.access }, pack(input), signal);
+    if (spec.upload !== undefined)
+      send(stream, spec.upload, upload ?? []).then(
+        () => stream.end(),
+        // If the handler has already ended, its remaining output and its outcome count.
+        (error: unknown) => stream.signal.aborted || stream.abort(error),
+      );
+    const expire = (ms: number): void => stream.abort(new Fault('RN-MESH-021', `${member.name} has sent nothing for ${formatDuration(ms)}`));
+    try {
+      for (;;) {
+        const timer = idleTimeoutMs === undefined ? undefined : setTimeout(expire, idleTimeoutMs, idleTimeoutMs);
+        const message = await stream.read().finally(() => clearTimeout(timer));
+        if (message === undefined) return;
+        yield decode(spec.output, message) as MessageOf<Specs[Name], 'output'>;
+      }
+    } finally {
+      stream.cancel();
+    }
+  }
+
+  /** Registers the handler of a declared stream with the node. */
+  async load(name: string): Promise<void> {
+    const route = await this.#route(name);
+    if (route === undefined) return;
+    const { spec } = route;
+    this.#streams.serve({ name, access: spec.access }, async (request, stream) => {
+      const context = {
+        from: stream.peer,
+        upload: receive(stream, spec.upload),
+        get signal() {
+          return stream.signal;
+        },
+      };
+      await send(stream, spec.output, (await route.invoke(validate(spec.input, unpack(request)), context)) as AsyncIterable<unknown>);
+    });
+  }
+}
+
+async function send(stream: RawStream, format: Format, messages: AsyncIterable<unknown> | Iterable<unknown>): Promise<void> {
+  for await (const message of messages) {
+    if (format !== 'bytes') await stream.write(pack(message));
+    else {
+      const bytes = message as Uint8Array;
+      for (let at = 0; at < bytes.length; at += STREAM_LIMITS.chunkBytes) await stream.write(bytes.subarray(at, at + STREAM_LIMITS.chunkBytes));
+    }
+  }
+}
+
+async function* receive(stream: RawStream, format: Format | undefined): AsyncGenerator {
+  if (format !== undefined) for await (const message of stream) yield decode(format, message);
+}
+
+function decode(format: Format, message: Uint8Array): unknown {
+  return format === 'bytes' ? message : validate(format, unpack(message));
+}

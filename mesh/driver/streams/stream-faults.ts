@@ -1,0 +1,51 @@
+/** The errors of streams, and the encoding that carries a handler's error to the client. */
+import { Fault, faultFromReport, isFault } from '#core/errors/fault.ts';
+import { RmpReader } from '#core/msgpack/reader.ts';
+import { RmpWriter } from '#core/msgpack/writer.ts';
+import { printable } from '#core/terminal/table.ts';
+import { SECOND } from '#core/time/time.ts';
+import { STREAM_LIMITS as LIMITS } from '#mesh/streams/limits.ts';
+import type { CloseReason } from '#mesh/streams/multiplexer.ts';
+
+/** Three texts of this length fit the smallest frame. */
+const TEXT_CHARACTERS_MAX = 400;
+
+export function encodeError(error: unknown): Uint8Array {
+  const { code, message, effect, next, retry, exit } = isFault(error)
+    ? error
+    : new Fault('RN-MESH-022', error instanceof Error ? error.message : 'the handler failed');
+  const writer = new RmpWriter();
+  for (const text of [code, message, effect, next, retry, String(exit)]) writer.str(Buffer.from(text.slice(0, TEXT_CHARACTERS_MAX)).toString());
+  return writer.copy();
+}
+
+export function decodeError(trailer: Uint8Array, peerName: string): Fault {
+  const reader = new RmpReader(trailer);
+  const text = (): string => printable(reader.str(3 * TEXT_CHARACTERS_MAX) ?? '');
+  return faultFromReport({ code: text(), message: `${peerName}: ${text()}`, effect: text(), next: text(), retry: text(), exit: Number(text()) });
+}
+
+export function closeFault(reason: CloseReason, peerName: string): Fault {
+  switch (reason) {
+    case 'finished':
+      return new Fault('RN-MESH-171', `the stream with ${peerName} has ended`);
+    case 'cancelled':
+      return new Fault('RN-MESH-171', `the stream with ${peerName} was cancelled`);
+    case 'dropped':
+      return new Fault('RN-MESH-170', `${peerName} cancelled the stream, or was restarted`);
+    case 'timeout':
+      return new Fault('RN-MESH-170', `${peerName} has not responded for ${LIMITS.silenceMsMax / SECOND} s`);
+    case 'violation':
+      return new Fault('RN-MESH-170', `${peerName} exceeded the limits of the stream`);
+    case 'unreachable':
+      return new Fault('RN-MESH-023', `there is no link to ${peerName}`);
+    case 'busy':
+      return new Fault('RN-MESH-172', `${peerName} serves at most ${LIMITS.streamsPerPeerMax} streams per member and ${LIMITS.streamsMax} in total`);
+  }
+}
+
+/** The error for a segment that the peer refused. Version 1 agents report an unknown method only in the message text. */
+export function refusalFault(error: unknown, peerName: string): unknown {
+  const isUnknown = isFault(error, 'RN-MESH-022') && error.message.includes('has no verb');
+  return isUnknown ? new Fault('RN-MESH-173', `the agent on ${peerName} does not support streams`, { cause: error }) : error;
+}

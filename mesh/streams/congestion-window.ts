@@ -1,0 +1,64 @@
+/**
+ * Limits the stream data in flight to one peer by the delay it causes, in the manner of LEDBAT (RFC 6817). Streams share a
+ * TCP connection with heartbeats and consensus, which wait behind whatever is in flight.
+ */
+import type { Millis } from '#core/time/time.ts';
+import { PAYLOAD_BYTES_MAX_MEMBER, PAYLOAD_BYTES_MAX_NEWCOMER, PAYLOAD_BYTES_MAX_STRANGER } from '#mesh/wire/limits.ts';
+import { STREAM_LIMITS as LIMITS } from './limits.ts';
+
+/** Room in a frame for the headers of the call and the segment. */
+const HEADER_BYTES = 256;
+const INITIAL_BYTES = 2 * LIMITS.inFlightBytesMin;
+/** The lowest round trip is forgotten after one to two such periods, because the path can change. */
+const BASE_PERIOD_MS = 30_000;
+
+export class CongestionWindow {
+  #bytes = INITIAL_BYTES;
+  #inFlight = 0;
+  #frameBytes = PAYLOAD_BYTES_MAX_MEMBER;
+  #baseMs = Infinity;
+  #recentBaseMs = Infinity;
+  #periodEnd = 0;
+
+  get hasRoom(): boolean {
+    return this.#inFlight < this.#bytes;
+  }
+
+  get segmentBytesMax(): number {
+    return Math.min(this.#frameBytes - HEADER_BYTES, Math.max(LIMITS.inFlightBytesMin / 2, Math.floor(this.#bytes / 4)));
+  }
+
+  sent(bytes: number): void {
+    this.#inFlight += bytes;
+  }
+
+  delivered(bytes: number, sentAt: Millis, now: Millis): void {
+    const rttMs = now - sentAt;
+    if (now >= this.#periodEnd) {
+      // Only a small window measures the path and not our own queue.
+      if (this.#bytes <= INITIAL_BYTES) this.#baseMs = this.#recentBaseMs;
+      this.#recentBaseMs = Infinity;
+      this.#periodEnd = now + BASE_PERIOD_MS;
+    }
+    this.#recentBaseMs = Math.min(this.#recentBaseMs, rttMs);
+    this.#baseMs = Math.min(this.#baseMs, rttMs);
+    const delayMs = rttMs - this.#baseMs;
+    if (delayMs > LIMITS.queueDelayMsMax) this.#bytes = Math.max(LIMITS.inFlightBytesMin, this.#bytes - bytes / 2);
+    else if (delayMs < LIMITS.queueDelayMsMax / 2 && this.#inFlight * 2 >= this.#bytes) this.#bytes = Math.min(LIMITS.inFlightBytesMax, this.#bytes + bytes);
+    this.#inFlight -= bytes;
+  }
+
+  /** The link failed; the next one may have another speed and frame size. */
+  lost(bytes: number): void {
+    this.#inFlight -= bytes;
+    this.#bytes = INITIAL_BYTES;
+    this.#frameBytes = PAYLOAD_BYTES_MAX_MEMBER;
+  }
+
+  /** The peer accepts no frame with `dataBytes` of data: use the next smaller frame size. */
+  tooLarge(bytes: number, dataBytes: number): void {
+    this.#inFlight -= bytes;
+    const smaller = dataBytes + HEADER_BYTES > PAYLOAD_BYTES_MAX_NEWCOMER ? PAYLOAD_BYTES_MAX_NEWCOMER : PAYLOAD_BYTES_MAX_STRANGER;
+    this.#frameBytes = Math.min(this.#frameBytes, smaller);
+  }
+}

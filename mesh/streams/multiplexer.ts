@@ -1,0 +1,269 @@
+/**
+ * All streams of one node, as a pure state machine (docs/protocols/streams.md). The host sends what `poll` returns, reports
+ * one outcome for each transmission, and wakes the readers and writers of the streams that `takeChanged` returns.
+ */
+import { type Millis, NEVER } from '#core/time/time.ts';
+import { CongestionWindow } from './congestion-window.ts';
+import { STREAM_LIMITS as LIMITS } from './limits.ts';
+import { type CreditPool, ReceiveBuffer } from './receive-buffer.ts';
+import { endOf, MESSAGE_OVERHEAD, type Receipt, SEGMENT, type Segment } from './segment.ts';
+import { type Fragment, SendBuffer } from './send-buffer.ts';
+
+export type CloseReason = 'finished' | 'cancelled' | 'dropped' | 'busy' | 'timeout' | 'unreachable' | 'violation';
+
+/** One end of a stream. Only the multiplexer changes it. */
+export interface StreamState {
+  readonly id: number;
+  readonly peer: string;
+  /** The call that carries the client's segments. */
+  readonly method: string;
+  readonly isClient: boolean;
+  readonly outgoing: SendBuffer;
+  readonly incoming: ReceiveBuffer;
+  /** Whether the server is known to have the stream. Until then nothing is sent twice, so a handler runs at most once. */
+  isEstablished: boolean;
+  heardAt: Millis;
+  probeAt: Millis;
+  isProbeDue: boolean;
+  closed: CloseReason | null;
+}
+
+interface Peer {
+  readonly opened: Map<number, StreamState>;
+  readonly served: Map<number, StreamState>;
+  /** Streams that may have something to send, in round-robin order. */
+  readonly ready: Set<StreamState>;
+  readonly window: CongestionWindow;
+  retryAt: Millis;
+  usedAt: Millis;
+}
+
+export interface Transmission {
+  readonly stream: StreamState;
+  readonly segment: Segment;
+  readonly window: CongestionWindow;
+  readonly epoch: number;
+  readonly sentAt: Millis;
+}
+
+export type Outcome = Receipt | 'link-failed' | 'too-large';
+
+const EMPTY: Uint8Array = new Uint8Array(0);
+const CREDIT: Fragment = { kind: SEGMENT.CREDIT, offset: 0, data: EMPTY };
+const CANCEL: Fragment = { kind: SEGMENT.CANCEL, offset: 0, data: EMPTY };
+const SWEEP_MS = LIMITS.keepAliveMs / 4;
+
+export class Multiplexer {
+  readonly #peers = new Map<string, Peer>();
+  readonly #pool: CreditPool = { free: LIMITS.creditPoolBytes };
+  readonly #changed = new Set<StreamState>();
+  readonly #cancelled: { readonly stream: StreamState; readonly peer: Peer }[] = [];
+  #nextId: number;
+  #servedCount = 0;
+  #sweepAt: Millis = NEVER;
+
+  /** `firstId` must be random, so that peers do not confuse streams from before and after a restart. */
+  constructor(firstId: number) {
+    this.#nextId = firstId;
+  }
+
+  /** When `poll` is next needed, if nothing else happens. */
+  get wakeAt(): Millis {
+    return this.#sweepAt;
+  }
+
+  /** The server learns of the stream with its first message. */
+  open(peer: string, method: string, now: Millis): StreamState {
+    this.#nextId += 1;
+    return this.#add(peer, method, this.#nextId, true, now);
+  }
+
+  write(stream: StreamState, message: Uint8Array): void {
+    stream.outgoing.push(SEGMENT.MESSAGE, message);
+    this.#schedule(stream);
+  }
+
+  /** `trailer` must fit the smallest frame. */
+  end(stream: StreamState, trailer: Uint8Array = EMPTY): void {
+    stream.outgoing.push(SEGMENT.END, trailer);
+    if (!stream.isClient) stream.incoming.discard();
+    this.#schedule(stream);
+  }
+
+  read(stream: StreamState): Uint8Array | undefined {
+    const message = stream.incoming.read();
+    if (stream.incoming.isCreditDue) this.#schedule(stream);
+    return message;
+  }
+
+  cancel(stream: StreamState): void {
+    const peer = this.#peers.get(stream.peer);
+    if (stream.closed === null && peer !== undefined) this.#cancelled.push({ stream, peer });
+    stream.incoming.discard();
+    this.#close(stream, 'cancelled');
+  }
+
+  /** `method` is null for a segment from a stream's server. */
+  receive(from: string, method: string | null, segment: Segment, now: Millis): Receipt {
+    const peer = this.#peers.get(from);
+    let stream = (method === null ? peer?.opened : peer?.served)?.get(segment.stream);
+    if (stream === undefined) {
+      if (method === null || segment.offset !== 0 || (segment.kind !== SEGMENT.PART && segment.kind !== SEGMENT.MESSAGE)) return 'unknown';
+      if (this.#servedCount >= LIMITS.streamsMax || (peer?.served.size ?? 0) >= LIMITS.streamsPerPeerMax) return 'busy';
+      stream = this.#add(from, method, segment.stream, false, now);
+    }
+    // Access was checked for the method that the segment came under.
+    if (method !== null && method !== stream.method) return 'unknown';
+    if (segment.kind === SEGMENT.CANCEL || !stream.incoming.accept(segment)) {
+      this.#close(stream, segment.kind === SEGMENT.CANCEL ? 'dropped' : 'violation');
+      return 'unknown';
+    }
+    if (!stream.isClient && stream.outgoing.isEnded) stream.incoming.discard();
+    stream.outgoing.grant(segment.limit);
+    this.#heard(stream, segment.received, now);
+    this.#changed.add(stream);
+    if (stream.isClient && stream.incoming.trailer !== undefined) this.#close(stream, 'finished');
+    return stream.incoming.received;
+  }
+
+  settle({ stream, segment, window, epoch, sentAt }: Transmission, outcome: Outcome, now: Millis): void {
+    if (outcome === 'link-failed') window.lost(costOf(segment));
+    else if (outcome === 'too-large') window.tooLarge(costOf(segment), segment.data.length);
+    else window.delivered(costOf(segment), sentAt, now);
+    if (stream.closed !== null) return;
+    if (typeof outcome === 'number') this.#heard(stream, outcome, now);
+    if (outcome === 'link-failed') {
+      if (!stream.isEstablished) return this.#close(stream, 'unreachable');
+      this.#peer(stream.peer, now).retryAt = now + LIMITS.retryMs;
+      this.#sweepAt = Math.min(this.#sweepAt, now + LIMITS.retryMs);
+    }
+    // The segment may have carried credit.
+    if (outcome === 'link-failed' || outcome === 'too-large') stream.isProbeDue = true;
+    this.#schedule(stream);
+    if (epoch !== stream.outgoing.epoch) return;
+    if (outcome === 'unknown' || outcome === 'busy') this.#close(stream, outcome === 'busy' ? 'busy' : 'dropped');
+    else if (typeof outcome !== 'number' || outcome < endOf(segment)) stream.outgoing.rewind();
+  }
+
+  /** A link to the peer has opened: resume at once, and find out which streams it lost in a restart. */
+  linked(aid: string, now: Millis): void {
+    const peer = this.#peers.get(aid);
+    if (peer === undefined) return;
+    peer.retryAt = now;
+    for (const stream of [...peer.opened.values(), ...peer.served.values()]) {
+      stream.isProbeDue = true;
+      this.#schedule(stream);
+    }
+  }
+
+  /** The segments to send now. */
+  poll(now: Millis): readonly Transmission[] {
+    if (now >= this.#sweepAt) this.#sweep(now);
+    const out = this.#cancelled.splice(0).map(({ stream, peer }) => transmit(stream, peer, CANCEL, now));
+    for (const peer of this.#peers.values()) {
+      if (now < peer.retryAt) continue;
+      // A stream that has sent goes to the back of the set, where this loop reaches it again.
+      for (const stream of peer.ready) {
+        if (!peer.window.hasRoom) break;
+        peer.ready.delete(stream);
+        const wasFull = stream.outgoing.isFull;
+        const fragment = stream.outgoing.take(peer.window.segmentBytesMax) ?? (stream.isProbeDue || stream.incoming.isCreditDue ? CREDIT : undefined);
+        if (fragment === undefined) continue;
+        out.push(transmit(stream, peer, fragment, now));
+        peer.ready.add(stream);
+        if (wasFull && !stream.outgoing.isFull) this.#changed.add(stream);
+      }
+    }
+    return out;
+  }
+
+  /** Streams that are new, or may have become readable, writable or closed. */
+  takeChanged(): readonly StreamState[] {
+    const changed = [...this.#changed];
+    this.#changed.clear();
+    return changed;
+  }
+
+  #heard(stream: StreamState, received: number, now: Millis): void {
+    stream.isEstablished = true;
+    stream.heardAt = now;
+    stream.probeAt = now + LIMITS.keepAliveMs;
+    if (stream.outgoing.isFull) this.#changed.add(stream);
+    stream.outgoing.acknowledge(received);
+    if (!stream.isClient && stream.outgoing.isDelivered) this.#close(stream, 'finished');
+    this.#schedule(stream);
+  }
+
+  #schedule(stream: StreamState): void {
+    if (stream.closed === null) this.#peers.get(stream.peer)?.ready.add(stream);
+  }
+
+  #sweep(now: Millis): void {
+    this.#sweepAt = NEVER;
+    for (const [aid, peer] of this.#peers) {
+      for (const stream of [...peer.opened.values(), ...peer.served.values()]) {
+        if (now - stream.heardAt >= LIMITS.silenceMsMax) this.#close(stream, 'timeout');
+        else if (now >= stream.probeAt) {
+          stream.probeAt = now + LIMITS.keepAliveMs;
+          stream.isProbeDue = true;
+          this.#schedule(stream);
+        }
+      }
+      if (peer.opened.size + peer.served.size === 0 && now - peer.usedAt >= SWEEP_MS) this.#peers.delete(aid);
+      else this.#sweepAt = Math.min(this.#sweepAt, peer.retryAt > now ? peer.retryAt : now + SWEEP_MS);
+    }
+  }
+
+  #peer(aid: string, now: Millis): Peer {
+    let peer = this.#peers.get(aid);
+    if (peer === undefined) {
+      peer = { opened: new Map(), served: new Map(), ready: new Set(), window: new CongestionWindow(), retryAt: now, usedAt: now };
+      this.#peers.set(aid, peer);
+      this.#sweepAt = Math.min(this.#sweepAt, now + SWEEP_MS);
+    }
+    return peer;
+  }
+
+  #add(aid: string, method: string, id: number, isClient: boolean, now: Millis): StreamState {
+    const stream: StreamState = {
+      id,
+      peer: aid,
+      method,
+      isClient,
+      outgoing: new SendBuffer(),
+      incoming: new ReceiveBuffer(this.#pool),
+      isEstablished: !isClient,
+      heardAt: now,
+      probeAt: now + LIMITS.keepAliveMs,
+      isProbeDue: false,
+      closed: null,
+    };
+    const peer = this.#peer(aid, now);
+    (isClient ? peer.opened : peer.served).set(id, stream);
+    if (!isClient) this.#servedCount += 1;
+    return stream;
+  }
+
+  #close(stream: StreamState, reason: CloseReason): void {
+    if (stream.closed !== null) return;
+    stream.closed = reason;
+    stream.incoming.release();
+    const peer = this.#peers.get(stream.peer);
+    peer?.ready.delete(stream);
+    (stream.isClient ? peer?.opened : peer?.served)?.delete(stream.id);
+    if (!stream.isClient) this.#servedCount -= 1;
+    this.#changed.add(stream);
+  }
+}
+
+function transmit(stream: StreamState, peer: Peer, { kind, offset, data }: Fragment, now: Millis): Transmission {
+  const segment = { stream: stream.id, kind, offset, received: stream.incoming.received, limit: stream.incoming.grant(), data };
+  stream.isProbeDue = false;
+  peer.usedAt = now;
+  peer.window.sent(costOf(segment));
+  return { stream, segment, window: peer.window, epoch: stream.outgoing.epoch, sentAt: now };
+}
+
+function costOf({ data }: Segment): number {
+  return data.length + MESSAGE_OVERHEAD;
+}

@@ -1,0 +1,58 @@
+/** Wire format of streams. A segment travels as a call, and the call's response is its receipt. */
+import type { Shape } from '#core/msgpack/shape.ts';
+
+export const SEGMENT = {
+  /** No data: carries credit, or probes an idle stream. */
+  CREDIT: 0,
+  /** Part of a message that continues in the next segment. */
+  PART: 1,
+  /** A whole message, or its last part. */
+  MESSAGE: 2,
+  /** Ends one direction. The server's END ends the stream; its data is an encoded error, or empty for success. */
+  END: 3,
+  /** The sender has dropped the stream. */
+  CANCEL: 4,
+} as const;
+
+export interface Segment {
+  /** Chosen by the client. */
+  readonly stream: number;
+  readonly kind: number;
+  readonly offset: number;
+  /** For the opposite direction: the offset received so far, and the offset at which credit ends. */
+  readonly received: number;
+  readonly limit: number;
+  readonly data: Uint8Array;
+}
+
+/** The offset received so far, or why the stream does not exist. */
+export type Receipt = number | 'unknown' | 'busy';
+
+/** Each message takes this many offsets beyond its length, so that credit also bounds the number of small messages. */
+export const MESSAGE_OVERHEAD = 256;
+
+/** The offset that follows a segment. */
+export function endOf({ kind, offset, data }: Pick<Segment, 'kind' | 'offset' | 'data'>): number {
+  return offset + data.length + (kind === SEGMENT.MESSAGE || kind === SEGMENT.END ? MESSAGE_OVERHEAD : 0);
+}
+
+export const SEGMENT_CODEC: Shape<Segment> = {
+  write(writer, { stream, kind, offset, received, limit, data }) {
+    for (const field of [stream, kind, offset, received, limit]) writer.int(field);
+    writer.raw(data);
+  },
+  read(reader) {
+    const [stream, kind, offset, received, limit] = [reader.uint(), reader.uint(SEGMENT.CANCEL), reader.uint(), reader.uint(), reader.uint()];
+    if (stream === undefined || kind === undefined || offset === undefined || received === undefined || limit === undefined) return undefined;
+    return { stream, kind, offset, received, limit, data: reader.rest() };
+  },
+};
+
+export const RECEIPT_CODEC: Shape<Receipt> = {
+  write: (writer, receipt) => writer.int(receipt === 'unknown' ? 0 : receipt === 'busy' ? 1 : receipt + 2),
+  read(reader) {
+    const value = reader.uint();
+    if (value === undefined) return undefined;
+    return value === 0 ? 'unknown' : value === 1 ? 'busy' : value - 2;
+  },
+};

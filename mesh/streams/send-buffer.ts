@@ -1,0 +1,76 @@
+/** The sending half of a stream. Keeps messages until they are acknowledged, so that sending can resume at that offset. */
+import { endOf, SEGMENT, type Segment } from './segment.ts';
+import { STREAM_LIMITS as LIMITS } from './limits.ts';
+
+export type Fragment = Pick<Segment, 'kind' | 'offset' | 'data'>;
+
+export class SendBuffer {
+  readonly #messages: Fragment[] = [];
+  /** Index of the message that contains offset `#next`. */
+  #cursor = 0;
+  #acknowledged = 0;
+  #next = 0;
+  #written = 0;
+  #limit: number = LIMITS.creditBytesMin;
+  #isEnded = false;
+  #epoch = 0;
+
+  /** Counts rewinds. The outcome of a segment from an earlier epoch causes no further rewind. */
+  get epoch(): number {
+    return this.#epoch;
+  }
+
+  get isEnded(): boolean {
+    return this.#isEnded;
+  }
+
+  /** Whether the END has been acknowledged. */
+  get isDelivered(): boolean {
+    return this.#isEnded && this.#messages.length === 0;
+  }
+
+  get isFull(): boolean {
+    return this.#written - this.#next >= LIMITS.unsentBytesMax;
+  }
+
+  push(kind: typeof SEGMENT.MESSAGE | typeof SEGMENT.END, data: Uint8Array): void {
+    if (this.#isEnded) return;
+    const message = { kind, offset: this.#written, data };
+    this.#messages.push(message);
+    this.#written = endOf(message);
+    this.#isEnded = kind === SEGMENT.END;
+  }
+
+  /** The next fragment, if credit allows one. It may end beyond the limit, which avoids splitting messages there. */
+  take(bytesMax: number): Fragment | undefined {
+    const message = this.#messages[this.#cursor];
+    if (message === undefined || (this.#next >= this.#limit && message.kind !== SEGMENT.END)) return undefined;
+    const start = this.#next - message.offset;
+    const isLast = message.data.length - start <= bytesMax;
+    const fragment = { kind: isLast ? message.kind : SEGMENT.PART, offset: this.#next, data: message.data.subarray(start, start + bytesMax) };
+    this.#next = endOf(fragment);
+    if (isLast) this.#cursor += 1;
+    return fragment;
+  }
+
+  grant(limit: number): void {
+    this.#limit = Math.max(this.#limit, limit);
+  }
+
+  acknowledge(offset: number): void {
+    if (offset <= this.#acknowledged || offset > this.#written) return;
+    this.#acknowledged = offset;
+    for (let first = this.#messages[0]; first !== undefined && endOf(first) <= offset; first = this.#messages[0]) {
+      this.#messages.shift();
+      this.#cursor -= 1;
+    }
+    if (offset > this.#next) this.rewind();
+  }
+
+  /** Resume at the acknowledged offset. */
+  rewind(): void {
+    this.#next = this.#acknowledged;
+    this.#cursor = 0;
+    this.#epoch += 1;
+  }
+}
