@@ -20,7 +20,7 @@ const POLL_MS = 50;
 /** Steps of `agent install`. The unit of a Debian package is as it should be. */
 export async function installPlan(start: boolean): Promise<readonly ServiceStep[]> {
   const facts = await serviceFacts();
-  const unit = facts.packaged && facts.unit !== null ? facts.unit : unitText(selfCommand());
+  const unit = facts.packaged && facts.unit !== null ? facts.unit : unitText(selfCommand(), deviceGroups());
   return planInstall(facts, { unitPath: UNIT_PATH, unitName: UNIT_NAME, unit, start });
 }
 
@@ -75,6 +75,11 @@ export async function stopService(): Promise<boolean> {
 /** Whether systemd runs this machine. */
 export function hasSystemd(): boolean {
   return existsSync('/run/systemd/system');
+}
+
+/** Debian gives the TPM to the group tss, and the agent has no capability to override that. A unit that names a missing group does not start. */
+function deviceGroups(): readonly string[] {
+  return spawnSync('getent', ['group', 'tss']).status === 0 ? ['tss'] : [];
 }
 
 async function serviceFacts(): Promise<ServiceFacts> {

@@ -29,7 +29,7 @@ const UNSET = [
 ];
 
 /** The unit that runs `command`, e.g. `['/usr/local/bin/robonet']`. */
-export function unitText(command: readonly string[]): string {
+export function unitText(command: readonly string[], groups: readonly string[] = []): string {
   const origin =
     command[0] === packagedExecutablePath
       ? 'of the package robonet; change it with `systemctl edit robonet`.'
@@ -57,7 +57,7 @@ StateDirectoryMode=0700
 RuntimeDirectory=robonet
 RuntimeDirectoryMode=0750
 RuntimeDirectoryPreserve=yes
-UMask=0077
+${groups.map((group) => `SupplementaryGroups=${group}\n`).join('')}UMask=0077
 UnsetEnvironment=${UNSET.join(' ')}
 MemoryMax=512M
 TasksMax=256

@@ -4,6 +4,7 @@
  * starts. What is wrong with it is announced on the LAN, so complaints never repeat a value. Pure.
  */
 import * as z from 'zod';
+import { isTimeZone } from '#core/node/time-zone.ts';
 import { readSettings } from '#core/node/user-files/read-settings.ts';
 import { parseHostPort } from '#core/terminal/address.ts';
 import { meshNameFault } from '#mesh/admission/names.ts';
@@ -93,17 +94,6 @@ function reachableOf(plain: unknown): Reachability {
   // A password at the wrong indentation must not leave an open network behind.
   const hasStrayPassword = Object.keys(plain).some((key) => /^(pas|psk)/i.test(key));
   return { name: sound(name, 'name'), wifi: hasStrayPassword ? undefined : sound(wifi, 'wifi'), ssh_key: sound(ssh_key, 'ssh_key') };
-}
-
-function isTimeZone(name: string): boolean {
-  if (!/^[A-Za-z0-9+_-]+(\/[A-Za-z0-9+_-]+){0,2}$/.test(name)) return false;
-  try {
-    new Intl.DateTimeFormat('en', { timeZone: name });
-    return true;
-  } catch (error) {
-    if (error instanceof RangeError) return false;
-    throw error;
-  }
 }
 
 /** Zone files are case-sensitive. Intl also replaces some names by older ones, which a board may lack, so only its letter case is taken. */

@@ -154,6 +154,14 @@ describe('installing updates', () => {
     expect(await act(actions, 'package-update', ['openssl'], true)).toMatch(/^2 packages updated/);
   });
 
+  it('fails when the package lists cannot be fetched, and names what is kept back', async () => {
+    await expect(act(withApt('case "$*" in *Error-Mode=any) echo "E: Failed to fetch"; exit 100;; esac'), 'package-update', [])).rejects.toThrow(
+      'Failed to fetch',
+    );
+    const holding = withApt('case "$*" in *--with-new-pkgs) printf "The following packages have been kept back:\\n  a b\\n  c\\n0 upgraded\\n";; esac');
+    expect(await act(holding, 'package-update', [])).toMatch(/^0 packages updated; 3 kept back: a, b, c/);
+  });
+
   it('fails with the words of the package manager, or when it was ended', async () => {
     await expect(act(withApt('echo "E: Unable to locate package x"; echo more; exit 100'), 'package-update', ['x'])).rejects.toThrow(
       'apt ended with 100: E: Unable to locate package x',

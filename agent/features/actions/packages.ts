@@ -11,15 +11,17 @@ import { ACTION_LIMITS as LIMITS } from './limits.ts';
 import { lastLine, type Machine } from './machine.ts';
 import { pause, type Performer } from './performer.ts';
 
+const NAMES_SHOWN = 5;
 const POLL_MS = SECOND / 2;
 const START_MS_MAX = 30 * SECOND;
 /** Questions of packages are answered as their makers did; a file that the owner changed stays. */
 const APT = ['-q', '-y', '-o', 'DPkg::Lock::Timeout=600', '-o', 'Dpkg::Options::=--force-confdef', '-o', 'Dpkg::Options::=--force-confold'];
-const SCRIPT = `cd "$1" && shift && echo $$ >pid && { apt-get -q update; apt-get "$@"; } >log 2>&1 </dev/null; echo $? >code.new && mv code.new code`;
+/** Without the error mode, apt exits with 0 when a source is unreachable. The log is parsed, so it must be in English. */
+const SCRIPT = `export LC_ALL=C.UTF-8 LANGUAGE=; cd "$1" && shift && echo $$ >pid && { apt-get -q update -o APT::Update::Error-Mode=any && apt-get "$@"; } >log 2>&1 </dev/null; echo $? >code.new && mv code.new code`;
 const SILENT = 'DEBIAN_FRONTEND=noninteractive';
 
 function commandOf(packages: readonly string[]): readonly string[] {
-  return packages.length === 0 ? ['upgrade'] : ['install', '--only-upgrade', '--no-remove', '--', ...packages];
+  return packages.length === 0 ? ['upgrade', '--with-new-pkgs'] : ['install', '--only-upgrade', '--no-remove', '--', ...packages];
 }
 
 /** `folder`: where the work writes how far it is; gone with the next boot. */
@@ -75,6 +77,8 @@ export function updatePackages({ run, hasSystemd }: Machine, folder: string): Pe
 
 function outcomeOf(log: string): string {
   const count = Number(/^(\d+) upgraded/m.exec(log)?.[1] ?? 0);
-  const words = count === 0 ? 'nothing to update' : `${String(count)} package${count === 1 ? '' : 's'} updated`;
+  const keptBack = /^The following packages have been kept back:\n((?: .*\n)+)/m.exec(log)?.[1]?.trim().split(/\s+/) ?? [];
+  let words = count + keptBack.length === 0 ? 'nothing to update' : `${String(count)} package${count === 1 ? '' : 's'} updated`;
+  if (keptBack.length > 0) words += `; ${keptBack.length} kept back: ${keptBack.slice(0, NAMES_SHOWN).join(', ')}${keptBack.length > NAMES_SHOWN ? ', …' : ''}`;
   return existsSync('/run/reboot-required') ? `${words}; it wants a reboot` : words;
 }

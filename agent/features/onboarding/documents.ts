@@ -9,6 +9,7 @@ export const documents = {
     state: z.enum(['followed', 'bad', 'missing']),
     reason: text.nullable().optional().describe('why not'),
     steps: z.array(text),
+    warnings: z.array(text).describe('doubtful lines, and failed steps that joining does not need'),
   }).describe('`seed check`, `seed apply`'),
   service: documentOf('service', {
     action: text,

@@ -1,4 +1,8 @@
+import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { systemTimeZone } from '#core/node/time-zone.ts';
 import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
 import { nextTime, type Timing, timingWords, WEEKDAYS } from './timing.ts';
 
@@ -25,6 +29,22 @@ describe('the next time', () => {
     expect(next(daily('03:00'), '2026-01-10T01:59:59Z')).toBe('2026-01-10T02:00:00.000Z');
     expect(next(daily('03:00'), '2026-01-10T02:00:00Z')).toBe('2026-01-11T02:00:00.000Z');
     expect(next({ kind: 'days', days: ['monday', 'thursday'], at: '08:30' }, '2026-05-01T10:00:00Z')).toBe('2026-05-04T06:30:00.000Z');
+  });
+
+  it('of a long interval is aligned to local midnight, also across daylight saving', () => {
+    const sixHours: Timing = { kind: 'interval', minutes: 360 };
+    expect(next(sixHours, '2026-03-28T20:00:00Z')).toBe('2026-03-28T23:00:00.000Z');
+    expect(next(sixHours, '2026-03-28T23:00:00Z')).toBe('2026-03-29T04:00:00.000Z');
+    expect(next({ kind: 'interval', minutes: 10 }, '2026-10-25T00:55:00Z')).toBe('2026-10-25T01:00:00.000Z');
+  });
+
+  it('uses a zone that was set after the process started', () => {
+    const folder = mkdtempSync(join(tmpdir(), 'zone-'));
+    symlinkSync('../usr/share/zoneinfo/America/St_Johns', join(folder, 'localtime'));
+    delete process.env['TZ'];
+    const linked = systemTimeZone(join(folder, 'localtime'));
+    rmSync(folder, { recursive: true });
+    expect(nextTime(daily('03:00'), Date.parse('2026-01-10T00:00:00Z'), linked)).toBe(Date.parse('2026-01-10T06:30:00Z'));
   });
 
   it('comes once a day where the clock is put forward over it, or back to it', () => {

@@ -1,7 +1,8 @@
 /**
- * When something runs again and again. An interval follows the clock (every 10 minutes: at :00, :10, …), so that it needs no memory; a time of day is that of the machine's own time zone. Where
- * a clock is put forward over it, it comes an hour later by the clock; where an hour comes twice, it runs in the first. Pure but for the time zone.
+ * When a schedule runs, by the clock of its time zone. An interval follows that clock (every 6 hours: at 00:00, 06:00, …), so it needs
+ * no state. A time that daylight saving skips comes an hour later; one that occurs twice runs the first time.
  */
+import { instantOf, systemTimeZone, zoneOffset } from '#core/node/time-zone.ts';
 import { DAY, HOUR, MINUTE, type Millis } from '#core/time/time.ts';
 import { SCHEDULE_LIMITS as LIMITS } from './limits.ts';
 
@@ -16,17 +17,24 @@ export type Timing =
   | { readonly kind: 'days'; readonly days: readonly Weekday[]; readonly at: string };
 
 /** The first time after this moment. */
-export function nextTime(timing: Timing, after: Millis): Millis {
+export function nextTime(timing: Timing, after: Millis, zone: string = systemTimeZone()): Millis {
+  const offset = zoneOffset(zone, after);
   if (timing.kind === 'interval') {
     const span = timing.minutes * MINUTE;
-    return (Math.floor(after / span) + 1) * span;
+    let local = Math.floor((after + offset) / span) * span;
+    // Short intervals keep running through an hour that occurs twice.
+    if (span <= HOUR) return local + span - offset;
+    while (instantOf(zone, local) <= after) local += span;
+    return instantOf(zone, local);
   }
   const [hour = 0, minute = 0] = timing.at.split(':').map(Number);
-  const from = new Date(after);
+  const midnight = Math.floor((after + offset) / DAY) * DAY;
   for (let ahead = 0; ahead < LIMITS.daysAhead; ahead += 1) {
-    const at = new Date(from.getFullYear(), from.getMonth(), from.getDate() + ahead, hour, minute);
-    const day = WEEKDAYS[at.getDay()];
-    if (at.getTime() > after && day !== undefined && timing.days.includes(day)) return at.getTime();
+    const local = midnight + ahead * DAY + hour * HOUR + minute * MINUTE;
+    const day = WEEKDAYS[new Date(local).getUTCDay()];
+    if (day === undefined || !timing.days.includes(day)) continue;
+    const at = instantOf(zone, local);
+    if (at > after) return at;
   }
   // Unreachable with any day in it; a week from now is never wrong by much.
   return after + 7 * DAY;

@@ -7,7 +7,7 @@ import { raftOf, SANDBOX } from './self-report.ts';
 export async function start(platform: Platform): Promise<Service<'status'>> {
   const { node, settings, stateDirectory } = platform;
   const { presence, pendingBoards } = await platform.use('discovery');
-  const { watch } = await platform.use('hardware');
+  const { watch, facts } = await platform.use('hardware');
   return {
     api: {
       status: () => {
@@ -45,6 +45,7 @@ export async function start(platform: Platform): Promise<Service<'status'>> {
           peers: [...settings.peers, ...peers],
           portDefault: settings.port,
           stateDirectory,
+          board: { facts, runDirectory: platform.runDirectory },
           binding: `identity ${node.status().self.fingerprint} is bound to ${kind}: ${reason}; profile: ${watch.profileReason}`,
         });
       },

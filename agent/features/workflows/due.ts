@@ -13,11 +13,11 @@ export type Due =
   /** An order whose time was missed by too much. */
   | { readonly kind: 'missed'; readonly at: Millis };
 
-export function dueOf(timing: Timing, isOrder: boolean, served: Millis, now: Millis): Due {
+export function dueOf(timing: Timing, isOrder: boolean, served: Millis, now: Millis, zone?: string): Due {
   // A clock that was far ahead would keep everything waiting until it is that late again.
   const from = served - now > LIMITS.setBackMsMax ? now : served;
-  const next = nextTime(timing, from);
+  const next = nextTime(timing, from, zone);
   if (next > now) return { kind: 'wait', until: next, served: from };
-  if (!isOrder || nextTime(timing, Math.max(from, now - LIMITS.lateActMsMax)) <= now) return { kind: 'run' };
+  if (!isOrder || nextTime(timing, Math.max(from, now - LIMITS.lateActMsMax), zone) <= now) return { kind: 'run' };
   return { kind: 'missed', at: next };
 }

@@ -18,6 +18,7 @@ const kept = z.strictObject({
   sentence: z.string().max(LIMITS.sentenceCharactersMax),
   steps: scheduledGraph,
   meant: z.strictObject({ mesh: z.string().nullable(), nodes: z.array(z.strictObject({ name: z.string(), aid: z.string() })) }),
+  zone: z.string().optional(),
   addedAt: wall,
   served: wall,
   ordering: z.strictObject({ at: wall, request: z.string().nullable() }).nullable(),

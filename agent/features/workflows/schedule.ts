@@ -36,6 +36,8 @@ export interface Kept {
   /** What runs. The sentence is only shown: it is never read again, because its words may mean something else by then. */
   readonly steps: Graph;
   readonly meant: Meant;
+  /** The machine's time zone when it was added. Schedules of release 0.1.0 have none and follow the machine. */
+  readonly zone?: string | undefined;
   readonly addedAt: Millis;
   /** All times up to this moment are dealt with, by this node's wall clock. */
   readonly served: Millis;

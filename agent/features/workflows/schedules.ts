@@ -17,6 +17,7 @@ import { ended, unlessUnheard } from './judge.ts';
 import { SCHEDULE_LIMITS as LIMITS } from '#agent/features/plans/limits.ts';
 import { meaningLost, meantBy } from './meant.ts';
 import { ScheduleFile } from './schedule-file.ts';
+import { systemTimeZone } from '#core/node/time-zone.ts';
 import { type Answers, type Draft, isOrder, type Kept, type RunEnd, type ScheduleView, timingOf } from './schedule.ts';
 import { nextTime, timingWords } from '#agent/features/plans/timing.ts';
 
@@ -84,7 +85,7 @@ export class Schedules {
     if (this.#kept.size >= LIMITS.schedulesMax) throw new Fault('RN-TASK-012', `this node keeps ${String(this.#kept.size)} schedules`);
     const now = this.#now();
     const meant = meantBy(steps, this.#options.mesh.status());
-    const added: Kept = { id, sentence, steps, meant, addedAt: now, served: now, ordering: null, last: null, told: null };
+    const added: Kept = { id, sentence, steps, meant, zone: systemTimeZone(), addedAt: now, served: now, ordering: null, last: null, told: null };
     this.#file.keep(added);
     this.#kept.set(id, added);
     this.#written.set(id, { at: now, isStale: false });
@@ -143,7 +144,7 @@ export class Schedules {
     let wait = LIMITS.lookMs;
     for (const one of this.#kept.values()) {
       if (this.#running.has(one.id)) continue;
-      const due = dueOf(timingOf(one.steps), isOrder(one.steps), one.served, now);
+      const due = dueOf(timingOf(one.steps), isOrder(one.steps), one.served, now, one.zone);
       if (due.kind === 'run' && this.#busyCount() < LIMITS.runningMax) this.#begin(one.id);
       else if (due.kind === 'missed') this.#miss(one, now, due.at);
       else if (due.kind === 'wait') {
@@ -281,9 +282,9 @@ export class Schedules {
     return one;
   }
 
-  #view({ id, sentence, steps, served, last, told }: Kept): ScheduleView {
+  #view({ id, sentence, steps, served, last, told, zone }: Kept): ScheduleView {
     const timing = timingOf(steps);
-    const nextAt = nextTime(timing, Math.max(this.#now(), served));
+    const nextAt = nextTime(timing, Math.max(this.#now(), served), zone);
     return { id, sentence, steps, when: timingWords(timing), nextAt, running: this.#running.has(id), last, told };
   }
 

@@ -40,21 +40,22 @@ const PROPERTIES = [
 ];
 
 /** Ready when nothing runs any more that an agent before this one has left behind. */
-export async function openSystemdWall(): Promise<Wall> {
+export async function openSystemdWall(hasMemoryController: boolean): Promise<Wall> {
   await new Promise<void>((resolve) => {
     carryOut(['systemctl', 'stop', 'robonet-task-*.service'], resolve);
   });
-  return systemdWall;
+  return (order) => systemdWall(order, hasMemoryController);
 }
 
 /** Exported for its test. */
-export function systemdWall(order: TaskOrder): Confined {
+export function systemdWall(order: TaskOrder, hasMemoryController: boolean = true): Confined {
   // Whoever knows the number of a task may read it, and the names of units are no secret.
   const unit = `robonet-task-${createHash('sha256').update(order.id).digest('hex').slice(0, 16)}.service`;
   const service = ['--quiet', '--pipe', '--wait', '--collect', '--service-type=exec', `--unit=${unit}`, '--description=a command of the mesh'];
   // Should the agent be killed, systemd still knows when to end it.
   const secondsMax = Math.ceil((order.timeoutMs + LIMITS.graceMs) / SECOND) + 5;
   const properties = [...PROPERTIES, `MemoryMax=${String(memoryOf(order))}`, `RuntimeMaxSec=${String(secondsMax)}`];
+  if (!hasMemoryController) properties.push(`LimitDATA=${String(memoryOf(order))}`);
   const variables = Object.entries(order.environment).map(([name, value]) => `--setenv=${name}=${value}`);
   const words = literalWords(wordsOf(order));
   let hasEnded = false;

@@ -9,11 +9,13 @@ const CAP_SETUID = 1n << 7n;
 
 /** What commands can be confined with here. */
 export type Confinement =
-  { readonly kind: 'systemd' } | { readonly kind: 'own-user'; readonly places: readonly GroupPlace[] } | { readonly kind: 'none'; readonly why: string };
+  | { readonly kind: 'systemd'; readonly hasMemoryController: boolean }
+  | { readonly kind: 'own-user'; readonly places: readonly GroupPlace[] }
+  | { readonly kind: 'none'; readonly why: string };
 
 /** Looks, and leaves everything as it is. */
 export function confinementHere(): Confinement {
-  if (existsSync('/run/systemd/system') && existsSync('/run/dbus/system_bus_socket')) return { kind: 'systemd' };
+  if (existsSync('/run/systemd/system') && existsSync('/run/dbus/system_bus_socket')) return { kind: 'systemd', hasMemoryController: hasMemoryController() };
   const missing = ['setpriv', 'prlimit'].filter((program) => !PATH.split(':').some((folder) => existsSync(join(folder, program))));
   if (mayBecomeOthers() && missing.length === 0) return { kind: 'own-user', places: groupPlaces() };
   const why = missing.length === 0 ? 'the agent is not root' : `${missing.join(' and ')} of util-linux ${missing.length === 1 ? 'is' : 'are'} missing`;
@@ -24,9 +26,16 @@ export function confinementHere(): Confinement {
 export async function wallOfThisMachine(): Promise<Wall> {
   const here = confinementHere();
   if (here.kind === 'none') throw new Fault('RN-TASK-004', `this node cannot confine commands: ${here.why}`);
-  if (here.kind === 'systemd') return (await import('./systemd-wall.ts')).openSystemdWall();
+  if (here.kind === 'systemd') return (await import('./systemd-wall.ts')).openSystemdWall(here.hasMemoryController);
   const [{ groupWall }, { openOwnUserWall }] = await Promise.all([import('./group-wall.ts'), import('./own-user-wall.ts')]);
   return groupWall(openOwnUserWall(), here.places);
+}
+
+/** Raspberry Pi OS boots without it, and systemd then ignores MemoryMax silently. */
+function hasMemoryController(): boolean {
+  const unified = '/sys/fs/cgroup/cgroup.controllers';
+  if (existsSync(unified)) return /\bmemory\b/.test(readFileSync(unified, 'utf8'));
+  return /^\d+:memory:.*\.(service|scope|slice)$/m.test(readFileSync('/proc/self/cgroup', 'utf8'));
 }
 
 function mayBecomeOthers(): boolean {

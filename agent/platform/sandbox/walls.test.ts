@@ -46,6 +46,11 @@ describe('a command behind the wall of systemd (K-7)', () => {
       expect(argv).toContain(`--property=${property}`);
   });
 
+  it('is limited per process only where the memory controller is missing', () => {
+    expect(systemdWall(order, false).argv).toContain('--property=LimitDATA=67108864');
+    expect(argv.join()).not.toContain('LimitDATA');
+  });
+
   it('gets no more memory than the machine can spare, whatever was asked for', () => {
     const [, bytes] = /MemoryMax=(\d+)/.exec(systemdWall({ ...order, memoryBytes: 2 ** 50 }).argv.join(' ')) ?? [];
     expect(Number(bytes)).toBeLessThan(totalmem());

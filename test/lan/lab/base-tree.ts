@@ -18,10 +18,11 @@ const RECIPE = 3;
 export const labPasswords = { pi: 'raspberry', root: 'toor' } as const;
 
 /** Where the tree is, building it when it is not there yet (about 20 s). */
-export async function baseTree(progress: (text: string) => void = () => undefined): Promise<string> {
+export async function baseTree(progress: (text: string) => void = () => undefined, extraPackages: readonly string[] = []): Promise<string> {
+  const packages = [...PACKAGES, ...extraPackages];
   const suite = await machineSuite();
   const key = createHash('sha256')
-    .update(JSON.stringify([RECIPE, suite, PACKAGES, process.arch]))
+    .update(JSON.stringify([RECIPE, suite, packages, process.arch]))
     .digest('hex')
     .slice(0, 16);
   const cache = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'robonet', 'lab');
@@ -31,7 +32,7 @@ export async function baseTree(progress: (text: string) => void = () => undefine
   const unfinished = join(cache, `unfinished-${process.pid}-${key}`);
   progress(`building the blank ${suite} tree for lab hosts (once, about 20 s)`);
   try {
-    await bootstrap(suite, unfinished);
+    await bootstrap(suite, unfinished, packages);
     await customize(unfinished);
     await rename(unfinished, tree);
   } catch (error) {
@@ -39,6 +40,11 @@ export async function baseTree(progress: (text: string) => void = () => undefine
     if (!existsSync(tree)) throw error;
   }
   return tree;
+}
+
+/** The tree for hosts that run cloud-init. The first call needs the package mirror, so it must come from outside the lab. */
+export function cloudInitTree(): Promise<string> {
+  return baseTree(undefined, ['cloud-init', 'netplan.io', 'tzdata']);
 }
 
 /** Code name of the machine's own distribution release; the hosts run the same. */
@@ -49,7 +55,7 @@ export async function machineSuite(): Promise<string> {
   return suite;
 }
 
-async function bootstrap(suite: string, target: string): Promise<void> {
+async function bootstrap(suite: string, target: string, packages: readonly string[]): Promise<void> {
   let lines = await knownSources(suite);
   if (lines.size === 0) {
     await runChecked(['apt-get', 'update'], { timeoutMs: 300_000 });
@@ -59,7 +65,7 @@ async function bootstrap(suite: string, target: string): Promise<void> {
   const sources = [...lines].map((line) => `deb ${line}`).join('\n');
   const config = await runChecked(['apt-config', 'dump', '--no-empty', '--format', '%f "%v";%n', 'Acquire']);
   const passedOn = config.stdout.split('\n').filter((line) => /^Acquire::(Check-|https?::|Retries)/.test(line));
-  const argv = ['mmdebstrap', '--mode=root', '--variant=minbase', `--include=${PACKAGES.join(',')}`, '--aptopt=APT::Install-Recommends "false"'];
+  const argv = ['mmdebstrap', '--mode=root', '--variant=minbase', `--include=${packages.join(',')}`, '--aptopt=APT::Install-Recommends "false"'];
   for (const option of passedOn) argv.push(`--aptopt=${option.replace(/;$/, '')}`);
   for (const unwanted of ['/usr/share/doc/*', '/usr/share/man/*', '/usr/share/locale/*', '/usr/share/info/*']) argv.push(`--dpkgopt=path-exclude=${unwanted}`);
   await runChecked([...argv, suite, target, '-'], { stdin: `${sources}\n`, timeoutMs: 600_000 });

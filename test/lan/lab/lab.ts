@@ -37,6 +37,8 @@ export interface HostOptions {
   readonly name: string;
   readonly kind?: HostKind;
   readonly maker?: Maker;
+  /** Another root file system than the blank tree. */
+  readonly base?: string;
   /** Cards plugged into the LAN; default 1. The n-th has address 10.77.(n).x. */
   readonly cards?: number;
   readonly alterations?: readonly Alteration[];
@@ -104,7 +106,7 @@ export class Lab {
     const root = await makeRoot({
       name: options.name,
       directory,
-      base: this.#base,
+      base: options.base ?? this.#base,
       authorizedKey: this.#key.publicText,
       alterations: options.alterations ?? [],
     });

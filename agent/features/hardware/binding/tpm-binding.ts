@@ -22,6 +22,10 @@ export async function tpmBinding(crypto: CryptoPort, path: string): Promise<Hard
   try {
     device = await openTpm(path);
   } catch (error) {
+    if (error instanceof Error && 'code' in error && error.code === 'EACCES')
+      return {
+        unavailable: `the TPM at ${path} cannot be opened without the group tss; run \`robonet agent install\` again, or \`dpkg-reconfigure robonet\` for the package`,
+      };
     if (error instanceof Error) return { unavailable: `the TPM at ${path} cannot be opened (${error.message})` };
     throw error;
   }

@@ -10,6 +10,10 @@ export function commandsFinding(here: Confinement): Finding {
     text,
     next,
   });
+  if (here.kind === 'systemd' && !here.hasMemoryController) {
+    const next = 'Add cgroup_enable=memory to the kernel command line (on a Raspberry Pi: /boot/firmware/cmdline.txt) and reboot.';
+    return { ...finding('the memory controller is unavailable: memory limits apply to each process, not to a whole task', next), level: 'warning' };
+  }
   if (here.kind === 'systemd') return finding('each has a user and a control group of its own, made by systemd');
   if (here.kind === 'none') return finding(`none are run here: ${here.why}`, 'Nothing, if other nodes do the work; else see `robonet explain RN-TASK-004`.');
   const consequence = 'memory is limited for each process, not for all together';

@@ -3,6 +3,9 @@ import { closeSync, existsSync, fsyncSync, openSync, rmSync, statfsSync, writeSy
 import { join } from 'node:path';
 import type { LastEnd } from '#agent/api/last-end.ts';
 import type { Discovery } from '#agent/features/discovery/discovery.ts';
+import type { FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
+import { seedReport } from '#agent/features/onboarding/seed/report.ts';
+import { seedFindings, sensorFindings } from '#agent/features/status/doctor/board.ts';
 import { commandsFinding } from '#agent/features/status/doctor/commands.ts';
 import { type Attempt, type DiskFacts, examine } from '#agent/features/status/doctor/examine.ts';
 import { reach } from '#agent/features/status/doctor/reach.ts';
@@ -30,6 +33,8 @@ export interface DoctorInputs {
   /** What ended the agent, where it is not running. */
   readonly ended?: LastEnd | undefined;
   readonly binding: string | null;
+  /** Known only to a running agent. */
+  readonly board?: { readonly facts: FactsRoot; readonly runDirectory: string };
 }
 
 /** Everything at once; takes about as long as its slowest part. */
@@ -49,7 +54,8 @@ export async function runDoctor(inputs: DoctorInputs): Promise<DoctorReport> {
   });
   // Only the agent knows what the agent may do.
   const commands = inputs.status === null ? [] : [commandsFinding(confinementHere())];
-  return { findings: [...findings, ...commands], tookMs: Math.round(performance.now() - began) };
+  const board = inputs.board === undefined ? [] : [...sensorFindings(inputs.board.facts), ...seedFindings(seedReport(inputs.board.runDirectory))];
+  return { findings: [...findings, ...commands, ...board], tookMs: Math.round(performance.now() - began) };
 }
 
 function attemptAll(inputs: DoctorInputs): Promise<readonly Attempt[]> {

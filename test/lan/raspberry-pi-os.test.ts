@@ -1,0 +1,111 @@
+/** Personalised boot folders, booted by Debian's cloud-init and systemd. Only the NoCloud datasource is enabled. */
+import { cp, mkdir, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { expect, test } from 'vitest';
+import { IMAGER_CARD, STOCK_CARD, writeBootFolder } from '#test/kit/raspberry-pi-os.ts';
+import { cloudInitTree } from './lab/base-tree.ts';
+import { runChecked } from './lab/command.ts';
+import type { Host } from './lab/host/host.ts';
+import { waitFor } from './lab/wait-for.ts';
+import { statusOf } from './stage/documents.ts';
+import { useLan } from './stage/lan.ts';
+import { found } from './stage/mesh.ts';
+import { laptopPrograms, robonetProgram } from './stage/programs.ts';
+
+const KEY = `ssh-ed25519 ${'A'.repeat(68)} me`;
+const WIFI = ['--wifi', 'Flat #12', '--wifi-country', 'no', '--wifi-password-file', '/root/wifi'];
+/** The lab owns the network and has no package mirror, so those parts of cloud-init are off. */
+const CLOUD_CONFIG = `datasource_list: [NoCloud]
+datasource: {NoCloud: {seedfrom: 'file:///boot/firmware/', fs_label: null}}
+network: {config: disabled}
+cloud_init_modules: [bootcmd, set_hostname, update_etc_hosts, users-groups]
+cloud_config_modules: [timezone, runcmd]
+cloud_final_modules: [scripts-user]
+`;
+
+const lan = useLan(
+  () => [{ name: 'laptop', programs: laptopPrograms() }],
+  async () => {
+    const laptop = lan.host('laptop');
+    await found(laptop);
+    await laptop.writeFile('/root/key.pub', KEY);
+    await laptop.writeFile('/root/wifi', '!Quince #2031\r\n');
+    // Lab hosts have this machine's processor.
+    await cp(`${robonetProgram()}.gz`, laptop.path('/root/robonet-linux-arm64.gz'));
+  },
+);
+
+async function boot(name: string, card: Record<string, string>, options: string[], system: Record<string, string> = {}): Promise<Host> {
+  const laptop = lan.host('laptop');
+  const folder = writeBootFolder(laptop.path(`/media/${name}`), card);
+  await laptop.check(['provision', 'image', '--personalise', `/media/${name}`, '--agents', '/root', ...options]);
+  const insertCard = async (root: string) => {
+    await cp(folder, join(root, 'boot/firmware'), { recursive: true });
+    await runChecked(['chroot', root, '/usr/sbin/groupadd', '--system', 'tss']);
+    for (const [path, text] of Object.entries({ 'etc/cloud/cloud.cfg.d/99_lab.cfg': CLOUD_CONFIG, ...system })) {
+      await mkdir(dirname(join(root, path)), { recursive: true });
+      await writeFile(join(root, path), text, { mode: text.startsWith('#!') ? 0o755 : 0o644 });
+    }
+  };
+  const board = await lan.lab.addHost({ name: `${name}-board`, kind: 'booted', base: await cloudInitTree(), alterations: [insertCard] });
+  const evidence = () => board.check(['journalctl', '-u', 'robonet-setup', '-u', 'cloud-*', '-n', '50']);
+  await waitFor(
+    `${name} has joined`,
+    { withinMs: 60_000, everyMs: 500, evidence },
+    async () => !board.has('/boot/firmware/robonet-setup.sh') && (await statusOf(laptop)).nodes.some((node) => node.name === name),
+  );
+  expect(await board.readFile('/boot/firmware/robonet.yaml')).not.toContain('rnj1');
+  return board;
+}
+
+/** The card's network-config, as cloud-init hands it to netplan and netplan to wpa_supplicant. */
+async function wifiOf(board: Host): Promise<string> {
+  await board.check('cloud-init devel net-convert -p /boot/firmware/network-config -k yaml -D debian -O netplan -d /root/net'.split(' '));
+  await board.check(['netplan', 'generate', '--root-dir', '/root/net']);
+  return board.readFile('/root/net/run/netplan/wpa-wlan0.conf');
+}
+
+test('a card that Imager customised joins and keeps its settings', async () => {
+  const board = await boot('kitchen', IMAGER_CARD, ['--ssh-key', '/root/key.pub', ...WIFI]);
+  await waitFor("the owner's commands ran", { withinMs: 60_000, everyMs: 500 }, () => board.has('/root/own-command-ran'));
+  expect(await board.readFile('/etc/shadow')).toContain('owner:$5$salt$hash:');
+  expect(await board.readFile('/home/owner/.ssh/authorized_keys')).toContain(KEY);
+  expect(await board.check(['readlink', '/etc/localtime'])).toContain('Europe/London');
+  const wifi = await wifiOf(board);
+  for (const text of ['"Flat #12"', 'psk="!Quince #2031"', `psk=${'5e'.repeat(32)}`]) expect(wifi).toContain(text);
+});
+
+test('the agent has the TPM group, limits memory, and reports its sensors', async () => {
+  const board = lan.host('kitchen-board');
+  expect(await board.check(['sh', '-c', 'ps -o supgrp= -p $(systemctl show -P MainPID robonet)'])).toContain('tss');
+  const allocate = (size: string) => [
+    'robonet',
+    'run',
+    '--on',
+    'kitchen',
+    '--memory',
+    '32M',
+    '--',
+    'dd',
+    'if=/dev/zero',
+    'of=/dev/null',
+    `bs=${size}`,
+    'count=1',
+  ];
+  await board.check(allocate('1M'));
+  expect((await board.run(allocate('150M'))).code).not.toBe(0);
+  expect((await board.run(['robonet', 'doctor'])).stdout).toContain('temperature sensor is');
+});
+
+test('a stock card joins while the first-user dialog waits, and after a failed attempt', async () => {
+  const board = await boot('shed', STOCK_CARD, ['--name', 'shed', ...WIFI], {
+    'etc/systemd/system/userconfig.service': '[Service]\nType=oneshot\nExecStart=/bin/sleep infinity\n',
+    'etc/systemd/system/multi-user.target.d/dialog.conf': '[Unit]\nWants=userconfig.service\nAfter=userconfig.service\n',
+    'usr/local/bin/gzip': '#!/bin/sh\nrm "$0"; exit 1\n',
+    'usr/local/bin/raspi-config': '#!/bin/sh\necho "$@" >> /root/raspi-config\n',
+  });
+  expect((await board.run(['systemctl', 'is-active', 'multi-user.target'])).stdout).toBe('inactive\n');
+  expect(await board.readFile('/root/raspi-config')).toBe('nonint do_wifi_country NO\n'.repeat(2));
+  await board.check(['cloud-init', 'schema', '--config-file', '/boot/firmware/user-data']);
+  expect(await wifiOf(board)).toContain('psk="!Quince #2031"');
+});
