@@ -27,6 +27,7 @@ export async function seedsOf(invocation: Invocation, asker: Asker, output: Verb
   const wanted: Seed = { ...given, ...(await wifiOf(invocation, asker)), ...keyOf(invocation), ...plainOf(invocation) };
   if (invocation.text('wifi') !== undefined && wanted.wifi?.password === undefined)
     output.note('warning: no Wi-Fi password was given, so the board looks for an open network');
+  if (/^\s|\s$/.test(wanted.wifi?.password ?? '')) output.note('warning: the Wi-Fi password begins or ends with a space, which is kept as part of it');
   const names = invocation.texts('name');
   const twice = names.find((name, index) => names.indexOf(name) !== index);
   if (twice !== undefined) throw new Fault('RN-PROV-077', `two boards are to be called ${twice}`);

@@ -1,7 +1,7 @@
 /** Reads an inventory in any of its formats, told apart by content, and selects hosts from it. Pure. */
 import { posix } from 'node:path';
-import { splitLines } from '#core/node/text-encoding.ts';
 import type { FileProblem } from '#core/node/user-files/problem.ts';
+import { normaliseYaml } from '#core/node/user-files/yaml-source.ts';
 import { connectionOf, type InventoryHost } from './connection.ts';
 import { readIni } from './ini-format.ts';
 import { type DeclaredHost, hostCountMax, Inventory, type Variables } from './model.ts';
@@ -31,7 +31,7 @@ const START = { line: 1, column: 1 };
 
 export function parseInventory(text: string, options: InventoryOptions = {}): InventoryResult {
   const inventory = new Inventory();
-  const lines = splitLines(text);
+  const lines = normaliseYaml(text).split('\n');
   if (text.length > inventoryBytesMax) inventory.report(START, `the file has ${text.length} characters, more than the ${inventoryBytesMax} that are read`);
   else if (text.startsWith('#!/')) inventory.report(START, 'inventory scripts are not run; use the output of `ansible-inventory --list --yaml`');
   else if (isYaml(lines)) new YamlInventoryReader(inventory, text).readHosts();

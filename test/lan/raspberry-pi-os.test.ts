@@ -97,6 +97,16 @@ test('the agent has the TPM group, limits memory, and reports its sensors', asyn
   expect((await board.run(['robonet', 'doctor'])).stdout).toContain('temperature sensor is');
 });
 
+test('a schedule takes the zone set since the agent started, and keeps it', async () => {
+  const board = lan.host('kitchen-board');
+  await board.check(['ln', '-sf', '/usr/share/zoneinfo/Asia/Kolkata', '/etc/localtime']);
+  await board.check(['robonet', 'do', 'every day at 8:30 check the temperature', '--yes']);
+  await board.check(['ln', '-sf', '/usr/share/zoneinfo/UTC', '/etc/localtime']);
+  await board.check(['systemctl', 'restart', 'robonet']);
+  const { schedules } = JSON.parse(await board.check(['robonet', 'schedule', 'list', '--json']));
+  expect(new Date(schedules[0].nextAt).toISOString()).toContain('T03:00:00');
+});
+
 test('a stock card joins while the first-user dialog waits, and after a failed attempt', async () => {
   const board = await boot('shed', STOCK_CARD, ['--name', 'shed', ...WIFI], {
     'etc/systemd/system/userconfig.service': '[Service]\nType=oneshot\nExecStart=/bin/sleep infinity\n',

@@ -46,6 +46,7 @@ it.each([
   ['version: 1.10\nport: "80"\nenabled: No', { version: '1.10', port: 80, enabled: false }],
   ['Log-Level: DEBUG\nenv: {Path: 007, PATH: true}', { log_level: 'debug', env: { Path: '007', PATH: 'true' } }],
   ['command: [ls, ~, 05, ""]\nenv:\n# A: b\nport: null', { command: ['ls', '~', '05', ''] }],
+  ['```yaml\nport: 1\n```\n', { port: 1 }],
   ['command: uptime', { command: ['uptime'] }],
   ['login:\n\u00a0\u00a0user:\u00a0pi', { login: { user: 'pi' } }],
 ])('reads %j', (text, settings) => {

@@ -23,9 +23,10 @@ const ADVICE: Partial<Record<ErrorCode, string>> = {
   RESOURCE_EXHAUSTION: 'the file is nested far too deeply',
 };
 
-/** Line ends become LF, and the no-break spaces of text pasted from web pages become spaces where they are syntax. */
+/** Line ends become LF, and the no-break spaces of text pasted from web pages become spaces where they are syntax. Markdown fences are dropped. */
 export function normaliseYaml(text: string): string {
   return splitLines(text)
+    .map((line) => line.replace(/^```\w*\s*$/, ''))
     .map((line) => line.replace(/^[\s-]*(?:\w[\w-]*:\s*)?/, (syntax) => syntax.replaceAll('\u00a0', ' ')))
     .join('\n');
 }
