@@ -7,9 +7,9 @@ import { type AuthoredBatch, type Batch, type Check, type Mutation, type Rule, t
 import { tooLarge, validateMutation } from './validate.ts';
 
 // The position in each list is the code in the log.
-const MUTATIONS = ['transaction', 'grant', 'revoke'] as const;
+const MUTATIONS = ['transaction', 'grant', 'revoke', 'dry-run'] as const;
 const CHECKS = ['revision', 'created', 'lease'] as const;
-const WRITES = ['put', 'delete', 'delete-prefix', 'rule'] as const;
+const WRITES = ['put', 'delete', 'delete-prefix', 'rule', 'put-expiring'] as const;
 
 /** Longest node id. */
 export const ID_BYTES_MAX = 64;
@@ -29,7 +29,7 @@ export function encodeMutation(mutation: Mutation): Uint8Array | StoreError {
   const error = validateMutation(mutation);
   if (error !== undefined) return error;
   const writer = scratch.reset();
-  writer.int(MUTATIONS.indexOf(mutation.kind));
+  writer.int(MUTATIONS.indexOf(mutation.kind === 'transaction' && mutation.dryRun === true ? 'dry-run' : mutation.kind));
   if (mutation.kind === 'transaction') {
     // Checked before encoding, so that the shared buffer stays small.
     const valueBytes = mutation.writes.reduce((sum, write) => sum + (write.kind === 'put' ? write.value.length : 0), 0);
@@ -44,10 +44,10 @@ export function encodeMutation(mutation: Mutation): Uint8Array | StoreError {
 export function decodeMutation(bytes: Uint8Array): Mutation | undefined {
   const reader = new RmpReader(bytes);
   const kind = readCode(reader, MUTATIONS);
-  if (kind === 'transaction') {
+  if (kind === 'transaction' || kind === 'dry-run') {
     const checks = readList(reader, LIMITS.itemsMax, readCheck);
     const writes = readList(reader, LIMITS.itemsMax, readWrite);
-    return checks === undefined || writes === undefined || !reader.atEnd ? undefined : { kind, checks, writes };
+    return checks === undefined || writes === undefined || !reader.atEnd ? undefined : { kind: 'transaction', checks, writes, dryRun: kind === 'dry-run' };
   }
   const number = reader.uint();
   if (kind === undefined || number === undefined || !reader.atEnd) return undefined;
@@ -75,12 +75,12 @@ function readCheck(reader: RmpReader): Check | undefined {
 }
 
 function writeWrite(writer: RmpWriter, write: Write): void {
-  writer.int(WRITES.indexOf(write.kind));
+  writer.int(WRITES.indexOf(write.kind === 'put' && write.ttlMs !== undefined ? 'put-expiring' : write.kind));
   if (write.kind === 'rule') return writeRule(writer, write);
   writer.str(write.kind === 'delete-prefix' ? write.prefix : write.key);
   if (write.kind !== 'put') return;
   writer.bin(write.value);
-  writer.int(write.lease ?? 0);
+  writer.int(write.ttlMs ?? write.lease ?? 0);
 }
 
 function readWrite(reader: RmpReader): Write | undefined {
@@ -94,8 +94,9 @@ function readWrite(reader: RmpReader): Write | undefined {
   if (kind === 'delete') return { kind, key };
   if (kind === 'delete-prefix') return { kind, prefix: key };
   const value = reader.bin();
-  const lease = reader.uint();
-  return value === undefined || lease === undefined ? undefined : { kind, key, value, lease };
+  const number = reader.uint();
+  if (value === undefined || number === undefined) return undefined;
+  return kind === 'put' ? { kind, key, value, lease: number } : { kind: 'put', key, value, ttlMs: number };
 }
 
 /** Writes a prefix rule. */

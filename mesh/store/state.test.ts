@@ -136,6 +136,16 @@ test('the end of a lease deletes its keys and fences its holder', () => {
   expect(keys(state)).toEqual(['kept']);
 });
 
+test('rewriting an expiring key replaces its lease', () => {
+  const state = new StoreState();
+  for (const _ of [1, 2, 3]) state.apply(tx([{ kind: 'put', key: 'a', value: utf8('x'), ttlMs: 5_000 }]), ADA);
+  expect([...state.leases.keys()]).toEqual([3]);
+  state.applyEntry({ expired: [1, 2] , batches: [] }, member);
+  expect(keys(state)).toEqual(['a']);
+  state.apply(tx([put('a')]), ADA);
+  expect(state.leases.size).toBe(0);
+});
+
 describe('formats', () => {
   const batch = { sequence: 1, nonce: 7, mutations: [encoded({ kind: 'grant', ttlMs: 1_000 }), tx([put('a', 'x', 1)], [{ kind: 'lease', lease: 1 }])] };
   const entry = encodeStoreEntry({ expired: [9], batches: [{ author: 'ada', trusted: true, ...batch }] });

@@ -18,11 +18,12 @@ import {
   type Transaction,
   type Write,
 } from './types.ts';
-import { validateMutation } from './validate.ts';
+import { ttlOf, validateMutation } from './validate.ts';
 
 /** A live lease. Its deadline is not replicated: the leader tracks it, and expires the lease with a log entry. */
 export interface LeaseRecord {
   readonly id: number;
+  /** Empty for the lease behind a `ttlMs`, which nobody renews and which ends with its last key. */
   readonly holder: string;
   readonly ttlMs: Millis;
 }
@@ -48,6 +49,7 @@ export interface StoreImage {
 /** The effect of a transaction before it is committed; undefined deletes the key. */
 type Draft = Map<string, Entry | undefined>;
 
+const TOO_MANY_LEASES: StoreError = { code: STORE_ERRORS.quota, text: `the store can hold ${LIMITS.leasesMax} leases and expiring keys` };
 const EMPTY: StoreImage = { revision: 0, rules: [], leases: [], batches: [], entries: [] };
 
 /** Mutable. Callers must not modify the values that it returns. */
@@ -138,7 +140,7 @@ export class StoreState {
     return holder === author.id ? this.#endLease(mutation.lease) : { code: STORE_ERRORS.forbidden, text: `lease ${mutation.lease} belongs to another node` };
   }
 
-  #transact({ checks = [], writes }: Transaction, author: Author): Outcome {
+  #transact({ checks = [], writes, dryRun = false }: Transaction, author: Author): Outcome {
     if (!checks.every((check) => this.#holds(check))) return this.#result(false);
     const draft: Draft = new Map();
     let rules = this.#rules;
@@ -150,8 +152,12 @@ export class StoreState {
     if (rules !== this.#rules && !author.approved) return { code: STORE_ERRORS.forbidden, text: 'only an approved high-risk command can change a rule' };
     if (rules.length > LIMITS.rulesMax) return { code: STORE_ERRORS.quota, text: `the store can hold ${LIMITS.rulesMax} rules` };
     for (const key of draft.keys()) error ??= checkWriter(this.#rules, key, author);
-    error ??= this.#charge(draft);
+    const expires = ttlOf(writes) !== undefined && [...draft.values()].some((entry) => entry?.lease === this.#revision + 1);
+    if (expires && this.#leases.size >= LIMITS.leasesMax) error ??= TOO_MANY_LEASES;
+    error ??= this.#charge(draft, dryRun);
     if (error !== undefined) return error;
+    if (dryRun) return this.#result(true, [...draft].filter(([key, entry]) => entry === undefined && this.#entries.has(key)).length);
+    if (expires) this.#addLease(this.#revision + 1, '', ttlOf(writes) ?? 0);
     const result = this.#commit(draft, rules !== this.#rules);
     if (rules !== this.#rules) {
       this.#rules = rules;
@@ -171,7 +177,7 @@ export class StoreState {
       const revision = this.#revision + 1;
       const created = (draft.has(key) ? draft : this.#entries).get(key)?.created ?? revision;
       // A copy: a view would keep the whole log entry in memory.
-      draft.set(key, { key, value: new Uint8Array(write.value), revision, created, lease });
+      draft.set(key, { key, value: new Uint8Array(write.value), revision, created, lease: write.ttlMs === undefined ? lease : revision });
     } else if (write.kind === 'delete') draft.set(write.key, undefined);
     else {
       for (const key of draft.keys()) if (key.startsWith(write.prefix)) draft.set(key, undefined);
@@ -181,7 +187,7 @@ export class StoreState {
   }
 
   /** Counts a draft against the quotas, unless it would grow a prefix beyond its quota. */
-  #charge(draft: Draft): StoreError | undefined {
+  #charge(draft: Draft, dryRun = false): StoreError | undefined {
     let growth: Map<string, number> | undefined;
     for (const [key, entry] of draft) {
       const bytes = chargeOf(entry) - chargeOf(this.#entries.get(key));
@@ -195,7 +201,7 @@ export class StoreState {
       const what = prefix === '' ? 'the store' : `the prefix "${prefix}"`;
       return { code: STORE_ERRORS.quota, text: `${what} uses ${used} of ${quota} bytes, and this write needs ${bytes} more` };
     }
-    for (const [prefix, bytes] of growth) addTo(this.#usage, prefix, bytes);
+    if (!dryRun) for (const [prefix, bytes] of growth) addTo(this.#usage, prefix, bytes);
     return undefined;
   }
 
@@ -208,12 +214,19 @@ export class StoreState {
     const revision = this.#revision + 1;
     if (changesMore) this.#revision = revision;
     let deleted = 0;
+    const detached: number[] = [];
     for (const [key, entry] of draft) {
-      if (entry === undefined && !this.#entries.has(key)) continue;
+      const old = this.#entries.get(key);
+      if (entry === undefined && old === undefined) continue;
+      if (old !== undefined && old.lease !== 0) detached.push(old.lease);
       if (entry === undefined) deleted += 1;
       this.#revision = revision;
       this.#set(key, entry);
       this.history.add({ key, revision, entry: entry ?? null });
+    }
+    for (const id of detached) {
+      const lease = this.#leases.get(id);
+      if (lease?.holder === '' && lease.keys.size === 0) this.#removeLease(id);
     }
     return this.#result(true, deleted);
   }
@@ -232,18 +245,26 @@ export class StoreState {
   }
 
   #grant(ttlMs: Millis, holder: string): Outcome {
-    if (this.#leases.size >= LIMITS.leasesMax) return { code: STORE_ERRORS.quota, text: `the store can hold ${LIMITS.leasesMax} leases` };
+    if (this.#leases.size >= LIMITS.leasesMax) return TOO_MANY_LEASES;
     this.#revision += 1;
-    this.#leaseChanges += 1;
-    this.#leases.set(this.#revision, { id: this.#revision, holder, ttlMs, keys: new Set() });
+    this.#addLease(this.#revision, holder, ttlMs);
     return this.#result(true);
+  }
+
+  #addLease(id: number, holder: string, ttlMs: Millis): void {
+    this.#leases.set(id, { id, holder, ttlMs, keys: new Set() });
+    this.#leaseChanges += 1;
+  }
+
+  #removeLease(id: number): void {
+    this.#leases.delete(id);
+    this.#leaseChanges += 1;
   }
 
   #endLease(id: number): Committed {
     const lease = this.#leases.get(id);
     if (lease === undefined) return this.#result(false);
-    this.#leases.delete(id);
-    this.#leaseChanges += 1;
+    this.#removeLease(id);
     // Sorted, because the order of attachment does not survive a snapshot.
     const draft: Draft = new Map([...lease.keys].sort().map((key) => [key, undefined]));
     this.#charge(draft);

@@ -45,7 +45,8 @@ export interface Rule {
 
 /** One step of a transaction. */
 export type Write<Value = Uint8Array> =
-  | { readonly kind: 'put'; readonly key: string; readonly value: Value; readonly lease?: number }
+  /** The key is deleted when `lease` ends, or after `ttlMs`. All puts of one transaction that have a `ttlMs` must have the same. */
+  | { readonly kind: 'put'; readonly key: string; readonly value: Value; readonly lease?: number; readonly ttlMs?: Millis }
   | { readonly kind: 'delete'; readonly key: string }
   | { readonly kind: 'delete-prefix'; readonly prefix: string }
   /** Needs approval. */
@@ -55,6 +56,8 @@ export type Write<Value = Uint8Array> =
 export interface Transaction<Value = Uint8Array> {
   readonly checks?: readonly Check[];
   readonly writes: readonly Write<Value>[];
+  /** Reports what would happen, including refusals by rules and quotas, and changes nothing. */
+  readonly dryRun?: boolean;
 }
 
 /** Everything a member can submit. A lease's id is the revision of its grant. */

@@ -34,17 +34,25 @@ export function validateMutation(mutation: Mutation): StoreError | undefined {
     };
   let error: StoreError | undefined;
   for (const check of checks) error ??= validateCheck(check);
-  for (const write of writes) error ??= validateWrite(write);
-  return error;
+  const ttlMs = ttlOf(writes);
+  for (const write of writes) error ??= validateWrite(write, ttlMs);
+  return error ?? (ttlMs === undefined ? undefined : validateMutation({ kind: 'grant', ttlMs }));
+}
+
+/** The time to live of a transaction's expiring keys, if it has any. */
+export function ttlOf(writes: readonly Write[]): number | undefined {
+  for (const write of writes) if (write.kind === 'put' && write.ttlMs !== undefined) return write.ttlMs;
+  return undefined;
 }
 
 function validateCheck(check: Check): StoreError | undefined {
   return check.kind === 'lease' ? validateNumber('a lease id', check.lease) : (validateKey(check.key) ?? validateNumber('a revision', check.equals));
 }
 
-function validateWrite(write: Write): StoreError | undefined {
+function validateWrite(write: Write, ttlMs: number | undefined): StoreError | undefined {
   switch (write.kind) {
     case 'put':
+      if (write.ttlMs !== undefined && (write.ttlMs !== ttlMs || (write.lease ?? 0) !== 0)) return invalid('a transaction can have one time to live, and a key cannot have both that and a lease');
       if (write.value.length > LIMITS.valueBytesMax) return tooLarge('the value', write.value.length, LIMITS.valueBytesMax);
       return validateKey(write.key) ?? validateNumber('a lease id', write.lease ?? 0);
     case 'delete':

@@ -76,7 +76,7 @@ test('a holder keeps its lease by renewing, and gives it up when the leader is g
   const { store } = await admit(founder);
   const lease = await store.lease(3_000);
   await store.put('held', utf8(''), { lease: lease.id });
-  await store.put('expiring', utf8(''), { lease: await store.expiringLease(3_000) });
+  await store.put('expiring', utf8(''), { ttlMs: 3_000 });
   await expect.poll(() => store.local.list('').entries.map(({ key }) => key), SOON).toEqual(['held']);
   expect(lease.signal.aborted).toBe(false);
   await founder.stop();

@@ -13,7 +13,7 @@ import type { StoreState } from '#mesh/store/state.ts';
 import { type Change, type Check, type Committed, type Entry, type Mutation, STORE_ERRORS, type Transaction } from '#mesh/store/types.ts';
 import { ChangeFeed } from './change-feed.ts';
 import { holdLease } from './held-lease.ts';
-import type { Lease, Listing, ListOptions, LocalReads, PendingWrite, Store, WatchOptions } from './store.ts';
+import type { Lease, Listing, ListOptions, LocalReads, PendingWrite, PutOptions, Store, WatchOptions } from './store.ts';
 
 /** A staged transaction outlives its request. */
 const STAGING_MS = 2 * APPROVAL_LIMITS.validityMs;
@@ -67,22 +67,22 @@ export class NodeStore implements Store {
     return this.local.list(prefix, options);
   }
 
-  put(key: string, value: Uint8Array, { ifRevision, lease = 0 }: { readonly ifRevision?: number; readonly lease?: number } = {}): Promise<Committed> {
-    return this.#write({ kind: 'transaction', checks: revisionChecks(key, ifRevision), writes: [{ kind: 'put', key, value, lease }] });
+  put(key: string, value: Uint8Array, { ifRevision, ...expiry }: PutOptions = {}): Promise<Committed> {
+    return this.#write({ kind: 'transaction', checks: revisionChecks(key, ifRevision), writes: [{ kind: 'put', key, value, ...expiry }] });
   }
 
   delete(key: string, { ifRevision }: { readonly ifRevision?: number } = {}): Promise<Committed> {
     return this.#write({ kind: 'transaction', checks: revisionChecks(key, ifRevision), writes: [{ kind: 'delete', key }] });
   }
 
-  transact({ checks = [], writes }: Transaction): Promise<Committed> {
-    return this.#write({ kind: 'transaction', checks, writes });
+  transact(transaction: Transaction): Promise<Committed> {
+    return this.#write({ kind: 'transaction', ...transaction });
   }
 
   async requestApproval(transaction: Transaction, reason: string): Promise<PendingWrite> {
     const staged = encodeMutation({ kind: 'transaction', ...transaction });
     if (!(staged instanceof Uint8Array)) throw new Fault(staged.code, staged.text);
-    const lease = await this.expiringLease(STAGING_MS);
+    const lease = await this.#grant(STAGING_MS);
     const id = String(lease);
     await this.put(stagedKey(id), staged, { lease });
     const request = await this.#backend.requestApproval(approvalWords(this.#backend.crypto, id, staged), reason);
@@ -110,7 +110,7 @@ export class NodeStore implements Store {
 
   async lease(ttlMs: Millis): Promise<Lease> {
     const requestedAt = performance.now();
-    const id = await this.expiringLease(ttlMs);
+    const id = await this.#grant(ttlMs);
     return holdLease({
       id,
       ttlMs,
@@ -121,7 +121,7 @@ export class NodeStore implements Store {
     });
   }
 
-  async expiringLease(ttlMs: Millis): Promise<number> {
+  async #grant(ttlMs: Millis): Promise<number> {
     return (await this.#write({ kind: 'grant', ttlMs })).revision;
   }
 

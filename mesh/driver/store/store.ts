@@ -16,6 +16,15 @@ export interface Listing<Value> {
   readonly more: boolean;
 }
 
+export interface PutOptions {
+  /** Compare-and-swap: write only if the key is at this revision. 0 means that it must not exist. */
+  readonly ifRevision?: number;
+  /** Delete the key when this lease ends. */
+  readonly lease?: number;
+  /** Delete the key after this time, unless it is written again. */
+  readonly ttlMs?: Millis;
+}
+
 export interface WatchOptions {
   /** Deliver the changes after this revision. The default is this node's revision when `watch` is called. */
   readonly after?: number;
@@ -52,8 +61,7 @@ export interface Store<Value = Uint8Array> {
   readonly local: LocalReads<Value>;
   get(key: string): Promise<Entry<Value> | undefined>;
   list(prefix: string, options?: ListOptions): Promise<Listing<Value>>;
-  /** With `ifRevision` this is a compare-and-swap; 0 means that the key must not exist. */
-  put(key: string, value: Value, options?: { readonly ifRevision?: number; readonly lease?: number }): Promise<Committed>;
+  put(key: string, value: Value, options?: PutOptions): Promise<Committed>;
   delete(key: string, options?: { readonly ifRevision?: number }): Promise<Committed>;
   transact(transaction: Transaction<Value>): Promise<Committed>;
   /** Submits a transaction as a high-risk command. Once approved it may write any key and change rules; checks and quotas still apply. */
@@ -64,6 +72,4 @@ export interface Store<Value = Uint8Array> {
   onChange(prefix: string, listener: () => void): () => void;
   /** Grants a lease and keeps it alive until it is released or this node stops. */
   lease(ttlMs: Millis): Promise<Lease>;
-  /** Grants a lease that is not renewed, for keys that should expire. Resolves with its id. */
-  expiringLease(ttlMs: Millis): Promise<number>;
 }

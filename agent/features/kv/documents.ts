@@ -1,0 +1,11 @@
+/** What the kv commands print with `--json`. */
+import { documentOf } from '#agent/platform/documents/shared.ts';
+import { change, deletion, entry, listing, written } from './contract.ts';
+
+export const documents = {
+  'kv-put': documentOf('kv-put', written.shape).describe('`kv put`'),
+  'kv-entry': documentOf('kv-entry', entry.shape).describe('`kv get`'),
+  'kv-list': documentOf('kv-list', listing.shape).describe('`kv list`'),
+  'kv-delete': documentOf('kv-delete', deletion.shape).describe('`kv delete`'),
+  'kv-change': documentOf('kv-change', change.shape).describe('`kv watch`, one line for each change'),
+} as const;

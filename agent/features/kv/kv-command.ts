@@ -1,0 +1,94 @@
+import { createReadStream } from 'node:fs';
+import { addAbortSignal } from 'node:stream';
+import { clientFor } from '#agent/cli/connection.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable, renderTable } from '#core/terminal/table.ts';
+import { STORE_LIMITS } from '#mesh/store/limits.ts';
+import { STORE_ERRORS } from '#mesh/store/types.ts';
+import { type JsonValue, toJsonValue } from './values.ts';
+
+/** Longer than the store waits for a leader, so that its error arrives first. */
+const timeoutMs = 90_000;
+const PREVIEW_LENGTH = 60;
+
+export async function put(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const [key = ''] = invocation.arguments;
+  const value = toJsonValue(await readValue(invocation, signal));
+  const input = { key, ...value, ifRevision: invocation.number('ifRevision'), ttlMs: invocation.number('ttl'), dryRun: invocation.flag('dryRun') };
+  const result = await clientFor(invocation).call('kv.put', input, { signal, timeoutMs });
+  if (input.dryRun) return sayWould({ output }, `set ${key} to ${preview(value)}`);
+  output.document('kv-put', result);
+  output.line(`set ${printable(key)} at revision ${result.revision}`);
+}
+
+export async function get(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const entry = await clientFor(invocation).call('kv.get', { key: invocation.argument(0) ?? '', local: invocation.flag('local') }, { signal, timeoutMs });
+  output.document('kv-entry', entry);
+  // A pipe gets the exact bytes. A terminal must not obey control characters that another node wrote.
+  if (!output.interactive) output.passOn('stdout', Buffer.from(entry.value, entry.encoding));
+  else if (entry.encoding === 'base64') output.line(`${preview(entry)}; redirect the output to save it`);
+  else output.line(entry.value.replaceAll('\r\n', '\n').replace(/\n$/, '').replaceAll(/[^\n\t]+/g, printable));
+}
+
+export async function list(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const [prefix = ''] = invocation.arguments;
+  const listing = await clientFor(invocation).call('kv.list', { prefix, local: invocation.flag('local') }, { signal, timeoutMs });
+  const { entries } = listing;
+  if (output.json) output.document('kv-list', listing);
+  else if (entries.length === 0) output.note(prefix === '' ? 'no keys; add one with `robonet kv put KEY VALUE`' : `no keys begin with "${prefix}"`);
+  else if (invocation.flag('keysOnly')) output.line(entries.map(({ key }) => key).join('\n'));
+  else {
+    const rows = entries.map((entry) => [printable(entry.key), String(entry.revision), preview(entry)]);
+    output.line(renderTable([{ heading: 'KEY' }, { heading: 'REVISION', align: 'right' }, { heading: 'VALUE' }], rows, output.palette.dim).join('\n'));
+  }
+}
+
+export async function remove(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const input = { key: invocation.argument(0) ?? '', prefix: invocation.flag('prefix'), ifRevision: invocation.number('ifRevision'), dryRun: invocation.flag('dryRun') };
+  const result = await clientFor(invocation).call('kv.delete', input, { signal, timeoutMs });
+  const keys = `${result.deleted} ${result.deleted === 1 ? 'key' : 'keys'}`;
+  if (input.dryRun) return sayWould({ output }, `delete ${keys}`);
+  output.document('kv-delete', result);
+  output.line(`deleted ${keys}`);
+}
+
+export async function watch(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  let left = invocation.number('count') ?? Number.POSITIVE_INFINITY;
+  for await (const change of clientFor(invocation).stream('kv.watch', { prefix: invocation.argument(0) ?? '', after: invocation.number('after') }, { signal })) {
+    const { key, revision, entry } = change;
+    output.document('kv-change', change);
+    output.line(printable(entry === null ? `${revision} delete ${key}` : `${revision} put ${key} ${preview(entry)}`));
+    left -= 1;
+    if (left === 0) return;
+  }
+}
+
+async function readValue(invocation: Invocation, signal: AbortSignal): Promise<Uint8Array> {
+  const [text, file] = [invocation.argument(1), invocation.text('file')];
+  const next = 'Pass the value in one way: as an argument, with --file, or through a pipe.';
+  if (text !== undefined && file !== undefined) throw new Fault(STORE_ERRORS.invalid, 'both a value and --file were given', { next });
+  if (text !== undefined) return Buffer.from(text);
+  if (file === undefined && process.stdin.isTTY) throw new Fault(STORE_ERRORS.invalid, 'the value is missing', { next });
+  const source = file ?? 'standard input';
+  let value = Buffer.alloc(0);
+  try {
+    for await (const chunk of addAbortSignal(signal, file === undefined ? process.stdin : createReadStream(file))) {
+      value = Buffer.concat([value, chunk as Buffer]);
+      if (value.length > STORE_LIMITS.valueBytesMax) break;
+    }
+  } catch (error) {
+    signal.throwIfAborted();
+    throw new Fault(STORE_ERRORS.invalid, `${source} cannot be read: ${messageOf(error)}`, { cause: error, next: 'Check the path and its permissions.' });
+  }
+  if (value.length > STORE_LIMITS.valueBytesMax) throw new Fault(STORE_ERRORS.tooLarge, `${source} has more than ${STORE_LIMITS.valueBytesMax} bytes, the limit for a value`);
+  return value;
+}
+
+function preview({ value, encoding }: JsonValue): string {
+  if (encoding === 'base64') return `(${Buffer.byteLength(value, encoding)} bytes of binary data)`;
+  return printable(value.slice(0, PREVIEW_LENGTH).replaceAll('\n', '\\n')) + (value.length > PREVIEW_LENGTH ? '...' : '');
+}

@@ -1,0 +1,74 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { eventually, startAgents } from '#test/kit/agents.ts';
+
+let mesh, voter, member;
+beforeAll(async () => {
+  mesh = await startAgents(['voter', 'member']);
+  [voter, member] = mesh.agents;
+});
+afterAll(() => mesh.stop());
+
+const kv = (...words) => member.robonet(['kv', ...words]);
+const json = async (...words) => JSON.parse((await kv(...words, '--json')).out);
+
+test('the examples of the guide print what it shows, on either node', async () => {
+  const guide = readFileSync(join(import.meta.dirname, '../../../docs/guides/kv.md'), 'utf8');
+  const examples = [...guide.matchAll(/^\$ robonet kv (.+)\n((?:[^$`].*\n)*)/gm)];
+  expect(examples.length).toBeGreaterThan(7);
+  for (const [index, [, command, shown]] of examples.entries()) {
+    const { code, out, err } = await mesh.agents[index % 2].robonet(['kv', ...command.split(' ')]);
+    expect({ code, out: out.trim(), err }, command).toEqual({ code: 0, out: shown.trim(), err: '' });
+  }
+});
+
+test('one of several contenders gets a lock, and a key with a time to live expires', async () => {
+  const tries = await Promise.all([voter, member, member].map((agent) => agent.robonet(['kv', 'put', 'lock', 'x', '--if-revision', '0', '--ttl', '1h'])));
+  expect(tries.map(({ code }) => code).sort()).toEqual([0, 1, 1]);
+  expect(tries.find(({ code }) => code === 1).err).toContain('"lock" already exists at revision');
+  await kv('put', 'lock', 'x', '--ttl', '1s');
+  await eventually(async () => expect((await kv('get', 'lock')).err).toContain('there is no key "lock"'));
+});
+
+test('values come back byte for byte, up to the limit', async () => {
+  const path = join(mesh.folder, 'value');
+  for (const bytes of [Buffer.alloc(0), Buffer.from('\uFEFFgrüße\r\n'), Buffer.alloc(65_536, 0xff)]) {
+    writeFileSync(path, bytes);
+    await kv('put', 'approved/ü x', '--file', path);
+    const { value, encoding } = await json('get', 'approved/ü x');
+    expect(Buffer.from(value, encoding).equals(bytes)).toBe(true);
+  }
+  writeFileSync(path, Buffer.alloc(65_537));
+  expect(await kv('put', 'big', '--file', path)).toMatchObject({ code: 65, err: expect.stringContaining('more than 65536 bytes') });
+});
+
+test.each([
+  [['put', '', 'x'], 'it is empty'],
+  [['delete', '', '--prefix'], 'it is empty'],
+  [['get', 'a\r'], 'control character'],
+  [['put', 'k'.repeat(501), 'x'], 'at most 500 bytes'],
+  [['put', 'a', 'x'.repeat(70_000), '--dry-run'], 'the value has 70000 bytes'],
+  [['put', 'a', 'x', '--if-revision', '9', '--dry-run'], '"a" does not exist'],
+  [['put', 'a', '--file', 'no-such-file'], 'cannot be read'],
+  [['put', 'a', 'x', '--ttl', '2d'], 'between 1s and 24h'],
+])('bad input %# is refused with its cause', async (words, cause) => {
+  expect((await kv(...words)).err).toContain(cause);
+});
+
+test('a dry run changes nothing', async () => {
+  await kv('put', 'dry/a', '1');
+  const before = await json('list', 'dry/');
+  expect((await kv('put', 'dry/b', '2')).code).toBe(0);
+  expect((await kv('delete', 'dry/', '--prefix', '--dry-run')).out).toBe('would delete 2 keys\n');
+  expect((await kv('put', 'dry/a', '2', '--dry-run')).out).toBe('would set dry/a to 2\n');
+  expect((await json('list', 'dry/a')).entries).toEqual(before.entries);
+});
+
+test('without a quorum only local reads work', async () => {
+  await json('put', 'kept', 'yes');
+  await voter.stop();
+  for (const refused of await Promise.all([kv('get', 'kept'), kv('put', 'kept', 'no')]))
+    expect(refused).toMatchObject({ code: 75, err: expect.stringContaining('too few voters are reachable') });
+  expect((await kv('get', 'kept', '--local')).out).toBe('yes');
+});

@@ -1,0 +1,12 @@
+/** Values are bytes. JSON carries them as text if they are valid UTF-8, otherwise as base64. */
+import { isUtf8 } from 'node:buffer';
+
+export interface JsonValue {
+  readonly value: string;
+  readonly encoding: 'utf8' | 'base64';
+}
+
+export function toJsonValue(bytes: Uint8Array): JsonValue {
+  const encoding = isUtf8(bytes) ? 'utf8' : 'base64';
+  return { value: Buffer.from(bytes).toString(encoding), encoding };
+}

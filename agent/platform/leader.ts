@@ -1,0 +1,134 @@
+/** `platform.leader`: runs a function on one node of the mesh at a time, under a lease in the store. */
+import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { assert } from '#core/errors/assert.ts';
+import type { Log } from '#core/log/log.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { Millis } from '#core/time/time.ts';
+import type { Lease, Store } from '#mesh/driver/store/store.ts';
+import type { Check } from '#mesh/store/types.ts';
+import { validateMutation } from '#mesh/store/validate.ts';
+
+/** Outlasts an election of the log's leader on SD cards. */
+const DEFAULT_TTL_MS = 15_000;
+const RETRY_MS_MIN = 500;
+const RETRY_MS_MAX = 10_000;
+/** How long stopping waits for the function and the release; after that the lease expires by itself. */
+const STOP_MS_MAX = 2_000;
+
+/** One period of leadership. */
+export interface Leadership {
+  /** Aborted when this node must stop leading. The function must then return. */
+  readonly signal: AbortSignal;
+  /** Fencing token: greater than that of every earlier leader. */
+  readonly token: number;
+  /** Add it to a transaction's checks, and the transaction fails once this leadership has ended. */
+  readonly fence: Check;
+  /** Keys written with this lease are deleted when the leadership ends. */
+  readonly lease: number;
+}
+
+/** Returning keeps the leadership. Throwing gives it up, and this node runs for it again later. */
+type Lead = (leadership: Leadership) => Promise<void> | void;
+
+/** Elections by name within one feature. Only members that may start work can lead. */
+export interface Leader {
+  /** Runs for leader until the returned function is called or the agent stops. `ttlMs` is how long a dead leader keeps the role. */
+  run(name: string, lead: Lead, options?: { readonly ttlMs?: Millis }): () => Promise<void>;
+  /** The id of the leading node according to the local copy of the store. */
+  current(name: string): string | null;
+}
+
+interface Candidate {
+  readonly store: Store<unknown>;
+  readonly log: Log;
+  /** Aborted when the agent stops. */
+  readonly signal: AbortSignal;
+  /** The stop functions of running campaigns, for the agent to await. */
+  readonly campaigns: Set<() => Promise<void>>;
+  /** This node's id; null while it is in no mesh or may not start work. */
+  eligibleId(): string | null;
+}
+
+interface Campaign extends Candidate {
+  readonly key: string;
+  readonly ttlMs: Millis;
+  readonly lead: Lead;
+}
+
+const keyOf = (name: string): string => `trusted/leader/${name}`;
+
+export function createLeader(candidate: Candidate): Leader {
+  return {
+    current: (name) => {
+      const holder = candidate.store.local.get(keyOf(name))?.value;
+      return typeof holder === 'string' ? holder : null;
+    },
+    run: (name, lead, { ttlMs = DEFAULT_TTL_MS } = {}) => {
+      assert(validateMutation({ kind: 'grant', ttlMs }) === undefined, 'ttlMs is a valid time to live of a lease');
+      const resigned = new AbortController();
+      const ended = runCampaign({ ...candidate, key: keyOf(name), ttlMs, lead, signal: AbortSignal.any([candidate.signal, resigned.signal]) });
+      const stop = async (): Promise<void> => {
+        resigned.abort();
+        await Promise.race([ended, sleep(STOP_MS_MAX, undefined, { ref: false })]);
+        candidate.campaigns.delete(stop);
+      };
+      candidate.campaigns.add(stop);
+      return stop;
+    },
+  };
+}
+
+async function runCampaign(campaign: Campaign): Promise<void> {
+  const { store, key, signal, log } = campaign;
+  let retryMs = RETRY_MS_MIN;
+  while (!signal.aborted) {
+    try {
+      await untilVacant(campaign);
+      const id = signal.aborted ? null : campaign.eligibleId();
+      if (id !== null) {
+        const lease = await store.lease(campaign.ttlMs);
+        await leadIfElected(campaign, id, lease).finally(async () => lease.release());
+        retryMs = RETRY_MS_MIN;
+      }
+    } catch (error) {
+      if (!signal.aborted && retryMs < RETRY_MS_MAX) log('warning', `${key} failed on this node and will be retried: ${messageOf(error)}`);
+    }
+    await sleep(retryMs, undefined, { signal }).catch(() => undefined); // aborted
+    retryMs = Math.min(RETRY_MS_MAX, 2 * retryMs);
+  }
+}
+
+async function leadIfElected({ store, key, lead, signal: stopped }: Campaign, id: string, lease: Lease): Promise<void> {
+  const { succeeded, revision: token } = await store.put(key, id, { ifRevision: 0, lease: lease.id });
+  const deposed = new AbortController();
+  const signal = AbortSignal.any([stopped, lease.signal, deposed.signal]);
+  if (!succeeded || signal.aborted) return;
+  const aborted = once(signal, 'abort');
+  const unsubscribe = store.onChange(key, () => {
+    if (store.local.list(key, { limit: 1 }).entries[0]?.created !== token) deposed.abort();
+  });
+  try {
+    await lead({ signal, token, lease: lease.id, fence: { kind: 'lease', lease: lease.id } });
+    await aborted;
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  } finally {
+    unsubscribe();
+    deposed.abort();
+  }
+}
+
+/** Waiting candidates hold no lease and send nothing. */
+async function untilVacant({ store, key, signal }: Campaign): Promise<void> {
+  while (!signal.aborted && store.local.get(key) !== undefined)
+    await new Promise<void>((resolve) => {
+      const wake = (): void => {
+        unsubscribe();
+        signal.removeEventListener('abort', wake);
+        resolve();
+      };
+      const unsubscribe = store.onChange(key, wake);
+      signal.addEventListener('abort', wake);
+    });
+}

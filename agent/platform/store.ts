@@ -1,0 +1,140 @@
+/** `platform.store`: a feature's part of the replicated store, with MessagePack values. */
+import type * as z from 'zod';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Log } from '#core/log/log.ts';
+import type { Millis } from '#core/time/time.ts';
+import type { Lease, Listing, ListOptions, LocalReads, PendingWrite, PutOptions, Store, WatchOptions } from '#mesh/driver/store/store.ts';
+import { type Change, type Committed, type Entry, STORE_ERRORS, type Transaction, type Write } from '#mesh/store/types.ts';
+import { pack, unpack } from './payload.ts';
+import { validate } from './validate.ts';
+
+/**
+ * Keys are relative to the feature's name. Any member that holds data can write them, except under `trusted/` (members that may
+ * start work), `voters/`, `nodes/NODE_ID/` (that node) and `approved/` (only through `requestApproval`). Every member can read all keys.
+ */
+export class FeatureStore<Value = unknown> implements Store<Value> {
+  readonly #store: Store;
+  readonly #prefix: string;
+  readonly #log: Log;
+  readonly #schema: z.ZodType<Value> | undefined;
+  #hasWarned = false;
+
+  readonly local: LocalReads<Value> = {
+    get: (key) => {
+      const entry = this.#store.local.get(this.#prefix + key);
+      return entry === undefined ? undefined : this.#decode(entry);
+    },
+    list: (prefix, { after, limit = Number.POSITIVE_INFINITY } = {}) => {
+      let entries: readonly Entry<Value>[] = [];
+      let last = after === undefined ? '' : this.#prefix + after;
+      for (;;) {
+        const page = this.#store.local.list(this.#prefix + prefix, { after: last, limit: limit - entries.length });
+        entries = entries.concat(page.entries.flatMap((entry) => this.#decodeOrSkip(entry) ?? []));
+        if (!page.more || entries.length >= limit) return { ...page, entries };
+        last = page.entries.at(-1)?.key ?? last;
+      }
+    },
+  };
+
+  constructor(store: Store, prefix: string, log: Log, schema?: z.ZodType<Value>) {
+    this.#store = store;
+    this.#prefix = prefix;
+    this.#log = log;
+    this.#schema = schema;
+  }
+
+  /**
+   * A typed view of the keys under a prefix. Values are validated when written and when read: `get` throws on one that does not
+   * match, while `list` and `watch` skip it with a warning. For a transaction across views, use the store that they came from.
+   */
+  at<Typed>(prefix: string, schema: z.ZodType<Typed>): FeatureStore<Typed> {
+    return new FeatureStore(this.#store, this.#prefix + prefix, this.#log, schema);
+  }
+
+  async get(key: string): Promise<Entry<Value> | undefined> {
+    await this.#store.get(this.#prefix + key);
+    return this.local.get(key);
+  }
+
+  async list(prefix: string, options?: ListOptions): Promise<Listing<Value>> {
+    // Any linearizable read brings the local copy up to date.
+    await this.#store.get(this.#prefix);
+    return this.local.list(prefix, options);
+  }
+
+  async put(key: string, value: Value, options?: PutOptions): Promise<Committed> {
+    return this.#store.put(this.#prefix + key, this.#encode(key, value), options);
+  }
+
+  delete(key: string, options?: Parameters<Store['delete']>[1]): Promise<Committed> {
+    return this.#store.delete(this.#prefix + key, options);
+  }
+
+  async transact(transaction: Transaction<Value>): Promise<Committed> {
+    return this.#store.transact(this.#qualify(transaction));
+  }
+
+  async requestApproval(transaction: Transaction<Value>, reason: string): Promise<PendingWrite> {
+    return this.#store.requestApproval(this.#qualify(transaction), reason);
+  }
+
+  watch(prefix: string, options?: WatchOptions): AsyncIterable<Change<Value>> {
+    return this.#decodeChanges(this.#store.watch(this.#prefix + prefix, options));
+  }
+
+  onChange(prefix: string, listener: () => void): () => void {
+    return this.#store.onChange(this.#prefix + prefix, listener);
+  }
+
+  lease(ttlMs: Millis): Promise<Lease> {
+    return this.#store.lease(ttlMs);
+  }
+
+  async *#decodeChanges(changes: AsyncIterable<Change>): AsyncGenerator<Change<Value>> {
+    for await (const change of changes) {
+      const entry = change.entry === null ? null : this.#decodeOrSkip(change.entry);
+      if (entry !== undefined) yield { key: change.key.slice(this.#prefix.length), revision: change.revision, entry };
+    }
+  }
+
+  #qualify({ checks = [], writes, dryRun = false }: Transaction<Value>): Transaction {
+    return {
+      dryRun,
+      checks: checks.map((check) => (check.kind === 'lease' ? check : { ...check, key: this.#prefix + check.key })),
+      writes: writes.map((write): Write => {
+        if (write.kind === 'put') return { ...write, key: this.#prefix + write.key, value: this.#encode(write.key, write.value) };
+        return write.kind === 'delete' ? { ...write, key: this.#prefix + write.key } : { ...write, prefix: this.#prefix + write.prefix };
+      }),
+    };
+  }
+
+  #encode(key: string, value: Value): Uint8Array {
+    this.#parse(this.#prefix + key, () => value);
+    return pack(value);
+  }
+
+  #decode(entry: Entry): Entry<Value> {
+    // A new view, because msgpackr attaches a DataView to what it reads.
+    return { ...entry, key: entry.key.slice(this.#prefix.length), value: this.#parse(entry.key, () => unpack(entry.value.subarray())) };
+  }
+
+  #parse(key: string, read: () => unknown): Value {
+    try {
+      return this.#schema === undefined ? (read() as Value) : validate(this.#schema, read());
+    } catch (error) {
+      if (!isFault(error)) throw error;
+      throw new Fault(STORE_ERRORS.invalid, `the value of "${key}" does not match its schema: ${error.message}`, { cause: error });
+    }
+  }
+
+  #decodeOrSkip(entry: Entry): Entry<Value> | undefined {
+    try {
+      return this.#decode(entry);
+    } catch (error) {
+      if (!isFault(error)) throw error;
+      if (!this.#hasWarned) this.#log('warning', `${error.message}; such keys are skipped`);
+      this.#hasWarned = true;
+      return undefined;
+    }
+  }
+}
