@@ -7,6 +7,7 @@ import { federation } from './features/federation/feature.ts';
 import { files } from './features/files/feature.ts';
 import { hardware } from './features/hardware/feature.ts';
 import { identity } from './features/identity/feature.ts';
+import { kv } from './features/kv/feature.ts';
 import { language } from './features/language/feature.ts';
 import { members } from './features/members/feature.ts';
 import { onboarding } from './features/onboarding/feature.ts';
@@ -29,6 +30,7 @@ export const features: readonly Feature[] = [
   access,
   identity,
   onboarding,
+  kv,
   tasks,
   queries,
   files,

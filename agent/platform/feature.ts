@@ -7,12 +7,14 @@ import type { DriverClock } from '#mesh/driver/clock.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { Announcement } from './announcer.ts';
 import type { Access, ApiCaller, ApiContext, Contract, Contracts, Handlers, Provided, RpcContext, StreamHandlers } from './contract.ts';
+import type { Leader } from './leader.ts';
 import type { Members } from './members.ts';
 import type { RpcClient } from './rpc.ts';
 import type { StreamClient } from './streams.ts';
 import type { TopicClient } from './topics.ts';
 
 import type * as z from 'zod';
+import type { FeatureStore } from './store.ts';
 
 /** The headings of `robonet --help`, in order. */
 export const HELP_TOPICS = [
@@ -124,6 +126,9 @@ export interface AgentEnvironment {
 export interface Platform extends AgentEnvironment {
   readonly members: Members;
   readonly rpc: RpcClient;
+  /** The feature's keys in the replicated store (docs/protocols/store.md). */
+  readonly store: FeatureStore;
+  readonly leader: Leader;
   readonly streams: StreamClient;
   readonly topics: TopicClient;
   /** This agent's local API, called in-process. */

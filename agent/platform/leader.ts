@@ -5,6 +5,7 @@ import { assert } from '#core/errors/assert.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';
+import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { Lease, Store } from '#mesh/driver/store/store.ts';
 import type { Check } from '#mesh/store/types.ts';
 import { validateMutation } from '#mesh/store/validate.ts';
@@ -46,8 +47,7 @@ interface Candidate {
   readonly signal: AbortSignal;
   /** The stop functions of running campaigns, for the agent to await. */
   readonly campaigns: Set<() => Promise<void>>;
-  /** This node's id; null while it is in no mesh or may not start work. */
-  eligibleId(): string | null;
+  readonly node: Pick<MeshNode, 'status'>;
 }
 
 interface Campaign extends Candidate {
@@ -85,7 +85,7 @@ async function runCampaign(campaign: Campaign): Promise<void> {
   while (!signal.aborted) {
     try {
       await untilVacant(campaign);
-      const id = signal.aborted ? null : campaign.eligibleId();
+      const id = signal.aborted ? null : eligibleId(campaign);
       if (id !== null) {
         const lease = await store.lease(campaign.ttlMs);
         await leadIfElected(campaign, id, lease).finally(async () => lease.release());
@@ -97,6 +97,13 @@ async function runCampaign(campaign: Campaign): Promise<void> {
     await sleep(retryMs, undefined, { signal }).catch(() => undefined); // aborted
     retryMs = Math.min(RETRY_MS_MAX, 2 * retryMs);
   }
+}
+
+/** This node's id; null while it is in no mesh or may not start work. */
+function eligibleId({ node }: Candidate): string | null {
+  const { mesh, nodes } = node.status();
+  const own = nodes.find(({ self }) => self);
+  return mesh !== null && own?.access?.rights.work === true ? own.aid : null;
 }
 
 async function leadIfElected({ store, key, lead, signal: stopped }: Campaign, id: string, lease: Lease): Promise<void> {

@@ -16,7 +16,10 @@ test("typed views store values under the feature's name and skip those of anothe
   const changes = jobs.watch('')[Symbol.asyncIterator]();
   await one.store.put('jobs/a', 'not a job');
   const value = { tries: 1, input: Uint8Array.of(1, 2) };
-  const { revision } = await jobs.transact({ checks: [{ kind: 'revision', key: 'b', equals: 0 }], writes: ['b', 'c'].map((key) => ({ kind: 'put', key, value })) });
+  const { revision } = await jobs.transact({
+    checks: [{ kind: 'revision', key: 'b', equals: 0 }],
+    writes: ['b', 'c'].map((key) => ({ kind: 'put', key, value })),
+  });
   expect(await one.node.store.get('kv/jobs/b')).toMatchObject({ revision });
   expect(await jobs.list('', { limit: 1 })).toMatchObject({ entries: [{ key: 'b', value }], more: true });
   expect((await changes.next()).value).toMatchObject({ key: 'b', revision, entry: { value } });

@@ -6,10 +6,12 @@ import { inProcessCaller } from '#agent/api/in-process.ts';
 import { Announcer } from '#agent/platform/announcer.ts';
 import type { ApiRouter, Contract, Provided, Route } from '#agent/platform/contract.ts';
 import type { AgentEnvironment, AnyService, Feature, Platform } from '#agent/platform/feature.ts';
+import { createLeader } from '#agent/platform/leader.ts';
 import { Members } from '#agent/platform/members.ts';
 import { PeerRpc } from '#agent/platform/rpc.ts';
 import { PeerStreams } from '#agent/platform/streams.ts';
 import { PeerTopics } from '#agent/platform/topics.ts';
+import { FeatureStore } from '#agent/platform/store.ts';
 import { assert } from '#core/errors/assert.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -27,6 +29,7 @@ export class FeatureHost {
   readonly #starting = new Map<Feature, Promise<AnyService>>();
   readonly #running = new Map<Feature, AnyService>();
   readonly #cleanUps: Stop[] = [];
+  readonly #campaigns = new Set<() => Promise<void>>();
   readonly #stopping = new AbortController();
   readonly #nodeStarted: Promise<void>;
   #onNodeStarted: () => void = () => undefined;
@@ -69,13 +72,18 @@ export class FeatureHost {
   async stop(): Promise<void> {
     this.#stopping.abort();
     await Promise.allSettled(this.#starting.values());
+    await Promise.all([...this.#campaigns].map(async (stop) => stop()));
     await stopAll([...this.#cleanUps, ...this.#environment.features.map((feature) => () => this.#running.get(feature)?.stop?.())]);
   }
 
   platformFor(feature: Feature): Platform {
     const directory = join(this.#environment.stateDirectory, 'features', feature.name);
+    const { node, log } = this.#environment;
+    const store = new FeatureStore(node.store, `${feature.name}/`, log);
     return {
       ...this.#environment,
+      store,
+      leader: createLeader({ node, store, log, signal: this.#stopping.signal, campaigns: this.#campaigns }),
       directory,
       members: this.#members,
       rpc: this.#rpc,

@@ -140,7 +140,7 @@ test('rewriting an expiring key replaces its lease', () => {
   const state = new StoreState();
   for (const _ of [1, 2, 3]) state.apply(tx([{ kind: 'put', key: 'a', value: utf8('x'), ttlMs: 5_000 }]), ADA);
   expect([...state.leases.keys()]).toEqual([3]);
-  state.applyEntry({ expired: [1, 2] , batches: [] }, member);
+  state.applyEntry({ expired: [1, 2], batches: [] }, member);
   expect(keys(state)).toEqual(['a']);
   state.apply(tx([put('a')]), ADA);
   expect(state.leases.size).toBe(0);

@@ -52,7 +52,8 @@ function validateCheck(check: Check): StoreError | undefined {
 function validateWrite(write: Write, ttlMs: number | undefined): StoreError | undefined {
   switch (write.kind) {
     case 'put':
-      if (write.ttlMs !== undefined && (write.ttlMs !== ttlMs || (write.lease ?? 0) !== 0)) return invalid('a transaction can have one time to live, and a key cannot have both that and a lease');
+      if (write.ttlMs !== undefined && (write.ttlMs !== ttlMs || (write.lease ?? 0) !== 0))
+        return invalid('a transaction can have one time to live, and a key cannot have both that and a lease');
       if (write.value.length > LIMITS.valueBytesMax) return tooLarge('the value', write.value.length, LIMITS.valueBytesMax);
       return validateKey(write.key) ?? validateNumber('a lease id', write.lease ?? 0);
     case 'delete':

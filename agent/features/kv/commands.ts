@@ -35,7 +35,12 @@ const kvCommand: VerbSpec = {
       name: 'put',
       summary: 'set a key',
       arguments: [key, { form: '[value]', text: 'at most 64 KiB; read from standard input if omitted' }],
-      options: [{ flags: '--file <path>', text: 'read the value from a file' }, ifRevision, { flags: '--ttl <duration>', text: 'delete the key after this time (1s to 24h)', parse: parseTtl }, dryRunOption],
+      options: [
+        { flags: '--file <path>', text: 'read the value from a file' },
+        ifRevision,
+        { flags: '--ttl <duration>', text: 'delete the key after this time (1s to 24h)', parse: parseTtl },
+        dryRunOption,
+      ],
       examples: [
         ['robonet kv put garden/pump on', 'create or replace'],
         ['robonet kv put locks/backup kitchen --if-revision 0 --ttl 10m', 'take a lock that expires'],

@@ -47,7 +47,13 @@ export const contract = {
       output: written,
     },
     'kv.get': { summary: 'Read a key.', role: 'viewer', risk: 'read', input: z.strictObject({ key, local: flag }), output: entry },
-    'kv.list': { summary: 'List the keys under a prefix.', role: 'viewer', risk: 'read', input: z.strictObject({ prefix: prefix.default(''), local: flag }), output: listing },
+    'kv.list': {
+      summary: 'List the keys under a prefix.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ prefix: prefix.default(''), local: flag }),
+      output: listing,
+    },
     'kv.delete': {
       summary: 'Delete a key, or all keys under a prefix.',
       role: 'user',

@@ -31,7 +31,13 @@ export async function get(invocation: Invocation, { output, signal }: VerbContex
   // A pipe gets the exact bytes. A terminal must not obey control characters that another node wrote.
   if (!output.interactive) output.passOn('stdout', Buffer.from(entry.value, entry.encoding));
   else if (entry.encoding === 'base64') output.line(`${preview(entry)}; redirect the output to save it`);
-  else output.line(entry.value.replaceAll('\r\n', '\n').replace(/\n$/, '').replaceAll(/[^\n\t]+/g, printable));
+  else
+    output.line(
+      entry.value
+        .replaceAll('\r\n', '\n')
+        .replace(/\n$/, '')
+        .replaceAll(/[^\n\t]+/g, printable),
+    );
 }
 
 export async function list(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
@@ -48,7 +54,12 @@ export async function list(invocation: Invocation, { output, signal }: VerbConte
 }
 
 export async function remove(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
-  const input = { key: invocation.argument(0) ?? '', prefix: invocation.flag('prefix'), ifRevision: invocation.number('ifRevision'), dryRun: invocation.flag('dryRun') };
+  const input = {
+    key: invocation.argument(0) ?? '',
+    prefix: invocation.flag('prefix'),
+    ifRevision: invocation.number('ifRevision'),
+    dryRun: invocation.flag('dryRun'),
+  };
   const result = await clientFor(invocation).call('kv.delete', input, { signal, timeoutMs });
   const keys = `${result.deleted} ${result.deleted === 1 ? 'key' : 'keys'}`;
   if (input.dryRun) return sayWould({ output }, `delete ${keys}`);
@@ -58,7 +69,11 @@ export async function remove(invocation: Invocation, { output, signal }: VerbCon
 
 export async function watch(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   let left = invocation.number('count') ?? Number.POSITIVE_INFINITY;
-  for await (const change of clientFor(invocation).stream('kv.watch', { prefix: invocation.argument(0) ?? '', after: invocation.number('after') }, { signal })) {
+  for await (const change of clientFor(invocation).stream(
+    'kv.watch',
+    { prefix: invocation.argument(0) ?? '', after: invocation.number('after') },
+    { signal },
+  )) {
     const { key, revision, entry } = change;
     output.document('kv-change', change);
     output.line(printable(entry === null ? `${revision} delete ${key}` : `${revision} put ${key} ${preview(entry)}`));
@@ -84,7 +99,8 @@ async function readValue(invocation: Invocation, signal: AbortSignal): Promise<U
     signal.throwIfAborted();
     throw new Fault(STORE_ERRORS.invalid, `${source} cannot be read: ${messageOf(error)}`, { cause: error, next: 'Check the path and its permissions.' });
   }
-  if (value.length > STORE_LIMITS.valueBytesMax) throw new Fault(STORE_ERRORS.tooLarge, `${source} has more than ${STORE_LIMITS.valueBytesMax} bytes, the limit for a value`);
+  if (value.length > STORE_LIMITS.valueBytesMax)
+    throw new Fault(STORE_ERRORS.tooLarge, `${source} has more than ${STORE_LIMITS.valueBytesMax} bytes, the limit for a value`);
   return value;
 }
 

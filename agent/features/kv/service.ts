@@ -36,7 +36,12 @@ export function start({ node }: Platform): Service<'kv'> {
         return { key, revision: (await commit(store, key, put, options)).revision };
       },
       'kv.delete': async ({ key, prefix, ...options }) => {
-        const { deleted, revision } = await commit(store, key, prefix ? { kind: 'delete-prefix', prefix: PREFIX + key } : { kind: 'delete', key: PREFIX + key }, options);
+        const { deleted, revision } = await commit(
+          store,
+          key,
+          prefix ? { kind: 'delete-prefix', prefix: PREFIX + key } : { kind: 'delete', key: PREFIX + key },
+          options,
+        );
         return { deleted, revision };
       },
       async *'kv.watch'({ prefix, after }, { signal }) {
@@ -49,7 +54,12 @@ export function start({ node }: Platform): Service<'kv'> {
   };
 }
 
-async function commit(store: Store, key: string, write: Write, { ifRevision, dryRun }: { readonly ifRevision?: number | undefined; readonly dryRun: boolean }): Promise<Committed> {
+async function commit(
+  store: Store,
+  key: string,
+  write: Write,
+  { ifRevision, dryRun }: { readonly ifRevision?: number | undefined; readonly dryRun: boolean },
+): Promise<Committed> {
   const checks: Check[] = ifRevision === undefined ? [] : [{ kind: 'revision', key: PREFIX + key, equals: ifRevision }];
   const result = await store.transact({ checks, writes: [write], dryRun });
   if (result.succeeded) return result;
