@@ -53,6 +53,8 @@ export const ADMISSION_LIMITS = {
   membersMax: 1_024,
   /** Identities that were ever members, removed ones included; they are never forgotten, so further machines are refused. */
   identitiesMax: 8_192,
+  /** Token holders whose admission one voter has not finished; further ones are told when to retry. */
+  concurrentAdmissionsMax: 8,
   /** Machines that wait in the lobby at once; a further one is refused (`LOBBY_FULL`). */
   lobbyEntriesMax: 16,
   /** Of those, machines behind one hardware or source address; a further one is refused (`LOBBY_FULL`), so that one host cannot fill the list. */

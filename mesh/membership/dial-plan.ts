@@ -22,6 +22,8 @@ interface Target {
   dialling: boolean;
   linked: boolean;
   heardOf: Millis;
+  /** Until when it is dialled even without a standing link; null where nothing asks for that. */
+  demandedUntil: Millis | null;
 }
 
 /** A dial that is due now. */
@@ -37,6 +39,7 @@ export class DialPlan {
   readonly #targets = new Map<string, Target>();
   /** When the next of those that are away may be dialled. */
   #absentAt: Millis = Number.NEGATIVE_INFINITY;
+  #standing: ReadonlySet<string> | null = null;
 
   /** @param self text form that orders identities; the smaller one dials first */
   constructor(self: string, rng: Rng) {
@@ -50,6 +53,41 @@ export class DialPlan {
     this.#targets.set(`member ${id}`, target({ kind: 'member', id }, now + this.#headStart(id), now));
   }
 
+  /** Keep links to these members only, or (null) to all. The others are dialled on {@link demand}. */
+  keepOnly(standing: ReadonlySet<string> | null, now: Millis): void {
+    const before = this.#standing;
+    this.#standing = standing;
+    for (const entry of this.#targets.values()) {
+      if (entry.target.kind !== 'member') continue;
+      if (entry.demandedUntil !== null && now >= entry.demandedUntil) entry.demandedUntil = null;
+      if (!this.#isWanted(entry)) entry.failures = 0;
+      else if (before?.has(entry.target.id) === false && entry.demandedUntil === null && !entry.linked) entry.dueAt = now + this.#headStart(entry.target.id);
+    }
+  }
+
+  /** Something needs a link to this member now. Repeated demands do not shorten a back-off. */
+  demand(id: string, now: Millis): void {
+    const entry = this.#targets.get(`member ${id}`);
+    if (entry === undefined) return;
+    entry.demandedUntil = now + LIMITS.demandMsMax;
+    if (!entry.linked && entry.failures === 0) entry.dueAt = Math.min(entry.dueAt, now);
+  }
+
+  /** Whether several dials in a row have not reached the member. */
+  isAbsent(id: string): boolean {
+    const entry = this.#targets.get(`member ${id}`);
+    return entry !== undefined && entry.failures >= Math.max(LIMITS.absentFailures, entry.addresses.length);
+  }
+
+  /** The target is busy and said when to come back. That is no failure. */
+  retryAfter(of: DialTarget, waitMs: Millis, now: Millis): void {
+    const entry = this.#targets.get(keyOf(of));
+    if (entry === undefined || entry.linked) return;
+    entry.dialling = false;
+    entry.turn += 1;
+    entry.notBefore = Math.max(entry.notBefore, now + Math.min(LIMITS.retryAfterMsMax, Math.max(LIMITS.demandSweepMs, waitMs)));
+  }
+
   /** No longer a member. */
   removeMember(id: string): void {
     this.#targets.delete(`member ${id}`);
@@ -60,6 +98,8 @@ export class DialPlan {
     const entry = this.#targets.get(`member ${id}`);
     if (entry === undefined) return;
     const text = addressText(address);
+    // From here on it is dialled as a member, if at all.
+    if (this.#standing !== null) this.removeHint(text);
     const fresh = !entry.addresses.some((known) => addressText(known) === text);
     entry.addresses = [address, ...entry.addresses.filter((known) => addressText(known) !== text)].slice(0, LIMITS.addressesPerMemberMax);
     entry.turn = 0;
@@ -149,7 +189,9 @@ export class DialPlan {
   /** A link would help to find out whether it lives. Who was not reached several times is dialled at its own pace. */
   wish(id: string, now: Millis): void {
     const entry = this.#targets.get(`member ${id}`);
-    if (entry !== undefined && !entry.linked && !isAbsent(entry)) entry.dueAt = Math.min(entry.dueAt, now);
+    if (entry === undefined || entry.linked || isAbsent(entry)) return;
+    entry.dueAt = Math.min(entry.dueAt, now);
+    entry.demandedUntil = Math.max(entry.demandedUntil ?? now, now + LIMITS.backoffMsMin);
   }
 
   /** Others have heard of it: it is not dialled as one that is away any longer. */
@@ -209,7 +251,7 @@ export class DialPlan {
         this.#targets.delete(key);
         continue;
       }
-      if (entry.linked || entry.dialling || dueAt(entry) > now || under >= LIMITS.dialsMax || (isAbsent(entry) && entry !== absent)) continue;
+      if (entry.linked || entry.dialling || !this.#isWanted(entry) || dueAt(entry) > now || under >= LIMITS.dialsMax || (isAbsent(entry) && entry !== absent)) continue;
       const address = entry.addresses[entry.turn % Math.max(1, entry.addresses.length)];
       if (address === undefined) continue;
       entry.dialling = true;
@@ -228,7 +270,7 @@ export class DialPlan {
       // Who waits for its turn is not due: the end of a dial wakes the node, and a deadline in the past would do so without end.
       if (entry.dialling) under += 1;
       if (under >= LIMITS.dialsMax) return NEVER;
-      if (entry.linked || entry.dialling || entry.addresses.length === 0) continue;
+      if (entry.linked || entry.dialling || entry.addresses.length === 0 || !this.#isWanted(entry)) continue;
       earliest = Math.min(earliest, isAbsent(entry) ? Math.max(dueAt(entry), this.#absentAt) : dueAt(entry));
     }
     return earliest;
@@ -242,6 +284,10 @@ export class DialPlan {
       if (found === undefined || entry.dueAt < found.dueAt) found = entry;
     }
     return found;
+  }
+
+  #isWanted({ target: of, demandedUntil }: Target): boolean {
+    return of.kind === 'hint' || demandedUntil !== null || (this.#standing?.has(of.id) ?? true);
   }
 
   #headStart(id: string): Millis {
@@ -268,5 +314,5 @@ function keyOf(of: DialTarget): string {
 }
 
 function target(of: DialTarget, dueAt: Millis, now: Millis): Target {
-  return { target: of, addresses: [], turn: 0, failures: 0, dueAt, notBefore: 0, dialling: false, linked: false, heardOf: now };
+  return { target: of, addresses: [], turn: 0, failures: 0, dueAt, notBefore: 0, dialling: false, linked: false, heardOf: now, demandedUntil: null };
 }

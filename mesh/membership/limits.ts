@@ -21,4 +21,16 @@ export const MEMBERSHIP_LIMITS = {
   hintAgeMsMax: 10 * MINUTE,
   /** Dials under way at one time; the others wait their turn. */
   dialsMax: 16,
+  /** A call waits this long at most for a link that is dialled on demand; then it fails. */
+  demandMsMax: 10 * SECOND,
+  /** Calls that wait for one such link; more fail at once. */
+  demandCallsMax: 512,
+  /** How often waiting calls are checked for their deadline. */
+  demandSweepMs: 100,
+  /** A link that is not a standing one is released after this long without a call. */
+  idleLinkMs: 2 * MINUTE,
+  /** How often a member of a partial mesh asks a voter for facts it lacks. */
+  factsRequestMs: 1 * SECOND,
+  /** Longest wait accepted from a retry-after, which is not authenticated. */
+  retryAfterMsMax: 30 * SECOND,
 } as const;

@@ -37,10 +37,14 @@ export class ConnectionGate {
   readonly #lines: TokenBucket;
   #halfOpen = 0;
   #established = 0;
+  readonly #handshakeIntervalMs: Millis;
+  /** The latest retry time given to strangers and to known addresses. */
+  readonly #retryAt = { stranger: 0, known: 0 };
 
   /** @param handshakesPerSecond what the start-up self-benchmark allows, at most the limit */
   constructor(handshakesPerSecond: number, now: Millis) {
     const half = Math.max(1, Math.min(LIMITS.handshakesPerSecond, handshakesPerSecond) / 2);
+    this.#handshakeIntervalMs = 1_000 / half;
     this.#strangers = new TokenBucket(half, half, now);
     this.#members = new TokenBucket(half, half, now);
     this.#lines = new TokenBucket(LIMITS.logLinesPerSecondTotal, LIMITS.logLinesPerSecondTotal, now);
@@ -70,6 +74,14 @@ export class ConnectionGate {
   /** A handshake wants the public-key part done. A known address may use both halves of the budget. */
   spend(known: boolean, now: Millis): boolean {
     return (known && this.#members.take(1, now)) || this.#strangers.take(1, now);
+  }
+
+  /** When a caller that found no budget should return. Each gets a later slot than the one before, so they do not return together. */
+  retryAfterMs(known: boolean, now: Millis): Millis {
+    const queue = known ? 'known' : 'stranger';
+    const next = Math.max(this.#retryAt[queue], now) + this.#handshakeIntervalMs;
+    this.#retryAt[queue] = next - now > LIMITS.retryAfterMsMax ? now + LIMITS.retryAfterMsMax / 2 : next;
+    return Math.ceil(this.#retryAt[queue] - now);
   }
 
   /** The half-open connection authenticated. */

@@ -104,6 +104,8 @@ export interface SessionHost {
   onHelloAnswer(session: SessionHandle, hello: Hello): Turned | undefined;
   /** Responder: public-key work is about to be done for a stranger; false refuses with RATE_LIMIT. */
   maySpendHandshake(session: SessionHandle): boolean;
+  /** Responder: when a caller that found no budget should try again. */
+  retryAfterMs?(session: SessionHandle): Millis;
   /** Something of ours that is drawn once per handshake goes out: our random bytes, our ephemeral key. */
   beganHandshake(once: Uint8Array): void;
   /** The other side shows what is drawn once per handshake; a refusal when it was seen before, or is our own. */

@@ -52,6 +52,8 @@ export const GATE_LIMITS = {
   connectionBurst: 10,
   /** Full handshakes per second; half of them kept for addresses where members were last seen. */
   handshakesPerSecond: 20,
+  /** Longest retry-after given to a caller that found no budget. */
+  retryAfterMsMax: 20 * SECOND,
   /** Established connections altogether. */
   connectionsMax: 256,
   /** Sources remembered; the longest idle is forgotten. */

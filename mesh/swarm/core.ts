@@ -27,13 +27,15 @@ import { slotOf } from '#mesh/session/link.ts';
 import type { Session } from '#mesh/session/session.ts';
 import { PeerTrust } from '#mesh/trust/peer-trust.ts';
 import { TRUST_PROFILES } from '#mesh/trust/profiles.ts';
-import { scoreNumber } from '#mesh/trust/score.ts';
+import { type Score, scoreNumber } from '#mesh/trust/score.ts';
 import { SlotMeter } from '#mesh/trust/slot-meter.ts';
 import { PAYLOAD_BYTES_MAX_MEMBER, payloadBytesMaxAt } from '#mesh/wire/limits.ts';
 import type { RefusalCode } from '#mesh/wire/refusal.ts';
 import { MESH_VERSION } from '#mesh/wire/mesh-version.ts';
 import { admissionOf } from '#mesh/admission/admission-kind.ts';
 import { type Access, hasAccess, remedyFor, type Rights, type RightsBasis, rightsFrom } from '#mesh/trust/rights.ts';
+import { meshScoreOf } from '#mesh/admission/mesh-scores.ts';
+import { bareLevel } from '#mesh/trust/levels.ts';
 import { CallTable } from './call-table.ts';
 import { EffectCollector } from './effects.ts';
 import type { Context } from './context.ts';
@@ -233,6 +235,22 @@ export class SwarmCore {
     this.fx.persist({ kind: 'peer', key: peer.text, record: sealRecord(this.crypto, this.self.signKey, peer.record()), urgent });
   }
 
+  /**
+   * In a partial mesh a member shares little history with most others, so it uses the voters' median score where that is
+   * higher. Null where its own score counts, as it always does once it has seen the peer misbehave.
+   */
+  votersScoreOf(peer: Peer): Score | null {
+    const { mesh } = this;
+    if (mesh?.isPartial !== true || !peer.trust.isClean) return null;
+    const score = meshScoreOf(mesh.registry, peer.text);
+    return score !== null && score > peer.trust.score ? score : null;
+  }
+
+  earnedLevelOf(peer: Peer): TrustLevel {
+    const score = this.votersScoreOf(peer);
+    return score === null ? peer.trust.level : levelOf(Math.max(peer.trust.level, bareLevel(score)));
+  }
+
   levelOf(peer: Peer): TrustLevel {
     const member = this.mesh?.member(peer.text);
     if (member === undefined) return 0;
@@ -242,7 +260,7 @@ export class SwarmCore {
       (member.voter || this.mesh?.log.isServer(peer.text) === true) && peer.trust.suspension === null ? 2 : 0,
     );
     const ceiling = roleLevelMax(effectiveRole(member));
-    return levelOf(Math.min(ceiling, Math.max(floor, peer.trust.level)));
+    return levelOf(Math.min(ceiling, Math.max(floor, this.earnedLevelOf(peer))));
   }
 
   /** What decides a member's rights here. `peer` is null for this node, which cannot know how far others trust it. */
@@ -255,7 +273,7 @@ export class SwarmCore {
       policy: this.mesh?.registry.strict === true ? 'strict' : 'admission',
       suspended: member?.suspended == null ? evidence : 'token-reused',
       level: peer === null ? (member?.voter === true ? 2 : 0) : this.levelOf(peer),
-      earnedLevel: peer?.trust.level ?? 0,
+      earnedLevel: peer === null ? 0 : this.earnedLevelOf(peer),
       levelMax: member === undefined ? 0 : roleLevelMax(effectiveRole(member)),
     };
   }

@@ -11,6 +11,7 @@ import type { Millis } from '#core/time/time.ts';
 import { parseToken, type Token, tokenPsk } from '#mesh/admission/token.ts';
 import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import type { HelloMode } from '#mesh/wire/message.ts';
+import { SWARM_LIMITS as LIMITS } from './limits.ts';
 import type { Refusal } from './step.ts';
 import type { JoinOptions } from './views.ts';
 
@@ -72,7 +73,8 @@ export class Joiner {
   readonly intent: Intent;
   /** The command that waits for an answer; null after it was answered, and for an intent taken up at start. */
   command: number | null;
-  readonly until: Millis;
+  until: Millis;
+  readonly #untilMax: Millis;
   /** The most telling refusal so far, for the report at the end. */
   refusal: Refusal | null = null;
   /** {@link refusal} is for good, as far as whoever said it is to be believed: only another member's yes counts more. */
@@ -90,6 +92,13 @@ export class Joiner {
     this.intent = intent;
     this.command = command;
     this.until = until;
+    this.#untilMax = until + LIMITS.joinQueueMsMax;
+  }
+
+  /** A voter asked this node to retry later, so the command keeps waiting. */
+  onBusy(where: string, now: Millis): void {
+    this.until = Math.min(this.#untilMax, now + LIMITS.joinMsMax);
+    this.refusal ??= { code: 'RN-MESH-035', text: `${where} is busy admitting other machines; this node keeps trying` };
   }
 
   get mode(): HelloMode {

@@ -33,6 +33,8 @@ export const SWARM_LIMITS = {
   addressesMax: 8,
   /** A join that is not through by then is reported as not found; the node goes on looking. */
   joinMsMax: 30 * SECOND,
+  /** How much longer a join waits while voters answer with retry-after. */
+  joinQueueMsMax: 3 * MINUTE,
   /** After joining, the answer waits so long for the ledger that lists this node. */
   firstLedgerMsMax: 3 * SECOND,
   /** Alarms about invitations remembered, so that each is raised once. */

@@ -20,6 +20,7 @@ import { encodeMessage } from '#mesh/wire/codec.ts';
 import { applyToStore, detachStore } from '#mesh/ledger/store-entries.ts';
 import { encodeStore } from '#mesh/store/snapshot.ts';
 import type { StoreState } from '#mesh/store/state.ts';
+import { SWIM_LIMITS } from '#mesh/membership/swim/limits.ts';
 
 export class MeshState {
   readonly mesh: Mesh;
@@ -74,6 +75,11 @@ export class MeshState {
   /** Who may approve them now. */
   get electorate(): Electorate {
     return electorateOf(this.#ledger);
+  }
+
+  /** Whether members keep only some links. Version 1 agents dial everybody, so their mesh never does. */
+  get isPartial(): boolean {
+    return this.registry.members.size > SWIM_LIMITS.fullViewMembersMax && this.version >= 2;
   }
 
   get tag(): Uint8Array {

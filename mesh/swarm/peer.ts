@@ -46,6 +46,8 @@ export class Peer {
   judged: Session | null = null;
   /** When the newest link opened, on the monotonic clock. */
   linkedAt: Millis = Number.NEGATIVE_INFINITY;
+  /** When the link was last opened or used for a call, on the monotonic clock. */
+  usedAt: Millis = 0;
   /** Turned away until then: it broke the protocol. */
   pausedUntil: Millis = 0;
   /** Violations since the first of a day, and when that was. */

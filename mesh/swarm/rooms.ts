@@ -5,7 +5,7 @@ import type { AdmissionDoor, DepartureDoor, JoiningDoor, LobbyDoor, SecretDoor }
 import type { ApprovalDoor, LeaderWatchDoor, OrderDoor, TurnDoor } from './doors/approvals.ts';
 import type { ContestDoor, EvidenceDoor, SettlementDoor } from './doors/evidence.ts';
 import type { HistoryDoor, IdentityDoor, PastDoor, RecheckDoor, SelfDoor, StatementDoor } from './doors/history.ts';
-import type { ConnectionDoor, HandshakeDoor, LinkDoor, MemberDoor, PresenceDoor, SplitDoor } from './doors/links.ts';
+import type { ConnectionDoor, HandshakeDoor, LinkDoor, MemberDoor, PresenceDoor, SplitDoor, TopologyDoor } from './doors/links.ts';
 import type { DecisionDoor, ForkDoor, ForwardDoor, GrowthDoor, LedgerDoor, ScoreDoor, VersionDoor, VoterDoor } from './doors/log.ts';
 import type { FenceDoor, FollowDoor, RepairDoor } from './doors/repair.ts';
 import type { CallDoor, CommandDoor, GossipDoor, ViewDoor } from './doors/talk.ts';
@@ -23,6 +23,7 @@ export interface Rooms {
   readonly settlements: SettlementDoor;
   readonly links: LinkDoor;
   readonly presence: PresenceDoor;
+  readonly topology: TopologyDoor;
   readonly calls: CallDoor;
   readonly splits: SplitDoor;
   readonly gossip: GossipDoor;

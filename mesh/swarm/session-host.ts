@@ -11,6 +11,7 @@ import type { Session } from '#mesh/session/session.ts';
 import type { ReqInPlace, ResInPlace } from '#mesh/wire/codec/call.ts';
 import type { Accept, HandshakePayload, Hello, HelloMode, LinkMessage, ResumeBlock } from '#mesh/wire/message.ts';
 import type { RefusalCode } from '#mesh/wire/refusal.ts';
+import type { Millis } from '#core/time/time.ts';
 import type { SwarmCore } from './core.ts';
 
 export class NodeHost implements SessionHost {
@@ -64,6 +65,10 @@ export class NodeHost implements SessionHost {
 
   onEquivocation(session: Session, aid: Aid, proof: readonly SignedObject[], why: string): void {
     return this.#core.rooms.handshakes.onEquivocation(session, aid, proof, why);
+  }
+
+  retryAfterMs({ remote }: Session): Millis {
+    return this.#core.gate.retryAfterMs(this.#core.isKnownHost(remote.host), this.#core.now.mono);
   }
 
   maySpendHandshake(session: Session): boolean {

@@ -56,6 +56,7 @@ import { SelfDesk } from './desks/self-desk.ts';
 import { SettlementDesk } from './desks/settlement-desk.ts';
 import { SplitDesk } from './desks/split-desk.ts';
 import { StatementDesk } from './desks/statement-desk.ts';
+import { TopologyDesk } from './desks/topology-desk.ts';
 import { TurnDesk } from './desks/turn-desk.ts';
 import { VersionDesk } from './desks/version-desk.ts';
 import { ViewDesk } from './desks/view-desk.ts';
@@ -80,6 +81,7 @@ export class Swarm {
         settlements: new SettlementDesk(core),
         links: new LinkDesk(core),
         presence: new PresenceDesk(core),
+        topology: new TopologyDesk(core),
         calls: new CallDesk(core),
         splits: new SplitDesk(core),
         gossip: new GossipDesk(core),
@@ -345,7 +347,7 @@ export class Swarm {
   get wakeAt(): Millis {
     let earliest = Math.min(this.#core.rooms.presence.wakeAt, this.#core.calls.wakeAt(), this.#core.factsAt, this.#core.flushPeersAt, this.#core.promoteAt);
     earliest = Math.min(earliest, this.#core.rooms.identities.wakeAt);
-    earliest = Math.min(earliest, this.#core.strangers.wakeAt, this.#core.rooms.store.wakeAt);
+    earliest = Math.min(earliest, this.#core.strangers.wakeAt, this.#core.rooms.topology.wakeAt, this.#core.rooms.store.wakeAt);
     earliest = Math.min(earliest, this.#core.rooms.statements.wakeAt, this.#core.rooms.decisions.wakeAt);
     const { orders, approvals, turns, voters, leaderWatch, forwards, scores, growth, splits, fences, follows } = this.#core.rooms;
     earliest = Math.min(earliest, orders.wakeAt, approvals.wakeAt, turns.wakeAt, voters.wakeAt, leaderWatch.wakeAt);
@@ -422,6 +424,8 @@ export class Swarm {
     if (mono >= this.#core.flushPeersAt) this.#core.rooms.members.flushPeers(false);
     this.#core.rooms.joining.joinerTick();
     this.#core.rooms.joining.maybeAnswerJoin();
+    this.#core.rooms.gossip.requestMissingFacts();
+    this.#core.rooms.topology.tick();
     if (this.#core.mayDial) for (const dial of this.#core.dials.due(mono)) this.#core.rooms.connections.dial(dial.target, dial.address);
   }
 

@@ -5,6 +5,7 @@
 import { explainBeginning, explainResult, explainTrust, type TrustStep, trustSteps } from '#mesh/trust/explain.ts';
 import { exportTrust } from '#mesh/trust/export/export-trust.ts';
 import type { JsonDocument } from '#mesh/trust/export/plain-document.ts';
+import { scoreNumber } from '#mesh/trust/score.ts';
 import type { SwarmCore } from './core.ts';
 import type { Peer } from './peer.ts';
 import type { KeptEvidence } from './views.ts';
@@ -26,11 +27,13 @@ export interface TrustAccount {
 /** The account of one peer. */
 export function accountFor(core: SwarmCore, peer: Peer): TrustAccount {
   const { history, profile } = peer.trust;
+  const votersScore = core.votersScoreOf(peer);
+  const voters = votersScore === null ? [] : [`The voters share more history with it, so their median score of ${scoreNumber(votersScore).toFixed(2)} counts here.`];
   return {
     beginning: explainBeginning(history, profile),
     steps: trustSteps(history, profile),
-    result: explainResult(history, profile),
-    lines: explainTrust(history, profile),
+    result: [...explainResult(history, profile), ...voters],
+    lines: [...explainTrust(history, profile), ...voters],
     evidence: core.rooms.evidence.kept(peer.text),
     exported: exportOf(core, peer),
   };

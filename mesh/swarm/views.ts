@@ -149,6 +149,8 @@ export interface AccessView {
 export interface TrustView {
   readonly score: number;
   readonly level: TrustLevel;
+  /** Score and level are the voters' median, not this node's own. */
+  readonly fromVoters?: true;
   readonly standing: 'clear' | 'frozen' | 'contested' | 'convicted';
   /** Length credit ℓ in frames, time credit A in milliseconds, debt D. */
   readonly lengthCredit: number;

@@ -65,9 +65,9 @@ export class PeerTrust {
     return standing === 'clear' && this.#unsettled === null ? null : 'chain-break';
   }
 
-  /** Below T2 with nothing worse than lost connections and restarts. */
-  get isNew(): boolean {
-    return this.level < 2 && Object.entries(this.#state.counts).every(([name, count]) => name === 'B0' || name === 'B1' || count === 0);
+  /** The history has nothing worse than lost connections and restarts. */
+  get isClean(): boolean {
+    return Object.entries(this.#state.counts).every(([name, count]) => name === 'B0' || name === 'B1' || count === 0);
   }
 
   /** Take in one event; returns whether the level changed. */

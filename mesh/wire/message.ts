@@ -184,6 +184,8 @@ export const GOSSIP_TOPIC = {
   OUTCOME: 10,
   REQUEST: 11,
   INVITATION: 12,
+  RELEASE: 13,
+  FACTS_REQUEST: 14,
 } as const;
 
 /** News about `origin` (32 bytes); of two bodies on one topic the larger serial is newer. Unknown topics are dropped, not refused. */

@@ -40,6 +40,7 @@ export const trust = z.strictObject({
   lengthCredit: count.describe('ℓ, frames'),
   timeCreditMs: millis.describe('A, milliseconds'),
   debt: z.number().describe('D'),
+  fromVoters: z.literal(true).optional().describe("score and level are the voters' median; only in a mesh of more than 16"),
   standing: z
     .enum(['clear', 'frozen', 'contested', 'convicted'])
     .describe('frozen earns nothing, contested is capped at 0.29 until the owner settles it, convicted is 0 for ever'),

@@ -3,7 +3,7 @@ import { MINUTE, SECOND } from '#core/time/time.ts';
 
 export const SWIM_LIMITS = {
   /** Up to so many members everybody is linked with everybody; above, links follow the rings. */
-  fullViewMembersMax: 32,
+  fullViewMembersMax: 16,
   /** Rings of the directory: above {@link fullViewMembersMax} each member has so many successors and as many predecessors. */
   rings: 5,
   /** Steps along a ring in search of a member that is not down. */

@@ -27,6 +27,8 @@ export interface SwimOptions {
   readonly directory: Directory;
   /** What is believed of members of whom nothing was heard; `UNHEARD` unless it is known better. */
   readonly assumed?: Assumption;
+  /** Whether a member keeps a link to every other one, as voters do. */
+  readonly isHub?: (id: string) => boolean;
 }
 
 /** What can happen to it. */
@@ -59,6 +61,7 @@ export interface SwimOutput {
 export class Swim {
   readonly #self: string;
   readonly #rng: Rng;
+  readonly #isHub: (id: string) => boolean;
   readonly #table: MemberTable;
   readonly #health = new LocalHealth();
   readonly #isolation: Isolation;
@@ -79,6 +82,7 @@ export class Swim {
 
   constructor(options: SwimOptions, now: Millis) {
     this.#self = options.self;
+    this.#isHub = options.isHub ?? (() => false);
     this.#rng = options.rng.fork('links');
     this.#directory = options.directory;
     this.#table = new MemberTable(options.directory, options.assumed ?? UNHEARD);
@@ -306,10 +310,11 @@ export class Swim {
     else this.#out.dial.push(target);
     if (linked && !indirect) return;
     const able = shuffled([...this.#links], this.#rng).filter((id) => id !== target && this.#table.state(id) === 'up');
-    const close = new Set(this.#directory.isFull ? [] : this.#directory.neighbours(target));
+    const hubs = this.#directory.isFull || this.#isHub(target) ? [] : able.filter(this.#isHub);
+    const close = new Set(this.#directory.isFull ? [] : [...hubs, ...this.#directory.neighbours(target)]);
     // Who watches it, too, need not dial first.
     able.sort((a, b) => Number(close.has(b)) - Number(close.has(a)));
-    for (const helper of able.slice(0, LIMITS.helpersMax)) {
+    for (const helper of able.filter((id) => hubs.length === 0 || close.has(id)).slice(0, LIMITS.helpersMax)) {
       this.#prober.asked(target, helper);
       this.#say(helper, { kind: 'ask', number, target, updates: [] });
     }

@@ -8,7 +8,8 @@ import type { Millis } from '#core/time/time.ts';
 import type { Session } from '#mesh/session/session.ts';
 import type { Access } from '#mesh/trust/rights.ts';
 import type { ReqInPlace, ResInPlace } from '#mesh/wire/codec/call.ts';
-import type { Verb } from '#mesh/wire/verb.ts';
+import { bytesVerb, type Verb } from '#mesh/wire/verb.ts';
+import { RmpWriter } from '#core/msgpack/writer.ts';
 import type { SwarmCore } from '../core.ts';
 import type { Peer } from '../peer.ts';
 import type { CallDoor } from '../doors/talk.ts';
@@ -38,8 +39,8 @@ export class CallDesk implements CallDoor {
   ask<Question>(id: number, who: string, verb: Verb<Question, unknown>, question: Question, timeoutMs: Millis): void {
     const peer = this.#core.peers.get(who) ?? this.#core.findPeer(who);
     if (peer === undefined) return this.#core.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
-    const { session } = peer;
-    if (session === null || session.state !== 'open') return this.#core.refuse(id, 'RN-MESH-023', `there is no link to ${this.#core.nameOf(peer.text)}`);
+    const session = this.#core.rooms.topology.usableLink(peer);
+    if (session === null) return this.#askWhenLinked(id, peer, verb, question, timeoutMs);
     const wireId = this.#core.calls.open(id, peer.text, this.#core.now.mono, timeoutMs);
     const tooLarge = session.call(wireId, verb, Math.ceil(timeoutMs), question);
     if (tooLarge > 0) {
@@ -48,6 +49,18 @@ export class CallDesk implements CallDoor {
       return this.#core.refuse(id, 'RN-MESH-025', words);
     }
     this.#leave(session);
+  }
+
+  #askWhenLinked<Question>(id: number, peer: Peer, verb: Verb<Question, unknown>, question: Question, timeoutMs: Millis): void {
+    // Encoded now: the caller may reuse the question's buffers as soon as `ask` returns.
+    const writer = new RmpWriter(256);
+    verb.question.write(writer, question);
+    const body = writer.copy();
+    const deadline = this.#core.now.mono + timeoutMs;
+    this.#core.rooms.topology.withLink(peer, timeoutMs, (session) => {
+      if (session === null) this.#core.refuse(id, 'RN-MESH-023', `there is no link to ${this.#core.nameOf(peer.text)}`);
+      else this.ask(id, peer.text, bytesVerb(verb.name), body, Math.max(1, deadline - this.#core.now.mono));
+    });
   }
 
   onAnswer(peer: Peer, answer: ResInPlace, record: Uint8Array): void {
@@ -61,6 +74,7 @@ export class CallDesk implements CallDoor {
   // ---- we are called -------------------------------------------------------------------------------------------------
 
   onCall(session: Session, peer: Peer, { id, method, start, end }: ReqInPlace, record: Uint8Array): void {
+    peer.usedAt = this.#core.now.mono;
     const isOwn = this.#isOwnVerb(method);
     // What takes approval is called by this node itself, when the mesh has approved it.
     const text = isOwn ? (method.startsWith(TURN_VERB) ? `${method} takes the approval of the mesh` : null) : this.#refusal(session, peer, method);

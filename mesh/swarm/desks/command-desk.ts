@@ -11,6 +11,7 @@ import { siteFault } from '#mesh/federation/sites.ts';
 import { writePushArgs } from '#mesh/ledger/push-args.ts';
 import type { Aid } from '#mesh/hcth/identity-text.ts';
 import { versionRefusal } from '#mesh/ledger/entry-versions.ts';
+import { NEVER } from '#core/time/time.ts';
 import type { SwarmCore } from '../core.ts';
 import type { MeshState } from '../mesh-state.ts';
 import { invitationView } from '../request-views.ts';
@@ -34,11 +35,12 @@ export class CommandDesk implements CommandDoor {
         if (this.#core.mesh !== null) return this.#core.refuse(id, 'RN-MESH-004', `this node belongs to the mesh "${this.#core.mesh.mesh.genesis.name}"`);
         return this.#core.rooms.joining.startJoin(id, command.options);
       case 'ping': {
-        const session = this.#core.findPeer(command.who)?.session ?? null;
-        if (this.#core.findPeer(command.who) === undefined) return this.#core.refuse(id, 'RN-MESH-020', `no member is called "${command.who}"`);
-        if (session === null) return this.#core.refuse(id, 'RN-MESH-023', `there is no link to ${command.who}`);
-        this.#core.rooms.links.ping(session, id);
-        return;
+        const peer = this.#core.findPeer(command.who);
+        if (peer === undefined) return this.#core.refuse(id, 'RN-MESH-020', `no member is called "${command.who}"`);
+        return this.#core.rooms.topology.withLink(peer, NEVER, (session) => {
+          if (session === null) this.#core.refuse(id, 'RN-MESH-023', `there is no link to ${command.who}`);
+          else this.#core.rooms.links.ping(session, id);
+        });
       }
       default: {
         const mesh = this.#core.mesh;

@@ -203,6 +203,9 @@ export class ConnectionDesk implements ConnectionDoor {
     if (this.#core.mesh !== null) {
       if (meshTag !== null && meshTag !== hex(this.#core.mesh.tag)) return;
       if (this.#isKnownAddress(address)) return;
+      // Voters pass on every member's address, so dialling each announcement would only rebuild the full mesh.
+      const { isPartial, log } = this.#core.mesh;
+      if (origin === 'mdns' && isPartial && log.config.voters.every((voter) => this.#core.peers.get(voter)?.session != null)) return;
       this.#core.dials.addHint(address, mono);
     } else if (this.#core.joiner?.wants(meshTag) === true) {
       if (this.#core.joiner.isAmbiguous) return this.#core.rooms.joining.joinAmbiguous();

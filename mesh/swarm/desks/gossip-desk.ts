@@ -21,6 +21,7 @@ import {
   encodeConditions,
   encodeRequests,
 } from '../facts-codec.ts';
+import { FactRelay } from '../fact-relay.ts';
 import { SWARM_LIMITS as LIMITS } from '../limits.ts';
 import type { Peer } from '../peer.ts';
 import type { Condition } from '../views.ts';
@@ -31,11 +32,13 @@ export class GossipDesk implements GossipDoor {
   #factsSerial = 0;
   readonly #renamedAt = new Map<string, Millis>();
   readonly #rng: Rng;
+  readonly #relay: FactRelay;
   /** Linked members that have not had their turn in this round of repetitions. */
   #round: AidText[] = [];
 
   constructor(core: SwarmCore) {
     this.#core = core;
+    this.#relay = new FactRelay(core);
     this.#rng = core.options.rng.fork('gossip');
   }
 
@@ -48,6 +51,11 @@ export class GossipDesk implements GossipDoor {
   tellFacts(session: Session): void {
     this.#tellOwn(session);
     this.#tellAddresses(session, this.#linked);
+    this.#relay.onLinked(session);
+  }
+
+  requestMissingFacts(): void {
+    this.#relay.requestMissing(({ text }) => this.#core.rooms.presence.livenessOf(text) === 'up');
   }
 
   repeatFacts(): void {
@@ -118,7 +126,9 @@ export class GossipDesk implements GossipDoor {
     if (topic === GOSSIP_TOPIC.PRESENCE) return own ? this.#core.rooms.presence.onMessage(peer, body) : undefined;
     if (topic === GOSSIP_TOPIC.ADDRESSES) return this.#onAddresses(peer, aidText(origin), body);
     if (topic === GOSSIP_TOPIC.STATEMENT) return this.#core.rooms.statements.onStatement(peer, body, origin);
-    if (!own) return;
+    if (!own) return this.#onRelayed(peer, topic, body, this.#core.peers.get(aidText(origin)));
+    if (topic === GOSSIP_TOPIC.RELEASE) return this.#core.rooms.topology.onRelease(peer, body);
+    if (topic === GOSSIP_TOPIC.CAPABILITIES || topic === GOSSIP_TOPIC.CONDITIONS) this.#relay.onFacts(peer, topic, body);
     if (topic === GOSSIP_TOPIC.CAPABILITIES) {
       const facts = decodeCapabilities(body);
       if (facts === undefined) return;
@@ -129,6 +139,16 @@ export class GossipDesk implements GossipDoor {
     if (topic === GOSSIP_TOPIC.CONDITIONS) this.#onConditions(peer, decodeConditions(body) ?? []);
     if (topic === GOSSIP_TOPIC.MEMBERSHIP && this.#core.mesh?.isVoter(peer.text) === true) this.#core.remoteRequests.set(peer.text, decodeRequests(body) ?? []);
     if (topic === GOSSIP_TOPIC.INVITATION) this.#core.rooms.secrets.onTold(peer, body);
+  }
+
+  /** Facts about a third member are believed only from a voter, and only without a link to that member. */
+  #onRelayed(from: Peer, topic: number, body: Uint8Array, about: Peer | undefined): void {
+    const { mesh } = this.#core;
+    if (about === undefined || from.session === null || mesh?.isPartial !== true) return;
+    if (topic === GOSSIP_TOPIC.FACTS_REQUEST) return this.#relay.onRequest(from.session, about);
+    if (about.session !== null || !mesh.isVoter(from.text)) return;
+    if (topic === GOSSIP_TOPIC.CAPABILITIES) about.capabilities = decodeCapabilities(body)?.capabilities ?? about.capabilities;
+    if (topic === GOSSIP_TOPIC.CONDITIONS) this.#onConditions(about, decodeConditions(body) ?? []);
   }
 
   #onAddresses(from: Peer, about: AidText, body: Uint8Array): void {

@@ -15,6 +15,7 @@ import { addressText, isRelayed } from '#mesh/membership/address-policy.ts';
 import type { HelloVerdict, PeerIdentity, PeerVerdict, Turned } from '#mesh/session/host.ts';
 import type { Session } from '#mesh/session/session.ts';
 import type { Accept, HandshakePayload, Hello, HelloMode, ResumeBlock } from '#mesh/wire/message.ts';
+import { ADMISSION_LIMITS } from '#mesh/admission/limits.ts';
 import type { Context } from '../context.ts';
 import { type SwarmCore, turned } from '../core.ts';
 import type { MeshState } from '../mesh-state.ts';
@@ -73,7 +74,12 @@ export class HandshakeDesk implements HandshakeDoor {
   }
 
   maySpendHandshake(session: Session): boolean {
+    if (session.mode === 1 && session.peer === null && this.#admissionsUnderWay >= ADMISSION_LIMITS.concurrentAdmissionsMax) return false;
     return this.#core.gate.spend(this.#core.isKnownHost(session.remote.host), this.#core.now.mono);
+  }
+
+  get #admissionsUnderWay(): number {
+    return [...this.#core.contexts.values()].filter(({ session }) => session.mode === 1 && session.state === 'opening' && session.peer !== null).length;
   }
 
   /** Drawn once per handshake, seen twice: somebody plays back what was recorded, or sends us our own words (§2.4). */

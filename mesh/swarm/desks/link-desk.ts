@@ -98,6 +98,7 @@ export class LinkDesk implements LinkDoor {
     const commit = context.payload?.ledger.commit ?? 0;
     this.#core.rooms.past.onLedgerShown(peer, commit);
     this.#core.rooms.fences.onLinked(peer.text, commit);
+    this.#core.rooms.topology.onLinked(peer);
     void accept;
   }
 
@@ -282,6 +283,10 @@ export class LinkDesk implements LinkDoor {
   #onOpeningEnded(context: Context, ending: Ending): void {
     const { session, target } = context;
     const code = ending.code !== null && !isFarewellCode(ending.code) ? ending.code : null;
+    if (ending.reject?.code === 'RATE_LIMIT' && !ending.reject.sealed && ending.reject.retryAfterMs !== null && target !== null) {
+      this.#core.joiner?.onBusy(addressText(session.remote), this.#core.now.mono);
+      return this.#core.dials.retryAfter(target, ending.reject.retryAfterMs, this.#core.now.mono);
+    }
     // A contest is told once, with all that is known of it, where it is seen.
     if (code !== null && !(code === 'IDENTITY_CONTESTED' && ending.by === 'us'))
       this.#core.incident(

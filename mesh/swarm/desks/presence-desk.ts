@@ -35,11 +35,16 @@ export class PresenceDesk implements PresenceDoor {
   begin(): void {
     const { self, options } = this.#core;
     this.#isStale = false;
-    this.#swim = new Swim({ self: self.text, incarnation: self.boot.incarnation, rng: options.rng.fork('presence'), directory: this.#directory() }, this.#now);
+    const isHub = (id: string): boolean => this.#core.mesh?.isVoter(id) === true;
+    this.#swim = new Swim({ self: self.text, isHub, incarnation: self.boot.incarnation, rng: options.rng.fork('presence'), directory: this.#directory() }, this.#now);
   }
 
   membersChanged(): void {
     this.#isStale = true;
+  }
+
+  get neighbours(): readonly string[] {
+    return this.#swim?.view ?? [];
   }
 
   livenessOf(text: AidText): Liveness {
@@ -134,6 +139,8 @@ export class PresenceDesk implements PresenceDoor {
     if (to === 'down') this.#core.rooms.splits.onGone(id, incarnation);
     else if (to === 'up') this.#core.rooms.splits.onReturned(id, incarnation);
     if (to === 'up' && peer !== undefined && peer.session === null) this.#core.dials.returned(id, this.#core.now.mono);
+    // Only neighbours are probed, so another link to a dead member would stay open.
+    if (to === 'down' && !this.neighbours.includes(id)) this.#say(id, { kind: 'probe', number: 0, updates: [] });
     // A departure is one event, and the ledger tells it (MEMBER_LEFT); a warning beside it would cry wolf.
     if (to === 'left' || this.#core.mesh?.member(id) === undefined) return;
     const [code, severity] = EVENTS[to];

@@ -150,16 +150,18 @@ export class ViewDesk implements ViewDoor {
     const { admission, grants, suspended } = basis;
     const rights = rightsFrom(basis);
     const remedy = rights.work && suspended === null ? null : remedyFor(basis, member);
-    return { admission, rights, grants, suspended, isNew: suspended === null && peer?.trust.isNew === true, remedy };
+    return { admission, rights, grants, suspended, isNew: suspended === null && basis.earnedLevel < 2 && peer?.trust.isClean === true, remedy };
   }
 
   #trustView(peer: Peer): TrustView {
     const reading = peer.trust.reading();
+    const votersScore = this.#core.votersScoreOf(peer);
     const received = peer.received;
     const sent = peer.link?.sending;
     return {
-      score: scoreNumber(reading.score),
-      level: reading.level,
+      score: scoreNumber(votersScore ?? reading.score),
+      level: this.#core.earnedLevelOf(peer),
+      ...(votersScore === null ? {} : { fromVoters: true }),
       standing: reading.standing,
       lengthCredit: reading.lengthCredit,
       timeCreditMs: reading.timeCreditMs,

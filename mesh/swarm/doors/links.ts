@@ -34,6 +34,18 @@ export interface ConnectionDoor {
   clearTarget(context: Context, reached?: boolean): void;
 }
 
+/** Standing links and links on demand. */
+export interface TopologyDoor {
+  /** The open link to a peer, marked as in use; null where a caller has to wait with {@link withLink}. */
+  usableLink(peer: Peer): Session | null;
+  /** Calls back once: with a link, dialled if necessary, or with null if there is none in time. */
+  withLink(peer: Peer, timeoutMs: Millis, done: (session: Session | null) => void): void;
+  onLinked(peer: Peer): void;
+  onRelease(peer: Peer, body: Uint8Array): void;
+  readonly wakeAt: Millis;
+  tick(): void;
+}
+
 /** Answers for handshakes. */
 export interface HandshakeDoor {
   helloTag(mode: HelloMode): Uint8Array;
@@ -91,6 +103,8 @@ export interface PresenceDoor {
   begin(): void;
   /** Members came or went. */
   membersChanged(): void;
+  /** The members that this node probes. */
+  readonly neighbours: readonly string[];
   livenessOf(text: AidText): Liveness;
   /** It has had to contradict its death too often lately. */
   isUnstable(text: AidText): boolean;

@@ -30,6 +30,8 @@ export interface GossipDoor {
   tellFacts(session: Session): void;
   /** Nothing has changed: one member hears them again, however many there are (M-23). */
   repeatFacts(): void;
+  /** In a partial mesh: ask for the facts of members without a link. */
+  requestMissingFacts(): void;
   gossipRequests(): void;
   onGossip(peer: Peer, topic: number, body: Uint8Array, origin: Uint8Array): void;
   learnAddresses(about: AidText, addresses: readonly Address[]): void;
