@@ -18,6 +18,9 @@ const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const [verb = '', ...words] = process.argv.slice(2);
 const needs = JSON.parse(readFileSync(join(root, 'scripts', 'toolchain', 'debian-packages.json'), 'utf8'));
 
+// npm also runs `prepare` after `npm ci`, which needs no package.
+if (verb === 'prepare' && process.env.npm_command === 'ci') process.exit(0);
+
 const refusal = prepare();
 if (refusal) {
   say(refusal.text);

@@ -13,7 +13,7 @@ import { writeMaterials } from '#scripts/executable/materials.ts';
 import type { Made } from '#scripts/executable/stamp.ts';
 import { buildPackages, type PackagesOptions } from '#scripts/packages/packages.ts';
 
-const usage = `usage: npm run build -- [--only UNIT[,UNIT…]] [--release] [--packages] [--laptop] [--out DIR]\nunits: ${unitNames.join(', ')}`;
+const usage = `usage: npm run build -- [--only UNIT[,UNIT…]] [--release] [--packages] [--laptop] [--out DIR] [--quiet]\nunits: ${unitNames.join(', ')}`;
 
 function isUnit(name: string): name is UnitName {
   return unitNames.some((unit) => unit === name);
@@ -30,6 +30,7 @@ async function main(words: readonly string[]): Promise<number> {
       out: { type: 'string', default: 'dist' },
       'agent-entry': { type: 'string', default: 'agent/main.ts' },
       'provision-entry': { type: 'string', default: 'provisioner/main.ts' },
+      quiet: { type: 'boolean', default: false },
       help: { type: 'boolean', default: false },
     },
   });
@@ -46,7 +47,7 @@ async function main(words: readonly string[]): Promise<number> {
   const root = resolve(import.meta.dirname, '..');
   const output = resolve(root, values.out);
   const progress = (line: string): void => {
-    process.stderr.write(`build: ${line}\n`);
+    if (!values.quiet) process.stderr.write(`build: ${line}\n`);
   };
   const startedAt = performance.now();
   const options = { root, output, agentEntry: values['agent-entry'], provisionEntry: values['provision-entry'], progress };

@@ -13,7 +13,7 @@ import { runOuterNamespace } from '#test/lan/lab/outer-namespace.ts';
 const USAGE = `usage: npm start [-- --keep] [-- --choose]
 
 Builds robonet and provision, lays out a virtual LAN of blank machines on this
-computer, founds a mesh, colonizes the LAN and shows the mesh from two nodes.
+computer, provisions them, uses the mesh, and switches the laptop off.
 
   --keep     leave the LAN up afterwards, with a shell on its laptop
   --choose   choose the machines yourself on provision's screen (arrows, space, Enter)
@@ -51,7 +51,7 @@ async function buildExecutables(): Promise<number> {
   );
   const unit = `provision-${process.arch}`;
   return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, [join(import.meta.dirname, 'build.ts'), '--only', unit], { stdio: ['ignore', 'inherit', 'inherit'] });
+    const child = spawn(process.execPath, [join(import.meta.dirname, 'build.ts'), '--quiet', '--only', unit], { stdio: ['ignore', 'inherit', 'inherit'] });
     process.once('SIGINT', () => child.kill('SIGINT'));
     child.once('error', reject);
     child.once('close', (code, signal) => resolve(signal === 'SIGINT' ? EXIT.interrupted : (code ?? EXIT.failed)));

@@ -5,7 +5,7 @@ import { endWords, lastEnd } from '#agent/api/last-end.ts';
 import type { Api, OutputOf } from '#agent/platform/contract.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import type { OptionSpec, VerbContext } from '#core/node/command-line/verb.ts';
+import type { OptionSpec } from '#core/node/command-line/verb.ts';
 
 /** The socket option of the whole program. */
 export const socketOption: OptionSpec = { flags: '--socket <path>', text: `the agent's socket (default: ${SOCKET_PATH})`, env: 'ROBONET_SOCKET' };
@@ -20,22 +20,6 @@ export function socketPath(invocation: Invocation): string {
 
 export function clientFor(invocation: Invocation): AgentClient {
   return createClient(socketPath(invocation));
-}
-
-/** A client of a running agent; at the usual socket the agent is started where it is not running. */
-export async function runningAgent(invocation: Invocation, { output, signal }: VerbContext): Promise<AgentClient> {
-  const client = clientFor(invocation);
-  try {
-    await client.call('status', {}, { signal });
-    return client;
-  } catch (error) {
-    if (!isFault(error, 'RN-AGENT-001') || !invocation.flag('start') || client.path !== SOCKET_PATH) throw error;
-  }
-  const { startService } = await import('#agent/service/service.ts');
-  output.note('the agent is not running: starting it');
-  await startService();
-  await answering(client, signal);
-  return client;
 }
 
 /** Wait until the agent answers; not for one that has ended since and will not be started again. */

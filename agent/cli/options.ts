@@ -9,7 +9,7 @@ export const nodeArgument: ArgumentSpec = { form: '<node>', text: 'name, fingerp
 
 export const peerOption: OptionSpec = { flags: '--peer <host[:port]>', text: 'also try this address (repeatable)', repeatable: true, parse: addressText };
 
-export const noStartOption: OptionSpec = { flags: '--no-start', text: 'do not start the agent if it is not running' };
+export const noStartOption: OptionSpec = { flags: '--no-start', text: 'do not start the agent; init and join then install nothing' };
 
 /** Why a verb that needs the agent ends with 69. */
 export const agentSilent = [EXIT.unavailable, 'the agent is not running'] as const;

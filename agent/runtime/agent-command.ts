@@ -6,6 +6,7 @@ import { loadConfig } from '#agent/platform/config/load-config.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { RUN_DIRECTORY, STATE_DIRECTORY } from '#agent/platform/paths.ts';
 import { createNotifier } from '#agent/service/notify.ts';
+import { shareSocket } from '#agent/service/socket-group.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { logLevels } from '#core/log/log.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
@@ -58,6 +59,8 @@ async function runUntilStopped(features: readonly Feature[], invocation: Invocat
       stopped.abort();
     },
   });
+  // Under systemd the unit does this, because the agent has no right to.
+  if (runDirectory === RUN_DIRECTORY && env['NOTIFY_SOCKET'] === undefined) shareSocket();
   forgetEnd(runDirectory);
   const { self, mesh } = agent.node.status();
   log('notice', `agent ${buildIdentity.version} is running`, {

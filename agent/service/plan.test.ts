@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { describeStep, planInstall, planUninstall, type ServiceFacts } from '#agent/service/plan.ts';
-import { unitText } from '#provisioner/plan/unit.ts';
+import { unitExecutable, unitText } from '#provisioner/plan/unit.ts';
 
 const blank: ServiceFacts = { systemd: true, unit: null, packaged: false, enabled: false, active: false, outdated: true, supervised: false };
 const target = { unitPath: '/etc/systemd/system/robonet.service', unitName: 'robonet.service', unit: unitText(['/usr/local/bin/robonet']), start: true };
@@ -61,6 +61,10 @@ describe('removing', () => {
 });
 
 describe('the unit', () => {
+  it.each(['/usr/local/bin/robonet', '/opt/my "robots"/100%/$x'])('names its executable %s', (path) => {
+    expect(unitExecutable(unitText([path]))).toBe(path);
+    expect(unitExecutable(unitText([path, '/src/main.ts']))).toBeUndefined();
+  });
   it('never forbids writable and executable memory, which V8 needs', () => {
     expect(target.unit).not.toContain('MemoryDenyWriteExecute');
     expect(target.unit).toContain('UnsetEnvironment=NODE_OPTIONS');

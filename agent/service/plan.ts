@@ -6,6 +6,9 @@
 /** One small change of the system. */
 export type ServiceStep =
   | { readonly kind: 'write-unit'; readonly path: string; readonly text: string }
+  | { readonly kind: 'copy-program'; readonly path: string }
+  | { readonly kind: 'make-directory'; readonly path: string }
+  | { readonly kind: 'change-group'; readonly argv: readonly [string, ...string[]] }
   | { readonly kind: 'remove-file'; readonly path: string }
   | { readonly kind: 'remove-directory'; readonly path: string }
   | { readonly kind: 'systemctl'; readonly arguments: readonly string[]; readonly optional: boolean }
@@ -77,6 +80,12 @@ export function describeStep(step: ServiceStep): string {
   switch (step.kind) {
     case 'write-unit':
       return `write ${step.path}`;
+    case 'copy-program':
+      return `copy this program to ${step.path}`;
+    case 'make-directory':
+      return `create ${step.path}`;
+    case 'change-group':
+      return `run ${step.argv.join(' ')}`;
     case 'remove-file':
     case 'remove-directory':
       return `remove ${step.path}`;

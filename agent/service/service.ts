@@ -1,43 +1,71 @@
 /** Carries out service plans: systemctl where systemd runs the machine, a supervised process elsewhere. */
-import { spawn, spawnSync } from 'node:child_process';
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { createClient } from '#agent/api/client.ts';
 import { forgetEnd } from '#agent/api/last-end.ts';
 import { CONFIG_DIRECTORY, RUN_DIRECTORY, SOCKET_NAME, STATE_DIRECTORY, UNIT_NAME, UNIT_PATH } from '#agent/platform/paths.ts';
-import { planInstall, planUninstall, type ServiceFacts, type ServiceStep } from '#agent/service/plan.ts';
+import { copyThisProgram, isThisProgram, serviceCommand } from '#agent/service/executable.ts';
+import { describeStep, planInstall, planUninstall, type ServiceFacts, type ServiceStep } from '#agent/service/plan.ts';
 import { selfCommand } from '#agent/service/self-command.ts';
+import { groupPlan, groupRemovalPlan } from '#agent/service/socket-group.ts';
 import { PID_PATH, supervisorPid } from '#agent/service/supervisor-pid.ts';
 import { previousPath } from '#provisioner/plan/gate.ts';
 import { packagedUnitPath } from '#provisioner/target/paths.ts';
 import { unitText } from '#provisioner/plan/unit.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
 import { replaceFile } from '#core/node/disk.ts';
 
 const STOP_MS_MAX = 25_000;
 const POLL_MS = 50;
 
-/** Steps of `agent install`. The unit of a Debian package is as it should be. */
+export const NO_SYSTEMD_NOTE = 'there is no systemd here: the agent runs supervised until the next boot; start it at boot with `robonet agent start`';
+
+/** Steps of `agent install`. The program and the unit of a Debian package stay as they are. */
 export async function installPlan(start: boolean): Promise<readonly ServiceStep[]> {
   const facts = await serviceFacts();
-  const unit = facts.packaged && facts.unit !== null ? facts.unit : unitText(selfCommand(), deviceGroups());
-  return planInstall(facts, { unitPath: UNIT_PATH, unitName: UNIT_NAME, unit, start });
+  const command = serviceCommand();
+  const [path = ''] = command;
+  const unit = facts.packaged && facts.unit !== null ? facts.unit : unitText(command, deviceGroups());
+  const copy: readonly ServiceStep[] = facts.packaged || isThisProgram(path) ? [] : [{ kind: 'copy-program', path }];
+  return [...copy, ...accessPlan(), ...planInstall(facts, { unitPath: UNIT_PATH, unitName: UNIT_NAME, unit, start })];
+}
+
+/** Steps before `init` and `join`. An existing service keeps its program and its unit, and an agent that was started by hand is left alone. */
+export async function setupPlan(isAnswering: boolean): Promise<readonly ServiceStep[]> {
+  const facts = await serviceFacts();
+  if (isAnswering && !facts.active && !facts.supervised) return [];
+  if (facts.systemd ? facts.unit === null : !facts.supervised) return await installPlan(true);
+  return [...accessPlan(), ...planInstall({ ...facts, outdated: false }, { unitPath: UNIT_PATH, unitName: UNIT_NAME, unit: facts.unit ?? '', start: true })];
+}
+
+function accessPlan(): readonly ServiceStep[] {
+  return [...(existsSync(CONFIG_DIRECTORY) ? [] : [{ kind: 'make-directory', path: CONFIG_DIRECTORY } as const]), ...groupPlan()];
 }
 
 /** Steps of `agent uninstall`. */
 export async function uninstallPlan(purge: boolean): Promise<readonly ServiceStep[]> {
-  const [executable = ''] = selfCommand();
+  const [executable = ''] = serviceCommand();
   const leftovers = [previousPath(executable), ...(purge ? [STATE_DIRECTORY, CONFIG_DIRECTORY, RUN_DIRECTORY] : [])].filter((path) => existsSync(path));
-  return planUninstall(await serviceFacts(), { unitPath: UNIT_PATH, unitName: UNIT_NAME, purge: leftovers });
+  const group = existsSync(packagedUnitPath) ? [] : groupRemovalPlan();
+  return [...planUninstall(await serviceFacts(), { unitPath: UNIT_PATH, unitName: UNIT_NAME, purge: leftovers }), ...group];
 }
 
-/** Do the steps in order; a step that fails stops the rest. */
-export async function perform(steps: readonly ServiceStep[], onStep: (step: ServiceStep) => void): Promise<void> {
+/** Do the steps in order and return warnings. A failed step stops the rest, unless the agent can run without it. */
+export async function perform(steps: readonly ServiceStep[], onStep: (step: ServiceStep) => void): Promise<readonly string[]> {
   if (steps.length > 0) requireRoot();
+  const warnings: string[] = [];
   for (const step of steps) {
     onStep(step);
-    await performStep(step);
+    try {
+      await performStep(step);
+    } catch (error) {
+      if (step.kind !== 'change-group' && step.kind !== 'make-directory') throw error;
+      warnings.push(`warning: could not ${describeStep(step)}: ${messageOf(error).trim().split('\n').at(-1) ?? ''}`);
+    }
   }
+  return warnings;
 }
 
 /** Start what is installed, or a supervised process where nothing is. */
@@ -110,6 +138,16 @@ async function performStep(step: ServiceStep): Promise<void> {
     case 'write-unit':
       replaceFile(step.path, Buffer.from(step.text), 0o644);
       return;
+    case 'copy-program':
+      copyThisProgram(step.path);
+      return;
+    case 'make-directory':
+      mkdirSync(step.path, { recursive: true });
+      chmodSync(step.path, 0o755);
+      return;
+    case 'change-group':
+      execFileSync(step.argv[0], step.argv.slice(1), { env: cleanEnvironment(), stdio: 'pipe' });
+      return;
     case 'remove-file':
     case 'remove-directory':
       rmSync(step.path, { recursive: true, force: true });
@@ -121,7 +159,9 @@ async function performStep(step: ServiceStep): Promise<void> {
       return;
     }
     case 'start-supervised': {
-      const [program = '', ...words] = selfCommand();
+      const installed = serviceCommand();
+      const [program = '', ...words] = existsSync(installed[0] ?? '') ? installed : selfCommand();
+      forgetEnd(RUN_DIRECTORY);
       spawn(program, [...words, 'agent', 'supervise'], { detached: true, stdio: 'ignore', cwd: '/', env: cleanEnvironment() }).unref();
       await until(() => supervisorPid() !== undefined, 'the supervisor did not start');
       return;

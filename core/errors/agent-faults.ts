@@ -21,9 +21,9 @@ export const agentFaults = {
   },
   'RN-AGENT-003': {
     title: "the agent's socket is not for this user",
-    why: 'The socket belongs to root and the group of the agent; only they may control the node (docs/adr/0002).',
+    why: 'The socket belongs to root and the group robonet; only they may control the node (docs/adr/0002).',
     effect: 'Nothing was changed.',
-    next: "Use sudo, or add yourself to the socket's group.",
+    next: 'Use sudo, or run `sudo robonet agent install` once, which adds you to the group robonet.',
     retry: 'never',
     exit: EXIT.notPermitted,
   },

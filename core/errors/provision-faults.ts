@@ -243,6 +243,22 @@ export const provisionFaults = {
     retry: 'later',
     exit: EXIT.failed,
   },
+  'RN-PROV-080': {
+    title: 'a voter cannot leave its mesh',
+    why: 'The other members may need its vote. Removing it could leave the mesh read-only.',
+    effect: 'Nothing was removed from the host.',
+    next: 'Bring the other members online and try again, or undo them first. To remove it anyway, add --force.',
+    retry: 'later',
+    exit: EXIT.failed,
+  },
+  'RN-PROV-081': {
+    title: 'the agent was not upgraded',
+    why: 'The host refused the new agent, or the new agent did not rejoin its mesh.',
+    effect: 'The host keeps its previous agent, and no further host is upgraded.',
+    next: 'Read `robonet events` on the host that failed first, then try again.',
+    retry: 'later',
+    exit: EXIT.failed,
+  },
   'RN-PROV-031': {
     title: 'interrupted',
     why: 'The person stopped the run.',

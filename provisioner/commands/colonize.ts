@@ -6,8 +6,9 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { findAgentImages } from '#provisioner/agents/agent-images.ts';
 import { escrowFolder, EscrowStore } from '#provisioner/escrow/escrow-store.ts';
 import { colonizeHost, type ColonizeOptions, type FleetHost } from '#provisioner/fleet/colonize-host.ts';
-import { inParallel } from '#provisioner/fleet/fleet.ts';
+import { inParallel, serialQueue } from '#provisioner/fleet/fleet.ts';
 import { exitOf, outcomeDocument, type HostOutcome } from '#provisioner/fleet/outcome.ts';
+import { rollingUpgrader } from '#provisioner/fleet/upgrade.ts';
 import { findRootAccess } from '#provisioner/inspect/inspect.ts';
 import { describeStep, describeUndo, shellLines } from '#provisioner/plan/describe.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -37,6 +38,7 @@ export async function colonize(hosts: readonly NamedHost[], invocation: Invocati
     images,
     escrow,
     dryRun,
+    upgrader: rollingUpgrader(async (question) => invocation.flag('upgrade') || (!dryRun && (await bench.asker.confirm(question))), dryRun),
     report: (host, news) => screen.news(host, news),
     signal: context.signal,
   };
@@ -90,10 +92,11 @@ export async function undo(hosts: readonly NamedHost[], invocation: Invocation, 
   const fleet = hosts.map((host) => bench.reach.bind(host));
   const screen = new FleetScreen(context.output, bench.live, fleet);
   const dryRun = invocation.flag('dryRun');
+  const common = { dryRun, force: invocation.flag('force'), inTurn: serialQueue() };
   let outcomes: readonly HostOutcome[] = [];
   try {
     outcomes = await inParallel(fleet, parallelOf(invocation), async (host) => {
-      const outcome = await undoHost(host, { dryRun, report: (about, news) => screen.news(about, news), signal: context.signal });
+      const outcome = await undoHost(host, { ...common, report: (about, news) => screen.news(about, news), signal: context.signal });
       screen.ended(outcome);
       return outcome;
     });

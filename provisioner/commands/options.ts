@@ -80,6 +80,8 @@ export const runOptions: readonly OptionSpec[] = [
   { flags: '--parallel <count>', text: `hosts at a time (default 10, at most ${parallelMax})`, parse: parseParallel },
   { flags: '-y, --yes', text: 'ask nothing: with --scan take every candidate' },
   { flags: '--undo', text: 'take the colonization of the hosts back' },
+  { flags: '--force', text: 'with --undo: also remove a voter that cannot leave; its mesh may become read-only' },
+  { flags: '--upgrade', text: 'upgrade hosts that run an older agent or another build, one at a time', conflicts: ['undo', 'watch'] },
   dryRunOption,
 ];
 

@@ -12,6 +12,7 @@ import { installExecutable, installService, verifyAgent, writeManifest } from '.
 import { confirmMembership, foundMesh, joinMesh, makeInvitation } from './membership.ts';
 import { pushAgent } from './push-agent.ts';
 import { clearLeftovers, closeStaging, openStaging } from './staging.ts';
+import { upgradeAgent } from './upgrade.ts';
 import { leaseScript, revertScript, rollbackScript } from './target-scripts.ts';
 
 /** All steps, or a fault after everything begun was taken back. */
@@ -49,6 +50,8 @@ function perform(step: Step, run: HostRun): Promise<void> {
       return writeManifest(step, run);
     case 'install-executable':
       return installExecutable(run);
+    case 'upgrade-agent':
+      return upgradeAgent(run);
     case 'install-service':
       return installService(step, run);
     case 'make-invitation':

@@ -7,13 +7,16 @@ import { execute } from '#provisioner/execute/execute.ts';
 import { collisionPauseMs, collisionPauseMsMax } from '#provisioner/execute/limits.ts';
 import { awaitOthers } from '#provisioner/execute/staging.ts';
 import type { HostRun, Progress } from '#provisioner/execute/run.ts';
+import type { Facts } from '#provisioner/inspect/facts.ts';
 import { findRootAccess, inspect } from '#provisioner/inspect/inspect.ts';
 import { archOf, judge } from '#provisioner/inspect/judge.ts';
-import { plan, stillHolds } from '#provisioner/plan/planner.ts';
+import { plan, planUpgrade, stillHolds } from '#provisioner/plan/planner.ts';
+import type { AgentImage } from '#provisioner/plan/step.ts';
 import type { Sponsor } from '#provisioner/sponsor/sponsor.ts';
 import { asRoot } from '#provisioner/ssh/as-root.ts';
 import type { Session, SshSession } from '#provisioner/ssh/session.ts';
 import type { HostOutcome } from './outcome.ts';
+import { isOutdated, type Upgrader, type UpgradeState } from './upgrade.ts';
 
 /** A host of a run, with the ways to reach it already bound. */
 export interface FleetHost {
@@ -32,6 +35,8 @@ export interface ColonizeOptions {
   readonly found: string | null;
   /** Where next keys are kept on this machine; null to leave them on the devices. */
   readonly escrow: EscrowStore | null;
+  /** Without it, members keep their agent. */
+  readonly upgrader?: Upgrader;
   readonly dryRun: boolean;
   readonly report: (host: FleetHost, news: HostNews) => void;
   readonly signal: AbortSignal;
@@ -77,12 +82,30 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
       arch === null ? null : await options.images.describe(arch, facts.hasZstd).catch((error: unknown) => (isFault(error) ? error : Promise.reject(error)));
     const verdict = judge(facts, { meshId, agentBytes: image === null || image instanceof Fault ? null : image.bytes });
     if (verdict.kind === 'refused') throw new Fault(verdict.code, `${host.label}: ${verdict.message}`);
+    const run: HostRun = {
+      label: host.label,
+      target: root,
+      sponsor: options.found === null ? options.sponsor : null,
+      peers: peersFor(options.sponsor, session),
+      isAsPlanned: async () => stillHolds(facts, await inspect(root, options.signal)),
+      openImage: (wanted) => options.images.open(wanted),
+      report: (progress) => options.report(host, progress),
+      signal: options.signal,
+      escrow: options.escrow,
+      warnings: verdict.kind === 'fit' ? [...verdict.warnings] : [],
+      staging: null,
+      invitation: null,
+      joined: null,
+      confirmedName: null,
+      escrowed: null,
+    };
     if (verdict.kind === 'member') {
+      const upgrade = image === null || image instanceof Fault ? null : await offerUpgrade(facts, image, run, options.upgrader);
       if (options.found !== null && options.onFounder !== undefined) {
         keep = true;
         options.onFounder(root, session.address);
       }
-      return { ...base(), kind: 'already-member', fingerprint: verdict.fingerprint, meshName: verdict.meshName };
+      return { ...base(), kind: 'already-member', fingerprint: verdict.fingerprint, meshName: verdict.meshName, upgrade };
     }
     if (image instanceof Fault) throw image;
     if (image === null) throw new Fault('RN-PROV-012', `${host.label}: the processor is ${facts.machine}`);
@@ -94,25 +117,13 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
       way: options.found === null ? { kind: 'join', meshId: meshId ?? '' } : { kind: 'found', name: options.found },
     });
     if (options.dryRun) return { ...base(), kind: 'planned', steps, warnings: verdict.warnings };
-    const run: HostRun = {
-      label: host.label,
-      target: root,
-      sponsor: options.found === null ? options.sponsor : null,
-      peers: peersFor(options.sponsor, session),
-      isAsPlanned: async () => stillHolds(facts, await inspect(root, options.signal)),
-      openImage: (wanted) => options.images.open(wanted),
-      report: (progress) => options.report(host, progress),
-      signal: options.signal,
-      escrow: options.escrow,
-      warnings: [...verdict.warnings],
-      staging: null,
-      invitation: null,
-      joined: null,
-      confirmedName: null,
-      escrowed: null,
-    };
     await execute(steps, run);
     if (run.joined === null) throw new Fault('RN-PROV-025', `${host.label} was not confirmed`);
+    if (
+      (await offerUpgrade({ ...facts, leftovers: [] }, image, { ...run, joined: null, isAsPlanned: () => Promise.resolve(true) }, options.upgrader)) ===
+      'available'
+    )
+      run.report({ kind: 'warning', text: 'it joined with the agent that it already had; --upgrade replaces that' });
     if (options.found !== null && options.onFounder !== undefined) {
       keep = true;
       options.onFounder(root, session.address);
@@ -132,6 +143,11 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
   } finally {
     if (!keep) await session?.close();
   }
+}
+
+async function offerUpgrade(facts: Facts, image: AgentImage, run: HostRun, upgrader: Upgrader | undefined): Promise<UpgradeState | null> {
+  if (upgrader === undefined || facts.agent === null || !isOutdated(facts.agent, image)) return null;
+  return await upgrader(run.label, facts.agent, () => execute(planUpgrade(facts, image), run));
 }
 
 /** Where the target can find the sponsor when multicast is blocked: its own address, or ours when it runs here. */

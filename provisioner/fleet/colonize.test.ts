@@ -104,7 +104,7 @@ describe.skipIf(problem !== null)(`colonizing over a real sshd${problem === null
       state: 'complete',
       created: expect.arrayContaining(['/usr/local/bin/robonet', '/var/lib/robonet']),
     });
-  }, 30_000);
+  });
 
   it('run again changes nothing and makes no invitation', async () => {
     const before = meshFile('invites');
@@ -127,7 +127,7 @@ describe.skipIf(problem !== null)(`colonizing over a real sshd${problem === null
     expect(installed()).toEqual([]);
     expect(meshFile('departures')).toBe('left\n');
     expect((await provision('--undo', target('admin'), '--json')).json()).toMatchObject({ hosts: [{ error: { code: 'RN-PROV-029' } }] });
-  }, 30_000);
+  });
 
   it('two runs at once make one member, and the other one leaves it alone', async () => {
     const invites = meshFile('invites').split('\n').length;
@@ -137,13 +137,13 @@ describe.skipIf(problem !== null)(`colonizing over a real sshd${problem === null
     expect(installed()).toContain('empty-1/robonet/member');
     expect(meshFile('invites').split('\n').length).toBe(invites + 1);
     expect((await provision('--undo', target('admin'), '--json')).code).toBe(0);
-  }, 60_000);
+  });
 
   it('a run that another one overtakes between its look and its first step leaves the member alone', async () => {
     const invites = meshFile('invites').split('\n').length;
     const argv = [target('admin'), ...access()];
     let overtaker = '';
-    const overtaken = await invoke(argv, (text) => {
+    const overtaken = await invoke([...argv, '--verbose'], (text) => {
       if (overtaker !== '' || !text.includes('staging folder')) return;
       const env = { ...environment(), PATH: process.env['PATH'] };
       overtaker = execFileSync(process.execPath, [join(import.meta.dirname, '../main.ts'), ...argv, '--json'], { env, encoding: 'utf8', stdio: 'pipe' });
@@ -154,7 +154,7 @@ describe.skipIf(problem !== null)(`colonizing over a real sshd${problem === null
     expect(installed()).toContain('empty-1/robonet/member');
     await provision('--undo', target('admin'));
     expect(installed()).toEqual([]);
-  }, 60_000);
+  });
 
   it('a refused join is taken back on the host and at the sponsor', async () => {
     writeFileSync(join(mesh.mesh, 'refuse'), '');
@@ -165,7 +165,7 @@ describe.skipIf(problem !== null)(`colonizing over a real sshd${problem === null
     });
     expect(meshFile('revoked')).toBe('t1\n');
     expect(installed()).toEqual([]);
-  }, 30_000);
+  });
 
   it('works with password and sudo password, and a wrong password leaves the host untouched', async () => {
     const bad = await provision(target('pi'), '--password-file', join(sshd.dir, 'bad'), '--json');
@@ -176,7 +176,7 @@ describe.skipIf(problem !== null)(`colonizing over a real sshd${problem === null
     expect(good.json()).toMatchObject({ exit: 0, hosts: [{ result: 'joined', fingerprint: FINGERPRINT }] });
     await provision('--undo', target('pi'), '--password-file', join(sshd.dir, 'good'));
     expect(installed()).toEqual([]);
-  }, 60_000);
+  });
 
   it('one bad host does not stop the others: exit 2 and a cause for each', async () => {
     // One sshd plays two machines: the second has another name, as one machine listed twice is refused.
@@ -190,13 +190,13 @@ describe.skipIf(problem !== null)(`colonizing over a real sshd${problem === null
       ['nosudo', 'failed', expect.stringMatching(/RN-PROV-01[01]/)],
     ]);
     await provision('--undo', target('admin'));
-  }, 60_000);
+  });
 
   it('Ctrl-C in the middle takes back what was begun', async () => {
     const stop = new AbortController();
     let stderr = '';
     const code = await runProgram(program, {
-      argv: [target('admin'), ...access()],
+      argv: ['--verbose', target('admin'), ...access()],
       env: { HOME: sshd.dir, USER: 'admin' },
       stdout: { write: () => true },
       stderr: {
@@ -209,14 +209,14 @@ describe.skipIf(problem !== null)(`colonizing over a real sshd${problem === null
     });
     expect([code, stderr]).toEqual([130, expect.stringContaining('taking back')]);
     expect(installed()).toEqual([]);
-  }, 30_000);
+  });
 
   it('founds a mesh when asked to', async () => {
     const result = await provision('--found', 'home', target('admin'), '--json');
     expect(result.json()).toMatchObject({ exit: 0, mesh: { name: 'home' }, hosts: [{ result: 'joined' }] });
     await provision('--undo', target('admin'));
     expect(installed()).toEqual([]);
-  }, 30_000);
+  });
 
   it('the next key is in escrow here, for this user alone, before the device deletes its copy', async () => {
     rmSync(escrowFolder(), { recursive: true, force: true });
@@ -230,7 +230,7 @@ describe.skipIf(problem !== null)(`colonizing over a real sshd${problem === null
     expect(JSON.parse(readFileSync(escrowed(), 'utf8'))).toMatchObject({ ...nextKeyDocument(), host: target('admin'), escrowedAt: expect.any(Number) });
     expect(meshFile('forgotten')).toContain(`identity forget-next ${NEXT_KEY_DIGEST} --escrowed --place provision on `);
     expect(result.stdout + result.stderr).not.toContain('rnk1.');
-  }, 30_000);
+  });
 
   it('list and show know it; show prints the key alone', async () => {
     const list = await invoke(['escrow', 'list']);
@@ -266,7 +266,7 @@ describe.skipIf(problem !== null)(`colonizing over a real sshd${problem === null
     expect(existsSync(gone)).toBe(true);
     await provision('--undo', target('admin'));
     expect(installed()).toEqual([]);
-  }, 60_000);
+  });
 
   it('a device that hands over another key than it committed to, or none, is a member all the same, with a warning', async () => {
     rmSync(escrowFolder(), { recursive: true, force: true });
@@ -297,7 +297,7 @@ describe.skipIf(problem !== null)(`colonizing over a real sshd${problem === null
     expect(existsSync(escrowed())).toBe(false);
     await provision('--undo', target('admin'));
     expect(installed()).toEqual([]);
-  }, 90_000);
+  });
 
   it('an inventory with a mistake contacts no host', async () => {
     writeFileSync(join(sshd.dir, 'bad.yaml'), 'hosts:\n  a:\n    prot: 22\n');

@@ -22,3 +22,15 @@ export async function inParallel<Item, Result>(items: readonly Item[], parallel:
     return result === undefined ? [] : [result];
   });
 }
+
+export type SerialQueue = <Result>(work: () => Promise<Result>) => Promise<Result>;
+
+/** Runs the given functions one after another, whether or not earlier ones fail. */
+export function serialQueue(): SerialQueue {
+  let last: Promise<unknown> = Promise.resolve();
+  return (work) => {
+    const result = last.then(work);
+    last = result.catch(() => undefined);
+    return result;
+  };
+}

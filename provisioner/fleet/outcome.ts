@@ -2,6 +2,7 @@
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import type { Fault } from '#core/errors/fault.ts';
 import type { Step } from '#provisioner/plan/step.ts';
+import type { UpgradeState } from './upgrade.ts';
 
 export type HostOutcome = { readonly label: string; readonly address: string | null; readonly seconds: number } & (
   | {
@@ -13,7 +14,7 @@ export type HostOutcome = { readonly label: string; readonly address: string | n
       readonly escrow: string | null;
       readonly warnings: readonly string[];
     }
-  | { readonly kind: 'already-member'; readonly fingerprint: string | null; readonly meshName: string | null }
+  | { readonly kind: 'already-member'; readonly fingerprint: string | null; readonly meshName: string | null; readonly upgrade: UpgradeState | null }
   | { readonly kind: 'planned'; readonly steps: readonly Step[]; readonly warnings: readonly string[] }
   | { readonly kind: 'undo-planned'; readonly leaves: string | null; readonly paths: readonly string[] }
   | { readonly kind: 'undone'; readonly departed: boolean; readonly removed: readonly string[]; readonly left: readonly string[] }
@@ -38,7 +39,7 @@ export function outcomeDocument(outcome: HostOutcome): object {
     case 'joined':
       return { ...common, name: outcome.name, fingerprint: outcome.fingerprint, mesh: outcome.meshName, escrow: outcome.escrow, warnings: outcome.warnings };
     case 'already-member':
-      return { ...common, fingerprint: outcome.fingerprint, mesh: outcome.meshName };
+      return { ...common, fingerprint: outcome.fingerprint, mesh: outcome.meshName, upgrade: outcome.upgrade };
     case 'planned':
       return { ...common, steps: outcome.steps.map((step) => ({ kind: step.kind })), warnings: outcome.warnings };
     case 'undo-planned':

@@ -20,7 +20,9 @@ export function describeStep(step: Step): string {
     case 'install-executable':
       return `move the agent to ${executablePath} in one step`;
     case 'install-service':
-      return 'install and start the service robonet';
+      return 'install and start the service robonet, create /etc/robonet, add the login user to the group robonet';
+    case 'upgrade-agent':
+      return 'replace the agent and wait until it has rejoined its mesh';
     case 'make-invitation':
       return `have the sponsor make a single-use invitation labelled "${step.label}"`;
     case 'join-mesh':
@@ -55,6 +57,7 @@ export function describeUndo(step: Step): string | null {
     case 'clear-leftovers':
     case 'push-agent':
     case 'verify-agent':
+    case 'upgrade-agent':
     case 'confirm-membership':
     case 'escrow-next-key':
     case 'close-staging':
@@ -80,6 +83,8 @@ export function shellLines(step: Step, host: string): readonly string[] {
       return [`ssh ${host} "sudo chmod 755 $staging/agent && sudo mv $staging/agent ${executablePath}"`];
     case 'install-service':
       return [there(executablePath, 'agent', 'install')];
+    case 'upgrade-agent':
+      return [`ssh ${host} "sudo chmod 755 $staging/agent && sudo $staging/agent update --self"`];
     case 'make-invitation':
       return [`robonet invite --uses 1 --expires 1h --label ${quoteArgv([step.label])} > token`];
     case 'join-mesh':

@@ -34,6 +34,19 @@ export function plan(facts: Facts, goal: Goal): readonly Step[] {
   return ordered.map((kind) => stepOf(kind, facts, goal));
 }
 
+/** The steps that replace the agent of a member. */
+export function planUpgrade({ leftovers }: Facts, image: AgentImage): readonly Step[] {
+  const cleanup: Step[] = leftovers.length === 0 ? [] : [{ kind: 'clear-leftovers', paths: leftovers.map(({ path }) => path) }];
+  return [
+    ...cleanup,
+    { kind: 'open-staging', createsFolder: false },
+    { kind: 'push-agent', image },
+    { kind: 'verify-agent', image },
+    { kind: 'upgrade-agent' },
+    { kind: 'close-staging' },
+  ];
+}
+
 /** Whether a plan made for a host as it was `before` is one for the host as it is `now`: nobody has installed, joined or taken back in between. */
 export function stillHolds(before: Facts, now: Facts): boolean {
   const premises = ({ agent, manifest }: Facts): string => JSON.stringify([agent?.running, agent?.sha256, agent?.meshId, agent?.ledger, manifest]);
@@ -84,6 +97,7 @@ function stepOf(kind: StepKind, facts: Facts, goal: Goal): Step {
       return { kind, manifest: completed(facts, goal) };
     case 'escrow-next-key':
       return { kind, folder: goal.escrow ?? '' };
+    case 'upgrade-agent':
     case 'install-executable':
     case 'confirm-membership':
     case 'close-staging':

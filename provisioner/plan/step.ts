@@ -30,6 +30,7 @@ export type Step =
   | { readonly kind: 'verify-agent'; readonly image: AgentImage }
   | { readonly kind: 'write-manifest'; readonly manifest: Manifest }
   | { readonly kind: 'install-executable' }
+  | { readonly kind: 'upgrade-agent' }
   | { readonly kind: 'install-service'; readonly created: readonly string[]; readonly purge: boolean }
   | { readonly kind: 'make-invitation'; readonly label: string }
   | { readonly kind: 'join-mesh'; readonly manifest: Manifest | null }
@@ -43,7 +44,19 @@ export type StepOf<Kind extends StepKind> = Extract<Step, { kind: Kind }>;
 
 /** Facts about a host that steps need and bring about. */
 export type Condition =
-  'clean' | 'staging' | 'pushed' | 'verified' | 'manifest' | 'executable' | 'service' | 'invitation' | 'member' | 'confirmed' | 'escrowed' | 'closed';
+  | 'clean'
+  | 'staging'
+  | 'pushed'
+  | 'verified'
+  | 'manifest'
+  | 'executable'
+  | 'upgraded'
+  | 'service'
+  | 'invitation'
+  | 'member'
+  | 'confirmed'
+  | 'escrowed'
+  | 'closed';
 
 /** Before and after of every kind; `join-mesh` and `found-mesh` are two ways to the same end. */
 export const contracts: Readonly<Record<StepKind, { readonly needs: readonly Condition[]; readonly gives: Condition }>> = {
@@ -53,6 +66,7 @@ export const contracts: Readonly<Record<StepKind, { readonly needs: readonly Con
   'verify-agent': { needs: ['pushed'], gives: 'verified' },
   'write-manifest': { needs: ['staging'], gives: 'manifest' },
   'install-executable': { needs: ['verified', 'manifest'], gives: 'executable' },
+  'upgrade-agent': { needs: ['verified'], gives: 'upgraded' },
   'install-service': { needs: ['executable', 'manifest'], gives: 'service' },
   // As late as possible: a host that fails earlier costs no invitation.
   'make-invitation': { needs: ['service'], gives: 'invitation' },

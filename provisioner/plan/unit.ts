@@ -4,6 +4,7 @@
  */
 import { gateScript } from './gate.ts';
 import { packagedExecutablePath } from '#provisioner/target/paths.ts';
+import { reclaimSocketScript, shareSocketScript } from './socket-access.ts';
 
 /** Exit code that must not be answered with a restart: the configuration is wrong until somebody changes it. */
 const EXIT_BAD_CONFIGURATION = 78;
@@ -46,6 +47,8 @@ StartLimitIntervalSec=0
 Type=notify
 NotifyAccess=all
 ${gateOf(command)}ExecStart=${[...command, 'agent'].map(quote).join(' ')}
+ExecStartPost=-+/bin/sh -c ${quote(shareSocketScript)}
+ExecStopPost=-+/bin/sh -c ${quote(reclaimSocketScript)}
 Restart=always
 RestartSec=2
 RestartPreventExitStatus=${String(EXIT_BAD_CONFIGURATION)}
@@ -55,7 +58,7 @@ TimeoutStopSec=20
 StateDirectory=robonet
 StateDirectoryMode=0700
 RuntimeDirectory=robonet
-RuntimeDirectoryMode=0750
+RuntimeDirectoryMode=0751
 RuntimeDirectoryPreserve=yes
 ${groups.map((group) => `SupplementaryGroups=${group}\n`).join('')}UMask=0077
 UnsetEnvironment=${UNSET.join(' ')}
@@ -90,6 +93,12 @@ SystemCallErrorNumber=EPERM
 [Install]
 WantedBy=multi-user.target
 `;
+}
+
+/** The executable that a unit from {@link unitText} runs; undefined for an agent that runs from source. */
+export function unitExecutable(unit: string): string | undefined {
+  const [, quoted, plain] = /^ExecStart=(?:"((?:\\.|[^"\\])+)"|(\S+)) agent(?: |$)/m.exec(unit) ?? [];
+  return (quoted ?? plain)?.replaceAll(/\\.|%%|\$\$/g, (escaped) => escaped.slice(1));
 }
 
 /** With full rights, unlike the agent: it may put the previous executable back. Packages are replaced by their own manager, and scripts by hand. */

@@ -10,6 +10,8 @@ import type { HostOutcome } from '#provisioner/fleet/outcome.ts';
 import { describeStep } from '#provisioner/plan/describe.ts';
 import type { LiveLines } from './live-lines.ts';
 
+const UPGRADE_TEXTS = { available: 'its agent is not this build: use --upgrade', planned: 'its agent would be upgraded', done: 'agent upgraded' };
+
 export class FleetScreen {
   readonly #output: Output;
   readonly #live: LiveLines;
@@ -25,10 +27,10 @@ export class FleetScreen {
 
   /** A fact about one host. */
   news(host: FleetHost, news: HostNews): void {
-    const text = newsText(news);
+    const text = newsText(news, this.#live.enabled || this.#output.verbose);
     if (news.kind === 'warning') this.#say(`${host.label}: note: ${text}`);
     else if (news.kind === 'undoing') this.#say(`${host.label}: ${text}`);
-    else if (!this.#live.enabled && news.kind !== 'sent') this.#say(`${host.label}: ${text}`);
+    else if (!this.#live.enabled && (this.#output.verbose ? news.kind !== 'sent' : isMilestone(news))) this.#say(`${host.label}: ${text}`);
     this.#lines.set(host.label, news.kind === 'sent' ? `sending  ${bar(news.bytes, news.bytesAll)}  ${text}` : text);
     this.#draw();
   }
@@ -37,7 +39,7 @@ export class FleetScreen {
   ended(outcome: HostOutcome): void {
     const paint = this.#output.notePalette;
     const text = outcome.kind === 'failed' ? paint.bad(`failed: ${outcome.fault.message}`) : paint.good(resultWord(outcome));
-    if (!this.#live.enabled) this.#say(`${outcome.label}: ${text} (${outcome.seconds.toFixed(1)} s)`);
+    if (!this.#live.enabled && (this.#output.verbose || outcome.kind === 'failed')) this.#say(`${outcome.label}: ${text} (${outcome.seconds.toFixed(1)} s)`);
     this.#lines.set(outcome.label, text);
     this.#draw();
   }
@@ -106,7 +108,7 @@ function detailOf(outcome: HostOutcome): string {
     case 'joined':
       return `${outcome.fingerprint}, ${outcome.name} in ${outcome.meshName}${outcome.escrow === null ? '; its next key is on the device' : '; next key in escrow'}`;
     case 'already-member':
-      return `${outcome.fingerprint ?? ''}${outcome.meshName === null ? '' : ` in ${outcome.meshName}`}; nothing to do`;
+      return `${outcome.fingerprint ?? ''}${outcome.meshName === null ? '' : ` in ${outcome.meshName}`}; ${outcome.upgrade === null ? 'nothing to do' : UPGRADE_TEXTS[outcome.upgrade]}`;
     case 'planned':
       return `${outcome.steps.length} steps`;
     case 'undo-planned':
@@ -121,14 +123,19 @@ function detailOf(outcome: HostOutcome): string {
   }
 }
 
-function newsText(news: HostNews): string {
+/** Without a terminal or `--verbose`, only the slow steps are reported. */
+function isMilestone(news: HostNews): boolean {
+  return news.kind === 'waiting' || (news.kind === 'step' && (news.step.kind === 'push-agent' || news.step.kind === 'upgrade-agent'));
+}
+
+function newsText(news: HostNews, numbered: boolean): string {
   switch (news.kind) {
     case 'phase':
     case 'warning':
     case 'waiting':
       return news.text;
     case 'step':
-      return `${news.index + 1}/${news.count} ${describeStep(news.step)}`;
+      return numbered ? `${news.index + 1}/${news.count} ${describeStep(news.step)}` : describeStep(news.step);
     case 'sent':
       return `${formatBytes(news.bytes)} of ${formatBytes(news.bytesAll)}  ${formatBytes(news.bytesPerSecond)}/s`;
     case 'undoing':

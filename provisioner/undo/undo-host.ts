@@ -6,23 +6,25 @@
 import * as z from 'zod';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { FleetHost, HostNews } from '#provisioner/fleet/colonize-host.ts';
+import type { SerialQueue } from '#provisioner/fleet/fleet.ts';
 import type { HostOutcome } from '#provisioner/fleet/outcome.ts';
 import { findRootAccess, inspect } from '#provisioner/inspect/inspect.ts';
-import type { Facts } from '#provisioner/inspect/facts.ts';
 import { agentCommand } from '#provisioner/target/paths.ts';
 import type { Manifest } from '#provisioner/target/manifest.ts';
 import { readReply } from '#provisioner/sponsor/agent-replies.ts';
 import { asRoot } from '#provisioner/ssh/as-root.ts';
-import { quoteWord } from '#provisioner/ssh/quoting.ts';
 import type { Session, SshSession } from '#provisioner/ssh/session.ts';
+import { leaveMesh } from './leave.ts';
 
 export interface UndoOptions {
   readonly dryRun: boolean;
+  readonly force: boolean;
+  /** Shared by the hosts of a run: they leave one at a time, so that no vote is handed to a node that is leaving. */
+  readonly inTurn: SerialQueue;
   readonly report: (host: FleetHost, news: HostNews) => void;
   readonly signal: AbortSignal;
 }
 
-const leaveTimeoutMs = 60_000;
 const uninstallTimeoutMs = 90_000;
 
 /** Folders that we make but never write into: what lies in them is the owner's, and keeps them. */
@@ -65,8 +67,8 @@ export async function undoHost(host: FleetHost, options: UndoOptions): Promise<H
     if (manifest === null)
       throw new Fault('RN-PROV-029', `${host.label} carries no manifest of a colonization${facts.agent === null ? ' and no agent' : ', but an agent'}`);
     const paths = undoPaths(manifest);
+    const departed = await options.inTurn(() => leaveMesh(root, facts, { ...options, report: (news) => options.report(host, news) }));
     if (options.dryRun) return { ...base(), kind: 'undo-planned', leaves: facts.agent?.running === true ? facts.agent.meshName : null, paths };
-    const departed = await leave(host, root, facts, options);
     options.report(host, { kind: 'phase', text: 'removing the service' });
     await uninstall(host, root, manifest);
     options.report(host, { kind: 'phase', text: `removing ${paths.length} paths` });
@@ -83,20 +85,6 @@ export async function undoHost(host: FleetHost, options: UndoOptions): Promise<H
   } finally {
     await session?.close();
   }
-}
-
-/** An orderly departure where there is a mesh to tell; a mesh that cannot be reached does not hold the host captive. */
-async function leave(host: FleetHost, root: Session, facts: Facts, options: UndoOptions): Promise<boolean> {
-  if (facts.agent?.running !== true || facts.agent.meshId === null) return false;
-  options.report(host, { kind: 'phase', text: `leaving the mesh ${facts.agent.meshName ?? ''}` });
-  const result = await root.run({ argv: [agentCommand, 'leave', '--json'], timeoutMs: leaveTimeoutMs });
-  if (result.exitCode === 0) return true;
-  const reply = readReply(result, z.never());
-  options.report(host, {
-    kind: 'warning',
-    text: `it could not say goodbye (${reply.kind === 'refused' ? reply.message : 'unknown'}); on a member run: robonet node forget ${quoteWord(facts.hostname)}`,
-  });
-  return false;
 }
 
 async function uninstall(host: FleetHost, root: Session, manifest: Manifest): Promise<void> {

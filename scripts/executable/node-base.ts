@@ -89,7 +89,7 @@ async function isIntact(folder: string, program: string): Promise<boolean> {
 async function download(wanted: NodePackage, folder: string): Promise<string> {
   // npm is called as a program (never as a library): a path given by `npm run`, else the one in PATH.
   const npm = process.env['npm_execpath'];
-  const words = ['pack', '--silent', '--ignore-scripts', '--pack-destination', folder, `${wanted.name}@${wanted.version}`];
+  const words = ['pack', '--silent', '--json=false', '--dry-run=false', '--ignore-scripts', '--pack-destination', folder, `${wanted.name}@${wanted.version}`];
   const isScript = npm !== undefined && /npm-cli\.c?js$/.test(npm);
   const { stdout } = isScript ? await run(process.execPath, [npm, ...words]) : await run('npm', words);
   const tarball = join(folder, stdout.trim().split('\n').at(-1) ?? '');

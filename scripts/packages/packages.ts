@@ -37,7 +37,7 @@ const PLANS: readonly Plan[] = [
     program: robonetProgram,
     executable: 'robonet-linux',
     fields: [
-      ['Depends', `${DEPENDS}, init-system-helpers`],
+      ['Depends', `${DEPENDS}, init-system-helpers, passwd`],
       [
         'Description',
         'small computers on a LAN become one mesh\nThe agent of a node, with its service and command line. Machines find each other, prove who\nthey are and decide together: no broker, no certificate authority, no account, no internet.',

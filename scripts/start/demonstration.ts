@@ -6,7 +6,9 @@ import { parseArgs } from 'node:util';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
 import { Lab } from '#test/lan/lab/lab.ts';
-import { cast, raiseCurtain } from './cast.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { statusOf } from '#test/lan/stage/documents.ts';
+import { startHosts, USER } from './hosts.ts';
 import { note, perform, step, strong } from './screen.ts';
 
 const { values } = parseArgs({ options: { keep: { type: 'boolean', default: false }, choose: { type: 'boolean', default: false } } });
@@ -16,58 +18,65 @@ process.on('SIGINT', () => {
   if (!isInShell) process.exit(EXIT.interrupted);
 });
 
+await demonstrate();
 // The hosts are still on and would keep this process: ending it ends the namespace, and with it every one of them.
-process.exit(await demonstrate());
+process.exit(EXIT.ok);
 
-async function demonstrate(): Promise<number> {
-  const startedAt = performance.now();
-  step(2, 'A virtual LAN: real Debian roots, real sshd, real mDNS, one switch');
-  const lab = await Lab.up(note);
-  const { laptop, nodes } = await raiseCurtain(lab);
-  for (const role of cast()) {
-    const host = lab.hosts.find((each) => each.name === role.host.name);
-    note(`${role.host.name.padEnd(12)} ${(host?.address ?? '').padEnd(12)} ${(host?.card.mac ?? '').padEnd(18)} ${role.story}`);
-  }
+async function demonstrate(): Promise<void> {
+  step(2, 'Starting a virtual LAN: a laptop, four blank Pis and two other hosts');
+  const { laptop, pis } = await startHosts(await Lab.up(note));
 
-  step(3, 'The laptop founds a mesh of one');
-  const founded = await perform(laptop, ['robonet', 'init', 'homelab']);
-  if (founded !== EXIT.ok) return founded;
+  step(3, 'Creating a mesh and provisioning the Pis');
+  await show(laptop, 'sudo', 'robonet', 'init', 'home');
+  await show(laptop, 'provision', '--scan', '--user', USER, '--accept-new', ...(values.choose && process.stdin.isTTY ? [] : ['--yes']));
+  const members = pis.filter((host) => host.has('/usr/local/bin/robonet'));
+  const [pi] = members;
 
-  step(4, 'One command finds the blank machines and makes them nodes');
-  const colonizedAt = performance.now();
-  const chosen = values.choose && process.stdin.isTTY ? [] : ['--yes'];
-  const colonized = await perform(laptop, ['provision', '--scan', '--user', 'admin', '--accept-new', ...chosen]);
-  if (colonized !== EXIT.ok) return colonized;
-  note(`${((performance.now() - colonizedAt) / 1000).toFixed(1)} s from the first look to the last node`);
+  step(4, 'Running a command everywhere, and asking a question');
+  await show(laptop, 'robonet', 'run', '--all', '--', 'hostname');
+  await show(laptop, 'robonet', 'do', 'which nodes have more than 100 MB of memory?');
+  if (pi !== undefined) await copyFile(pi, laptop);
+  if (pi !== undefined && members.length >= 3) await switchOff(laptop, pi);
 
-  step(5, 'The mesh, asked on two different nodes');
-  const members = nodes.filter((host) => host.has('/usr/local/bin/robonet'));
-  const witnesses = members.length > 1 ? [members[0], members.at(-1)] : [laptop, ...members];
-  for (const host of witnesses) {
-    const code = host === undefined ? EXIT.failed : await perform(host, ['robonet', 'status']);
-    if (code !== EXIT.ok) return code;
-  }
-
-  process.stdout.write(`\n${strong('Done')} in ${((performance.now() - startedAt) / 1000).toFixed(1)} s after the build.\n`);
-  suggest();
-  if (values.keep) await keep(laptop);
-  return EXIT.ok;
+  process.stdout.write(`\n${strong('Done.')} ${values.keep ? '' : 'To explore this mesh from a shell: npm start -- --keep'}\n`);
+  if (!values.keep) return;
+  if (!laptop.isOn) await laptop.powerOn();
+  await keep(laptop);
 }
 
-function suggest(): void {
-  process.stdout.write(`\n${strong('Three things to try next')}${values.keep ? '' : ' (npm start -- --keep gives you a shell on the laptop for them)'}\n`);
-  note('provision --undo admin@pi-shed.local   take one machine back to how it was, and watch robonet nodes');
-  note('robonet doctor                         every check explained, interface by interface');
-  note('robonet trust pi-kitchen --explain     why this node is trusted as far as it is, and no further');
+async function copyFile(pi: Host, laptop: Host): Promise<void> {
+  step(5, 'Copying 50 MB from a Pi');
+  const checksum = await pi.check(['sh', '-c', 'cd /srv && head -c 50000000 /dev/urandom > video.bin && chmod 644 video.bin && sha256sum video.bin']);
+  await laptop.writeFile(`/home/${USER}/video.sha256`, checksum);
+  await show(laptop, 'robonet', 'file', 'get', `${pi.name}:/srv/video.bin`);
+  await show(laptop, 'sha256sum', '--check', 'video.sha256');
+}
+
+async function switchOff(laptop: Host, pi: Host): Promise<void> {
+  step(6, 'Switching the laptop off: the Pis still make decisions');
+  const patience = { withinMs: 120_000, everyMs: 500 };
+  await waitFor('the mesh has three voters', patience, async () => (await statusOf(pi)).nodes.filter(({ voter }) => voter).length >= 3);
+  await laptop.powerCut();
+  await waitFor('a Pi leads and sees the laptop offline', patience, async () => {
+    const { mesh, nodes } = await statusOf(pi);
+    return (mesh?.leader ?? laptop.name) !== laptop.name && nodes.some(({ name, liveness }) => name === laptop.name && liveness === 'down');
+  });
+  await show(pi, 'robonet', 'invite');
+  // `status` exits with 1 while a node is offline.
+  await perform(pi, ['robonet', 'status']);
+}
+
+async function show(host: Host, ...argv: readonly string[]): Promise<void> {
+  const code = await perform(host, argv);
+  if (code !== EXIT.ok) process.exit(code);
 }
 
 /** Leaves the LAN up: a shell on the laptop, or without a terminal until a signal comes. */
 async function keep(laptop: Host): Promise<void> {
   if (process.stdin.isTTY) {
     process.stdout.write(`\nThis is a shell on the laptop. The LAN stays up until you leave it (exit, or Ctrl-D).\n`);
-    await laptop.writeFile('/root/.demonstration', "PS1='laptop:\\w# '\ncd /root\n");
     isInShell = true;
-    await perform(laptop, ['bash', '--rcfile', '/root/.demonstration', '-i'], { isSilent: true });
+    await perform(laptop, ['bash', '-i'], { isSilent: true });
     isInShell = false;
     return;
   }

@@ -4,6 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import type { Host } from '#test/lan/lab/host/host.ts';
+import { USER } from './hosts.ts';
 
 const isPlain = !process.stdout.isTTY || process.env['NO_COLOR'] !== undefined;
 
@@ -19,10 +20,10 @@ export function note(text: string): void {
 
 /** Shows a command as typed on a host's prompt and runs it there on this very terminal; resolves with its exit code. */
 export async function perform(host: Host, argv: readonly string[], options: { readonly isSilent?: boolean } = {}): Promise<number> {
-  if (options.isSilent !== true) process.stdout.write(`\n${strong(`${host.name}$`)} ${argv.map(shown).join(' ')}\n`);
-  const [program = '', ...rest] = await host.commandInside(argv);
+  if (options.isSilent !== true) process.stdout.write(`${strong(`${USER}@${host.name}$`)} ${argv.map(shown).join(' ')}\n`);
+  const [program = '', ...rest] = await host.commandInside(['sh', '-c', 'cd && exec "$@"', 'sh', ...argv], { user: USER });
   const env = {
-    ...(await host.environment('root')),
+    ...(await host.environment(USER)),
     TERM: process.env['TERM'] ?? 'dumb',
     ...(process.env['NO_COLOR'] === undefined ? {} : { NO_COLOR: '1' }),
     ...(process.env['COLUMNS'] === undefined ? {} : { COLUMNS: process.env['COLUMNS'] }),

@@ -61,7 +61,18 @@ export function installNodeModules(root, architecture, say) {
 
 // What the environment asks npm to leave out is put back in: the toolchain's Node is an optional package, the tools are development packages.
 function runNpmCi(root) {
-  const words = ['ci', '--ignore-scripts', '--include=dev', '--include=optional', '--no-audit', '--no-fund', '--loglevel=error'];
+  const words = [
+    'ci',
+    '--global=false',
+    '--dry-run=false',
+    `--prefix=${root}`,
+    '--ignore-scripts',
+    '--include=dev',
+    '--include=optional',
+    '--no-audit',
+    '--no-fund',
+    '--loglevel=error',
+  ];
   const npm = process.env.npm_execpath;
   const options = { cwd: root, stdio: ['ignore', 2, 2], env: { ...process.env, CI: 'true' } };
   const result = npm && /npm-cli\.c?js$/.test(npm) ? spawnSync(process.execPath, [npm, ...words], options) : spawnSync('npm', words, options);

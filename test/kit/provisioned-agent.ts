@@ -55,7 +55,7 @@ export function makeTestMesh(dir: string): TestMesh {
   return { agents, sponsorPath, mesh };
 }
 
-const status = `printf '{"v":1,"type":"status","state":"%s","self":{"fingerprint":"%s","name":"%s","aid":"rn1x","address":null},"mesh":%s}\\n'`;
+const status = `printf '{"v":1,"type":"status","state":"%s","self":{"fingerprint":"%s","name":"%s","aid":"rn1x","address":null},"nodes":[],"mesh":%s}\\n'`;
 
 function agentScript(mesh: string): string {
   return `#!/bin/sh
@@ -79,6 +79,7 @@ case "$1 $2" in
   "identity forget-next")
     if [ -e ${mesh}/stubborn ]; then echo '{"v":1,"type":"error","error":{"code":"RN-MESH-102","message":"the disk is full"}}'; exit 69; fi
     echo "$*" >> ${mesh}/forgotten; : > $S/key-gone; echo '{"v":1,"type":"next-key"}' ;;
+  "leave --dry-run") echo '{"v":1,"type":"dry-run"}' ;;
   leave*) if [ -e $S/member ]; then rm $S/member; echo left >> ${mesh}/departures; sed -i /${FINGERPRINT}/d ${mesh}/members; fi; echo '{"v":1,"type":"leave"}' ;;
 esac
 exit 0

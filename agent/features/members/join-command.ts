@@ -1,8 +1,10 @@
 /** `init`, `join`, `leave`: this node's way into and out of a mesh. */
 import { type AgentClient, SOCKET_PATH } from '#agent/api/client.ts';
-import { clientFor, runningAgent, socketPath } from '#agent/cli/connection.ts';
+import { clientFor, socketPath } from '#agent/cli/connection.ts';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import { printStatus } from '#agent/features/status/status-command.ts';
+import { installedAgent, setupSteps } from '#agent/features/members/setup.ts';
+import { describeStep } from '#agent/service/plan.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -38,10 +40,10 @@ export async function initMesh(invocation: Invocation, context: VerbContext): Pr
       ...(await firstSteps(invocation, context)),
       `found the mesh ${options.name} with this node as its only voter (admission ${options.admission}, trust profile ${options.trustProfile}, timing ${options.timing ?? usualTiming(options.trustProfile)})`,
     );
-  const client = await runningAgent(invocation, context);
+  const client = await installedAgent(invocation, context);
   const status = await client.call('init', options, { signal: context.signal });
   context.output.line(`founded the mesh ${printable(options.name)}; this node is ${printable(status.self.name)} (${status.self.fingerprint}).`);
-  context.output.note('invite others with `robonet invite`, or run `robonet join` there and `robonet approve` here.');
+  context.output.note('add machines with `provision --scan`, or with `robonet invite` here and `robonet join` there.');
   printStatus(status, context.output);
   return undefined;
 }
@@ -50,12 +52,12 @@ export async function initMesh(invocation: Invocation, context: VerbContext): Pr
 async function firstSteps(invocation: Invocation, context: VerbContext): Promise<readonly string[]> {
   try {
     const { mesh, state } = await clientFor(invocation).call('status', {}, { signal: context.signal });
-    if (mesh === null) return [];
-    throw new Fault('RN-MESH-004', state === 'member' ? `this node belongs to the mesh "${mesh.name}"` : `this node is ${state} of the mesh "${mesh.name}"`);
+    if (mesh !== null)
+      throw new Fault('RN-MESH-004', state === 'member' ? `this node belongs to the mesh "${mesh.name}"` : `this node is ${state} of the mesh "${mesh.name}"`);
   } catch (error) {
     if (!isFault(error, 'RN-AGENT-001') || !invocation.flag('start') || socketPath(invocation) !== SOCKET_PATH) throw error;
-    return ['start the agent, which is not running'];
   }
+  return (await setupSteps(invocation, context)).map(describeStep);
 }
 
 function oneOf<Choice extends string>(choices: readonly [Choice, ...Choice[]] | readonly Choice[], text: string | undefined): Choice {
@@ -75,7 +77,7 @@ export async function joinMesh(invocation: Invocation, context: VerbContext): Pr
         : `ask ${options.mesh === null ? 'the only mesh in sight' : `the mesh ${options.mesh}`} for admission`;
     return sayWould(context, ...(await firstSteps(invocation, context)), how);
   }
-  const client = await runningAgent(invocation, context);
+  const client = await installedAgent(invocation, context);
   const waitMs = invocation.number('wait');
   const stopNotes = remindOfWaiting(context, options);
   try {

@@ -3,7 +3,8 @@ import { createClient, SOCKET_PATH } from '#agent/api/client.ts';
 import { applianceFacts } from '#agent/features/onboarding/colonize/appliance.ts';
 import { planOff } from '#agent/features/onboarding/colonize/plan.ts';
 import { describeStep, type ServiceStep } from '#agent/service/plan.ts';
-import { hasSystemd, installPlan, perform, startService, stopService, uninstallPlan } from '#agent/service/service.ts';
+import { hasSystemd, installPlan, NO_SYSTEMD_NOTE, perform, startService, stopService, uninstallPlan } from '#agent/service/service.ts';
+import { shareSocket } from '#agent/service/socket-group.ts';
 import { answering } from '#agent/cli/connection.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -16,10 +17,10 @@ export async function installAgent(invocation: Invocation, context: VerbContext)
   const steps = await installPlan(start);
   if (await changed(steps, invocation, context, 'install', 'the agent is installed and up to date')) {
     if (start) await answering(createClient(SOCKET_PATH), context.signal);
-    if (!hasSystemd())
-      context.output.note('there is no systemd here: the agent runs supervised until the next boot; start it at boot with `robonet agent start`');
+    if (!hasSystemd()) context.output.note(NO_SYSTEMD_NOTE);
     context.output.line(start ? 'the agent is installed and running.' : 'the agent is installed; `robonet agent start` starts it.');
   }
+  if (!invocation.flag('dryRun')) shareSocket();
   return undefined;
 }
 
@@ -44,9 +45,10 @@ export async function changed(steps: readonly ServiceStep[], invocation: Invocat
     sayWould(context, ...(steps.length === 0 ? [`do nothing: ${nothing}`] : steps.map(describeStep)));
     return false;
   }
-  await perform(steps, (step) => {
+  const warnings = await perform(steps, (step) => {
     output.detail(describeStep(step));
   });
+  for (const warning of warnings) output.note(warning);
   output.document('service', { action, steps: steps.map(describeStep), changed: steps.length > 0 });
   if (steps.length === 0) output.line(`nothing to do: ${nothing}.`);
   return steps.length > 0;

@@ -17,6 +17,7 @@ export const commands: readonly CommandGroup[] = [
           { flags: '--signature <file>', text: 'its signature by minisign (default: the same name with .minisig)' },
           { flags: '--key <file>', text: 'public key of the signer; kept for the next time where there is none yet (default: /etc/robonet/release.pub)' },
           { flags: '--downgrade', text: 'with --file: also a release that is older than the one in use' },
+          { flags: '--self', text: 'install the executable that runs this command; needs no signature', conflicts: ['file', 'rollback', 'everywhere'] },
           { flags: '--rollback', text: 'go back to the release before this one' },
           { flags: '--everywhere', text: 'have all other nodes take the release of this one, one after the other; the first that fails ends it' },
           dryRunOption,

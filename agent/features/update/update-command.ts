@@ -4,7 +4,7 @@ import { rm } from 'node:fs/promises';
 import { createClient, SOCKET_PATH } from '#agent/api/client.ts';
 import { CONFIG_DIRECTORY, STATE_DIRECTORY } from '#agent/platform/paths.ts';
 import { REPORT_CHARACTERS_MAX } from '#agent/features/onboarding/reports/limits.ts';
-import { selfCommand } from '#agent/service/self-command.ts';
+import { isThisProgram } from '#agent/service/executable.ts';
 import { fetchFirst } from '#agent/features/update/fetch.ts';
 import { bringRelease, keptRelease, releaseInUse } from '#agent/features/update/kept.ts';
 import { type Candidate, type Offer, refuseOlder, signedAt, worthFetching } from '#agent/features/update/offer.ts';
@@ -23,7 +23,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { ensureDirectory, removeFile, replaceFile } from '#core/node/disk.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
-import { packagedExecutablePath } from '#provisioner/target/paths.ts';
+import { replaceableExecutable, upgradeAgent } from './upgrade-command.ts';
 
 /** What is to be installed: unpacked and checked, beside the executable in use. */
 interface Found {
@@ -36,6 +36,7 @@ interface Found {
 
 /** `robonet update`, `robonet update --file FILE`, `robonet update --rollback`. */
 export async function updateAgent(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  if (invocation.flag('self')) return upgradeAgent(invocation, context);
   const file = invocation.text('file');
   if (invocation.flag('everywhere')) return (await import('#agent/features/update/update-everywhere-command.ts')).updateEverywhere(invocation, context);
   if (file !== undefined && invocation.flag('rollback')) throw new Fault('RN-CLI-001', 'either --file FILE or --rollback');
@@ -166,11 +167,11 @@ async function previous(executable: string): Promise<Found> {
 
 /** The executable that the service runs, which is this one, if it may be replaced. */
 function ownExecutable(): string {
-  const [executable = '', ...words] = selfCommand();
-  if (words.length > 0) throw new Fault('RN-AGENT-027', 'this agent runs from source', { next: 'Build it with `npm run build`.' });
-  if (executable === packagedExecutablePath)
-    throw new Fault('RN-AGENT-027', 'this agent belongs to the Debian package robonet', { next: 'Install the new package: `apt install ./robonet_….deb`.' });
-  if (process.getuid?.() !== 0) throw new Fault('RN-AGENT-010', `user ${String(process.getuid?.())} may not replace the agent`);
+  const executable = replaceableExecutable();
+  if (!isThisProgram(executable))
+    throw new Fault('RN-AGENT-027', `this program is not the installed agent, ${executable}`, {
+      next: `Run the same command with ${executable}, or install this program: \`sudo robonet update --self\`.`,
+    });
   return executable;
 }
 

@@ -25,6 +25,7 @@ const LOOK_MS = 200;
 
 export interface Installing {
   readonly executable: string;
+  readonly from?: Release;
   readonly to: Release;
   readonly client: AgentClient;
   readonly signal: AbortSignal;
@@ -32,7 +33,7 @@ export interface Installing {
 }
 
 /** Let the fresh release take its place; returns when it has proved itself, and throws when the previous one is back. */
-export async function installRelease({ executable, to, client, signal, note }: Installing): Promise<void> {
+export async function installRelease({ executable, from = buildIdentity, to, client, signal, note }: Installing): Promise<void> {
   const trial = join(STATE_DIRECTORY, TRIAL_NAME);
   if (existsSync(trial))
     throw new Fault('RN-AGENT-027', 'another release is still on trial here', { next: 'Wait two minutes and look at `robonet events`.', retry: 'later' });
@@ -42,7 +43,7 @@ export async function installRelease({ executable, to, client, signal, note }: I
       next: 'Stop it and run `robonet agent install` first.',
     });
   if (before !== undefined) await ownTurn(client, before, signal, note);
-  placeRelease({ executable, stateDirectory: STATE_DIRECTORY, from: buildIdentity, to, expected: expectedOf(before) });
+  placeRelease({ executable, stateDirectory: STATE_DIRECTORY, from, to, expected: expectedOf(before) });
   // The new one knows what its service has to look like. Whether it comes up is judged by what the trial says, not by how this ends.
   const failure = await run(executable, ['agent', 'install', '--json'], { cwd: '/' }).then(
     () => undefined,

@@ -50,8 +50,8 @@ export interface HostOptions {
   readonly extras?: readonly ExtraInterface[];
   /** Programs of this machine put into the host's /usr/local/bin without copying: name to file. */
   readonly programs?: Readonly<Record<string, string>>;
-  /** Gives root of this host the private key that opens `admin` everywhere. */
-  readonly ownsKey?: boolean;
+  /** Gives root of this host (`true`), or the named user, the private key that opens `admin` everywhere. */
+  readonly ownsKey?: boolean | string;
   /** Log files inside the host for failure texts; default the supervised agent's. */
   readonly logFiles?: readonly string[];
   /** Nobody gave it an address (DHCP), so it took one itself. */
@@ -110,9 +110,10 @@ export class Lab {
       authorizedKey: this.#key.publicText,
       alterations: options.alterations ?? [],
     });
-    if (options.ownsKey === true) {
-      await writeHomeFile(root, 'root', '.ssh/id_ed25519', this.#key.privateText, 0o600);
-      await writeHomeFile(root, 'root', '.ssh/id_ed25519.pub', this.#key.publicText, 0o644);
+    const keyOwner = options.ownsKey === true ? 'root' : options.ownsKey;
+    if (typeof keyOwner === 'string') {
+      await writeHomeFile(root, keyOwner, '.ssh/id_ed25519', this.#key.privateText, 0o600);
+      await writeHomeFile(root, keyOwner, '.ssh/id_ed25519.pub', this.#key.publicText, 0o644);
     }
     for (const [name, file] of Object.entries(options.programs ?? {})) await lendProgram(file, join(root.merged, 'usr/local/bin', name));
     const cards = Array.from({ length: options.cards ?? 1 }, (_, index) => this.#card(number, index, options.maker ?? 'raspberry-pi-4'));

@@ -38,6 +38,8 @@ const NOT_OURS = [
   /^\/home\/[^/]+\/\.sudo_as_admin_successful$/,
   /^\/var\/lib\/systemd\/(timers|random-seed|catalog|linger)(\/|$)/,
   /^\/etc\/\.(pwd\.lock|updated)$/,
+  // Backups that groupadd and groupdel keep. The group files themselves are compared.
+  /^\/etc\/(group|gshadow)-$/,
   /^\/var\/\.updated$/,
 ];
 

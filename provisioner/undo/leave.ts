@@ -1,0 +1,53 @@
+import * as z from 'zod';
+import { Fault } from '#core/errors/fault.ts';
+import { MINUTE } from '#core/time/time.ts';
+import type { HostNews } from '#provisioner/fleet/colonize-host.ts';
+import type { Facts } from '#provisioner/inspect/facts.ts';
+import { agentCommand } from '#provisioner/target/paths.ts';
+import { readReply, type Reply } from '#provisioner/sponsor/agent-replies.ts';
+import { quoteWord } from '#provisioner/ssh/quoting.ts';
+import type { Session } from '#provisioner/ssh/session.ts';
+
+export interface LeaveOptions {
+  readonly dryRun: boolean;
+  /** Go on even if a voter cannot leave. */
+  readonly force: boolean;
+  readonly report: (news: HostNews) => void;
+  readonly signal: AbortSignal;
+}
+
+const membersSchema = z.object({ mesh: z.object({ name: z.string() }).nullable(), nodes: z.array(z.object({ self: z.boolean(), voter: z.boolean() })) });
+
+/**
+ * Has the node leave its mesh, and returns whether it did. An ordinary member that cannot reach the mesh only causes a warning.
+ * A voter that cannot leave stops the undo, because the other members may need its vote.
+ */
+export async function leaveMesh(root: Session, { agent, hostname }: Facts, { dryRun, force, report, signal }: LeaveOptions): Promise<boolean> {
+  if (agent === null || (agent.running ? agent.meshId === null : !agent.ledger)) return false;
+  const ask = async <Value>(words: readonly string[], schema: z.ZodType<Value>): Promise<Reply<Value>> =>
+    readReply(await root.run({ argv: [agentCommand, ...words, '--json'], timeoutMs: 3 * MINUTE, signal }), schema);
+  const warn = (text: string): false => {
+    report({ kind: 'warning', text });
+    return false;
+  };
+  const cannotLeave = (why: string): false => warn(`it cannot leave its mesh (${why}); on a member run: robonet node forget ${quoteWord(hostname)}`);
+
+  if (!agent.running) {
+    if (dryRun) return warn('its agent is stopped and would be started first; the undo stops if it is a voter that cannot leave');
+    await ask(['agent', 'start'], z.object({}));
+  }
+  const status = await ask(['status'], membersSchema);
+  if (status.kind === 'refused') {
+    // Without an executable this is the rest of an interrupted undo.
+    if (force || agent.sha256 === null) return cannotLeave(status.message);
+    throw new Fault('RN-PROV-080', `${hostname} may be a voter, and its agent does not answer: ${status.message}`);
+  }
+  const { mesh, nodes } = status.value;
+  if (mesh === null) return false;
+  if (!dryRun) report({ kind: 'waiting', text: `leaving the mesh ${mesh.name}` });
+  const reply = await ask(dryRun ? ['leave', '--dry-run'] : ['leave'], z.object({}));
+  if (reply.kind === 'reply') return true;
+  if (!force && nodes.length > 1 && nodes.some(({ self, voter }) => self && voter))
+    throw new Fault('RN-PROV-080', `${hostname} is a voter of ${mesh.name} and cannot leave: ${reply.message}`);
+  return cannotLeave(reply.message);
+}

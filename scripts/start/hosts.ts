@@ -1,0 +1,22 @@
+import { announcingServices } from '#test/lan/lab/host/alterations.ts';
+import type { Host } from '#test/lan/lab/host/host.ts';
+import type { Lab } from '#test/lan/lab/lab.ts';
+import { laptopPrograms, robonetProgram } from '#test/lan/stage/programs.ts';
+
+/** The ordinary account on every host. On the laptop it owns the SSH key. */
+export const USER = 'admin';
+
+/** Starts a laptop, four blank Pis, a node of another mesh, and a host whose SSH port is filtered. */
+export async function startHosts(lab: Lab): Promise<{ readonly laptop: Host; readonly pis: readonly Host[] }> {
+  const laptop = await lab.addHost({ name: 'laptop', kind: 'booted', maker: 'dell', ownsKey: USER, programs: laptopPrograms() });
+  const pis = await lab.addHosts([
+    { name: 'pi-kitchen', kind: 'booted', maker: 'raspberry-pi-4' },
+    { name: 'pi-attic', kind: 'booted', maker: 'raspberry-pi-5' },
+    { name: 'pi-shed', kind: 'booted', maker: 'raspberry-pi-zero', alterations: [announcingServices] },
+    { name: 'pi-garage', kind: 'booted', maker: 'raspberry-pi' },
+  ]);
+  const neighbour = await lab.addHost({ name: 'next-door', maker: 'intel', programs: { robonet: robonetProgram() } });
+  await neighbour.check(['robonet', 'init', 'neighbours']);
+  await lab.blockTcp(laptop, await lab.addHost({ name: 'locked-box', maker: 'raspberry-pi-400' }), 22);
+  return { laptop, pis };
+}

@@ -1,0 +1,40 @@
+/** npm needs its registry, so the package is installed outside the virtual LAN and then used inside it. */
+import { execFile } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { root } from '#test/bin/executables.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'robonet-npm-'));
+const checkout = join(folder, 'checkout');
+const env = {
+  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_(?!config_(registry|cache|userconfig))/.test(name))),
+  // The machine's own Node (20 or newer) comes before the project's.
+  PATH: `/usr/local/bin:/usr/bin:${process.env['PATH']}`,
+  // Keeps node-gyp from downloading headers for the optional native parts of ssh2.
+  npm_package_config_node_gyp_nodedir: '/nonexistent',
+  npm_config_nodedir: '/nonexistent',
+};
+const run = async (cwd: string, program: string, ...words: string[]) => (await promisify(execFile)(program, words, { cwd, env })).stdout;
+const provisionFrom = (prefix: string, bin: string) =>
+  run(root, process.execPath, 'scripts/lab-shell.ts', '--', process.execPath, 'test/lan/stage/provision-from-prefix.ts', prefix, bin);
+
+beforeAll(() => run(folder, 'git', 'clone', '--quiet', root, checkout));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+test('a tarball from npm pack installs commands that provision a host', { timeout: 900_000 }, async () => {
+  const prefix = join(folder, 'global');
+  const tarball = (await run(checkout, 'npm', 'pack', '--silent', '--pack-destination', folder)).trim();
+  await run(folder, 'npm', 'install', '--global', '--prefix', prefix, join(folder, tarball));
+  expect(await provisionFrom(prefix, 'bin')).toMatch(/^attic +online/m);
+});
+
+test('npm install from git installs commands that provision a host', { timeout: 900_000 }, async () => {
+  const prefix = join(folder, 'project');
+  mkdirSync(prefix);
+  await run(prefix, 'npm', 'init', '--yes');
+  await run(prefix, 'npm', 'install', `git+file://${checkout}`);
+  expect(await provisionFrom(prefix, 'node_modules/.bin')).toMatch(/^attic +online/m);
+});

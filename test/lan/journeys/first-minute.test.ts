@@ -1,0 +1,29 @@
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { runCommand } from '../lab/command.ts';
+import { record } from '../lab/report.ts';
+
+const SCRIPTS = join(import.meta.dirname, '../../../scripts');
+const pis = ['pi-kitchen', 'pi-attic', 'pi-shed', 'pi-garage'];
+
+test('npm start: a normal user provisions four Pis, uses them, and switches the laptop off', { timeout: 600_000 }, async () => {
+  const demonstration = [process.execPath, join(SCRIPTS, 'lab-shell.ts'), '--', process.execPath, join(SCRIPTS, 'start/demonstration.ts')];
+  const { code, stdout, elapsedMs } = await runCommand(['sh', '-c', 'exec "$@" 2>&1', 'sh', ...demonstration], { timeoutMs: 590_000 });
+  process.stdout.write(stdout);
+  record({ useCase: 'START', what: 'the demonstration after the build', measuredMs: elapsedMs, promisedMs: 60_000 });
+  expect(code).toBe(0);
+  const outputOf = (command: string) => stdout.split(/^admin@/m).find((part) => part.startsWith(command));
+
+  expect(outputOf('laptop$ provision')).toMatch(/foreign mesh +next-door/);
+  expect(outputOf('laptop$ provision')).toMatch(/unreachable +locked-box/);
+  for (const name of pis) {
+    expect(outputOf('laptop$ provision')).toMatch(new RegExp(`^${name} +\\S+ +joined`, 'm'));
+    expect(outputOf('laptop$ robonet run')).toMatch(new RegExp(`${name}\\W+${name}`));
+    expect(outputOf('laptop$ robonet do')).toContain(name);
+    expect(outputOf('pi-kitchen$ robonet status')).toMatch(new RegExp(`^${name} +online`, 'm'));
+  }
+  expect(outputOf('laptop$ sha256sum')).toContain('video.bin: OK');
+  expect(outputOf('pi-kitchen$ robonet invite')).toBeDefined();
+  expect(outputOf('pi-kitchen$ robonet status')).toMatch(/5 nodes, 4 online; leader pi-/);
+  expect(stdout.split('\n').length).toBeLessThanOrEqual(100);
+});
