@@ -27,7 +27,7 @@ export function isTimeZone(name: string): boolean {
 /** Local time minus UTC at an instant. */
 export function zoneOffset(zone: string, instant: Millis): Millis {
   const [, sign, hours = 0, minutes = 0, seconds = 0] = /GMT([+-])(\d+):(\d+)(?::(\d+))?/.exec(formatOf(zone).format(instant)) ?? [];
-  return (sign === '-' ? -SECOND : SECOND) * (Number(hours) * 3_600 + Number(minutes) * 60 + Number(seconds));
+  return (sign === '-' ? -1 : 1) * SECOND * (Number(hours) * 3_600 + Number(minutes) * 60 + Number(seconds));
 }
 
 /** A local time that occurs twice gives the first; one that is skipped moves forward by the length of the gap. */

@@ -11,6 +11,7 @@ export interface InventoryHost {
   readonly user: string | null;
   readonly port: number | null;
   readonly identityFiles: readonly string[];
+  readonly sshOptions?: readonly string[];
   /** Files whose first line is the secret. */
   readonly passwordFile: string | null;
   readonly sudoPasswordFile: string | null;
@@ -34,6 +35,7 @@ const SECRET = /^ansible_(ssh_|become_|sudo_)?pass(word)?$/;
 const SSH_ARGUMENTS = /^ansible_ssh_(common_|extra_)?args$/;
 const HARMLESS_ARGUMENT =
   /-o\s*["']?(StrictHostKeyChecking|UserKnownHostsFile|Control\w+|ServerAlive\w+|Connect\w+|ForwardAgent|IdentitiesOnly|LogLevel|Compression)[= ]\S+|-[ACq]\b/gi;
+const JUMP_ARGUMENT = /(?:-J\s*|-o\s*["']?ProxyJump[= ])["']?(\w[\w.@:,-]*)["']?(?=\s|$)/;
 const REFERENCE_DEPTH_MAX = 4;
 const VALUE_LENGTH_MAX = 1_024;
 
@@ -66,7 +68,9 @@ export function connectionOf(
   if (port !== undefined && !(Number.isInteger(portNumber) && portNumber >= 1 && portNumber <= 65_535))
     inventory.report(port.at, `"${port.text}" is not a port between 1 and 65535`);
   if (parsed.kind === 'problem' || inventory.problems.length > reported) return null;
+  const [jump] = [...variables].flatMap(([key, { text }]) => (SSH_ARGUMENTS.test(key) ? (JUMP_ARGUMENT.exec(text ?? '')?.[1] ?? []) : []));
   const host = {
+    ...(jump === undefined ? {} : { sshOptions: [`ProxyJump=${jump}`] }),
     label: declared.name,
     host: parsed.target.host,
     user: user?.text ?? parsed.target.user,
@@ -114,7 +118,7 @@ function checkVariables(inventory: Inventory, variables: Variables): void {
         keyAt,
         `"${key}" puts a secret into the file; use ${/become|sudo/.test(key) ? 'sudo_password_file, or --ask-sudo-password' : 'password_file, or --ask-password'}`,
       );
-    if (SSH_ARGUMENTS.test(key) && text?.replace(HARMLESS_ARGUMENT, '').trim() !== '')
+    if (SSH_ARGUMENTS.test(key) && text?.replace(JUMP_ARGUMENT, '').replace(HARMLESS_ARGUMENT, '').trim() !== '')
       inventory.report(keyAt, `"${key}" may change which machine is reached; move these options to ~/.ssh/config`);
   }
 }

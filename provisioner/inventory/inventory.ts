@@ -73,7 +73,7 @@ function resolveHosts(inventory: Inventory, { limit, variableFiles }: InventoryO
     const connection = connectionOf(inventory, declared, new Map(layers.flatMap((layer) => [...layer])));
     if (connection === null) continue;
     const { host, at } = connection;
-    const address = `${host.host.toLowerCase()}:${host.port ?? 22}`;
+    const address = `${host.host.toLowerCase()}:${host.port ?? 22} ${host.sshOptions?.join() ?? ''}`;
     const other = byAddress.get(address);
     if (other === undefined) byAddress.set(address, host);
     else inventory.report(at, `"${host.label}" is the same machine as "${other.label}"; remove one, or exclude it with --limit`);

@@ -123,7 +123,7 @@ it('resolves paths and references to variables', () => {
 });
 
 it.each([
-  ['a ansible_ssh_common_args="-J gate"', /:1:3: .*\.ssh\/config/],
+  ['a ansible_ssh_common_args="-F other"', /:1:3: .*\.ssh\/config/],
   ['a ansible_hots=b', /did you mean "ansible_host"/],
   ['a ansible_host="{{ x | first }}"', /not evaluated/],
   ['a\nb c', /:2:3: expected one host per line/],
@@ -135,6 +135,13 @@ it.each([
 ])('refuses %j', (text, message) => {
   expect(() => loadInventory(site(text))).toThrow(message);
 });
+
+it.each(['-J pi@gate:2222', '-o ProxyJump=pi@gate:2222 -o StrictHostKeyChecking=no', '-o "ProxyJump pi@gate:2222"'])(
+  'passes on the jump host of %s',
+  (words) => {
+    expect(loadInventory(site(`a ansible_ssh_common_args='${words}'`))).toMatchObject([{ sshOptions: ['ProxyJump=pi@gate:2222'] }]);
+  },
+);
 
 it('names the variable file that holds a mistake', () => {
   expect(() => loadInventory(site('a', { 'host_vars/a': '\nansible_port: x' }))).toThrow('host_vars/a:2:15:');

@@ -29,7 +29,7 @@ export const seedSchema = z.strictObject({
     .string()
     .refine((name) => meshNameFault(name) === undefined || /^([0-9a-f]{16}|[0-9a-f]{64})$/.test(name))
     .optional()
-    .describe('the name of the mesh to join'),
+    .describe('the name of the mesh to join, exactly as `robonet status` shows it'),
   invitation: z
     .string()
     .refine((text) => parseToken(text).kind === 'token')

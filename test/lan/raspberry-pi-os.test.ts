@@ -69,7 +69,7 @@ test('a card that Imager customised joins and keeps its settings', async () => {
   const board = await boot('kitchen', IMAGER_CARD, ['--ssh-key', '/root/key.pub', ...WIFI]);
   await waitFor("the owner's commands ran", { withinMs: 60_000, everyMs: 500 }, () => board.has('/root/own-command-ran'));
   expect(await board.readFile('/etc/shadow')).toContain('owner:$5$salt$hash:');
-  expect(await board.readFile('/home/owner/.ssh/authorized_keys')).toContain(KEY);
+  expect(await board.check(['sh', '-c', 'cat ~owner/.ssh/authorized_keys'])).toContain(KEY);
   expect(await board.check(['readlink', '/etc/localtime'])).toContain('Europe/London');
   const wifi = await wifiOf(board);
   for (const text of ['"Flat #12"', 'psk="!Quince #2031"', `psk=${'5e'.repeat(32)}`]) expect(wifi).toContain(text);
@@ -103,7 +103,7 @@ test('a schedule takes the zone set since the agent started, and keeps it', asyn
   await board.check(['robonet', 'do', 'every day at 8:30 check the temperature', '--yes']);
   await board.check(['ln', '-sf', '/usr/share/zoneinfo/UTC', '/etc/localtime']);
   await board.check(['systemctl', 'restart', 'robonet']);
-  const { schedules } = JSON.parse(await board.check(['robonet', 'schedule', 'list', '--json']));
+  const { schedules } = JSON.parse(await board.check(['robonet', 'schedule', '--json']));
   expect(new Date(schedules[0].nextAt).toISOString()).toContain('T03:00:00');
 });
 
