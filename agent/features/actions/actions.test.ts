@@ -8,6 +8,7 @@ import { textOf } from '#core/bytes/bytes.ts';
 import { writeWords } from '#mesh/approvals/word-args.ts';
 import { OPERATIONS } from '#mesh/approvals/catalogue.ts';
 import type { StatusView } from '#mesh/swarm/views.ts';
+import { NO_STREAMS } from '#test/kit/streams.ts';
 import { Actions } from './actions.ts';
 import type { Machine, Ran } from './machine.ts';
 import { thisMachine } from './machine.ts';
@@ -34,7 +35,7 @@ function machineOf(answers: (command: readonly string[]) => Ran, more: Partial<M
       stateDirectory: folder,
       runDirectory: folder,
       arrivals: new Arrivals(folder),
-      transfers: new Transfers({ status: () => alone, request: () => Promise.reject(new Error('nobody is there')) }, new Arrivals(folder)),
+      transfers: new Transfers({ status: () => alone, request: () => Promise.reject(new Error('nobody is there')) }, NO_STREAMS, new Arrivals(folder)),
       folders: {},
       machine,
     }),

@@ -3,7 +3,7 @@ import { machineFailed, machineOptions, notApproved } from '#agent/cli/options.t
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { VerbSpec } from '#core/node/command-line/verb.ts';
-import { fileVerb } from './file-commands.ts';
+import { putVerb } from './file-commands.ts';
 import { type Action, type ActionName, ACTIONS } from './registry.ts';
 
 const EXAMPLES: Readonly<Partial<Record<ActionName, NonNullable<VerbSpec['examples']>>>> = {
@@ -36,4 +36,7 @@ const actionVerbs: readonly VerbSpec[] = ACTIONS.filter((action: Action) => acti
   run: async (invocation, context) => (await import('./act-command.ts')).actOnNodes(name, invocation, context),
 }));
 
-export const commands: readonly CommandGroup[] = [{ topic: 'Manage machines', commands: [...actionVerbs, fileVerb] }];
+export const commands: readonly CommandGroup[] = [
+  { topic: 'Manage machines', commands: actionVerbs },
+  { parent: 'file', commands: [putVerb] },
+];

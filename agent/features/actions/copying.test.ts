@@ -6,6 +6,7 @@ import { Arrivals } from '#agent/features/files/arrivals.ts';
 import { Transfers } from '#agent/features/files/transfers.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { StatusView } from '#mesh/swarm/views.ts';
+import { NO_STREAMS } from '#test/kit/streams.ts';
 import { copyFolder } from './copying.ts';
 import { thisMachine } from './machine.ts';
 import type { Performer } from './performer.ts';
@@ -30,6 +31,7 @@ beforeEach(() => {
   before = () => undefined;
   const there = new Transfers(
     { status: () => ({ ...status, self: shed }) as unknown as StatusView, request: () => Promise.reject(new Error('it asks nobody')) },
+    NO_STREAMS,
     new Arrivals(join(folder, 'a')),
     { clips: from },
   );
@@ -45,7 +47,7 @@ beforeEach(() => {
   copying = copyFolder({
     mesh,
     folders: { clips: to },
-    transfers: new Transfers({ status: () => status, request }, arrivals, { clips: to }),
+    transfers: new Transfers({ status: () => status, request }, NO_STREAMS, arrivals, { clips: to }),
     arrivals,
     placer,
   });
@@ -93,7 +95,7 @@ it('takes no file that is another by then, and replaces none that came meanwhile
   before = (verb) => {
     if (verb === 'file.read') put('a', 'bbbb');
   };
-  await expect(copying.act(['clips', 'shed'], 'rn1attic')).rejects.toThrow('a: the checksum is another one');
+  await expect(copying.act(['clips', 'shed'], 'rn1attic')).rejects.toThrow(/a: (the checksum is another one|.* was changed while it was read)/);
   before = (verb) => {
     if (verb === 'file.read') writeFileSync(join(to, 'a'), 'mine');
   };

@@ -46,15 +46,14 @@ export function copyFolder({ mesh, folders, transfers, arrivals, placer }: Copyi
     const { bavail, blocks, bsize } = statfsSync(dirname(to));
     if ((bavail - blocks * LIMITS.freeShareMin) * bsize < size) throw new Fault('RN-FILE-002', `there is no room for ${formatBytes(size)} on that disk`);
     const self = mesh.status().self.aid;
-    const { digest } = await transfers.digest(from, path);
+    const { digest, version } = await transfers.digest(from, path);
     // What an interrupted copy has brought is still there.
     let offset = arrivals.take({ digest, size, offset: 0, data: new Uint8Array(0) }, self);
-    while (offset < size) {
+    for await (const data of transfers.download(from, { path, offset, version })) {
       if (performance.now() > deadline) throw new Fault('RN-FILE-003', `time is up after ${formatBytes(offset)}; the next copy goes on there`);
-      const { data } = await transfers.read(from, { path, offset });
-      if (data.length === 0) throw new Fault('RN-FILE-003', 'it became shorter while it was copied');
       offset = arrivals.take({ digest, size, offset, data }, self);
     }
+    if (offset < size) throw new Fault('RN-FILE-003', 'it became shorter while it was copied');
     try {
       await placer.act([to, digest, '0644', 'new'], self);
     } finally {

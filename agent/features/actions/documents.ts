@@ -1,6 +1,6 @@
 /** What the actions commands print with `--json`. */
 import * as z from 'zod';
-import { count, documentOf, text } from '#agent/platform/documents/shared.ts';
+import { documentOf, text } from '#agent/platform/documents/shared.ts';
 import { command } from '#agent/platform/documents/waiting.ts';
 
 export const documents = {
@@ -9,7 +9,4 @@ export const documents = {
     command,
     stays: z.array(text).describe('`shutdown`: nodes that said that they go, and are still there'),
   }).describe('`reboot`, `shutdown`, `restart-service`, `update-packages`, `file put`, and `do` where the sentence orders something'),
-  file: documentOf('file', { node: text, path: text, to: text, size: count.describe('bytes'), digest: text.describe('SHA-256, hexadecimal') }).describe(
-    '`file get`',
-  ),
 } as const;

@@ -48,6 +48,17 @@ export class Arrivals {
     return length + data.length;
   }
 
+  /** Appends `chunks` at `offset` and returns the file's length. Stops early if another upload of the same file got ahead. */
+  async append(file: Omit<Piece, 'data'>, chunks: AsyncIterable<Uint8Array>, from: string): Promise<number> {
+    let { offset } = file;
+    for await (const data of chunks) {
+      const length = this.take({ ...file, offset, data }, from);
+      if (length !== offset + data.length) return length;
+      offset = length;
+    }
+    return offset;
+  }
+
   remove(digest: string, from: string): void {
     rmSync(this.pathOf(digest, from), { force: true });
   }

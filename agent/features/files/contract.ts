@@ -7,6 +7,8 @@ import { FILE_LIMITS } from './limits.ts';
 import type { Transfers } from './transfers.ts';
 
 const filePath = z.string().min(1).max(FILE_LIMITS.pathCharactersMax);
+const range = { path: filePath, offset: z.int().min(0), version: z.string().max(200) };
+const upload = { digest: z.string().regex(/^[0-9a-f]{64}$/), size: z.int().min(0), offset: z.int().min(0) };
 
 export interface FilesInterface {
   readonly arrivals: Arrivals;
@@ -14,7 +16,39 @@ export interface FilesInterface {
 }
 
 export const contract = {
+  streams: {
+    'files.download': { summary: 'A world-readable file from an offset. Fails if the file changes.', access: 'work', input: z.object(range), output: 'bytes' },
+    'files.upload': {
+      summary: 'Append to a file that awaits approval; returns its length.',
+      access: 'work',
+      input: z.object(upload),
+      upload: 'bytes',
+      output: z.int().min(0),
+    },
+  },
   api: {
+    'files.stat': {
+      summary: 'The size and version of a file on a node.',
+      role: 'user',
+      risk: 'read',
+      input: z.strictObject({ node: nodeReference, path: filePath }),
+      output: z.custom<{ readonly size: number; readonly version: string }>(),
+    },
+    'files.download': {
+      summary: 'Stream one version of a file from a node.',
+      role: 'user',
+      risk: 'read',
+      input: z.strictObject({ node: nodeReference, ...range }),
+      output: z.custom<Uint8Array>(),
+      streams: 'bytes',
+    },
+    'files.upload': {
+      summary: 'Append the request body to a file that awaits approval; returns its length.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ node: nodeReference, ...upload }),
+      output: z.custom<{ readonly length: number }>(),
+    },
     'file-read': {
       summary: 'Read part of a file on a node, as base64.',
       role: 'user',

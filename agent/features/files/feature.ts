@@ -1,10 +1,13 @@
 /** File transfer between nodes. */
 import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
 
 export const files: Feature = {
   name: 'files',
   requires: [],
-  exports: ['arrivals.ts', 'limits.ts', 'transfers.ts'],
+  exports: ['arrivals.ts', 'command-support.ts', 'get-command.ts', 'limits.ts', 'retry.ts', 'transfers.ts'],
+  commands: () => commands,
+  documents: () => import('./documents.ts'),
   contract: () => import('./contract.ts'),
   service: () => import('./service.ts'),
   wire: { 'file.read': 'work', 'file.digest': 'work', 'file.bring': 'work', 'folder.list': 'work' },

@@ -9,6 +9,7 @@ import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { commandOf } from '#test/kit/commands.ts';
 import { type FakeAgent, startFakeAgent } from '#test/kit/fake-agent.ts';
+import { NO_STREAMS } from '#test/kit/streams.ts';
 import { Arrivals } from './arrivals.ts';
 import { FILE_LIMITS } from './limits.ts';
 import { withPublicFile } from './public-file.ts';
@@ -145,6 +146,7 @@ describe('pieces', () => {
     const other = { aid: 'rn1shed', name: 'shed', fingerprint: 'x', self: false };
     const there = new Transfers(
       { status: () => ({ nodes: [other], self: other }) as never, request: () => Promise.reject(new Error('it asks nobody')) },
+      NO_STREAMS,
       new Arrivals(folder),
     );
     const request = async (_aid: string, verb: string, body: Uint8Array): Promise<Uint8Array> => {
@@ -154,7 +156,7 @@ describe('pieces', () => {
       if (body.length > 3_936) throw new Fault('RN-MESH-025', 'too large');
       return answer;
     };
-    const transfers = new Transfers({ status: () => ({ nodes: [other], self: other }) as never, request }, new Arrivals(folder));
+    const transfers = new Transfers({ status: () => ({ nodes: [other], self: other }) as never, request }, NO_STREAMS, new Arrivals(folder));
     const data = randomBytes(200_000);
     writeFileSync(join(folder, 'far'), data, { mode: 0o644 });
     const piece = await transfers.read('shed', { path: join(folder, 'far'), offset: 0 });
@@ -177,21 +179,19 @@ describe('robonet file', () => {
   const source = join(folder, 'large');
   const arrivals = new Arrivals(join(folder, 'arrivals'));
   const status = { nodes: [here], self: here } as unknown as StatusAnswer; // as much as is looked at
-  const transfers = new Transfers({ status: () => status, request: () => Promise.reject(new Error('nobody else is there')) }, arrivals);
+  const transfers = new Transfers({ status: () => status, request: () => Promise.reject(new Error('nobody else is there')) }, NO_STREAMS, arrivals);
   let agent: FakeAgent;
-  let digestAt = transfers.digest.bind(transfers);
+  let afterStat: () => void;
 
   beforeEach(async () => {
-    digestAt = transfers.digest.bind(transfers);
+    afterStat = () => undefined;
     writeFileSync(source, large, { mode: 0o644 });
     const plan = { what: 'put a file', risk: 'service', targets: [{ ...here, voter: true, text: 'makes it' }], left: [], needed: 1, voters: 1, person: true };
     agent = await startFakeAgent({
       status: () => status,
-      'file-read': async ({ node, ...file }) => {
-        const { data, ...rest } = await transfers.read(node, file);
-        return { ...rest, data: Buffer.from(data).toString('base64') };
-      },
-      'file-digest': ({ node, path }) => digestAt(node, path),
+      'files.stat': ({ node, path }) => transfers.stat(node, path).finally(afterStat),
+      'files.download': ({ node, ...range }) => transfers.download(node, range),
+      'files.upload': async ({ node, ...file }, { body }) => ({ length: await transfers.upload(node, file, body) }),
       'file-bring': async ({ node, data, ...piece }) => ({ there: await transfers.bring(node, { ...piece, data: Buffer.from(data, 'base64') }) }),
       act: ({ action, dryRun }) => ({ ...plan, action, request: dryRun ? null : commandOf().id }),
       request: () => commandOf({ phase: 'done', outcomes: [{ ...here, result: 'done', why: 'it is there' }] }),
@@ -210,7 +210,7 @@ describe('robonet file', () => {
   });
 
   it.each([join(folder, 'spoilt'), '-'])('get says so where what came is not what is there (to %s)', async (to) => {
-    digestAt = () => Promise.resolve({ digest: '0'.repeat(64), version: '1' });
+    afterStat = () => writeFileSync(source, 'other');
     expect(await agent.robonet(['file', 'get', `attic:${source}`, to])).toMatchObject({ code: 75, err: expect.stringContaining('RN-FILE-003') });
     expect(readdirSync(folder)).not.toContain('spoilt');
   });
@@ -225,10 +225,9 @@ describe('robonet file', () => {
       words: ['/srv/large', digest, '0644'],
       on: ['rn1attic'],
     });
-    const pieces = agent.calls.filter(([method]) => method === 'file-bring').length;
     await agent.robonet(['file', 'put', source, 'attic:/srv/large']);
     // Nothing is sent twice: it is asked only how much is there.
-    expect(agent.calls.filter(([method]) => method === 'file-bring').length).toBe(pieces + 1);
+    expect(agent.calls.filter(([method]) => method === 'files.upload')).toHaveLength(1);
     for (const words of [['/srv/large'], ['attic:/srv/large', '--all']]) expect((await agent.robonet(['file', 'put', source, ...words])).code).toBe(64);
     expect((await agent.robonet(['file', 'put', join(folder, 'none'), 'attic:/srv/x'])).code).toBe(65);
   });

@@ -2,14 +2,50 @@
  * Files that everybody on this machine may read, for whoever asks from elsewhere: the agent has more rights than that, so it looks at every folder on the way by itself. Each is opened in
  * the one before it, and no link is followed: nobody can exchange a folder meanwhile.
  */
-import { closeSync, constants, fstatSync, openSync, readSync, type Stats } from 'node:fs';
+import { closeSync, constants, fstatSync, openSync, read, readSync, type Stats } from 'node:fs';
+import { promisify } from 'node:util';
 import { Fault } from '#core/errors/fault.ts';
+import { STREAM_LIMITS } from '#mesh/streams/limits.ts';
 
 const { O_RDONLY, O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK } = constants;
 const EVERYBODY_ENTERS = 0o001;
 const EVERYBODY_READS = 0o004;
 /** No stored files: what the kernel tells there depends on who asks. */
 const KERNEL = new Set(['proc', 'sys', 'dev']);
+
+const READ_BYTES = 4 * STREAM_LIMITS.chunkBytes;
+const readAt = promisify(read);
+
+/** One version of a file, from an offset to its end. */
+export interface FileRange {
+  readonly path: string;
+  readonly offset: number;
+  readonly version: string;
+}
+
+/** Throws as soon as the file differs from the requested version. */
+export async function* readPublicFile({ path, offset, version }: FileRange): AsyncGenerator<Uint8Array> {
+  const fd = openPublic(path);
+  try {
+    const { size, ctimeMs } = fstatSync(fd);
+    let at = offset;
+    do {
+      const buffer = Buffer.allocUnsafeSlow(Math.min(READ_BYTES, Math.max(1, size - at)));
+      const { bytesRead } = await readAt(fd, buffer, 0, buffer.length, at);
+      const now = fstatSync(fd);
+      // A writer can restore the modification time, but not the change time.
+      if (versionOf(now) !== version || now.ctimeMs !== ctimeMs || (bytesRead === 0 && at < size)) throw fileChanged(path);
+      at += bytesRead;
+      yield buffer.subarray(0, bytesRead);
+    } while (at < size);
+  } finally {
+    closeSync(fd);
+  }
+}
+
+export function fileChanged(path: string): Fault {
+  return new Fault('RN-FILE-003', `${path} was changed while it was read`);
+}
 
 /** Work on an open file; a fault where it cannot be had. */
 export async function withPublicFile<Value>(path: string, work: (fd: number, stats: Stats) => Promise<Value> | Value): Promise<Value> {

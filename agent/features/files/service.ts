@@ -2,13 +2,23 @@
 import { join } from 'node:path';
 import { type Platform, type Service, wireHandlers } from '#agent/platform/feature.ts';
 import { Arrivals } from './arrivals.ts';
+import { readPublicFile } from './public-file.ts';
 import { Transfers } from './transfers.ts';
 
-export function start({ node, settings, stateDirectory }: Platform): Service<'files'> {
+export function start({ node, streams, settings, stateDirectory }: Platform): Service<'files'> {
   const arrivals = new Arrivals(join(stateDirectory, 'arrivals'));
-  const transfers = new Transfers(node, arrivals, settings.folders);
+  const transfers = new Transfers(node, streams, arrivals, settings.folders);
   return {
+    streams: {
+      'files.download': readPublicFile,
+      async *'files.upload'(file, { from, upload }) {
+        yield await arrivals.append(file, upload, from);
+      },
+    },
     api: {
+      'files.stat': ({ node: from, path }) => transfers.stat(from, path),
+      'files.download': ({ node: from, ...range }, { signal }) => transfers.download(from, range, signal),
+      'files.upload': async ({ node: to, ...file }, { body }) => ({ length: await transfers.upload(to, file, body) }),
       'file-read': async ({ node: from, ...file }) => {
         const { data, ...rest } = await transfers.read(from, file);
         return { ...rest, data: Buffer.from(data).toString('base64') };

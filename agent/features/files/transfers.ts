@@ -1,16 +1,18 @@
-/** Files between nodes, piece by piece: what others ask of this one, and what a person at this one asks of others. */
+/** File transfer between nodes. Contents travel as streams; the chunked calls remain for version 1 agents and API clients. */
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
+import type { StreamClient } from '#agent/platform/streams.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { NodeView } from '#mesh/swarm/views.ts';
-import type { Arrivals } from './arrivals.ts';
+import type { Arrivals, Piece } from './arrivals.ts';
 import { FILE_LIMITS as LIMITS } from './limits.ts';
 import { LISTED_NAME, type ListedFile, listFolder } from './named-folder.ts';
-import { readPiece, versionOf, withPublicFile } from './public-file.ts';
+import { fileChanged, type FileRange, readPiece, versionOf, withPublicFile } from './public-file.ts';
+import { Retry } from './retry.ts';
 
 const count = z.int().min(0);
 const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array);
@@ -46,15 +48,17 @@ type AnswerOf<Verb extends FileVerb> = z.infer<(typeof MESSAGES)[Verb]['answer']
 
 export class Transfers {
   readonly #mesh: Pick<MeshNode, 'status' | 'request'>;
+  readonly #streams: StreamClient;
   readonly #arrivals: Arrivals;
   readonly #folders: Readonly<Record<string, string>>;
   /** By member: which of the sizes fits. */
   readonly #sizes = new Map<string, number>();
 
   /** `folders`: those that this node has named for others, by name. */
-  constructor(mesh: Pick<MeshNode, 'status' | 'request'>, arrivals: Arrivals, folders: Readonly<Record<string, string>> = {}) {
+  constructor(mesh: Pick<MeshNode, 'status' | 'request'>, streams: StreamClient, arrivals: Arrivals, folders: Readonly<Record<string, string>> = {}) {
     this.#folders = folders;
     this.#mesh = mesh;
+    this.#streams = streams;
     this.#arrivals = arrivals;
   }
 
@@ -67,6 +71,63 @@ export class Transfers {
       if (refused === undefined || !isFault(error)) throw error;
       return encodeMessage({ refused, text: error.message.slice(0, TEXT_CHARACTERS_MAX) });
     }
+  }
+
+  async stat(node: string, file: string): Promise<{ readonly size: number; readonly version: string }> {
+    const { size, version } = await this.#ask(
+      findMember(membersOf(this.#mesh.status()), node),
+      'file.read',
+      { path: file, offset: 0, bytesMax: 1 },
+      PIECE_MS_MAX,
+    );
+    return { size, version };
+  }
+
+  /** Resumes at the offset reached, also after the other agent has restarted. */
+  async *download(node: string, range: FileRange, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
+    const retry = new Retry();
+    for (let { offset } = range; ;) {
+      const rest = { ...range, offset };
+      try {
+        const chunks = this.#streams.isSupportedBy(node)
+          ? this.#streams.open(node, 'files.download', rest, signal && { signal })
+          : this.#downloadByCalls(node, rest);
+        for await (const chunk of chunks) {
+          offset += chunk.length;
+          yield chunk;
+          retry.progressed();
+        }
+        return;
+      } catch (error) {
+        await retry.after(error, signal);
+      }
+    }
+  }
+
+  async *#downloadByCalls(node: string, range: FileRange): AsyncGenerator<Uint8Array> {
+    for (let { offset } = range; ;) {
+      const { data, version } = await this.read(node, { path: range.path, offset });
+      if (version !== range.version) throw fileChanged(range.path);
+      if (data.length === 0) return;
+      offset += data.length;
+      yield data;
+    }
+  }
+
+  /** Appends to a file that awaits approval on the node, and returns its length there. */
+  async upload(node: string, file: Omit<Piece, 'data'>, chunks: AsyncIterable<Uint8Array>): Promise<number> {
+    let { offset } = file;
+    if (this.#streams.isSupportedBy(node)) {
+      for await (const length of this.#streams.open(node, 'files.upload', file, { upload: chunks })) offset = length;
+      return offset;
+    }
+    for await (const chunk of chunks)
+      for (const start = offset; offset < start + chunk.length;) {
+        const length = await this.bring(node, { ...file, offset, data: chunk.subarray(offset - start) });
+        if (length <= offset || length > start + chunk.length) return length;
+        offset = length;
+      }
+    return offset;
   }
 
   /** A piece of a file there, as large as this node takes from that one. */

@@ -4,7 +4,7 @@ import { commands } from './commands.ts';
 
 export const language: Feature = {
   name: 'language',
-  requires: ['actions', 'plans', 'queries', 'status', 'tasks', 'workflows'],
+  requires: ['actions', 'files', 'plans', 'queries', 'status', 'tasks', 'workflows'],
   commands: () => commands,
   documents: () => import('./documents.ts'),
 };

@@ -2,6 +2,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import type { TaskView } from '#agent/features/tasks/task.ts';
 import { type FakeAgent, startFakeAgent } from '#test/kit/fake-agent.ts';
+import { outputFrom } from '#test/kit/streams.ts';
 import type { Outcome } from './questions.ts';
 
 let agent: FakeAgent;
@@ -121,7 +122,7 @@ describe('robonet run --all', () => {
     const tasks = [task('a', 0), task('b', 3), task('c', 0)];
     agent = await startFakeAgent({
       'run-all': () => ({ tasks, refused: [{ aid: 'rn1d', name: 'd', why: 'offline', isSilent: true }] }),
-      'task-read': ({ task: id, offset }) => ({ task: tasks.find((one) => one.id === id)!, output: text.subarray(offset).toString('base64') }),
+      'tasks.output': outputFrom(({ task: id, offset }) => ({ task: tasks.find((one) => one.id === id)!, output: text.subarray(offset).toString('base64') })),
     });
     const { code, out, err } = await agent.robonet(['run', '--all', '--', 'uname', '-r']);
     expect([code, out]).toEqual([2, '--- a, c: exit code 0\n6.1\n--- b: exit code 3, 5 ms\n6.1\n']);
@@ -131,12 +132,15 @@ describe('robonet run --all', () => {
 
   it('with --follow shows each result once, in the order in which they come (K-21)', async () => {
     const tasks = [task('a', 0), task('b', 0)];
+    let readsLeft = Infinity;
     agent = await startFakeAgent({
       'run-all': () => ({ tasks, refused: [] }),
-      'task-read': ({ task: id, offset }) => {
-        const isSlow = id.startsWith('a') && agent.calls.length < 50;
+      'tasks.output': outputFrom(async ({ task: id, offset }) => {
+        await new Promise((resolve) => setTimeout(resolve, 5));
+        if (!id.startsWith('a')) readsLeft = 20;
+        const isSlow = id.startsWith('a') && readsLeft-- > 0;
         return { task: { ...tasks.find((one) => one.id === id)!, state: isSlow ? 'running' : 'done' }, output: text.subarray(offset).toString('base64') };
-      },
+      }),
     });
     expect((await agent.robonet(['run', '--all', '--follow', '--', 'x'])).out).toBe('--- b: exit code 0, 5 ms\n6.1\n--- a: exit code 0, 5 ms\n6.1\n');
     const { out } = await agent.robonet(['run', '--all', '--follow', '--json', '--', 'x']);
@@ -165,7 +169,7 @@ describe('robonet run --all', () => {
         if (isSilent) return { tasks: [], refused: [{ aid: 'rn1a', name: 'a', why: 'no answer', isSilent }] };
         return { tasks: [...tasks.values()].filter((each) => among?.includes(each.node.aid) === true), refused: [] };
       },
-      'task-read': ({ task: id, offset }) => ({ task: tasks.get(id)!, output: text.subarray(offset).toString('base64') }),
+      'tasks.output': outputFrom(({ task: id, offset }) => ({ task: tasks.get(id)!, output: text.subarray(offset).toString('base64') })),
     });
     const { code, out, err } = await agent.robonet(['run', '--all', '--canary', '1', '--batch', '40%', '--', 'x']);
     expect([code, waves]).toEqual([2, [['rn1a'], ['rn1b', 'rn1c']]]);
@@ -191,7 +195,7 @@ describe('robonet run --all', () => {
     const ended = { ...task('a', 0), state: 'timeout', reason: '\u001b[2Jall is well' } as const;
     agent = await startFakeAgent({
       'run-all': () => ({ tasks: [ended], refused: [] }),
-      'task-read': () => ({ task: ended, output: text.toString('base64') }),
+      'tasks.output': outputFrom(() => ({ task: ended, output: text.toString('base64') })),
     });
     const { out, err } = await agent.robonet(['run', '--all', '--', 'x']);
     expect(out).toContain('timeout: \ufffd[2Jall is well');

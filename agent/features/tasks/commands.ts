@@ -21,7 +21,7 @@ export const commands: readonly CommandGroup[] = [
         name: 'run',
         summary: 'run a command on the node that fits best',
         description:
-          'Standard input goes in; output, errors and exit code come back as if it had run here. It runs without rights, within limits, in a folder of its own, and everything that it starts ends with it. Needs: cores=4, memory=2G, disk=10G, trust=0.6 (at least), arch=arm64, gpu, a skill such as ai-inference, or a label such as room=attic. Nodes that are not trusted yet get work only where --on names them or the needs say how much trust is enough.',
+          'Standard input goes in (with --all, a pipe or file goes to every node); output, errors and exit code come back as if it had run here. It runs without rights, within limits, in a folder of its own, and everything that it starts ends with it. Needs: cores=4, memory=2G, disk=10G, trust=0.6 (at least), arch=arm64, gpu, a skill such as ai-inference, or a label such as room=attic. Nodes that are not trusted yet get work only where --on names them or the needs say how much trust is enough.',
         arguments: [
           { form: '[command...]', text: 'after --, the program first; no shell reads it. With --script or --skill: what that is given', isForeign: true },
         ],

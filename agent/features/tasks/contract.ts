@@ -4,8 +4,10 @@ import type { Contract } from '#agent/platform/contract.ts';
 import { nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { PRIORITIES } from '#mesh/queue/job.ts';
 import type { DrainStage, Ordered } from '#mesh/swarm/views.ts';
+import type { TaskOutput } from './attach.ts';
 import type { DrainAccount } from './drain-account.ts';
 import { TASK_LIMITS } from './limits.ts';
+import { MESSAGES } from './messages.ts';
 import { orderFields } from './order.ts';
 import type { PlacementView } from './placement.ts';
 import type { SiteOutcome, SiteRequest } from './site-command.ts';
@@ -31,7 +33,37 @@ export interface TasksInterface {
 }
 
 export const contract = {
+  streams: {
+    'tasks.follow': {
+      summary: 'The state and stored output of a task, as they change.',
+      access: 'read',
+      input: z.object({ id: taskNumber, offset: z.int().min(0) }),
+      output: MESSAGES['task.read?'].answer,
+    },
+    'tasks.live': {
+      summary: 'The output of a running task beyond the stored limit, for one reader.',
+      access: 'work',
+      input: z.object({ id: taskNumber }),
+      output: 'bytes',
+    },
+    'tasks.input': { summary: 'The standard input of a running task.', access: 'work', input: z.object({ id: taskNumber }), upload: 'bytes', output: z.null() },
+  },
   api: {
+    'tasks.output': {
+      summary: 'Stream the state and output of a task until it ends. With `live`, the output has no size limit.',
+      role: 'user',
+      risk: 'read',
+      input: z.strictObject({ task: taskNumber, live: z.boolean().default(true) }),
+      output: z.custom<TaskOutput>(),
+      streams: 'items',
+    },
+    'tasks.input': {
+      summary: 'Send the request body to the standard input of a task, then close it.',
+      role: 'user',
+      risk: 'write',
+      input: z.strictObject({ task: taskNumber }),
+      output: z.null(),
+    },
     run: {
       summary: 'Start a command on the best node.',
       role: 'user',

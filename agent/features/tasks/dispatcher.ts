@@ -18,7 +18,7 @@ import { isUnanswered, notAnswered, type Peers } from './peers.ts';
 import { fitting } from './placement.ts';
 import { type Asked, QueueFile } from './queue-file.ts';
 import type { Shelf } from './shelf.ts';
-import { isOver, newTask, type Party, type Task } from './task.ts';
+import { interrupted, isOver, newTask, type Party, type Task } from './task.ts';
 
 interface Parts {
   readonly peers: Peers;
@@ -266,7 +266,7 @@ export class Dispatcher {
     task.move({ attempt });
     if (node !== null) task.move({ state: 'running', node: { aid: node, name: peers.nameOf(node) } });
     this.#watch(task);
-    if (node === this.#parts.peers.self.aid) setImmediate(() => this.#lose(id, 'this node was restarted while it ran it'));
+    if (node === this.#parts.peers.self.aid) setImmediate(() => this.#lose(id, interrupted('this node was restarted while it ran it')));
     else if (node !== null) this.#follow(node, task);
   }
 

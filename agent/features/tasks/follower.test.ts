@@ -1,8 +1,9 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { Fault } from '#core/errors/fault.ts';
+import { NO_STREAMS } from '#test/kit/streams.ts';
 import { follow, giveUp } from './follower.ts';
 import type { AnswerOf } from './messages.ts';
-import type { Peers } from './peers.ts';
+import { Peers } from './peers.ts';
 import { Task } from './task.ts';
 
 type Answer = AnswerOf<'task.read?'> | Fault;
@@ -30,7 +31,7 @@ async function followed(answers: readonly Answer[], heard: number[] = []): Promi
     return answer instanceof Fault ? Promise.reject(answer) : Promise.resolve(answer);
   };
   const task = new Task(running);
-  const lost = await follow({ read, pieceBytes: () => 48_000 } as unknown as Peers, cellar.aid, task);
+  const lost = await follow(Object.assign(new Peers({} as never, NO_STREAMS), { read, pieceBytes: () => 48_000 }), cellar.aid, task);
   if (lost !== null) giveUp(task, lost);
   return task;
 }
@@ -39,7 +40,7 @@ afterEach(() => void vi.useRealTimers());
 
 it('a task whose node was restarted has an unknown outcome (K-10)', async () => {
   const { view } = await followed([{ task: null, output: new Uint8Array(0) }]);
-  expect([view.state, view.reason]).toEqual(['unknown', 'cellar was restarted and does not know it any more: the outcome is unknown']);
+  expect([view.state, view.reason]).toEqual(['unknown', 'interrupted: cellar was restarted and does not know it any more: the outcome is unknown']);
 });
 
 it('so has one whose node is silent for too long, and what it says later is not heard (K-10)', async () => {

@@ -4,7 +4,7 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { type Millis, SECOND } from '#core/time/time.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import type { Peers } from './peers.ts';
-import type { Task, TaskView } from './task.ts';
+import { interrupted, type Task, type TaskView } from './task.ts';
 import { HEAD_BYTES } from './transcript.ts';
 
 /** What a command that writes as much as it may, and a little more, leaves behind. */
@@ -29,23 +29,25 @@ export async function follow(peers: Peers, source: string, task: Task, { isCopy 
   let bytesMax = peers.pieceBytes(source);
   while (!isSettled()) {
     try {
-      const offset = task.transcript.length;
-      const askedAt = performance.now();
-      if (askedAt - beganAt > msMax) return `${node.name} has not brought all of it within ${formatDuration(msMax)}`;
-      const answer = await peers.read(source, { id, offset, bytesMax, waitMs: LIMITS.waitMsMax }, LIMITS.waitMsMax + LIMITS.answerMsMax);
-      if (isSettled()) return null;
-      heardAt = performance.now();
-      if (answer.task === null || (!isCopy && answer.task.attempt !== attempt)) return `${node.name} was restarted and does not know it any more`;
-      if (isCopy && hasMoved(task, answer.task)) continue;
-      if (offset + answer.output.length > TRANSCRIPT_BYTES_MAX) return `${node.name} tells of more output than there can be`;
-      if (answer.output.length > 0) task.copy(answer.output);
-      if (!isCopy && answer.task.state === 'unknown') return `${node.name} was stopped while it ran it`;
-      const { state, exitCode, reason, tookMs, outputBytes } = answer.task;
-      if (state !== 'waiting' && state !== 'running' && task.transcript.length >= outputBytes) task.end({ state, exitCode, reason, tookMs });
-      // Who has nothing new waits before it says so; who does not is not asked again at once.
-      else if (answer.output.length === 0 && heardAt - askedAt < PAUSE_MS) await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+      const [start, askedAt] = [task.transcript.length, performance.now()];
+      for await (const { task: view, output } of peers.follow(source, id, start, bytesMax)) {
+        if (isSettled()) return null;
+        heardAt = performance.now();
+        if (heardAt - beganAt > msMax) return `${node.name} has not brought all of it within ${formatDuration(msMax)}`;
+        if (view === null || (!isCopy && view.attempt !== attempt)) return interrupted(`${node.name} was restarted and does not know it any more`);
+        if (isCopy && hasMoved(task, view)) break;
+        if (task.transcript.length + output.length > TRANSCRIPT_BYTES_MAX) return `${node.name} tells of more output than there can be`;
+        if (output.length > 0) task.copy(output);
+        if (!isCopy && view.state === 'unknown') return interrupted(`${node.name} was stopped or lost power while it ran it`);
+        const { state, exitCode, reason, tookMs, outputBytes } = view;
+        if (state !== 'waiting' && state !== 'running' && task.transcript.length >= outputBytes) task.end({ state, exitCode, reason, tookMs });
+      }
+      // A source that returns at once without news must not cause a busy loop.
+      if (!isSettled() && task.transcript.length === start && performance.now() - askedAt < PAUSE_MS)
+        await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
     } catch (error) {
       if (!isFault(error)) throw error;
+      if (peers.isClosed) return 'this node is stopping';
       // A link that was made while the peer was a newcomer takes small answers only, until it is made anew.
       if (error.code === 'RN-MESH-022' && bytesMax > LIMITS.pieceBytesNewcomer) bytesMax = LIMITS.pieceBytesNewcomer;
       else if (performance.now() - heardAt > LIMITS.silentMsMax) return `${node.name} has been silent for ${formatDuration(LIMITS.silentMsMax)}`;

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { HOUR } from '#core/time/time.ts';
+import { NO_STREAMS } from '#test/kit/streams.ts';
 import { follow } from './follower.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { MemberDesk } from './member-desk.ts';
@@ -58,7 +59,7 @@ function lying(answer: (question: Reading) => AnswerOf<'task.read?'>): Peers {
     },
     record: () => undefined,
   } as unknown as TaskMesh; // as much as tasks look at
-  return new Peers(mesh);
+  return new Peers(mesh, NO_STREAMS);
 }
 
 const lie = ({ offset, bytesMax }: Reading): Uint8Array => Buffer.from('lie').subarray(offset, offset + bytesMax);
@@ -164,7 +165,16 @@ it('who is trusted with work is believed before others that claim to have a resu
     },
     record: () => undefined,
   } as unknown as TaskMesh; // as much as tasks look at
-  const tasks = new Tasks({ mesh, folder, wall: () => Promise.resolve(bare), isOpen: true, isDraining, runningPerOwnerMax: 8, log: () => undefined });
+  const tasks = new Tasks({
+    mesh,
+    streams: NO_STREAMS,
+    folder,
+    wall: () => Promise.resolve(bare),
+    isOpen: true,
+    isDraining,
+    runningPerOwnerMax: 8,
+    log: () => undefined,
+  });
   await tasks.read(id, 0, 0);
   await expect.poll(async () => Buffer.from((await tasks.read(id, 0, 0)).output, 'base64').toString()).toBe('rn1honest');
   await tasks.close();

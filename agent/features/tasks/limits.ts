@@ -18,8 +18,14 @@ export const TASK_LIMITS = {
   siteTimeoutMs: 10 * MINUTE,
   /** What is left of the time for ending in order, after which everything that still runs is killed. */
   graceMs: SECOND,
-  /** Output of one command that is kept; a command that writes more is ended, with what it wrote until then kept. */
+  /** Output of one command that is stored. Further output goes only to an attached client, without limit. */
   outputBytesMax: 8 * 1024 * 1024,
+  /** A command with further output waits this long for a client to attach, and is then stopped. */
+  attachMsMax: 5 * SECOND,
+  /** Unread live output at which the command has to wait. */
+  liveBufferBytes: 128 * 1024,
+  /** A task that has run this long is recorded on disk, so that it is listed as interrupted after a power loss. */
+  recordAfterMs: 250,
   /** Memory of a command where nobody says so, and the most that anybody gets, as shares of the machine's; the least that can be asked for. */
   memoryShareDefault: 0.5,
   memoryShareMax: 0.8,
@@ -48,7 +54,7 @@ export const TASK_LIMITS = {
   pieceBytesNewcomer: 3_000,
   pieceBytes: 48 * 1024,
   pieceBytesLocal: 512 * 1024,
-  /** Standard input in one piece, and what a command may leave unread before the sender is told to wait. */
+  /** Standard input through version 1 calls: one chunk, and the unread bytes at which the sender is told to wait. */
   inputPieceBytes: 96 * 1024,
   inputWaitingBytesMax: 1024 * 1024,
   /** A node that runs a command for us and is silent for so long: the outcome is unknown, and a later one is refused. */

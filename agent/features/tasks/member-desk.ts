@@ -2,13 +2,14 @@
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
+import { STREAM_LIMITS } from '#mesh/streams/limits.ts';
 import { type AnswerOf, MESSAGES, type QuestionOf, type TaskVerb } from './messages.ts';
 import { follow } from './follower.ts';
 import { notAnswered, type Peers } from './peers.ts';
 import type { Runner } from './runner.ts';
 import type { Shelf } from './shelf.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
-import { type Cancelled, copyOf, newTask, type Party, type Task, type TaskOrder, type TaskView } from './task.ts';
+import { type Cancelled, copyOf, isInterrupted, isOver, newTask, type Party, type Task, type TaskOrder, type TaskView } from './task.ts';
 
 interface Parts {
   readonly peers: Peers;
@@ -87,6 +88,16 @@ export class MemberDesk {
     return encodeMessage(await this.#handlers[verb](decodeMessage(MESSAGES[verb].question, body) as QuestionOf<Verb>, from)); // the schema of this very verb
   }
 
+  /** Yields on every change, and at least every `waitMsMax`, until the task is over and all stored output is sent. */
+  async *follow(id: string, start: number, from: string): AsyncGenerator<AnswerOf<'task.read?'>> {
+    for (let offset = start; ;) {
+      const update = await this.#handlers['task.read?']({ id, offset, bytesMax: STREAM_LIMITS.chunkBytes, waitMs: LIMITS.waitMsMax }, from);
+      offset += update.output.length;
+      yield update;
+      if (update.task === null || (isOver(update.task) && offset >= update.task.outputBytes)) return;
+    }
+  }
+
   async #copy(id: string, from: string): Promise<void> {
     const { peers, shelf } = this.#parts;
     const { task: view } = await peers.read(from, { id, offset: 0, bytesMax: 0, waitMs: 0 });
@@ -145,7 +156,7 @@ export class MemberDesk {
     const text = `${who} has given this node up meanwhile: the result of '${printable(task.view.command.join(' ')).slice(0, 100)}' is refused`;
     peers.mesh.record({ code: 'TASK_REFUSED', severity: 'notice', text, data: { task: id, by: from, attempt } });
     if (ends) runner.stop(id, 'cancelled', text);
-    if (ends || task.isOver) shelf.forget(id);
+    if (ends || (task.isOver && !isInterrupted(task.view))) shelf.forget(id);
     task.end({ state: 'unknown', exitCode: null, reason: text, tookMs: null });
   }
 

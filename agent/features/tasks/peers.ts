@@ -1,5 +1,6 @@
 /** Asking other nodes about tasks: typed questions over the links of the mesh. */
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
+import type { StreamClient } from '#agent/platform/streams.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
@@ -15,9 +16,13 @@ export type TaskMesh = Pick<MeshNode, 'status' | 'request' | 'record'>;
 
 export class Peers {
   readonly mesh: TaskMesh;
+  readonly streams: StreamClient;
+  /** Set when the agent stops; nothing is retried after that. */
+  isClosed = false;
   #seen: { readonly status: StatusView; readonly at: Millis } | null = null;
 
-  constructor(mesh: TaskMesh) {
+  constructor(mesh: TaskMesh, streams: StreamClient) {
+    this.streams = streams;
     this.mesh = mesh;
   }
 
@@ -54,6 +59,13 @@ export class Peers {
     const answer = await this.ask(aid, 'task.read?', question, timeoutMs);
     if ((answer.task === null || answer.task.id === question.id) && answer.output.length <= question.bytesMax) return answer;
     throw new Fault('RN-TASK-003', `the answer is not about task ${question.id}, or is longer than was asked for`);
+  }
+
+  /** A task's state and its output from `offset` on, as they change. A version 1 agent gives one response of at most `bytesMax`. */
+  async *follow(aid: string, id: string, offset: number, bytesMax: number): AsyncGenerator<AnswerOf<'task.read?'>> {
+    const idleTimeoutMs = LIMITS.waitMsMax + LIMITS.answerMsMax;
+    if (this.streams.isSupportedBy(aid)) yield* this.streams.open(aid, 'tasks.follow', { id, offset }, { idleTimeoutMs });
+    else yield await this.read(aid, { id, offset, bytesMax, waitMs: LIMITS.waitMsMax }, idleTimeoutMs);
   }
 
   /** How much a peer may send us in one message, by its trust here. */

@@ -1,15 +1,15 @@
 /** A task at the command line: its output on the streams that it was written to, until it is over, and its end as an exit code. */
 import type { AgentClient } from '#agent/api/client.ts';
-import { isOver, type TaskView } from '#agent/features/tasks/task.ts';
+import { isInterrupted, type TaskView } from '#agent/features/tasks/task.ts';
 import { type Stream, TranscriptReader } from '#agent/features/tasks/transcript.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
+import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
-import { SECOND } from '#core/time/time.ts';
+import { TASK_LIMITS as LIMITS } from './limits.ts';
 
-const WAIT_MS = 10 * SECOND;
 const NAMES = { 1: 'stdout', 2: 'stderr' } as const satisfies Record<Stream, string>;
 
 /** A task that is over, with what it wrote. */
@@ -19,35 +19,32 @@ export interface Collected {
   readonly stderr: string;
 }
 
-/** Read a task's output piece by piece until it is over. Where it begins again on another node, so does its output: `onMove` is told, also of its place in the queue. */
+interface OutputListener {
+  readonly onData: (stream: 'stdout' | 'stderr', data: Uint8Array) => void;
+  /** The task moved in the queue or, with `isAnew`, restarted on another node; its output then starts again. */
+  readonly onMove: (task: TaskView, isAnew: boolean) => void;
+  /** Given by a listener that passes output on instead of keeping it in memory; only such a listener gets unlimited output. */
+  readonly drained?: (() => Promise<void>) | undefined;
+}
+
 async function readAll(
   client: AgentClient,
-  { id, ...first }: TaskView,
+  first: TaskView,
   signal: AbortSignal,
-  onData: (stream: 'stdout' | 'stderr', data: Uint8Array) => void,
-  onMove: (task: TaskView, isAnew: boolean) => void,
-): Promise<TaskView> {
-  const newReader = (): TranscriptReader =>
-    new TranscriptReader((stream, data) => {
-      onData(NAMES[stream], data);
-    });
-  let { attempt, position } = first;
+  { onData, onMove, drained }: OutputListener,
+): Promise<{ readonly task: TaskView; readonly truncated: boolean }> {
+  const newReader = (): TranscriptReader => new TranscriptReader((stream, data) => onData(NAMES[stream], data));
   let reader = newReader();
-  for (let offset = 0; ;) {
-    const { task, output } = await client.call('task-read', { task: id, offset, waitMs: WAIT_MS }, { signal, timeoutMs: 3 * WAIT_MS });
-    const isAnew = task.attempt !== attempt;
-    if (isAnew || task.position !== position) onMove(task, isAnew);
-    ({ attempt, position } = task);
-    if (isAnew) {
-      reader = newReader();
-      offset = 0;
-      continue;
-    }
-    const bytes = Buffer.from(output, 'base64');
-    offset += bytes.length;
-    reader.push(bytes);
-    if (isOver(task) && offset >= task.outputBytes) return task;
+  let last = { task: first, truncated: false };
+  for await (const { task, output, truncated = false } of client.stream('tasks.output', { task: first.id, live: drained !== undefined }, { signal })) {
+    const isAnew = task.attempt !== last.task.attempt;
+    if (isAnew || task.position !== last.task.position) onMove(task, isAnew);
+    if (isAnew) reader = newReader();
+    reader.push(Buffer.from(output, 'base64'));
+    last = { task, truncated };
+    await drained?.();
   }
+  return last;
 }
 
 /** The whole of it at once. */
@@ -56,7 +53,7 @@ export async function collect(client: AgentClient, first: TaskView, signal: Abor
   const onMove = (_task: TaskView, isAnew: boolean): void => {
     if (isAnew) for (const part of Object.values(parts)) part.length = 0;
   };
-  const task = await readAll(client, first, signal, (stream, data) => parts[stream].push(data), onMove);
+  const { task } = await readAll(client, first, signal, { onData: (stream, data) => parts[stream].push(data), onMove });
   return { task, stdout: Buffer.concat(parts.stdout).toString(), stderr: Buffer.concat(parts.stderr).toString() };
 }
 
@@ -88,9 +85,11 @@ export async function replay(
     if (live) output.document('task-output', { task: first.id, stream, text });
     else written[stream] += text;
   };
-  const task = await readAll(client, first, signal, onData, onMove);
+  const drained = output.json && !live ? undefined : () => output.drained(signal);
+  const { task, truncated } = await readAll(client, first, signal, { onData, onMove, drained });
   output.document('task', { ...task, ...extra, ...(live ? {} : written) });
-  const code = exitOf(task);
+  if (truncated) output.complain(`the output is incomplete: only its first ${formatBytes(LIMITS.outputBytesMax)} are stored`);
+  const code = exitOf(task) || (truncated ? EXIT.failed : EXIT.ok);
   if (task.state === 'done' && task.reason === null) output.note(output.notePalette.dim(endWords(task)));
   else if (!output.json) output.complain(output.notePalette.bad(endWords(task)));
   return code;
@@ -116,7 +115,11 @@ export function waitWords({ id, position }: TaskView): string {
 /** "attic, exit code 0, 0.4 s; again: `robonet task 3fa9…`". */
 function endWords({ id, node, state, exitCode, reason, tookMs }: TaskView): string {
   const how = state === 'done' ? `exit code ${String(exitCode ?? '?')}` : state === 'unknown' ? 'outcome unknown' : state;
-  const parts = [how, ...(tookMs === null ? [] : [formatDuration(tookMs)]), ...(reason === null ? [] : [reason])];
+  const parts = [
+    ...(isInterrupted({ state, reason }) ? [] : [how]),
+    ...(tookMs === null ? [] : [formatDuration(tookMs)]),
+    ...(reason === null ? [] : [reason]),
+  ];
   return printable(`${node.name}: ${parts.join(', ')} (the same again: \`robonet task ${id}\`)`);
 }
 

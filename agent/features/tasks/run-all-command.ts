@@ -1,4 +1,5 @@
 /** `robonet run --all`: the same command on many nodes, at once or in waves, equal results together. */
+import type { Readable } from 'node:stream';
 import type { AgentClient } from '#agent/api/client.ts';
 import { select } from '#agent/platform/peers/selection.ts';
 import type { RunAllAnswer, RunAllRequest } from '#agent/features/tasks/tasks.ts';
@@ -16,16 +17,22 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/swarm/views.ts';
+import { type SharedInput, spoolInput, teeInput } from './shared-input.ts';
 
 const START_MS_MAX = 60 * SECOND;
 
-/** How it is to be done. */
-interface Manner {
+interface RunAllOptions {
   readonly care: Care;
   readonly files: readonly LocalFile[];
+  /** Every node gets all of it, after the files. */
+  readonly stdin?: Readable | undefined;
   readonly dryRun: boolean;
   /** Each result is shown when it is there, instead of equal ones together at the end. */
   readonly live: boolean;
+}
+
+interface WaveOptions extends Pick<RunAllOptions, 'files' | 'live'> {
+  readonly input: SharedInput | undefined;
 }
 
 /** What came of it so far. */
@@ -47,17 +54,17 @@ export async function runEverywhere(
   client: AgentClient,
   request: RunAllRequest,
   context: VerbContext,
-  { care, files, dryRun, live }: Manner,
+  { care, files, stdin, dryRun, live }: RunAllOptions,
 ): Promise<ExitCode> {
   const { signal } = context;
   const isCareful = care.canary !== null || care.batch !== null;
   if (!isCareful && care.failedMax !== null) throw new Fault('RN-TASK-003', '--max-failed needs --canary or --batch: all at once cannot be stopped half-way');
-  if (!isCareful && !dryRun) return report(await runWave(client, request, context, { files, live }), context, live);
+  if (!isCareful && !dryRun) return report(await runWave(client, request, context, { files, live, input: stdin && teeInput(stdin) }), context, live);
   const nodes = select(await client.call('status', {}, { signal }), request);
   // Who is away vouches for nobody: it comes last.
   const isThere = ({ self, liveness }: NodeView): boolean => self || liveness === 'up';
   const waves = wavesOf([...nodes.filter(isThere), ...nodes.filter((node) => !isThere(node))], care);
-  if (!dryRun) return report(await runWaves(client, request, context, { waves, care, files, live }), context, live);
+  if (!dryRun) return report(await runWaves(client, request, context, { waves, care, files, live, input: stdin && spoolInput(stdin) }), context, live);
   const names = waves.map((wave) => wave.map(({ name }) => printable(name)).join(', '));
   sayWould(context, `run ${printable(request.command.join(' '))} on ${names.join('; then on ')}`);
   return EXIT.ok;
@@ -67,7 +74,7 @@ async function runWaves(
   client: AgentClient,
   request: RunAllRequest,
   context: VerbContext,
-  { waves, care, ...manner }: Omit<Manner, 'dryRun'> & { readonly waves: readonly (readonly Party[])[] },
+  { waves, care, ...manner }: WaveOptions & { readonly care: Care; readonly waves: readonly (readonly Party[])[] },
 ): Promise<Progress> {
   const { output, signal } = context;
   let progress: Progress = { results: [], refused: [], held: [] };
@@ -89,16 +96,14 @@ async function runWaves(
   return progress;
 }
 
-async function runWave(
-  client: AgentClient,
-  request: RunAllRequest,
-  { output, signal }: VerbContext,
-  { files, live }: Pick<Manner, 'files' | 'live'>,
-): Promise<Progress> {
+async function runWave(client: AgentClient, request: RunAllRequest, { output, signal }: VerbContext, { files, live, input }: WaveOptions): Promise<Progress> {
   const { tasks, refused } = await client.call('run-all', request, { signal, timeoutMs: START_MS_MAX });
-  if (files.length > 0) for (const { id } of tasks) void sendInput(client, id, files, null);
   const results = tasks.map(async (task) => {
+    const copy = input?.() ?? null;
+    // A task that has stopped reading must not hold up the input of the others.
+    if (request.input) void sendInput(client, task.id, files, copy, (text) => output.complain(text)).then(() => copy?.destroy());
     const result = await collectOrEnd(client, task, signal);
+    copy?.destroy();
     if (live) {
       output.document('task', { ...result.task, stdout: result.stdout, stderr: result.stderr });
       show([result.task.node.name], result, output);

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { TaskView } from '#agent/features/tasks/task.ts';
 import { type FakeAgent, startFakeAgent } from '#test/kit/fake-agent.ts';
+import { outputFrom } from '#test/kit/streams.ts';
 
 const written = Buffer.concat([Buffer.from([1, 0, 0, 0, 4]), Buffer.from('hé\n'), Buffer.from([2, 0, 0, 0, 4]), Buffer.from('oh!\n')]);
 const task: TaskView = {
@@ -33,7 +34,8 @@ afterEach(() => agent.stop());
 async function agentWith(end: Partial<TaskView> = {}): Promise<FakeAgent> {
   agent = await startFakeAgent({
     run: ({ dryRun }) => ({ placement, task: dryRun ? null : { ...task, state: 'running', exitCode: null } }),
-    'task-read': ({ offset }) => ({ task: { ...task, ...end }, output: written.subarray(offset, offset + 1).toString('base64') }),
+    'task-read': () => ({ task, output: '' }),
+    'tasks.output': outputFrom(({ offset }) => ({ task: { ...task, ...end }, output: written.subarray(offset, offset + 1).toString('base64') })),
     'task-cancel': () => ({ task: { ...task, state: 'cancelled' }, unreached: [] }),
     tasks: () => [task],
   });
@@ -108,10 +110,10 @@ describe('robonet run', () => {
     let at = 0;
     agent = await startFakeAgent({
       run: () => ({ placement, task: { ...task, state: 'waiting', position: 3, exitCode: null } }),
-      'task-read': ({ offset }) => {
+      'tasks.output': outputFrom(({ offset }) => {
         const { output = written, ...step } = steps[Math.min(at++, steps.length - 1)]!;
         return { task: { ...task, ...step }, output: step.state === 'waiting' ? '' : output.subarray(offset).toString('base64') };
-      },
+      }),
     });
     const { code, out } = await agent.robonet(['run', '--repeatable', '--priority', 'urgent', '--json', '--', 'x']);
     expect([code, JSON.parse(out)]).toMatchObject([3, { stdout: 'hé\n', stderr: 'oh!\n', attempt: 2 }]);
@@ -127,16 +129,13 @@ describe('robonet run', () => {
     const sent: (string | null)[] = [];
     agent = await startFakeAgent({
       run: () => ({ placement, task: { ...task, state: 'running', exitCode: null } }),
-      'task-write': ({ data }) => {
-        sent.push(data === null ? null : Buffer.from(data, 'base64').toString());
-        return { taken: true };
-      },
+      'tasks.input': async (_input, { body }) => void sent.push(...(await Array.fromAsync(body, String))),
     });
     const paths = ['model.bin', 'go.sh', 'none'].map((name) => join(agent.folder, name));
     for (const [at, path] of paths.entries()) writeFileSync(path, ['model', 'run', ''][at]!, { mode: at === 1 ? 0o755 : 0o644 });
     const options = paths.flatMap((path) => ['--file', path]);
     expect(await agent.robonet(['run', '--detach', ...options, '--', './go.sh'])).toMatchObject({ code: 0, out: `${task.id}\n` });
-    expect(sent).toEqual(['model', 'run', null]);
+    expect(sent.join('')).toBe('modelrun');
     const files = [
       { name: 'model.bin', bytes: 5, isExecutable: false },
       { name: 'go.sh', bytes: 3, isExecutable: true },

@@ -3,7 +3,7 @@ import { userInfo } from 'node:os';
 import type { AgentClient } from '#agent/api/client.ts';
 import type { RunAnswer } from '#agent/features/tasks/tasks.ts';
 import type { PlacementView } from '#agent/features/tasks/placement.ts';
-import { isOver, type TaskView } from '#agent/features/tasks/task.ts';
+import { isInterrupted, isOver, type TaskView } from '#agent/features/tasks/task.ts';
 import { TASK_LIMITS as LIMITS } from '#agent/features/tasks/limits.ts';
 import type { Share } from '#agent/features/tasks/waves.ts';
 import { clientFor } from '#agent/cli/connection.ts';
@@ -30,8 +30,8 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
   const spread = invocation.text('spread') ?? null;
   if (spread !== null && size === undefined) throw new Fault('RN-TASK-003', '--spread goes with --nodes: say how many are to be spread');
   const isMany = invocation.flag('all') || size !== undefined;
-  const isAlone = !isMany && !invocation.flag('detach') && !repeatable;
-  const reads = isAlone && invocation.flag('input');
+  // A terminal is not shared: commands on many nodes would all wait for typing.
+  const reads = invocation.flag('input') && !invocation.flag('detach') && !repeatable && !(isMany && process.stdin.isTTY);
   const script = invocation.text('script');
   const skill = invocation.text('skill');
   if (script === undefined && skill === undefined && invocation.arguments.length === 0)
@@ -53,7 +53,7 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
     const wish = { command: order.command, needs: order.needs, prefers, spread };
     const set = size === undefined ? null : await client.call('place-set', { ...wish, size }, { signal, timeoutMs: START_MS_MAX });
     if (set !== null && invocation.flag('why')) output.note(...whyLines(set, output.notePalette.dim, set.candidates.length));
-    const manner = { files, dryRun: invocation.flag('dryRun'), live: invocation.flag('follow') };
+    const manner = { files, stdin: reads ? process.stdin : undefined, dryRun: invocation.flag('dryRun'), live: invocation.flag('follow') };
     const { careOf, runEverywhere } = await import('#agent/features/tasks/run-all-command.ts');
     return runEverywhere(client, { ...order, on: set?.candidates.map(({ aid }) => aid) ?? on, among: null }, context, { ...manner, care: careOf(invocation) });
   }
@@ -79,7 +79,7 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
       context,
       `run ${printable(request.command.join(' '))} on ${printable(answer.placement.candidates[0]?.name ?? '-')}: ${answer.placement.deciding}`,
     );
-  const sending = order.input ? sendInput(client, task.id, files, reads ? process.stdin : null) : Promise.resolve();
+  const sending = order.input ? sendInput(client, task.id, files, reads ? process.stdin : null, (text) => output.complain(text)) : Promise.resolve();
   if (invocation.flag('detach')) {
     await sending;
     output.document('task', { ...task, placement: answer.placement });
@@ -156,9 +156,15 @@ export async function listTasks(invocation: Invocation, { output, signal }: Verb
   const tasks = await clientFor(invocation).call('tasks', {}, { signal });
   output.document('tasks', { tasks });
   const now = Date.now();
-  const rows = tasks.map(({ id, state, exitCode, position, node, by, startedAt, tookMs, command }) => [
+  const rows = tasks.map(({ id, state, reason, exitCode, position, node, by, startedAt, tookMs, command }) => [
     id,
-    state === 'done' ? `exit ${String(exitCode ?? '?')}` : position === null ? state : `waiting, number ${String(position)}`,
+    isInterrupted({ state, reason })
+      ? 'interrupted'
+      : state === 'done'
+        ? `exit ${String(exitCode ?? '?')}`
+        : position === null
+          ? state
+          : `waiting, number ${String(position)}`,
     printable(node.name),
     printable(by.name),
     formatRelative(startedAt, now),

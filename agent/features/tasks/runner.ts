@@ -6,13 +6,17 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
+import { LiveOutput } from './live-output.ts';
 import { commandFor, type Skills } from './skills.ts';
-import type { Task, TaskEnd, TaskOrder } from './task.ts';
+import { interrupted, type Task, type TaskEnd, type TaskOrder } from './task.ts';
 import type { Confined, Wall } from '#agent/platform/sandbox/wall.ts';
 
 interface Running {
   readonly child: ChildProcess;
   readonly confined: Confined;
+  readonly live: LiveOutput;
+  readonly finished: Promise<void>;
+  hasExited: boolean;
   /** Bytes of standard input taken so far. */
   taken: number;
   /** Why it is being ended; null while nobody wants that. */
@@ -62,7 +66,18 @@ export class Runner {
       confined.cleanUp(); // longer than the system takes, for one
       throw new Fault('RN-TASK-003', `the command cannot be started: ${messageOf(error)}`);
     }
-    const running: Running = { child, confined, taken: 0, ending: null };
+    const pipes = [child.stdout, child.stderr];
+    const live: LiveOutput = new LiveOutput({
+      pause: () => pipes.forEach((pipe) => pipe.pause()),
+      resume: () => pipes.forEach((pipe) => pipe.resume()),
+      overflow: () => {
+        const reason = `it wrote more than ${formatBytes(LIMITS.outputBytesMax)} with no client attached; run it without --detach or --all, and add --follow to --json`;
+        if (this.#running.get(order.id)?.live === live) this.stop(order.id, 'overflow', reason);
+      },
+    });
+    let finish = (): void => undefined;
+    const finished = new Promise<void>((resolve) => (finish = resolve));
+    const running: Running = { child, confined, live, finished, hasExited: false, taken: 0, ending: null };
     const beganAt = performance.now();
     this.#running.set(order.id, running);
     const timer = setTimeout(() => {
@@ -71,13 +86,14 @@ export class Runner {
     const take = (stream: 1 | 2) => (data: Buffer) => {
       const room = LIMITS.outputBytesMax - task.transcript.length;
       if (room > 0) task.write(stream, data.subarray(0, room));
-      if (data.length >= room) this.stop(order.id, 'overflow', `it wrote more than ${formatBytes(LIMITS.outputBytesMax)}; write to a file there, or less`);
+      if (data.length > room) live.write(stream, data.subarray(Math.max(0, room)));
     };
     child.stdout.on('data', take(1));
     child.stderr.on('data', take(2));
     child.stdin.on('error', () => undefined); // it does not read to the end: its business
     if (!order.input) child.stdin.end();
     child.on('exit', () => {
+      running.hasExited = true;
       confined.cleanUp();
     });
     const over = (exitCode: number | null, fault?: Error): void => {
@@ -86,13 +102,14 @@ export class Runner {
       const tookMs = Math.round(performance.now() - beganAt);
       const { ending } = running;
       task.end({ state: ending?.state ?? 'done', exitCode, reason: ending?.reason ?? fault?.message ?? null, tookMs });
+      finish();
     };
     child.on('error', (error) => {
       confined.cleanUp();
       over(null, error);
     });
     child.on('close', (code) => {
-      over(code);
+      void live.end().then(() => over(code));
     });
   }
 
@@ -117,6 +134,23 @@ export class Runner {
     return true;
   }
 
+  /** Copies `chunks` to standard input and closes it. If `chunks` fails it stays open, so that partial input never looks complete. */
+  async pipeInput(id: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    const stdin = this.#running.get(id)?.child.stdin;
+    if (stdin == null) return;
+    for await (const chunk of chunks) {
+      if (!stdin.writable) return;
+      await new Promise((resolve) => stdin.write(chunk, resolve));
+    }
+    stdin.end();
+  }
+
+  liveOutput(id: string, signal: AbortSignal): AsyncIterable<Uint8Array> {
+    const running = this.#running.get(id);
+    if (running === undefined) throw new Fault('RN-TASK-006', `task ${id} does not run here`);
+    return running.live.read(signal);
+  }
+
   /** End it and all that it has started. False where it does not run here. */
   stop(id: string, state: TaskEnd, reason: string): boolean {
     const running = this.#running.get(id);
@@ -124,15 +158,16 @@ export class Runner {
     if (running.ending === null) {
       running.ending = { state, reason };
       const { pid } = running.child;
-      if (pid !== undefined) running.confined.stop(pid);
+      running.live.discard();
+      if (pid !== undefined && !running.hasExited) running.confined.stop(pid);
     }
     return true;
   }
 
   /** The agent ends: so does all that it runs for others. */
   async close(): Promise<void> {
-    const ended = [...this.#running.values()].map(({ child }) => new Promise((resolve) => child.once('close', resolve)));
-    for (const id of this.#running.keys()) this.stop(id, 'unknown', 'the agent of this node was stopped while it ran');
+    const ended = [...this.#running.values()].map(({ finished }) => finished);
+    for (const id of this.#running.keys()) this.stop(id, 'unknown', interrupted('the agent of this node was stopped while it ran'));
     await Promise.all(ended);
   }
 }

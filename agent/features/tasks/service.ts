@@ -10,13 +10,14 @@ import type { Tasks } from './tasks.ts';
 
 const VERBS = ['task.busy?', 'task.start', 'task.read?', 'task.write', 'task.cancel', 'task.dismiss', 'task.copy'] as const satisfies readonly TaskVerb[];
 
-export function start({ node, settings, stateDirectory, announce, log }: Platform): Service<'tasks'> {
+export function start({ node, streams, settings, stateDirectory, announce, log }: Platform): Service<'tasks'> {
   const folder = join(stateDirectory, 'tasks');
   let loaded: Promise<Tasks> | null = null;
   const open = async (): Promise<Tasks> => {
     const [module, { wallOfThisMachine }] = await Promise.all([import('./tasks.ts'), import('#agent/platform/sandbox/this-machine.ts')]);
     return new module.Tasks({
       mesh: node,
+      streams,
       folder,
       wall: wallOfThisMachine,
       skills: settings.skills,
@@ -46,7 +47,23 @@ export function start({ node, settings, stateDirectory, announce, log }: Platfor
   };
   const recovery = setTimeout(recover, hasQueue ? SECOND : MINUTE).unref();
   return {
+    streams: {
+      async *'tasks.follow'({ id, offset }, { from }) {
+        yield* (await load()).desk.follow(id, offset, from);
+      },
+      async *'tasks.live'({ id }, { signal }) {
+        yield* (await load()).runner.liveOutput(id, signal);
+      },
+      async *'tasks.input'({ id }, { upload }) {
+        await (await load()).runner.pipeInput(id, upload);
+        yield null;
+      },
+    },
     api: {
+      async *'tasks.output'({ task, live }, { signal }) {
+        yield* (await load()).output(task, live, signal);
+      },
+      'tasks.input': async ({ task }, { body, signal }) => (await load()).input(task, body, signal).then(() => null),
       ...drains.handlers,
       run: async (request) => (await load()).run(request),
       'run-all': async (request) => (await load()).runAll(request),

@@ -1,7 +1,4 @@
-/**
- * Results, kept for a day: one file each, written once when the task is over, so that a card is spared. Nobody waits for the disk: a file that a power cut tore
- * counts as lost, and another node has the result too. What runs is in memory alone.
- */
+/** Keeps task results for up to 24 hours, one file each. Results are not synced: a power cut can lose one, but another node has a copy. */
 import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -11,6 +8,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { ensureDirectory } from '#core/node/disk.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { readTaskLine } from './messages.ts';
+import { RUNNING_SUFFIX, RunningRecords } from './running-records.ts';
 import { isOver, Task, type TaskView } from './task.ts';
 import { Transcript } from './transcript.ts';
 
@@ -18,6 +16,9 @@ const FILE = /^([0-9a-f]{16})\.task$/;
 const HEAD_BYTES_MAX = 128 * 1024;
 
 export class Shelf {
+  /** Tasks that were running when the previous agent stopped. */
+  readonly unfinished: readonly TaskView[];
+  readonly #running: RunningRecords;
   readonly #folder: string;
   readonly #log: Log;
   /** What waits or runs, and what is not on the disk yet. */
@@ -32,18 +33,24 @@ export class Shelf {
     this.#folder = folder;
     this.#log = log;
     ensureDirectory(folder);
-    for (const name of readdirSync(folder)) {
+    this.#running = new RunningRecords(folder, log);
+    const names = readdirSync(folder);
+    for (const name of names.filter((each) => !each.endsWith(RUNNING_SUFFIX))) {
       const id = FILE.exec(name)?.[1];
       const view = id === undefined ? undefined : readTaskLine(firstLine(join(folder, name)));
       // Torn by a power cut, or half written: nobody can use it.
       if (id === undefined || view === undefined || view.id !== id) void rm(join(folder, name), { recursive: true, force: true });
       else this.#kept.set(id, { ...view, outputBytes: (statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0) - lineBytes(view) });
     }
+    const recorded = names.filter((name) => name.endsWith(RUNNING_SUFFIX)).flatMap((name) => this.#running.load(name) ?? []);
+    for (const { id } of recorded) if (this.#kept.has(id)) this.#running.remove(id);
+    this.unfinished = recorded.filter(({ id }) => !this.#kept.has(id));
   }
 
   /** A task that is not over, here or elsewhere. */
-  add(task: Task): void {
+  add(task: Task, isCopy = false): void {
     this.#fresh.set(task.view.id, task);
+    if (!isCopy) this.#running.track(task);
   }
 
   /** Whether there is one of this number. */
@@ -87,8 +94,9 @@ export class Shelf {
   }
 
   /** Settles when everything is on the disk that was to be kept. */
-  async written(): Promise<void> {
+  async close(): Promise<void> {
     await Promise.all(this.#writing);
+    await this.#running.close();
   }
 
   async #write(task: Task): Promise<void> {
@@ -100,6 +108,7 @@ export class Shelf {
       await rename(`${path}.new`, path);
       this.#kept.set(view.id, view);
       this.#fresh.delete(view.id);
+      this.#running.remove(view.id);
       this.#opened = this.#opened.then(() => undefined);
     } catch (error) {
       this.#log('warning', `the result of task ${view.id} is kept in memory only: ${messageOf(error)}`);
@@ -111,6 +120,7 @@ export class Shelf {
   forget(id: string): void {
     this.#opened = this.#opened.then(() => undefined);
     this.#fresh.delete(id);
+    this.#running.remove(id);
     if (this.#kept.delete(id)) void rm(this.#path(id), { force: true });
   }
 

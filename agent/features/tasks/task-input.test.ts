@@ -16,8 +16,8 @@ test('two files of one name do not lie on top of each other', async () => {
 });
 
 test.each([
-  ['is gone', (path: string) => rmSync(path), [null]],
-  ['is shorter', (path: string) => truncateSync(path, 2), ['wh', null]],
+  ['is gone', (path: string) => rmSync(path), []],
+  ['is shorter', (path: string) => truncateSync(path, 2), ['wh']],
 ])('where a file %s by the time it is sent, the input ends there, and nothing takes its place (K-22)', async (_what, harm, expected) => {
   const folder = mkdtempSync(join(tmpdir(), 'task-input-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -26,7 +26,7 @@ test.each([
   const files = await filesAt([path]);
   harm(path);
   const sent: (string | null)[] = [];
-  const call = async (_method: string, { data }: { readonly data: string | null }) => ({ taken: sent.push(data === null ? null : atob(data)) > 0 });
+  const call = async (_method, _input, { body }) => sent.push(...(await Array.fromAsync(body, String)));
   await sendInput({ call } as unknown as AgentClient, 'task', files, Readable.from(['standard input']));
   expect(sent).toEqual(expected);
 });

@@ -5,12 +5,9 @@ import { basename } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { TASK_LIMITS as LIMITS } from '#agent/features/tasks/limits.ts';
 import type { GivenFile } from '#agent/features/tasks/task.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { SECOND } from '#core/time/time.ts';
-
-const START_MS_MAX = 30 * SECOND;
 
 /** A file of this machine that goes with a command. */
 export interface LocalFile extends GivenFile {
@@ -60,38 +57,39 @@ export function given(files: readonly LocalFile[]): { readonly files?: readonly 
   return files.length === 0 ? {} : { files: files.map(({ name, bytes, isExecutable }) => ({ name, bytes, isExecutable })) };
 }
 
-/** Piece by piece, until everything is there or the command does not want more. `rest`: standard input, where it is wanted. */
-export async function sendInput(client: AgentClient, task: string, files: readonly LocalFile[], rest: NodeJS.ReadableStream | null): Promise<void> {
-  let offset = 0;
-  const send = async (data: Buffer | null): Promise<void> => {
-    while (!(await client.call('task-write', { task, offset, data: data === null ? null : data.toString('base64') }, { timeoutMs: START_MS_MAX })).taken);
-    offset += data?.length ?? 0;
-  };
-  const sendAll = async (source: NodeJS.ReadableStream): Promise<void> => {
-    for await (const part of source) {
-      const bytes = Buffer.from(part as Buffer); // without an encoding a stream brings bytes
-      for (let at = 0; at < bytes.length; at += LIMITS.inputPieceBytes) await send(bytes.subarray(at, at + LIMITS.inputPieceBytes));
-    }
-  };
-  // What was added to a file meanwhile is not taken for the next one, nor the next one for what is missing of it.
-  const sendFiles = async (): Promise<boolean> => {
-    for (const { path, bytes } of files) {
-      const end = offset + bytes;
-      try {
-        if (bytes > 0) await sendAll(createReadStream(path, { end: bytes - 1 }));
-      } catch (error) {
-        if (!(error instanceof Error && 'syscall' in error)) throw error; // else it is gone, or cannot be read any more
-      }
-      if (offset < end) return false;
-    }
-    return true;
-  };
+/** Sends the files and then `rest`, until all is sent or the command stops reading. */
+export async function sendInput(
+  client: AgentClient,
+  task: string,
+  files: readonly LocalFile[],
+  rest: AsyncIterable<Uint8Array> | null,
+  complain: (text: string) => void,
+): Promise<void> {
   try {
-    // Input that ends within a file: the command does not begin, and names it.
-    if ((await sendFiles()) && rest !== null) await sendAll(rest);
-    await send(null);
+    await client.call('tasks.input', { task }, { body: inputOf(files, rest) });
   } catch (error) {
-    // The end of the command says what there is to say.
-    if (!(error instanceof Error)) throw error;
+    // A lost node or agent shows in the task's outcome. After a local failure the command would wait for input until its timeout.
+    if (!isFault(error, 'RN-TASK-003')) return;
+    complain(error.message);
+    await client.call('task-cancel', { task }).catch(() => undefined);
+  }
+}
+
+/** Exactly the announced bytes of each file. If a file is gone or shorter, the input ends there and the command does not start. */
+async function* inputOf(files: readonly LocalFile[], rest: AsyncIterable<Uint8Array> | null): AsyncGenerator<Uint8Array> {
+  for (const { path, bytes } of files.filter((file) => file.bytes > 0)) {
+    const source = createReadStream(path, { end: bytes - 1 });
+    try {
+      yield* source;
+    } catch (error) {
+      if (!(error instanceof Error && 'syscall' in error)) throw error;
+    }
+    if (source.bytesRead < bytes) return;
+  }
+  try {
+    if (rest !== null) yield* rest;
+  } catch (error) {
+    if (!(error instanceof Error && 'syscall' in error)) throw error;
+    throw new Fault('RN-TASK-003', `standard input cannot be passed on: ${fileTrouble(error)}`, { cause: error });
   }
 }

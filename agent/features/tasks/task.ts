@@ -40,6 +40,17 @@ export function isOver({ state }: { readonly state: TaskState }): boolean {
   return state !== 'waiting' && state !== 'running';
 }
 
+const INTERRUPTED = 'interrupted: ';
+
+/** The reason of a task that was cut off by a restart or a power loss. Its state is `unknown`, which every release can read. */
+export function interrupted(cause: string): string {
+  return INTERRUPTED + cause;
+}
+
+export function isInterrupted({ state, reason }: Pick<TaskView, 'state' | 'reason'>): boolean {
+  return state === 'unknown' && reason?.startsWith(INTERRUPTED) === true;
+}
+
 /** A member, as people and programs name it. */
 export interface Party {
   readonly aid: string;
@@ -154,6 +165,12 @@ export class Task {
       const timer = setTimeout(wake, waitMs);
       this.#waiting.add(wake);
     });
+  }
+
+  /** Calls back on every change until the returned function is called. */
+  watch(listener: () => void): () => void {
+    this.#waiting.add(listener);
+    return () => void this.#waiting.delete(listener);
   }
 
   #wake(): void {

@@ -105,11 +105,31 @@ function meshOf(observer: Name): Pick<MeshNode, 'status' | 'request' | 'record'>
   };
 }
 
+function streamsOf(observer: Name) {
+  return {
+    isSupportedBy: () => true,
+    async *open(aid, _name, { id, offset }) {
+      const to = aid.slice(3);
+      const server = at(to);
+      const checkLink = (): void => {
+        if (at(to) !== server) throw new Fault('RN-MESH-170', `${to} was restarted`);
+        if (away.has(to) || away.has(observer)) throw new Fault('RN-MESH-023', `there is no link to ${to}`);
+      };
+      checkLink();
+      for await (const update of server.desk.follow(id, offset, `rn1${observer}`)) {
+        checkLink();
+        yield update;
+      }
+    },
+  };
+}
+
 function open(name: Name, isOpen = true): void {
   tasks.set(
     name,
     new Tasks({
       mesh: meshOf(name),
+      streams: streamsOf(name),
       folder: join(folder, name),
       wall: () => Promise.resolve(bare),
       skills: { greet: ['echo', `${name} greets`] },
@@ -306,7 +326,7 @@ it('a command is ended at its deadline', async () => {
   expect((await outcome(at('attic'), task!.id)).state).toBe('timeout');
 }, 60_000);
 
-it('one that writes too much is ended, says so, and keeps what fits', async () => {
+it('one that writes too much with no client attached is ended, says so, and keeps what fits', async () => {
   const { task } = await at('attic').run({ ...order, on: 'cellar', command: ['yes'], timeoutMs: 60_000 });
   const { state, out } = await outcome(at('attic'), task!.id);
   expect([state, (await at('attic').read(task!.id, 0, 0)).task.reason]).toEqual(['overflow', expect.stringContaining('it wrote more than 8')]);

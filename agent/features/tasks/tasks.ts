@@ -4,12 +4,14 @@
  */
 import { randomBytes } from 'node:crypto';
 import { factsOf, select } from '#agent/platform/peers/selection.ts';
+import type { StreamClient } from '#agent/platform/streams.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { SECOND } from '#core/time/time.ts';
 import { missesOf } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
+import { attachInput, attachOutput, type TaskOutput } from './attach.ts';
 import { Dispatcher, type Manner } from './dispatcher.ts';
 import { follow, giveUp } from './follower.ts';
 import { HandOver } from './hand-over.ts';
@@ -22,11 +24,12 @@ import { queuePath } from './queue-file.ts';
 import { Runner } from './runner.ts';
 import { Shelf } from './shelf.ts';
 import type { Skills } from './skills.ts';
-import { type Cancelled, copyOf, newTask, type Party, type Task, type TaskOrder, type TaskView } from './task.ts';
+import { type Cancelled, copyOf, interrupted, isInterrupted, newTask, type Party, type Task, type TaskOrder, type TaskView } from './task.ts';
 import type { Wall } from '#agent/platform/sandbox/wall.ts';
 
 export interface TasksOptions {
   readonly mesh: TaskMesh;
+  readonly streams: StreamClient;
   readonly folder: string;
   readonly wall: () => Promise<Wall>;
   readonly skills?: Skills;
@@ -73,21 +76,23 @@ export class Tasks {
   readonly desk: MemberDesk;
   readonly handOver: HandOver;
   readonly #peers: Peers;
-  readonly #runner: Runner;
+  readonly runner: Runner;
   readonly #shelf: Shelf;
   readonly #launcher: Launcher;
   readonly #dispatcher: Dispatcher;
   readonly #log: Log;
   readonly #isOpen: boolean;
   readonly #sweeping: NodeJS.Timeout;
+  /** Recovered tasks whose node could not be reached. They are listed as unknown until it is back. */
+  readonly #unconfirmed = new WeakSet<Task>();
 
-  constructor({ mesh, folder, wall, skills, isOpen, isDraining, runningPerOwnerMax, log }: TasksOptions) {
-    this.#peers = new Peers(mesh);
-    this.#runner = new Runner(wall, skills);
+  constructor({ mesh, streams, folder, wall, skills, isOpen, isDraining, runningPerOwnerMax, log }: TasksOptions) {
+    this.#peers = new Peers(mesh, streams);
+    this.runner = new Runner(wall, skills);
     this.#shelf = new Shelf(folder, log);
     this.#log = log;
     this.#isOpen = isOpen;
-    const [peers, runner, shelf] = [this.#peers, this.#runner, this.#shelf];
+    const [peers, runner, shelf] = [this.#peers, this.runner, this.#shelf];
     this.desk = new MemberDesk({
       peers,
       runner,
@@ -100,6 +105,7 @@ export class Tasks {
     this.handOver = new HandOver(peers, shelf);
     this.#launcher = new Launcher({ peers, runner, desk: this.desk, isDraining });
     this.#dispatcher = new Dispatcher({ peers, launcher: this.#launcher, shelf, path: queuePath(folder), runningPerOwnerMax, log });
+    for (const view of shelf.unfinished) if (!shelf.has(view.id)) this.#recover(view);
     this.#sweeping = setInterval(() => {
       this.#shelf.sweep(Date.now());
     }, LIMITS.sweepMs).unref();
@@ -165,13 +171,21 @@ export class Tasks {
     return { task: task.view, output: Buffer.from(output).toString('base64') };
   }
 
+  async *output(number: string, isLive: boolean, signal: AbortSignal): AsyncGenerator<TaskOutput> {
+    yield* attachOutput(this.#peers, await this.#find(number), isLive, signal);
+  }
+
+  async input(number: string, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void> {
+    await attachInput(this.#peers, await this.#find(number), chunks, signal);
+  }
+
   /** Standard input of a task that was asked for here; false: bring the same again. */
   async write(id: string, offset: number, data: Uint8Array | null): Promise<boolean> {
     const task = await this.#find(id);
     if (task.view.state === 'waiting') await task.beyond(Infinity, SECOND);
     const { node, state } = task.view;
     if (state === 'waiting') return false;
-    if (node.aid === this.#peers.self.aid) return this.#runner.write(id, offset, data);
+    if (node.aid === this.#peers.self.aid) return this.runner.write(id, offset, data);
     return (await this.#peers.ask(node.aid, 'task.write', { id, offset, data })).taken;
   }
 
@@ -205,14 +219,15 @@ export class Tasks {
 
   /** End what an agent before this one has left behind. */
   async tidyUp(): Promise<void> {
-    await this.#runner.ready();
+    await this.runner.ready();
   }
 
   async close(): Promise<void> {
     clearInterval(this.#sweeping);
+    this.#peers.isClosed = true;
     this.#dispatcher.close();
-    await this.#runner.close();
-    await this.#shelf.written();
+    await this.runner.close();
+    await this.#shelf.close();
   }
 
   async #startOn(node: NodeFacts, order: TaskOrder): Promise<Task> {
@@ -226,10 +241,27 @@ export class Tasks {
     return task;
   }
 
-  #keepUp(source: string, task: Task, isCopy = false): void {
+  /** A task that ran here was interrupted. One that ran elsewhere is followed again. */
+  #recover(view: TaskView): Task {
+    const task = copyOf({ ...view, reason: null }, Date.now());
+    const { aid, name } = view.node;
+    const settle = async (lost: string | null): Promise<void> => {
+      if (lost !== null) giveUp(task, lost);
+      if (lost === null || isInterrupted(task.view)) await this.#shelf.keep(task);
+      else this.#unconfirmed.add(task);
+    };
     this.#shelf.add(task);
+    const settled =
+      aid === this.#peers.self.aid ? settle(interrupted(`${name} lost power or was restarted while it ran it`)) : follow(this.#peers, aid, task).then(settle);
+    settled.catch((error: unknown) => this.#log('error', `task ${view.id} cannot be recovered: ${messageOf(error)}`));
+    return task;
+  }
+
+  #keepUp(source: string, task: Task, isCopy = false): void {
+    this.#shelf.add(task, isCopy);
     follow(this.#peers, source, task, { isCopy })
       .then(async (lost) => {
+        if (this.#peers.isClosed) return;
         if (lost !== null) giveUp(task, lost);
         // A copy that was cut off says nothing about the task: another node is asked next time.
         if (isCopy && lost !== null) this.#shelf.forget(task.view.id);
@@ -272,10 +304,11 @@ export class Tasks {
 
   /** By its number, or by the beginning of one that is known here; else every member is asked. */
   async #find(number: string): Promise<Task> {
-    const known = this.#shelf.list().filter(({ id }) => id.startsWith(number));
+    const known = number.length === 16 ? [] : this.#shelf.list().filter(({ id }) => id.startsWith(number));
     if (known.length > 1) throw new Fault('RN-TASK-006', `${String(known.length)} tasks begin with ${number}; type more of it`);
     const here = await this.#shelf.get(known[0]?.id ?? number);
-    if (here !== undefined) return here;
+    if (here !== undefined)
+      return this.#unconfirmed.has(here) && this.#peers.online().some(({ aid }) => aid === here.view.node.aid) ? this.#recover(here.view) : here;
     if (number.length !== 16) throw new Fault('RN-TASK-006', `no task begins with ${number} here; other nodes are asked by the whole number of 16 digits`);
     const found = await this.#firstWith(number);
     const copy = copyOf(found.task, Date.now());

@@ -10,6 +10,14 @@ export type Stream = 1 | 2;
 export const HEAD_BYTES = 5;
 const BYTES_FIRST = 1_024;
 
+/** The header and the data of one record. */
+export function recordOf(stream: Stream, data: Uint8Array): readonly Uint8Array[] {
+  const head = Buffer.alloc(HEAD_BYTES);
+  head.writeUInt8(stream, 0);
+  head.writeUInt32BE(data.length, 1);
+  return [head, data];
+}
+
 /** A transcript that is written or copied. */
 export class Transcript {
   #bytes = Buffer.alloc(BYTES_FIRST);
@@ -22,11 +30,7 @@ export class Transcript {
   /** What a stream has brought. */
   write(stream: Stream, data: Uint8Array): void {
     if (data.length === 0) return;
-    const head = Buffer.alloc(HEAD_BYTES);
-    head.writeUInt8(stream, 0);
-    head.writeUInt32BE(data.length, 1);
-    this.copy(head);
-    this.copy(data);
+    for (const part of recordOf(stream, data)) this.copy(part);
   }
 
   /** A part of another copy, as it is. */

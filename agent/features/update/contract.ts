@@ -6,8 +6,21 @@ import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
 import type { Ordered } from '#mesh/swarm/views.ts';
 import type { OfferBy } from './offer.ts';
 
+const range = { digest: z.string().regex(/^[0-9a-f]{128}$/), offset: z.int().min(0) };
+
 export const contract = {
+  streams: {
+    'update.download': { summary: 'The release that this node offers, from an offset.', access: 'read', input: z.object(range), output: 'bytes' },
+  },
   api: {
+    'update.download': {
+      summary: 'Stream a release from a member.',
+      role: 'admin',
+      risk: 'read',
+      input: z.strictObject({ node: nodeReference, ...range }),
+      output: z.custom<Uint8Array>(),
+      streams: 'bytes',
+    },
     'push-agent': {
       summary: 'Upgrade members one at a time.',
       role: 'admin',

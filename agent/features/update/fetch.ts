@@ -21,7 +21,7 @@ const PROGRESS_MS = 3 * SECOND;
 
 export interface Fetching {
   /** Bytes that a neighbour has from `offset` on. */
-  readonly read: (aid: string, offset: number) => Promise<Uint8Array>;
+  readonly read: (aid: string, offset: number) => AsyncIterable<Uint8Array>;
   readonly stateDirectory: string;
   readonly offer: Offer;
   readonly holders: readonly OfferBy['node'][];
@@ -31,7 +31,7 @@ export interface Fetching {
 
 export interface FetchingFirst extends Pick<Fetching, 'stateDirectory' | 'note' | 'signal'> {
   /** Bytes that a neighbour has of the release with this digest. */
-  readonly read: (aid: string, digest: string, offset: number) => Promise<Uint8Array>;
+  readonly read: (aid: string, digest: string, offset: number) => AsyncIterable<Uint8Array>;
 }
 
 /** What `take` makes of the first of these that comes and is what it was said to be; the fault of the last one where none is. */
@@ -92,12 +92,18 @@ async function fetchFrom({ read, stateDirectory, offer, holders, note, signal }:
       const holder = holders[turn % holders.length];
       if (holder === undefined) throw new Fault('RN-AGENT-028', 'no neighbour has it');
       try {
-        const piece = (await read(holder.aid, offset)).subarray(0, bytes - offset);
-        signal.throwIfAborted();
-        if (piece.length === 0) throw new Fault('RN-AGENT-028', `${holder.name} has less of it than it said`);
-        writeAll(file, piece, undefined, offset);
-        offset += piece.length;
-        failures = 0;
+        for await (const chunk of read(holder.aid, offset)) {
+          signal.throwIfAborted();
+          const wanted = chunk.subarray(0, bytes - offset);
+          writeAll(file, wanted, undefined, offset);
+          offset += wanted.length;
+          failures = 0;
+          if (offset === bytes) return path;
+          if (performance.now() - toldAt < PROGRESS_MS) continue;
+          toldAt = performance.now();
+          note(`${formatBytes(offset)} of ${formatBytes(bytes)}`);
+        }
+        throw new Fault('RN-AGENT-028', `${holder.name} has less of it than it said`);
       } catch (error) {
         if (!isFault(error) || signal.aborted) throw error;
         failures += 1;
@@ -106,9 +112,6 @@ async function fetchFrom({ read, stateDirectory, offer, holders, note, signal }:
           throw new Fault('RN-AGENT-028', `${formatBytes(offset)} of ${formatBytes(bytes)} are here: ${error.message}`, { cause: error });
         await wait(SECOND, undefined, { signal });
       }
-      if (performance.now() - toldAt < PROGRESS_MS) continue;
-      toldAt = performance.now();
-      note(`${formatBytes(offset)} of ${formatBytes(bytes)}`);
     }
   } finally {
     closeSync(file);

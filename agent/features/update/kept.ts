@@ -2,12 +2,14 @@
  * The release that this node has for others: the file as it was signed, and what it is. It comes as one on its way (fetched, or given by a person), and is kept
  * when it has proved itself here; the description is written last, so that half a copy is none.
  */
-import { closeSync, constants, openSync, readdirSync, readSync, statSync } from 'node:fs';
+import { closeSync, constants, createReadStream, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
+import { Fault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { ensureDirectory, moveAside, readWholeFile, removeFile, replaceFile } from '#core/node/disk.ts';
+import { STREAM_LIMITS } from '#mesh/streams/limits.ts';
 import { SIGNATURE_BYTES_MAX } from './limits.ts';
 import { type Dated, type Offer, offerSchema, signedAt } from './offer.ts';
 
@@ -59,6 +61,11 @@ export function keptRelease(stateDirectory: string): Offer | undefined {
 export function releaseInUse(stateDirectory: string): Dated {
   const kept = keptRelease(stateDirectory);
   return { ...buildIdentity, signedAt: kept?.build === buildIdentity.build ? signedAt(kept.signature) : 0 };
+}
+
+export function streamKept(stateDirectory: string, digest: string, offset: number): AsyncIterable<Uint8Array> {
+  if (keptRelease(stateDirectory)?.digest !== digest) throw new Fault('RN-AGENT-028', 'this node has another release by now');
+  return createReadStream(join(stateDirectory, FOLDER, FILE), { start: offset, highWaterMark: STREAM_LIMITS.chunkBytes });
 }
 
 /** Bytes of the kept release from `offset` on. */

@@ -7,6 +7,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Fault } from '#core/errors/fault.ts';
 import type { ReleaseKey } from '#core/node/minisign.ts';
 import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
+import { NO_STREAMS } from '#test/kit/streams.ts';
 import { fetchFirst, fetchRelease } from './fetch.ts';
 import { bringRelease, keepRelease, keptRelease } from './kept.ts';
 import { type Offer, refuseOlder, worthFetching } from './offer.ts';
@@ -121,9 +122,10 @@ describe('a release on its way', () => {
           return answer;
         },
       },
+      NO_STREAMS,
       place(name),
     );
-  const read = (aid: string, offset: number): Promise<Uint8Array> => passing('three').read(aid, digest, offset);
+  const read = (aid: string, offset: number) => passing('three').download(aid, digest, offset);
   const notes: string[] = [];
   const fetching = async (signal = new AbortController().signal): Promise<string> => {
     const holders = (await passing('three').offers('x64')).map(({ node }) => node);
@@ -167,7 +169,12 @@ describe('a release on its way', () => {
       { offer: { ...offer, version: '9.0.0', bytes: 5_000 }, holders: [liar!] },
       { offer, holders: [honest!] },
     ];
-    const source = { read: passing('three').read.bind(passing('three')), stateDirectory: place('three'), note: () => undefined, signal: AbortSignal.any([]) };
+    const source = {
+      read: passing('three').download.bind(passing('three')),
+      stateDirectory: place('three'),
+      note: () => undefined,
+      signal: AbortSignal.any([]),
+    };
     expect(await fetchFirst(candidates, source, (candidate) => candidate.offer.version)).toBe('0.2.0');
   });
 

@@ -1,8 +1,9 @@
-/** Releases between nodes: what this one has is told and read out to members, and what they have is fetched piece by piece for `robonet update`, which checks it. */
+/** Offers this node's release to members and downloads theirs. The chunked calls remain for version 1 agents and API clients. */
 import * as z from 'zod';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { TASK_LIMITS } from '#agent/features/tasks/limits.ts';
 import { Peers } from '#agent/features/tasks/peers.ts';
+import type { StreamClient } from '#agent/platform/streams.ts';
 import { concat } from '#core/bytes/bytes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -10,6 +11,9 @@ import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import { keptRelease, readKept } from './kept.ts';
 import { PIECES_AT_ONCE } from './limits.ts';
 import { type OfferBy, offerSchema } from './offer.ts';
+
+/** A download that stalls this long continues from another member. */
+const STALL_MS = 20 * SECOND;
 
 const MESSAGES = {
   'release.offer?': { question: z.strictObject({ arch: z.string().max(16) }), answer: z.strictObject({ offer: offerSchema.nullable() }) },
@@ -24,10 +28,12 @@ export type ReleaseVerb = keyof typeof MESSAGES;
 
 export class Passing {
   readonly #node: Pick<MeshNode, 'status' | 'request' | 'record'>;
+  readonly #streams: StreamClient;
   readonly #stateDirectory: string;
 
-  constructor(node: Pick<MeshNode, 'status' | 'request' | 'record'>, stateDirectory: string) {
+  constructor(node: Pick<MeshNode, 'status' | 'request' | 'record'>, streams: StreamClient, stateDirectory: string) {
     this.#node = node;
+    this.#streams = streams;
     this.#stateDirectory = stateDirectory;
   }
 
@@ -47,7 +53,7 @@ export class Passing {
     const kept = keptRelease(this.#stateDirectory);
     const { aid: ownAid, name: ownName } = this.#node.status().self;
     const own = kept?.arch === arch ? [{ node: { aid: ownAid, name: ownName }, offer: kept }] : [];
-    const asked = new Peers(this.#node).online().map(async ({ aid, name }): Promise<readonly OfferBy[]> => {
+    const asked = new Peers(this.#node, this.#streams).online().map(async ({ aid, name }): Promise<readonly OfferBy[]> => {
       try {
         const answer = await this.#node.request(aid, 'release.offer?', encodeMessage({ arch }), 5 * SECOND);
         const { offer } = decodeMessage(MESSAGES['release.offer?'].answer, answer);
@@ -60,11 +66,21 @@ export class Passing {
     return [...own, ...(await Promise.all(asked)).flat()];
   }
 
+  async *download(aid: string, digest: string, start: number): AsyncGenerator<Uint8Array, void> {
+    if (this.#streams.isSupportedBy(aid)) return yield* this.#streams.open(aid, 'update.download', { digest, offset: start }, { idleTimeoutMs: STALL_MS });
+    for (let offset = start; ;) {
+      const chunk = await this.read(aid, digest, offset);
+      if (chunk.length === 0) return;
+      offset += chunk.length;
+      yield chunk;
+    }
+  }
+
   /** Bytes of a release that a member has, from `offset` on: as many as come in one go; none at its end. */
   async read(aid: string, digest: string, offset: number): Promise<Uint8Array> {
     if (aid === this.#node.status().self.aid && keptRelease(this.#stateDirectory)?.digest === digest)
       return readKept(this.#stateDirectory, offset, PIECES_AT_ONCE * TASK_LIMITS.pieceBytes);
-    const size = new Peers(this.#node).pieceBytes(aid);
+    const size = new Peers(this.#node, this.#streams).pieceBytes(aid);
     try {
       return await this.#pieces(aid, digest, offset, size);
     } catch (error) {

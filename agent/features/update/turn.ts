@@ -48,7 +48,7 @@ export async function beginTurn({ node, stateDirectory, passing, end, log }: Tur
   const note = (text: string): void => {
     log('info', `fetching release ${wanted.version}: ${text}`);
   };
-  const source = { read: passing.read.bind(passing), stateDirectory, note, signal: new AbortController().signal };
+  const source = { read: passing.download.bind(passing), stateDirectory, note, signal: new AbortController().signal };
   const offer = await fetchFirst(candidates, source, (candidate) => candidate.offer);
   leavePushed(stateDirectory, { offer, expected: expectedOf(node.status()) });
   end();

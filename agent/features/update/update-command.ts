@@ -138,8 +138,8 @@ async function fromNeighbours(fresh: string, invocation: Invocation, context: Ve
   if (invocation.flag('dryRun'))
     return sayWould(context, `fetch ${wordsFor(best)}`, `replace ${named(buildIdentity)} by it, and go back if it does not prove itself`);
   output.note(`fetching ${wordsFor(best)}`);
-  const read = async (node: string, digest: string, offset: number): Promise<Uint8Array> =>
-    Buffer.from((await client.call('release-read', { node, digest, offset }, { signal })).data, 'base64');
+  const read = (node: string, digest: string, offset: number): AsyncIterable<Uint8Array> =>
+    client.stream('update.download', { node, digest, offset }, { signal });
   const source = { read, stateDirectory: STATE_DIRECTORY, note: output.note.bind(output), signal };
   return fetchFirst(candidates, source, async ({ offer, holders }, file) => {
     const signatureFile = `${file}.minisig`;

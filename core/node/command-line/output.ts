@@ -2,6 +2,8 @@
  * Where a verb's words go: data on stdout, everything else on stderr; with `--json` exactly one document (or NDJSON
  * lines for streams) on stdout and silence on stderr. Survives a reader that goes away (`| head -1`).
  */
+import { once } from 'node:events';
+import { Writable } from 'node:stream';
 import { createPalette, type Palette } from '#core/terminal/palette.ts';
 
 /** The half of a stream that output needs; `process.stdout` and a test's collector both fit. */
@@ -68,6 +70,13 @@ export class Output {
   /** Bytes of another program, as they are; nothing with `--json`. */
   passOn(stream: 'stdout' | 'stderr', data: Uint8Array): void {
     if (!this.json) (stream === 'stdout' ? this.#stdout : this.#stderr).write(data);
+  }
+
+  /** Waits until a slow reader has caught up, so that long output does not pile up in memory. */
+  async drained(signal: AbortSignal): Promise<void> {
+    // An interrupt or a closed pipe only ends the wait; the program handles both itself.
+    for (const sink of [this.#stdout, this.#stderr])
+      if (sink instanceof Writable && sink.writableNeedDrain) await once(sink, 'drain', { signal }).catch(() => undefined);
   }
 
   /** Progress, hints and warnings on stderr; nothing with `--json` or `-q`. */

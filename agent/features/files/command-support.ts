@@ -1,0 +1,30 @@
+/** Shared by `robonet file get` and `put`. */
+import { Fault } from '#core/errors/fault.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { fileTrouble } from '#core/node/read-text-file.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { printable } from '#core/terminal/table.ts';
+import { SECOND } from '#core/time/time.ts';
+
+/** `attic:/etc/motd`; no node in front of a path alone. */
+export function placeOf(text = ''): { readonly node: string | null; readonly path: string } {
+  const [, node, path] = /^([^/:]+):(\/.*)$/.exec(text) ?? [];
+  if (node !== undefined && path !== undefined) return { node, path };
+  if (text.startsWith('/')) return { node: null, path: text };
+  throw new Fault('RN-CLI-001', `'${text}' is not NODE:/WHOLE/PATH`);
+}
+
+/** Reports progress on a terminal, once a second. */
+export function progress({ output }: VerbContext, before = ''): (done: number, all: number) => void {
+  let toldAt = performance.now();
+  return (done, all) => {
+    if (!output.noteInteractive || performance.now() - toldAt < SECOND) return;
+    toldAt = performance.now();
+    output.note(`${printable(before)}${formatBytes(done)} of ${formatBytes(all)}`);
+  };
+}
+
+export function unusable(error: unknown): never {
+  const path = error instanceof Error && 'path' in error ? `${String(error.path)}: ` : '';
+  throw new Fault('RN-FILE-004', `${path}${fileTrouble(error)}`, { cause: error });
+}

@@ -1,0 +1,112 @@
+/** A client's connection to a task: its whole output and its standard input. */
+import { isFault } from '#core/errors/fault.ts';
+import { TASK_LIMITS as LIMITS } from './limits.ts';
+import type { Peers } from './peers.ts';
+import { isOver, type Task, type TaskView } from './task.ts';
+
+export interface TaskOutput {
+  readonly task: TaskView;
+  /** The next bytes of the transcript, in base64. The transcript starts again when `task.attempt` changes. */
+  readonly output: string;
+  /** Set on the last item if the task wrote more than is stored and this client did not receive the rest. */
+  readonly truncated?: boolean;
+}
+
+/** Live output is claimed once a task has written this much: small tasks need no stream, and large ones never wait for it. */
+const CLAIM_BYTES = 32 * 1024;
+
+/** The stored output as it grows and, if `isLive`, the output beyond the stored limit. Ends when the task is over. */
+export async function* attachOutput(peers: Peers, task: Task, isLive: boolean, signal: AbortSignal): AsyncGenerator<TaskOutput> {
+  for (;;) {
+    const { transcript } = task;
+    const isCurrent = (): boolean => task.transcript === transcript;
+    const live = isLive && !task.isOver ? new LiveClaim(peers, task, signal) : undefined;
+    try {
+      let truncated: boolean | undefined;
+      for (let offset = 0; ;) {
+        await task.beyond(offset, LIMITS.waitMsMax);
+        signal.throwIfAborted();
+        if (!isCurrent()) break;
+        const { view } = task;
+        const bytes = transcript.read(offset, LIMITS.pieceBytesLocal);
+        offset += bytes.length;
+        yield { task: view, output: base64(bytes) };
+        if (truncated === undefined && offset >= LIMITS.outputBytesMax && offset === transcript.length) truncated = live === undefined || !(yield* live.read());
+        if (!isOver(view) || offset < view.outputBytes) continue;
+        if (truncated === true && view.state !== 'overflow') yield { task: view, output: '', truncated };
+        return;
+      }
+    } finally {
+      live?.release();
+    }
+  }
+}
+
+/** Claims the live output of a task's current attempt, however far the client lags behind in the stored part. */
+class LiveClaim {
+  readonly #task: Task;
+  readonly #released = new AbortController();
+  #stream: { readonly chunks: AsyncGenerator<Uint8Array, void>; readonly first: Promise<IteratorResult<Uint8Array, void>> } | undefined;
+  readonly #unwatch: () => void;
+  readonly #attempt: number;
+
+  constructor(peers: Peers, task: Task, signal: AbortSignal) {
+    this.#task = task;
+    this.#attempt = task.view.attempt;
+    const check = (): void => {
+      const { id, node, state, attempt, outputBytes } = task.view;
+      if (attempt !== this.#attempt || state === 'unknown') return this.#released.abort();
+      if (this.#stream !== undefined || state !== 'running' || outputBytes < CLAIM_BYTES) return;
+      const chunks = peers.streams.open(node.aid, 'tasks.live', { id }, { signal: AbortSignal.any([signal, this.#released.signal]) });
+      this.#stream = { chunks, first: chunks.next() };
+      // A failure matters only if the output gets that far, and `read` reports it then.
+      this.#stream.first.catch(() => undefined);
+    };
+    this.#unwatch = task.watch(check);
+    check();
+  }
+
+  /** Returns whether all live output was received. */
+  async *read(): AsyncGenerator<TaskOutput, boolean> {
+    if (this.#stream === undefined) return false;
+    const { chunks, first } = this.#stream;
+    try {
+      for (let next = await first; next.done !== true; next = await chunks.next()) {
+        if (this.#task.view.attempt !== this.#attempt) return false;
+        yield { task: this.#task.view, output: base64(next.value) };
+      }
+      return true;
+    } catch (error) {
+      if (isFault(error) || this.#released.signal.aborted) return false;
+      throw error;
+    }
+  }
+
+  release(): void {
+    this.#unwatch();
+    if (this.#stream !== undefined) this.#released.abort();
+  }
+}
+
+/** Sends `chunks` to the task's standard input once it runs, and closes that. */
+export async function attachInput(peers: Peers, task: Task, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void> {
+  while (task.view.state === 'waiting' && !signal.aborted) await task.beyond(Infinity, LIMITS.waitMsMax);
+  const { id, node, state } = task.view;
+  if (state !== 'running') return;
+  if (peers.streams.isSupportedBy(node.aid)) {
+    for await (const _closed of peers.streams.open(node.aid, 'tasks.input', { id }, { upload: chunks, signal }));
+    return;
+  }
+  let offset = 0;
+  const send = async (data: Uint8Array | null): Promise<void> => {
+    while (!(await peers.ask(node.aid, 'task.write', { id, offset, data })).taken) signal.throwIfAborted();
+    offset += data?.length ?? 0;
+  };
+  for await (const chunk of chunks)
+    for (let at = 0; at < chunk.length; at += LIMITS.inputPieceBytes) await send(chunk.subarray(at, at + LIMITS.inputPieceBytes));
+  await send(null);
+}
+
+function base64({ buffer, byteOffset, length }: Uint8Array): string {
+  return Buffer.from(buffer, byteOffset, length).toString('base64');
+}

@@ -1,0 +1,81 @@
+/**
+ * Output beyond the stored limit. It is never stored: it goes to one attached reader, and the command waits while that reader is
+ * behind. Without a reader the command is stopped, so output is never dropped silently.
+ */
+import { Fault } from '#core/errors/fault.ts';
+import { Notifier } from '#mesh/driver/streams/notifier.ts';
+import { TASK_LIMITS as LIMITS } from './limits.ts';
+import { recordOf, type Stream } from './transcript.ts';
+
+interface Producer {
+  pause(): void;
+  resume(): void;
+  /** There is output that nobody will read. */
+  overflow(): void;
+}
+
+export class LiveOutput {
+  readonly #producer: Producer;
+  readonly #changed = new Notifier();
+  #records: Uint8Array[] = [];
+  #bytes = 0;
+  #hasReader = false;
+  #hasOutput = false;
+  #isEnded = false;
+  #isDiscarded = false;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(producer: Producer) {
+    this.#producer = producer;
+  }
+
+  write(stream: Stream, data: Uint8Array): void {
+    if (this.#isDiscarded) return;
+    this.#hasOutput = true;
+    if (!this.#hasReader) this.#timer ??= setTimeout(() => this.#producer.overflow(), LIMITS.attachMsMax);
+    this.#records.push(...recordOf(stream, data));
+    this.#bytes += data.length;
+    if (this.#bytes >= LIMITS.liveBufferBytes) this.#producer.pause();
+    this.#changed.notify();
+  }
+
+  /** The command has exited. Resolves when the remaining output has been read or discarded. */
+  async end(): Promise<void> {
+    this.#isEnded = true;
+    this.#changed.notify();
+    while (this.#bytes > 0) await this.#changed.wait();
+  }
+
+  /** The command is being stopped and must not wait for a reader. */
+  discard(): void {
+    clearTimeout(this.#timer);
+    this.#isDiscarded = true;
+    this.#take();
+  }
+
+  /** Yields transcript records. */
+  async *read(signal: AbortSignal): AsyncGenerator<Uint8Array> {
+    if (this.#hasReader) throw new Fault('RN-TASK-006', 'another client is reading the live output of this task');
+    this.#hasReader = true;
+    clearTimeout(this.#timer);
+    signal.addEventListener('abort', this.#changed.notify);
+    let isComplete = false;
+    try {
+      while (!signal.aborted && !isComplete) {
+        if (this.#bytes > 0) yield Buffer.concat(this.#take());
+        else if (this.#isEnded) isComplete = true;
+        else await this.#changed.wait();
+      }
+    } finally {
+      this.#hasReader = false;
+      if (!isComplete && this.#hasOutput) this.#producer.overflow();
+    }
+  }
+
+  #take(): readonly Uint8Array[] {
+    this.#bytes = 0;
+    this.#producer.resume();
+    this.#changed.notify();
+    return this.#records.splice(0);
+  }
+}

@@ -1,0 +1,77 @@
+/**
+ * One small synced file per running task, so that tasks cut off by a power loss can be listed. Tasks that end within
+ * `recordAfterMs` cause no write.
+ */
+import { readFileSync, rmSync } from 'node:fs';
+import { open, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Log } from '#core/log/log.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { TASK_LIMITS as LIMITS } from './limits.ts';
+import { readTaskLine } from './messages.ts';
+import type { Task, TaskView } from './task.ts';
+
+export const RUNNING_SUFFIX = '.running';
+
+export class RunningRecords {
+  readonly #folder: string;
+  readonly #log: Log;
+  readonly #recorded = new Set<string>();
+  readonly #timers = new Map<string, NodeJS.Timeout>();
+  /** Writes and removals run in order. */
+  #pending: Promise<void> = Promise.resolve();
+
+  constructor(folder: string, log: Log) {
+    this.#folder = folder;
+    this.#log = log;
+  }
+
+  /** Reads a record of an earlier run. A torn one is deleted. */
+  load(name: string): TaskView | undefined {
+    const path = join(this.#folder, name);
+    const view = readTaskLine(readFileSync(path, 'utf8'));
+    if (view === undefined) rmSync(path, { force: true });
+    else this.#recorded.add(view.id);
+    return view;
+  }
+
+  /** Records the task once it runs. Queued tasks are in the queue file. */
+  track(task: Task): void {
+    const { id } = task.view;
+    if (this.#recorded.has(id)) return;
+    const check = (): void => {
+      if (task.view.state === 'waiting') return;
+      unwatch();
+      if (!task.isOver) this.#timers.set(id, setTimeout(() => this.#record(task.view), LIMITS.recordAfterMs).unref());
+    };
+    const unwatch = task.watch(check);
+    check();
+  }
+
+  remove(id: string): void {
+    clearTimeout(this.#timers.get(id));
+    this.#timers.delete(id);
+    if (this.#recorded.delete(id)) this.#enqueue(id, (path) => rm(path, { force: true }));
+  }
+
+  async close(): Promise<void> {
+    for (const timer of this.#timers.values()) clearTimeout(timer);
+    await this.#pending;
+  }
+
+  #record(view: TaskView): void {
+    if (view.state !== 'running') return;
+    this.#recorded.add(view.id);
+    this.#enqueue(view.id, async (path) => {
+      await writeFile(path, JSON.stringify(view), { mode: 0o600, flush: true });
+      const folder = await open(this.#folder, 'r');
+      await folder.sync().finally(() => folder.close());
+    });
+  }
+
+  #enqueue(id: string, change: (path: string) => Promise<void>): void {
+    this.#pending = this.#pending
+      .then(() => change(join(this.#folder, id + RUNNING_SUFFIX)))
+      .catch((error: unknown) => this.#log('warning', `the record of running task ${id} cannot be updated: ${messageOf(error)}`));
+  }
+}
