@@ -251,7 +251,8 @@ export class DialPlan {
         this.#targets.delete(key);
         continue;
       }
-      if (entry.linked || entry.dialling || !this.#isWanted(entry) || dueAt(entry) > now || under >= LIMITS.dialsMax || (isAbsent(entry) && entry !== absent)) continue;
+      if (entry.linked || entry.dialling || !this.#isWanted(entry) || dueAt(entry) > now || under >= LIMITS.dialsMax || (isAbsent(entry) && entry !== absent))
+        continue;
       const address = entry.addresses[entry.turn % Math.max(1, entry.addresses.length)];
       if (address === undefined) continue;
       entry.dialling = true;

@@ -28,7 +28,8 @@ export interface TrustAccount {
 export function accountFor(core: SwarmCore, peer: Peer): TrustAccount {
   const { history, profile } = peer.trust;
   const votersScore = core.votersScoreOf(peer);
-  const voters = votersScore === null ? [] : [`The voters share more history with it, so their median score of ${scoreNumber(votersScore).toFixed(2)} counts here.`];
+  const voters =
+    votersScore === null ? [] : [`The voters share more history with it, so their median score of ${scoreNumber(votersScore).toFixed(2)} counts here.`];
   return {
     beginning: explainBeginning(history, profile),
     steps: trustSteps(history, profile),

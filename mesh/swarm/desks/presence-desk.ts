@@ -36,7 +36,10 @@ export class PresenceDesk implements PresenceDoor {
     const { self, options } = this.#core;
     this.#isStale = false;
     const isHub = (id: string): boolean => this.#core.mesh?.isVoter(id) === true;
-    this.#swim = new Swim({ self: self.text, isHub, incarnation: self.boot.incarnation, rng: options.rng.fork('presence'), directory: this.#directory() }, this.#now);
+    this.#swim = new Swim(
+      { self: self.text, isHub, incarnation: self.boot.incarnation, rng: options.rng.fork('presence'), directory: this.#directory() },
+      this.#now,
+    );
   }
 
   membersChanged(): void {
