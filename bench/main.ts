@@ -13,6 +13,7 @@ import { runColonize } from './colonize/run.ts';
 import { measureFloor } from './decisions/floor.ts';
 import { runDecisions } from './decisions/run.ts';
 import { runFootprint } from './footprint/run.ts';
+import { joinLine, runJoins } from './joins/run.ts';
 import { runMembership } from './membership/run.ts';
 import { runStorage } from './storage/run.ts';
 import { colonizeTable, decisionTable, dispatchTable, footprintTable, membershipTable, scatterTable, storageTable, wireTable, workTable } from './tables.ts';
@@ -22,7 +23,7 @@ import { runDispatch } from './work/dispatch.ts';
 import { runWork } from './work/run.ts';
 import { runScatter } from './work/scatter.ts';
 
-const SUITES = ['use-cases', 'wire', 'colonize', 'footprint', 'storage', 'work', 'membership', 'decisions'] as const;
+const SUITES = ['use-cases', 'wire', 'colonize', 'footprint', 'storage', 'work', 'membership', 'joins', 'decisions'] as const;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -30,6 +31,7 @@ const { values, positionals } = parseArgs({
     rounds: { type: 'string', default: '5' },
     hosts: { type: 'string', default: '1,5,10' },
     agents: { type: 'string', default: '5,30' },
+    joiners: { type: 'string', default: '50' },
     nodes: { type: 'string', default: '50' },
     files: { type: 'string' },
     'idle-seconds': { type: 'string' },
@@ -66,6 +68,10 @@ for (const suite of wanted) {
     const scatter = await runScatter({ nodes: Number(values.nodes), rounds: Number(values.rounds), say });
     results[suite] = { rows, dispatch, scatter };
     print(workTable(rows) + dispatchTable(dispatch) + scatterTable(scatter));
+  } else if (suite === 'joins') {
+    const rows = await runJoins(values.joiners.split(',').map(Number), say);
+    results[suite] = rows;
+    print(rows.map(joinLine).join('\n'));
   } else if (suite === 'membership') {
     const idleSeconds = Number(values['idle-seconds'] ?? 30);
     const rows = await runMembership({ agents: values.agents.split(',').map(Number), rounds: Number(values.rounds), idleSeconds, say });

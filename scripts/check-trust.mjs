@@ -204,7 +204,7 @@ function checkpointsAt(party, name, identity, other) {
     require(now.i >= was.i, now.at, 'it is of an older incarnation than the one before');
     if (now.i > was.i) return;
     require(now.c.equals(was.c) && now.q >= was.q && now.sl >= was.sl, now.at, 'it does not continue the one before');
-    require(now.ai > was.ai || (now.ai === was.ai && now.aq >= was.aq), now.at, 'it acknowledges less than the one before');
+    require(now.aq === 0 || now.ai > was.ai || (now.ai === was.ai && now.aq >= was.aq), now.at, 'it acknowledges less than the one before');
     const again = now.aq > 0 && now.ai === was.ai && now.aq === was.aq && now.ac.equals(was.ac);
     require(!again || now.ah.equals(was.ah), now.at, 'it acknowledges another head at the same place');
   });

@@ -77,8 +77,8 @@ export function robonetCluster(folder: string): Cluster & { clientOf(port: Port)
     },
     async settle(port) {
       const since = Date.now();
-      while ((await agentOf(port).client.call('status', {})).nodes.some(({ self, link }) => !self && link !== 'open')) {
-        if (Date.now() - since > START_MS_MAX) throw new Error(`${port.name} is not linked with all the others`);
+      while ((await agentOf(port).client.call('status', {})).nodes.some(({ liveness, capabilities }) => liveness !== 'up' || capabilities === null)) {
+        if (Date.now() - since > START_MS_MAX) throw new Error(`${port.name} does not know all the others`);
         await new Promise((later) => setTimeout(later, 100));
       }
     },

@@ -80,3 +80,20 @@ describe('dial plan', () => {
     expect(ports).not.toContain(1_000);
   });
 });
+
+it('M-15, A-49: dials a member without a standing link only on demand, and obeys a bounded retry-after', () => {
+  const plan = new DialPlan('a', createRng('partial'));
+  for (const [index, id] of ['far', 'near'].entries()) {
+    plan.addMember(id, 0);
+    plan.addressOf(id, { host: `10.0.0.${index + 1}`, port: 7_411 }, 0);
+  }
+  plan.keepOnly(new Set(['near']), 0);
+  expect(plan.due(0)).toMatchObject([{ target: { id: 'near' } }]);
+  plan.demand('far', 5);
+  expect(plan.due(5)).toMatchObject([{ target: { id: 'far' } }]);
+  plan.retryAfter({ kind: 'member', id: 'far' }, 700, 10);
+  plan.retryAfter({ kind: 'member', id: 'near' }, 1e9, 10);
+  expect([plan.wakeAt(), plan.isFailing('far')]).toEqual([710, false]);
+  plan.keepOnly(new Set(['near']), 20_000);
+  expect(plan.wakeAt()).toBe(30_010);
+});

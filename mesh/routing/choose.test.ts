@@ -131,3 +131,9 @@ describe('choosing several nodes (K-30)', () => {
     }
   });
 });
+
+it('prefers the more trusted of two otherwise equal nodes, whatever the request', () => {
+  const nodes = [like('younger', { trust: 0.02 }), like('older', { trust: 0.07 })];
+  for (const seed of 'abcdefgh')
+    expect(choose(nodes, { needs: [], preferences: [], seed })).toMatchObject({ ranked: [{ node: { name: 'older' } }, {}], deciding: 'trusted more' });
+});

@@ -4,3 +4,5 @@
 export const WRITABLE_BYTES_HIGH = 65_536;
 /** Connections the kernel may hold before they are accepted. */
 export const BACKLOG = 128;
+/** A connection yields to the others after this much time spent on its bytes. */
+export const READ_SLICE_MS = 10;

@@ -4,7 +4,7 @@
  */
 import { type Server, type Socket, connect, createServer } from 'node:net';
 import { Fault } from '#core/errors/fault.ts';
-import { BACKLOG, WRITABLE_BYTES_HIGH } from './limits.ts';
+import { BACKLOG, WRITABLE_BYTES_HIGH, READ_SLICE_MS } from './limits.ts';
 import type { Address, CloseReason, Connection, ConnectionEvents, DialEvents, Dialling, Listener, Transport } from './transport.ts';
 
 /** The operating system's TCP; `from` is the address to dial from, the system's choice where absent. */
@@ -73,6 +73,8 @@ class TcpConnection implements Connection {
   #events: ConnectionEvents | undefined;
   #reason: CloseReason | undefined;
   #paused = false;
+  /** Time spent on this connection's bytes since it last yielded. */
+  #busyMs = 0;
 
   constructor(socket: Socket, outgoing: boolean) {
     this.#socket = socket;
@@ -100,8 +102,11 @@ class TcpConnection implements Connection {
   listen(events: ConnectionEvents): void {
     this.#events = events;
     this.#socket.on('data', (chunk: Uint8Array) => {
+      const began = performance.now();
       // A plain array: views into it, of which there are several per frame, cost a third of those into a Buffer.
       events.bytes(new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.byteLength));
+      this.#busyMs += performance.now() - began;
+      if (this.#busyMs >= READ_SLICE_MS) this.#yield();
     });
     this.#socket.on('drain', () => {
       events.drained();
@@ -137,6 +142,15 @@ class TcpConnection implements Connection {
   destroy(): void {
     this.#reason ??= 'local';
     this.#socket.destroy();
+  }
+
+  /** Node reads up to 2 MiB from one socket before it looks at another, which would let one sender delay all others. */
+  #yield(): void {
+    this.#busyMs = 0;
+    this.#socket.pause();
+    setImmediate(() => {
+      if (!this.#paused || this.#reason !== undefined) this.#socket.resume();
+    });
   }
 
   #deliverClosed(): void {
