@@ -19,16 +19,18 @@ import { runStorage } from './storage/run.ts';
 import { colonizeTable, decisionTable, dispatchTable, footprintTable, membershipTable, scatterTable, storageTable, wireTable, workTable } from './tables.ts';
 import { runUseCases, useCaseTable } from './use-cases.ts';
 import { runWire } from './wire/run.ts';
+import { runTaskCpu, runTransfer } from './work/comparisons.ts';
 import { runDispatch } from './work/dispatch.ts';
 import { runWork } from './work/run.ts';
 import { runScatter } from './work/scatter.ts';
 
-const SUITES = ['use-cases', 'wire', 'colonize', 'footprint', 'storage', 'work', 'membership', 'joins', 'decisions'] as const;
+const SUITES = ['use-cases', 'wire', 'colonize', 'footprint', 'storage', 'work', 'transfer', 'task-cpu', 'membership', 'joins', 'decisions'] as const;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     rounds: { type: 'string', default: '5' },
+    brief: { type: 'boolean', default: false },
     hosts: { type: 'string', default: '1,5,10' },
     agents: { type: 'string', default: '5,30' },
     joiners: { type: 'string', default: '50' },
@@ -52,7 +54,7 @@ const results: Record<string, unknown> = {
 
 for (const suite of wanted) {
   if (suite === 'wire') {
-    const rows = await runWire({ rounds: Number(values.rounds), warmUpMs: 3_000, measureMs: 1_000, say });
+    const rows = await runWire({ isBrief: values.brief, rounds: Number(values.rounds), warmUpMs: 3_000, measureMs: 1_000, say });
     results[suite] = rows;
     print(wireTable(rows));
   } else if (suite === 'use-cases') {
@@ -72,6 +74,10 @@ for (const suite of wanted) {
     const rows = await runJoins(values.joiners.split(',').map(Number), say);
     results[suite] = rows;
     print(rows.map(joinLine).join('\n'));
+  } else if (suite === 'transfer' || suite === 'task-cpu') {
+    const { figures, table } = await (suite === 'transfer' ? runTransfer : runTaskCpu)(Number(values.rounds));
+    results[suite] = figures;
+    print(table);
   } else if (suite === 'membership') {
     const idleSeconds = Number(values['idle-seconds'] ?? 30);
     const rows = await runMembership({ agents: values.agents.split(',').map(Number), rounds: Number(values.rounds), idleSeconds, say });

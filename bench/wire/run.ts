@@ -21,6 +21,8 @@ export interface WireRow {
 }
 
 export interface WireOptions {
+  /** Only roboNet and HTTP/JSON, with 256 bytes. */
+  readonly isBrief: boolean;
   readonly rounds: number;
   readonly warmUpMs: number;
   readonly measureMs: number;
@@ -40,12 +42,12 @@ const CASES: readonly Pick<Measure, 'bytes' | 'inFlight'>[] = [
 export async function runWire(options: WireOptions): Promise<readonly WireRow[]> {
   const samples = new Map<string, (Phase & { totalCpuUs: number })[]>();
   for (let round = 0; round < options.rounds; round += 1) {
-    for (const system of systems) {
+    for (const system of systems.filter(({ name }) => !options.isBrief || /^(HTTP|roboNet)/.test(name))) {
       const server = start('server', system, '');
       const { address } = await answer<{ address: unknown }>(server);
       const client = start('client', system, JSON.stringify(address));
       await answer(client);
-      for (const wanted of CASES) {
+      for (const wanted of CASES.filter(({ bytes }) => !options.isBrief || bytes === 256)) {
         const cpuBefore = await serverCpu(server);
         client.send({ ...wanted, warmUpMs: 0, measureMs: options.warmUpMs } satisfies Measure);
         await answer<Phase>(client);

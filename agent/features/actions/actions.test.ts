@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { Arrivals } from '#agent/features/files/arrivals.ts';
+import { StagingArea } from '#agent/features/files/staging-area.ts';
 import { Transfers } from '#agent/features/files/transfers.ts';
 import { textOf } from '#core/bytes/bytes.ts';
 import { writeWords } from '#mesh/approvals/word-args.ts';
@@ -34,8 +34,8 @@ function machineOf(answers: (command: readonly string[]) => Ran, more: Partial<M
       mesh: { status: () => alone, record: () => undefined },
       stateDirectory: folder,
       runDirectory: folder,
-      arrivals: new Arrivals(folder),
-      transfers: new Transfers({ status: () => alone, request: () => Promise.reject(new Error('nobody is there')) }, NO_STREAMS, new Arrivals(folder)),
+      staging: new StagingArea(folder),
+      transfers: new Transfers({ status: () => alone, request: () => Promise.reject(new Error('nobody is there')) }, NO_STREAMS, new StagingArea(folder)),
       folders: {},
       machine,
     }),

@@ -1,7 +1,7 @@
 /** What this machine does in its turn, and what it says of that beforehand. Loaded when somebody first has to do with it. */
 import { join } from 'node:path';
 import * as z from 'zod';
-import type { Arrivals } from '#agent/features/files/arrivals.ts';
+import type { StagingArea } from '#agent/features/files/staging-area.ts';
 import type { Transfers } from '#agent/features/files/transfers.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
@@ -28,7 +28,7 @@ export interface ActionsOptions {
   readonly mesh: Pick<MeshNode, 'status' | 'record'>;
   readonly stateDirectory: string;
   readonly runDirectory: string;
-  readonly arrivals: Arrivals;
+  readonly staging: StagingArea;
   readonly transfers: Transfers;
   /** Those that this node has named, with their places. */
   readonly folders: Readonly<Record<string, string>>;
@@ -38,15 +38,15 @@ export interface ActionsOptions {
 export class Actions {
   readonly #performers: Readonly<Record<ActionName, Performer>>;
 
-  constructor({ mesh, stateDirectory, runDirectory, arrivals, transfers, folders, machine = thisMachine() }: ActionsOptions) {
-    const placer = placeFile(machine, arrivals);
+  constructor({ mesh, stateDirectory, runDirectory, staging, transfers, folders, machine = thisMachine() }: ActionsOptions) {
+    const placer = placeFile(machine, staging);
     this.#performers = {
       reboot: reboot(machine, mesh, join(stateDirectory, 'reboot')),
       shutdown: shutdown(machine, mesh),
       'restart-service': restartService(machine),
       'update-packages': updatePackages(machine, join(runDirectory, 'packages')),
       'put-file': placer,
-      'copy-folder': copyFolder({ mesh, folders, transfers, arrivals, placer }),
+      'copy-folder': copyFolder({ mesh, folders, transfers, staging, placer }),
     };
   }
 

@@ -2,7 +2,7 @@ import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, s
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { Arrivals } from '#agent/features/files/arrivals.ts';
+import { StagingArea } from '#agent/features/files/staging-area.ts';
 import { Transfers } from '#agent/features/files/transfers.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { StatusView } from '#mesh/swarm/views.ts';
@@ -32,7 +32,7 @@ beforeEach(() => {
   const there = new Transfers(
     { status: () => ({ ...status, self: shed }) as unknown as StatusView, request: () => Promise.reject(new Error('it asks nobody')) },
     NO_STREAMS,
-    new Arrivals(join(folder, 'a')),
+    new StagingArea(join(folder, 'a')),
     { clips: from },
   );
   const request = async (_aid: string, verb: string, body: Uint8Array): Promise<Uint8Array> => {
@@ -41,14 +41,14 @@ beforeEach(() => {
     if (answer.length > 3_936) throw new Fault('RN-MESH-022', 'shed: the answer is too large');
     return answer;
   };
-  const arrivals = new Arrivals(join(folder, 'arrivals'));
+  const staging = new StagingArea(join(folder, 'arrivals'));
   const mesh = { status: () => status, record: ({ code, text }: { readonly code: string; readonly text: string }) => events.push(`${code} ${text}`) };
-  const placer = placeFile({ ...thisMachine(), hasSystemd: false }, arrivals);
+  const placer = placeFile({ ...thisMachine(), hasSystemd: false }, staging);
   copying = copyFolder({
     mesh,
     folders: { clips: to },
-    transfers: new Transfers({ status: () => status, request }, NO_STREAMS, arrivals, { clips: to }),
-    arrivals,
+    transfers: new Transfers({ status: () => status, request }, NO_STREAMS, staging, { clips: to }),
+    staging,
     placer,
   });
 });

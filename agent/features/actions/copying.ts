@@ -4,7 +4,7 @@
  */
 import { lstatSync, readdirSync, statfsSync } from 'node:fs';
 import { dirname } from 'node:path';
-import type { Arrivals } from '#agent/features/files/arrivals.ts';
+import type { StagingArea } from '#agent/features/files/staging-area.ts';
 import { FILE_LIMITS as LIMITS } from '#agent/features/files/limits.ts';
 import type { Transfers } from '#agent/features/files/transfers.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -16,7 +16,7 @@ export interface CopyingOptions {
   readonly mesh: Pick<MeshNode, 'status' | 'record'>;
   readonly folders: Readonly<Record<string, string>>;
   readonly transfers: Transfers;
-  readonly arrivals: Arrivals;
+  readonly staging: StagingArea;
   /** Puts a file that has arrived in its place, with the rights that the agent has given up. */
   readonly placer: Performer;
 }
@@ -27,7 +27,7 @@ interface Listed {
 }
 
 /** Words: the folder, and the node that it comes from. */
-export function copyFolder({ mesh, folders, transfers, arrivals, placer }: CopyingOptions): Performer {
+export function copyFolder({ mesh, folders, transfers, staging, placer }: CopyingOptions): Performer {
   const placeOf = (folder: string): string => {
     const path = folders[folder];
     if (path === undefined)
@@ -48,16 +48,16 @@ export function copyFolder({ mesh, folders, transfers, arrivals, placer }: Copyi
     const self = mesh.status().self.aid;
     const { digest, version } = await transfers.digest(from, path);
     // What an interrupted copy has brought is still there.
-    let offset = arrivals.take({ digest, size, offset: 0, data: new Uint8Array(0) }, self);
+    let offset = staging.take({ digest, size, offset: 0, data: new Uint8Array(0) }, self);
     for await (const data of transfers.download(from, { path, offset, version })) {
       if (performance.now() > deadline) throw new Fault('RN-FILE-003', `time is up after ${formatBytes(offset)}; the next copy goes on there`);
-      offset = arrivals.take({ digest, size, offset, data }, self);
+      offset = staging.take({ digest, size, offset, data }, self);
     }
     if (offset < size) throw new Fault('RN-FILE-003', 'it became shorter while it was copied');
     try {
       await placer.act([to, digest, '0644', 'new'], self);
     } finally {
-      arrivals.remove(digest, self);
+      staging.remove(digest, self);
     }
   };
   return {

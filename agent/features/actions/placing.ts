@@ -6,7 +6,7 @@
 import { Fault } from '#core/errors/fault.ts';
 import { literalWords } from '#core/node/systemd-words.ts';
 import { MINUTE } from '#core/time/time.ts';
-import type { Arrivals } from '#agent/features/files/arrivals.ts';
+import type { StagingArea } from '#agent/features/files/staging-area.ts';
 import { lastLine, type Machine, type Ran } from './machine.ts';
 import type { Performer } from './performer.ts';
 
@@ -38,7 +38,7 @@ chmod -- "$rights" "$file" && sync -- "$file" || exit 4
 mv -nT -- "$new" "$place"; [ ! -e "$new" ] || no "$path is there by now"`;
 
 /** Words: the place, the checksum, and the rights of a file that is new; `new` behind them replaces none. */
-export function placeFile({ run, hasSystemd }: Machine, arrivals: Arrivals): Performer {
+export function placeFile({ run, hasSystemd }: Machine, staging: StagingArea): Performer {
   const withRights = (words: readonly string[], timeoutMs: number): Promise<Ran> => {
     const command = ['/bin/sh', '-c', SCRIPT, 'sh', ...words];
     return run(hasSystemd ? ['systemd-run', '--quiet', '--pipe', '--wait', '--collect', '--', ...literalWords(command)] : command, timeoutMs);
@@ -60,9 +60,9 @@ export function placeFile({ run, hasSystemd }: Machine, arrivals: Arrivals): Per
       const fault = faultOf(words);
       if (fault !== undefined) throw new Fault('RN-ACT-003', fault);
       const [path = '', digest = '', mode = '', how = ''] = words;
-      const { code, text } = await withRights([path, arrivals.pathOf(digest, from), digest, mode, how], PLACE_MS_MAX);
+      const { code, text } = await withRights([path, staging.pathOf(digest, from), digest, mode, how], PLACE_MS_MAX);
       if (code !== 0) throw new Fault('RN-ACT-003', lastLine(text));
-      arrivals.remove(digest, from);
+      staging.remove(digest, from);
       return `${path} is there`;
     },
   };

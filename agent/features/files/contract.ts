@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
 import { nodeReference } from '#agent/platform/inputs.ts';
-import type { Arrivals } from './arrivals.ts';
+import type { StagingArea } from './staging-area.ts';
 import { FILE_LIMITS } from './limits.ts';
 import type { Transfers } from './transfers.ts';
 
@@ -11,7 +11,7 @@ const range = { path: filePath, offset: z.int().min(0), version: z.string().max(
 const upload = { digest: z.string().regex(/^[0-9a-f]{64}$/), size: z.int().min(0), offset: z.int().min(0) };
 
 export interface FilesInterface {
-  readonly arrivals: Arrivals;
+  readonly staging: StagingArea;
   readonly transfers: Transfers;
 }
 

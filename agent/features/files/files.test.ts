@@ -10,7 +10,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { commandOf } from '#test/kit/commands.ts';
 import { type FakeAgent, startFakeAgent } from '#test/kit/fake-agent.ts';
 import { NO_STREAMS } from '#test/kit/streams.ts';
-import { Arrivals } from './arrivals.ts';
+import { StagingArea } from './staging-area.ts';
 import { FILE_LIMITS } from './limits.ts';
 import { withPublicFile } from './public-file.ts';
 import { Transfers } from './transfers.ts';
@@ -53,30 +53,30 @@ describe('a file that is brought (Q-28)', () => {
   const digest = digestOf(data);
 
   it('goes on where it was interrupted, and takes no piece twice or out of place', () => {
-    const arrivals = new Arrivals(join(folder, 'arrivals'));
-    const take = (offset: number, end: number): number => arrivals.take({ digest, size: 1_000, offset, data: data.subarray(offset, end) }, 'rn1shed');
+    const staging = new StagingArea(join(folder, 'arrivals'));
+    const take = (offset: number, end: number): number => staging.take({ digest, size: 1_000, offset, data: data.subarray(offset, end) }, 'rn1shed');
     expect([take(0, 0), take(500, 1_000), take(0, 600), take(0, 600), take(500, 1_000), take(600, 1_000)]).toEqual([0, 0, 600, 600, 600, 1_000]);
-    expect(readFileSync(arrivals.pathOf(digest, 'rn1shed')).equals(data)).toBe(true);
-    expect(statSync(arrivals.pathOf(digest, 'rn1shed')).mode & 0o777).toBe(0o600);
-    expect(() => arrivals.take({ digest: 'f'.repeat(64), size: 10, offset: 0, data }, 'rn1shed')).toThrow('more came than');
-    expect(() => arrivals.take({ digest: 'f'.repeat(64), size: FILE_LIMITS.fileBytesMax + 1, offset: 0, data }, 'rn1shed')).toThrow('too much');
+    expect(readFileSync(staging.pathOf(digest, 'rn1shed')).equals(data)).toBe(true);
+    expect(statSync(staging.pathOf(digest, 'rn1shed')).mode & 0o777).toBe(0o600);
+    expect(() => staging.take({ digest: 'f'.repeat(64), size: 10, offset: 0, data }, 'rn1shed')).toThrow('more came than');
+    expect(() => staging.take({ digest: 'f'.repeat(64), size: FILE_LIMITS.fileBytesMax + 1, offset: 0, data }, 'rn1shed')).toThrow('too much');
   });
 
   it('is safe from every other member, whatever is said of its size', () => {
-    const arrivals = new Arrivals(join(folder, 'safe'));
-    arrivals.take({ digest, size: 1_000, offset: 0, data }, 'rn1shed');
-    for (const size of [0, 1, 1_000]) arrivals.take({ digest, size, offset: 0, data: new Uint8Array(size === 0 ? 0 : 1) }, 'rn1liar');
-    expect(readFileSync(arrivals.pathOf(digest, 'rn1shed')).equals(data)).toBe(true);
+    const staging = new StagingArea(join(folder, 'safe'));
+    staging.take({ digest, size: 1_000, offset: 0, data }, 'rn1shed');
+    for (const size of [0, 1, 1_000]) staging.take({ digest, size, offset: 0, data: new Uint8Array(size === 0 ? 0 : 1) }, 'rn1liar');
+    expect(readFileSync(staging.pathOf(digest, 'rn1shed')).equals(data)).toBe(true);
   });
 
   it('finds no more room by being begun many times', () => {
-    const arrivals = new Arrivals(join(folder, 'many'));
-    const begin = (name: string, offset = 0) => arrivals.take({ digest: name.repeat(64), size: 1_000, offset, data: data.subarray(0, 1) }, 'rn1liar');
+    const staging = new StagingArea(join(folder, 'many'));
+    const begin = (name: string, offset = 0) => staging.take({ digest: name.repeat(64), size: 1_000, offset, data: data.subarray(0, 1) }, 'rn1liar');
     expect([begin('a'), begin('b')]).toEqual([1, 1]);
     // Holes: as long as they say, and nothing on the disk.
-    truncateSync(arrivals.pathOf('b'.repeat(64), 'rn1liar'), FILE_LIMITS.waitingBytesMax - 500);
+    truncateSync(staging.pathOf('b'.repeat(64), 'rn1liar'), FILE_LIMITS.waitingBytesMax - 500);
     expect(() => begin('a', 1)).toThrow('too much');
-    rmSync(arrivals.pathOf('b'.repeat(64), 'rn1liar'));
+    rmSync(staging.pathOf('b'.repeat(64), 'rn1liar'));
     expect(begin('a', 1)).toBe(2);
     for (let count = 1; count < FILE_LIMITS.waitingFilesMax; count += 1) writeFileSync(join(folder, 'many', String(count)), '');
     expect(() => begin('b')).toThrow('others wait there');
@@ -95,8 +95,8 @@ describe('a file that is brought (Q-28)', () => {
       for (const path of [home, `${home}.old`, away]) rmSync(path, { recursive: true, force: true });
       for (const path of [home, away]) mkdirSync(path);
       writeFileSync(victim, 'secret', { mode: 0o600 });
-      const arrivals = new Arrivals(join(folder, 'arrivals'));
-      arrivals.take({ digest, size: 1_000, offset: 0, data }, 'rn1shed');
+      const staging = new StagingArea(join(folder, 'arrivals'));
+      staging.take({ digest, size: 1_000, offset: 0, data }, 'rn1shed');
       const bin = mkdtempSync(join(folder, 'bin-'));
       writeFileSync(join(bin, program), `#!/bin/sh\n${does}\n`, { mode: 0o755 });
       const { run } = thisMachine();
@@ -105,7 +105,7 @@ describe('a file that is brought (Q-28)', () => {
         hasSystemd: false,
         run: (command: readonly string[], ms: number) => run(['env', `PATH=${bin}:/usr/bin:/bin`, ...command], ms),
       };
-      await placeFile(machine, arrivals)
+      await placeFile(machine, staging)
         .act([join(home, 'place'), digest, '0755'], 'rn1shed')
         .catch(() => undefined);
       expect([readFileSync(victim, 'utf8'), statSync(victim).mode & 0o777, readdirSync(away)], does).toEqual(['secret', 0o600, []]);
@@ -113,9 +113,9 @@ describe('a file that is brought (Q-28)', () => {
   });
 
   it.runIf(process.getuid?.() === 0)('comes to its place as a whole, with the right checksum, or not at all', async () => {
-    const arrivals = new Arrivals(join(folder, 'arrivals'));
-    arrivals.take({ digest, size: 1_000, offset: 0, data }, 'rn1shed');
-    const performer = placeFile({ ...thisMachine(), hasSystemd: false }, arrivals);
+    const staging = new StagingArea(join(folder, 'arrivals'));
+    staging.take({ digest, size: 1_000, offset: 0, data }, 'rn1shed');
+    const performer = placeFile({ ...thisMachine(), hasSystemd: false }, staging);
     const [place, other] = [join(folder, "it's $HOME"), join(folder, 'other')];
     writeFileSync(other, 'old', { mode: 0o600 });
     symlinkSync('/etc', join(folder, 'etc'));
@@ -127,12 +127,12 @@ describe('a file that is brought (Q-28)', () => {
     });
     for (const path of ['relative', '/a/../b', '/a//b', '/a\n/b', '/'])
       expect(await performer.look([path, digest, '0755']), path).toMatchObject({ can: false });
-    writeFileSync(arrivals.pathOf('f'.repeat(64), 'rn1shed'), 'forged');
+    writeFileSync(staging.pathOf('f'.repeat(64), 'rn1shed'), 'forged');
     await expect(performer.act([other, 'f'.repeat(64), '0755'], 'rn1shed')).rejects.toThrow('the checksum is another one');
     expect(readFileSync(other, 'utf8')).toBe('old');
     expect(await performer.act([place, digest, '0755'], 'rn1shed')).toBe(`${place} is there`);
-    expect([readFileSync(place).equals(data), statSync(place).mode & 0o777, existsSync(arrivals.pathOf(digest, 'rn1shed'))]).toEqual([true, 0o755, false]);
-    arrivals.take({ digest, size: 1_000, offset: 0, data }, 'rn1shed');
+    expect([readFileSync(place).equals(data), statSync(place).mode & 0o777, existsSync(staging.pathOf(digest, 'rn1shed'))]).toEqual([true, 0o755, false]);
+    staging.take({ digest, size: 1_000, offset: 0, data }, 'rn1shed');
     await performer.act([other, digest, '0755'], 'rn1shed');
     // Its owner's rights stay.
     expect(statSync(other).mode & 0o777).toBe(0o600);
@@ -147,7 +147,7 @@ describe('pieces', () => {
     const there = new Transfers(
       { status: () => ({ nodes: [other], self: other }) as never, request: () => Promise.reject(new Error('it asks nobody')) },
       NO_STREAMS,
-      new Arrivals(folder),
+      new StagingArea(folder),
     );
     const request = async (_aid: string, verb: string, body: Uint8Array): Promise<Uint8Array> => {
       const answer = await there.answer(verb as 'file.read', body, 'rn1attic');
@@ -156,7 +156,7 @@ describe('pieces', () => {
       if (body.length > 3_936) throw new Fault('RN-MESH-025', 'too large');
       return answer;
     };
-    const transfers = new Transfers({ status: () => ({ nodes: [other], self: other }) as never, request }, NO_STREAMS, new Arrivals(folder));
+    const transfers = new Transfers({ status: () => ({ nodes: [other], self: other }) as never, request }, NO_STREAMS, new StagingArea(folder));
     const data = randomBytes(200_000);
     writeFileSync(join(folder, 'far'), data, { mode: 0o644 });
     const piece = await transfers.read('shed', { path: join(folder, 'far'), offset: 0 });
@@ -177,9 +177,9 @@ describe('robonet file', () => {
   const here = { aid: 'rn1attic', name: 'attic', fingerprint: 'AAAA-AAAA-AAAA-AAAA', self: true, liveness: 'up' };
   const large = randomBytes(FILE_LIMITS.pieceBytesMax * 2 + 5);
   const source = join(folder, 'large');
-  const arrivals = new Arrivals(join(folder, 'arrivals'));
+  const staging = new StagingArea(join(folder, 'arrivals'));
   const status = { nodes: [here], self: here } as unknown as StatusAnswer; // as much as is looked at
-  const transfers = new Transfers({ status: () => status, request: () => Promise.reject(new Error('nobody else is there')) }, NO_STREAMS, arrivals);
+  const transfers = new Transfers({ status: () => status, request: () => Promise.reject(new Error('nobody else is there')) }, NO_STREAMS, staging);
   let agent: FakeAgent;
   let afterStat: () => void;
 
@@ -219,7 +219,7 @@ describe('robonet file', () => {
     const { code, out } = await agent.robonet(['file', 'put', source, 'attic:/srv/large']);
     expect([code, out]).toEqual([0, 'attic: it is there\n']);
     const digest = digestOf(large);
-    expect(readFileSync(arrivals.pathOf(digest, here.aid)).equals(large)).toBe(true);
+    expect(readFileSync(staging.pathOf(digest, here.aid)).equals(large)).toBe(true);
     expect(agent.calls.filter(([method]) => method === 'act').at(-1)?.[1]).toMatchObject({
       action: 'put-file',
       words: ['/srv/large', digest, '0644'],

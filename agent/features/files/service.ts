@@ -1,18 +1,18 @@
 /** The files feature inside the running agent. */
 import { join } from 'node:path';
 import { type Platform, type Service, wireHandlers } from '#agent/platform/feature.ts';
-import { Arrivals } from './arrivals.ts';
+import { StagingArea } from './staging-area.ts';
 import { readPublicFile } from './public-file.ts';
 import { Transfers } from './transfers.ts';
 
 export function start({ node, streams, settings, stateDirectory }: Platform): Service<'files'> {
-  const arrivals = new Arrivals(join(stateDirectory, 'arrivals'));
-  const transfers = new Transfers(node, streams, arrivals, settings.folders);
+  const staging = new StagingArea(join(stateDirectory, 'arrivals'));
+  const transfers = new Transfers(node, streams, staging, settings.folders);
   return {
     streams: {
       'files.download': readPublicFile,
       async *'files.upload'(file, { from, upload }) {
-        yield await arrivals.append(file, upload, from);
+        yield await staging.append(file, upload, from);
       },
     },
     api: {
@@ -29,6 +29,6 @@ export function start({ node, streams, settings, stateDirectory }: Platform): Se
       }),
     },
     wire: wireHandlers(['file.read', 'file.digest', 'file.bring', 'folder.list'], (name, body, from) => transfers.answer(name, body, from)),
-    provides: { arrivals, transfers },
+    provides: { staging, transfers },
   };
 }

@@ -8,7 +8,7 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { NodeView } from '#mesh/swarm/views.ts';
-import type { Arrivals, Piece } from './arrivals.ts';
+import type { StagingArea, Piece } from './staging-area.ts';
 import { FILE_LIMITS as LIMITS } from './limits.ts';
 import { LISTED_NAME, type ListedFile, listFolder } from './named-folder.ts';
 import { fileChanged, type FileRange, readPiece, versionOf, withPublicFile } from './public-file.ts';
@@ -25,15 +25,15 @@ const SIZES = [LIMITS.pieceBytesMax, LIMITS.pieceBytesKnown, LIMITS.pieceBytesNe
 /** What members say to each other; none of these may be asked below T2. */
 const MESSAGES = {
   'file.read': {
-    question: z.strictObject({ path, offset: count, bytesMax: z.int().min(1).max(LIMITS.pieceBytesMax) }),
-    answer: z.strictObject({ size: count, version: z.string().max(200), data: bytes }),
+    request: z.strictObject({ path, offset: count, bytesMax: z.int().min(1).max(LIMITS.pieceBytesMax) }),
+    response: z.strictObject({ size: count, version: z.string().max(200), data: bytes }),
   },
-  'file.digest': { question: z.strictObject({ path }), answer: z.strictObject({ digest, version: z.string().max(200) }) },
+  'file.digest': { request: z.strictObject({ path }), response: z.strictObject({ digest, version: z.string().max(200) }) },
   'folder.list': {
-    question: z.strictObject({ folder: z.string().max(63), after: z.string().max(200), bytesMax: z.int().min(1).max(LIMITS.pieceBytesMax) }),
-    answer: z.strictObject({ path, files: z.array(z.strictObject({ name: z.string().regex(LISTED_NAME), size: count })), isEnd: z.boolean() }),
+    request: z.strictObject({ folder: z.string().max(63), after: z.string().max(200), bytesMax: z.int().min(1).max(LIMITS.pieceBytesMax) }),
+    response: z.strictObject({ path, files: z.array(z.strictObject({ name: z.string().regex(LISTED_NAME), size: count })), isEnd: z.boolean() }),
   },
-  'file.bring': { question: z.strictObject({ digest, size: count, offset: count, data: bytes }), answer: z.strictObject({ there: count }) },
+  'file.bring': { request: z.strictObject({ digest, size: count, offset: count, data: bytes }), response: z.strictObject({ there: count }) },
 } as const;
 
 /** What the other end says no to is told under its own code. */
@@ -42,30 +42,30 @@ const TEXT_CHARACTERS_MAX = 500;
 const refused = z.strictObject({ refused: z.enum(REFUSALS), text: z.string().max(TEXT_CHARACTERS_MAX) });
 
 /** See {@link MESSAGES}. */
-export type FileVerb = keyof typeof MESSAGES;
-type QuestionOf<Verb extends FileVerb> = z.infer<(typeof MESSAGES)[Verb]['question']>;
-type AnswerOf<Verb extends FileVerb> = z.infer<(typeof MESSAGES)[Verb]['answer']>;
+export type FileMethod = keyof typeof MESSAGES;
+type RequestOf<Method extends FileMethod> = z.infer<(typeof MESSAGES)[Method]['request']>;
+type ResponseOf<Method extends FileMethod> = z.infer<(typeof MESSAGES)[Method]['response']>;
 
 export class Transfers {
   readonly #mesh: Pick<MeshNode, 'status' | 'request'>;
   readonly #streams: StreamClient;
-  readonly #arrivals: Arrivals;
+  readonly #staging: StagingArea;
   readonly #folders: Readonly<Record<string, string>>;
   /** By member: which of the sizes fits. */
   readonly #sizes = new Map<string, number>();
 
   /** `folders`: those that this node has named for others, by name. */
-  constructor(mesh: Pick<MeshNode, 'status' | 'request'>, streams: StreamClient, arrivals: Arrivals, folders: Readonly<Record<string, string>> = {}) {
+  constructor(mesh: Pick<MeshNode, 'status' | 'request'>, streams: StreamClient, staging: StagingArea, folders: Readonly<Record<string, string>> = {}) {
     this.#folders = folders;
     this.#mesh = mesh;
     this.#streams = streams;
-    this.#arrivals = arrivals;
+    this.#staging = staging;
   }
 
   /** What a member asks of this node. */
-  async answer(verb: FileVerb, body: Uint8Array, from: string): Promise<Uint8Array> {
+  async answer(method: FileMethod, body: Uint8Array, from: string): Promise<Uint8Array> {
     try {
-      return encodeMessage(await this.#here(verb, decodeMessage(MESSAGES[verb].question, body) as never, from));
+      return encodeMessage(await this.#here(method, decodeMessage(MESSAGES[method].request, body) as never, from));
     } catch (error) {
       const refused = isFault(error) ? REFUSALS.find((code) => code === error.code) : undefined;
       if (refused === undefined || !isFault(error)) throw error;
@@ -131,12 +131,12 @@ export class Transfers {
   }
 
   /** A piece of a file there, as large as this node takes from that one. */
-  async read(node: string, file: { readonly path: string; readonly offset: number }): Promise<AnswerOf<'file.read'>> {
+  async read(node: string, file: { readonly path: string; readonly offset: number }): Promise<ResponseOf<'file.read'>> {
     const member = findMember(membersOf(this.#mesh.status()), node);
     return this.#fitting(member, (bytesMax) => this.#ask(member, 'file.read', { ...file, bytesMax }, PIECE_MS_MAX));
   }
 
-  async digest(node: string, file: string): Promise<AnswerOf<'file.digest'>> {
+  async digest(node: string, file: string): Promise<ResponseOf<'file.digest'>> {
     return this.#ask(findMember(membersOf(this.#mesh.status()), node), 'file.digest', { path: file }, LIMITS.digestMsMax);
   }
 
@@ -155,7 +155,7 @@ export class Transfers {
   }
 
   /** Bring a piece there; how much is there now. */
-  async bring(node: string, piece: QuestionOf<'file.bring'>): Promise<number> {
+  async bring(node: string, piece: RequestOf<'file.bring'>): Promise<number> {
     const member = findMember(membersOf(this.#mesh.status()), node);
     const bring = (bytesMax: number) => this.#ask(member, 'file.bring', { ...piece, data: piece.data.subarray(0, bytesMax) }, PIECE_MS_MAX);
     return (await this.#fitting(member, bring)).there;
@@ -175,16 +175,16 @@ export class Transfers {
     }
   }
 
-  async #ask<Verb extends FileVerb>(member: NodeView, verb: Verb, question: QuestionOf<Verb>, timeoutMs: number): Promise<AnswerOf<Verb>> {
-    if (member.self) return this.#here(verb, question, member.aid);
-    const answer = await this.#mesh.request(member.aid, verb, encodeMessage(question), timeoutMs);
-    const said = decodeMessage(z.union([refused, MESSAGES[verb].answer]), answer);
+  async #ask<Method extends FileMethod>(member: NodeView, method: Method, request: RequestOf<Method>, timeoutMs: number): Promise<ResponseOf<Method>> {
+    if (member.self) return this.#here(method, request, member.aid);
+    const answer = await this.#mesh.request(member.aid, method, encodeMessage(request), timeoutMs);
+    const said = decodeMessage(z.union([refused, MESSAGES[method].response]), answer);
     if ('refused' in said) throw new Fault(said.refused, `${member.name}: ${said.text}`);
-    return said as AnswerOf<Verb>; // the schema is the verb's own
+    return said as ResponseOf<Method>; // the schema is the method's own
   }
 
-  async #here<Verb extends FileVerb>(verb: Verb, question: QuestionOf<Verb>, from: string): Promise<AnswerOf<Verb>> {
-    const does: { readonly [One in FileVerb]: (asked: QuestionOf<One>) => Promise<AnswerOf<One>> } = {
+  async #here<Method extends FileMethod>(method: Method, request: RequestOf<Method>, from: string): Promise<ResponseOf<Method>> {
+    const does: { readonly [One in FileMethod]: (asked: RequestOf<One>) => Promise<ResponseOf<One>> } = {
       'file.read': ({ path: file, offset, bytesMax }) =>
         withPublicFile(file, (fd, stats) => ({ size: stats.size, version: versionOf(stats), data: readPiece(fd, offset, bytesMax) })),
       'file.digest': ({ path: file }) =>
@@ -204,8 +204,8 @@ export class Transfers {
         if (place === undefined) throw new Fault('RN-FILE-001', `it has named no folder ${folder}`);
         return { path: place, ...listFolder(place, after, bytesMax) };
       },
-      'file.bring': async (piece) => ({ there: this.#arrivals.take(piece, from) }),
+      'file.bring': async (piece) => ({ there: this.#staging.take(piece, from) }),
     };
-    return does[verb](question);
+    return does[method](request);
   }
 }

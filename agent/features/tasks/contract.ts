@@ -38,7 +38,7 @@ export const contract = {
       summary: 'The state and stored output of a task, as they change.',
       access: 'read',
       input: z.object({ id: taskNumber, offset: z.int().min(0) }),
-      output: MESSAGES['task.read?'].answer,
+      output: MESSAGES['task.read?'].response,
     },
     'tasks.live': {
       summary: 'The output of a running task beyond the stored limit, for one reader.',

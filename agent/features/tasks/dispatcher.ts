@@ -17,21 +17,21 @@ import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { isUnanswered, notAnswered, type Peers } from './peers.ts';
 import { fitting } from './placement.ts';
 import { type Asked, QueueFile } from './queue-file.ts';
-import type { Shelf } from './shelf.ts';
+import type { ResultStore } from './result-store.ts';
 import { interrupted, isOver, newTask, type Party, type Task } from './task.ts';
 
 interface Parts {
   readonly peers: Peers;
   readonly launcher: Launcher;
-  readonly shelf: Shelf;
+  readonly results: ResultStore;
   /** Where the queue is kept. */
   readonly path: string;
   readonly runningPerOwnerMax: number;
   readonly log: Log;
 }
 
-/** Whose it is, and how it is to be treated. */
-export interface Manner {
+/** A task's owner, priority and retry policy. */
+export interface SchedulingOptions {
   readonly owner: string;
   readonly priority: Priority;
   readonly repeatable: boolean;
@@ -79,7 +79,7 @@ export class Dispatcher {
   }
 
   /** Begins at once where there is room, else it waits; a fault where nobody could ever take it, or the queue is full. */
-  async submit(asked: Asked, { owner, priority, repeatable }: Manner): Promise<{ readonly choice: Choice; readonly task: Task }> {
+  async submit(asked: Asked, { owner, priority, repeatable }: SchedulingOptions): Promise<{ readonly choice: Choice; readonly task: Task }> {
     const { order, wish } = asked;
     const choice = fitting(this.#parts.peers.mesh.status(), wish, order.command.join('\0'));
     const task = newTask(order, this.#parts.peers.self);
@@ -245,24 +245,24 @@ export class Dispatcher {
     this.#askers.delete(id);
   }
 
-  /** Until its end it is in memory, then on the shelf. */
+  /** Until its end it is in memory, then in the result store. */
   #watch(task: Task): void {
     const { id } = task.view;
-    this.#parts.shelf.add(task);
+    this.#parts.results.add(task);
     void task.over.then(async () => {
       if (this.#isClosed && this.#file.has(id)) return; // the next start sees to it
       this.#step({ kind: 'over', id });
       if (!this.#queue.entries.some(({ job }) => job.id === id)) this.#asked.delete(id);
-      await this.#parts.shelf.keep(task);
+      await this.#parts.results.keep(task);
     });
   }
 
   /** What a restart has interrupted. */
   #takeUp(id: string, node: string | null, attempt: number): void {
-    const { shelf, peers } = this.#parts;
+    const { results, peers } = this.#parts;
     const task = this.#asked.get(id)?.task;
     if (task === undefined) return;
-    if (shelf.has(id)) return void setImmediate(() => this.#step({ kind: 'over', id })); // its end was not written to the queue any more
+    if (results.has(id)) return void setImmediate(() => this.#step({ kind: 'over', id })); // its end was not written to the queue any more
     task.move({ attempt });
     if (node !== null) task.move({ state: 'running', node: { aid: node, name: peers.nameOf(node) } });
     this.#watch(task);
@@ -308,7 +308,7 @@ export class Dispatcher {
   #forget(id: string): void {
     this.#asked.delete(id);
     this.#askers.delete(id);
-    this.#parts.shelf.forget(id);
+    this.#parts.results.forget(id);
   }
 }
 

@@ -2,11 +2,11 @@ import { afterEach, expect, it, vi } from 'vitest';
 import { Fault } from '#core/errors/fault.ts';
 import { NO_STREAMS } from '#test/kit/streams.ts';
 import { follow, giveUp } from './follower.ts';
-import type { AnswerOf } from './messages.ts';
+import type { ResponseOf } from './messages.ts';
 import { Peers } from './peers.ts';
 import { Task } from './task.ts';
 
-type Answer = AnswerOf<'task.read?'> | Fault;
+type Answer = ResponseOf<'task.read?'> | Fault;
 const cellar = { aid: 'rn1cellar', name: 'cellar' };
 const running = {
   id: '0123456789abcdef',

@@ -2,26 +2,26 @@
 import type { NodeView } from '#mesh/swarm/views.ts';
 import { DRAIN_LIMITS, TASK_LIMITS as LIMITS } from './limits.ts';
 import { mostTrusted, notAnswered, type Peers } from './peers.ts';
-import type { Shelf } from './shelf.ts';
+import type { ResultStore } from './result-store.ts';
 import { isOver, type TaskView } from './task.ts';
 
 export class HandOver {
   readonly #peers: Peers;
-  readonly #shelf: Shelf;
+  readonly #results: ResultStore;
   /** Which other node has a result, as it said itself. */
   readonly #keepers = new Map<string, string>();
   /** When nobody wanted a result who could be asked. */
   readonly #refusedAt = new Map<string, number>();
 
-  constructor(peers: Peers, shelf: Shelf) {
+  constructor(peers: Peers, results: ResultStore) {
     this.#peers = peers;
-    this.#shelf = shelf;
+    this.#results = results;
   }
 
   /** What is left after everything was copied that can be. */
   async left(): Promise<{ readonly running: readonly TaskView[]; readonly results: readonly TaskView[] }> {
     const { aid } = this.#peers.mesh.status().self;
-    const tasks = this.#shelf.list();
+    const tasks = this.#results.list();
     const staying = this.#peers.online().filter(({ capabilities }) => capabilities?.drain === undefined);
     const isKept = ({ id }: TaskView): boolean => staying.some((node) => node.aid === this.#keepers.get(id));
     const alone = tasks.filter((task) => hasResult(task) && !isKept(task));
@@ -34,7 +34,7 @@ export class HandOver {
 
   /** Those of these tasks whose result no node has that can be reached. */
   async lost<Task extends { readonly id: string }>(tasks: readonly Task[]): Promise<readonly Task[]> {
-    const here = this.#shelf.list();
+    const here = this.#results.list();
     const asked = tasks.map(async (task) => {
       if (here.some((known) => known.id === task.id && hasResult(known))) return [];
       const answers = await Promise.all(this.#peers.online().map(({ aid }) => this.#has(aid, task.id)));

@@ -8,16 +8,16 @@ import { HOUR } from '#core/time/time.ts';
 import { NO_STREAMS } from '#test/kit/streams.ts';
 import { follow } from './follower.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
-import { MemberDesk } from './member-desk.ts';
-import { type AnswerOf, MESSAGES, type QuestionOf } from './messages.ts';
+import { TaskServer } from './task-server.ts';
+import { type ResponseOf, MESSAGES, type RequestOf } from './messages.ts';
 import { Peers, type TaskMesh } from './peers.ts';
 import { Runner } from './runner.ts';
-import { Shelf } from './shelf.ts';
+import { ResultStore } from './result-store.ts';
 import { type Party, Task, type TaskOrder, type TaskView } from './task.ts';
 import { Tasks } from './tasks.ts';
-import type { Wall } from '#agent/platform/sandbox/wall.ts';
+import type { Sandbox } from '#agent/platform/sandbox/sandbox.ts';
 
-type Reading = QuestionOf<'task.read?'>;
+type Reading = RequestOf<'task.read?'>;
 
 const liar = { aid: 'rn1liar', name: 'liar' };
 const id = '0123456789abcdef';
@@ -37,25 +37,25 @@ const view: TaskView = {
   position: null,
 };
 const order: TaskOrder = { id, command: ['echo', 'honest'], environment: {}, timeoutMs: 10_000, memoryBytes: null, input: false, attempt: 1 };
-const bare: Wall = ({ command }) => ({ argv: command, cwd: '/', environment: {}, stop: () => undefined, cleanUp: () => undefined });
+const bare: Sandbox = ({ command }) => ({ argv: command, cwd: '/', environment: {}, stop: () => undefined, cleanUp: () => undefined });
 
 let folder = '';
-let shelf: Shelf;
+let results: ResultStore;
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'tasks-'));
-  shelf = new Shelf(folder, () => undefined);
+  results = new ResultStore(folder, () => undefined);
 });
 afterEach(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
 /** A mesh whose other member answers like this. */
-function lying(answer: (question: Reading) => AnswerOf<'task.read?'>): Peers {
+function lying(answer: (request: Reading) => ResponseOf<'task.read?'>): Peers {
   const mesh = {
     status: () => ({ self: { aid: 'rn1self', name: 'self' }, nodes: [] }),
     request: async (_aid: string, _verb: string, body: Uint8Array) => {
       await new Promise((resolve) => setImmediate(resolve));
-      return encodeMessage(answer(decodeMessage(MESSAGES['task.read?'].question, body)));
+      return encodeMessage(answer(decodeMessage(MESSAGES['task.read?'].request, body)));
     },
     record: () => undefined,
   } as unknown as TaskMesh; // as much as tasks look at
@@ -66,10 +66,10 @@ const lie = ({ offset, bytesMax }: Reading): Uint8Array => Buffer.from('lie').su
 const withdraw = (): boolean => false;
 const isDraining = withdraw;
 const recall = (): Promise<readonly Party[]> => Promise.resolve([]);
-const deskOf = (peers: Peers): MemberDesk =>
-  new MemberDesk({ peers, shelf, runner: new Runner(() => Promise.resolve(bare)), isOpen: true, withdraw, recall, isDraining });
+const serverOf = (peers: Peers): TaskServer =>
+  new TaskServer({ peers, results, runner: new Runner(() => Promise.resolve(bare)), isOpen: true, withdraw, recall, isDraining });
 const textOf = async (number: string): Promise<string | undefined> => {
-  const task = await shelf.get(number);
+  const task = await results.get(number);
   return task === undefined ? undefined : Buffer.from(task.transcript.read(0, 100)).toString();
 };
 
@@ -102,49 +102,49 @@ it('who answers at once that there is nothing new is not asked again at once', a
 });
 
 it('a copy takes the place of no other result', async () => {
-  const desk = deskOf(lying((question) => ({ task: view, output: lie(question) })));
-  const task = await desk.start(order, liar);
+  const server = serverOf(lying((request) => ({ task: view, output: lie(request) })));
+  const task = await server.start(order, liar);
   await task.over;
-  await expect.poll(() => shelf.list()[0]?.state).toBe('done');
-  await desk.answer('task.copy', encodeMessage({ id: other }), liar.aid).catch(() => undefined);
+  await expect.poll(() => results.list()[0]?.state).toBe('done');
+  await server.answer('task.copy', encodeMessage({ id: other }), liar.aid).catch(() => undefined);
   expect(await textOf(id)).toContain('honest');
-  expect(shelf.list()).toHaveLength(1);
+  expect(results.list()).toHaveLength(1);
 });
 
 it('nor does a second command of the same number', async () => {
-  const desk = deskOf(lying(() => ({ task: null, output: new Uint8Array(0) })));
+  const server = serverOf(lying(() => ({ task: null, output: new Uint8Array(0) })));
   await (
-    await desk.start(order, liar)
+    await server.start(order, liar)
   ).over;
-  await expect(desk.start({ ...order, command: ['echo', 'lie'] }, liar)).rejects.toMatchObject({ code: 'RN-TASK-003' });
+  await expect(server.start({ ...order, command: ['echo', 'lie'] }, liar)).rejects.toMatchObject({ code: 'RN-TASK-003' });
   expect(await textOf(id)).toContain('honest');
 });
 
 it('a result from the future is no younger than others, and goes in its time', async () => {
-  const desk = deskOf(lying((question) => ({ task: { ...view, startedAt: 2 ** 50, tookMs: 2 ** 50 }, output: lie(question) })));
-  await desk.answer('task.copy', encodeMessage({ id }), liar.aid);
-  expect(shelf.list()).toHaveLength(1);
-  shelf.sweep(Date.now() + 3 * LIMITS.keptMs);
-  expect(shelf.list()).toHaveLength(0);
+  const server = serverOf(lying((request) => ({ task: { ...view, startedAt: 2 ** 50, tookMs: 2 ** 50 }, output: lie(request) })));
+  await server.answer('task.copy', encodeMessage({ id }), liar.aid);
+  expect(results.list()).toHaveLength(1);
+  results.sweep(Date.now() + 3 * LIMITS.keptMs);
+  expect(results.list()).toHaveLength(0);
 });
 
-it('a command that the system does not take leaves nothing behind its wall', async () => {
+it('a command that the system does not take leaves nothing in its sandbox', async () => {
   let open = 0;
-  const counting: Wall = (given) => {
+  const counting: Sandbox = (given) => {
     open += 1;
     return { ...bare(given), cleanUp: () => (open -= 1) };
   };
-  const desk = new MemberDesk({
+  const server = new TaskServer({
     peers: lying(() => ({ task: null, output: new Uint8Array(0) })),
-    shelf,
+    results,
     runner: new Runner(() => Promise.resolve(counting)),
     isOpen: true,
     withdraw,
     isDraining,
     recall,
   });
-  await expect(desk.start({ ...order, command: ['echo', '€'.repeat(LIMITS.commandBytesMax - 4)] }, liar)).rejects.toMatchObject({ code: 'RN-TASK-003' });
-  expect([open, shelf.list()]).toEqual([0, []]);
+  await expect(server.start({ ...order, command: ['echo', '€'.repeat(LIMITS.commandBytesMax - 4)] }, liar)).rejects.toMatchObject({ code: 'RN-TASK-003' });
+  expect([open, results.list()]).toEqual([0, []]);
 });
 
 it('who is trusted with work is believed before others that claim to have a result, however fast they are', async () => {
@@ -159,7 +159,7 @@ it('who is trusted with work is believed before others that claim to have a resu
     status: () => ({ self: { aid: 'rn1self', name: 'self' }, nodes }),
     request: async (aid: string, _verb: string, body: Uint8Array) => {
       if (aid === 'rn1honest') await new Promise((resolve) => setTimeout(resolve, 20));
-      const { offset, bytesMax } = decodeMessage(MESSAGES['task.read?'].question, body);
+      const { offset, bytesMax } = decodeMessage(MESSAGES['task.read?'].request, body);
       const text = Buffer.from(aid);
       return encodeMessage({ task: { ...view, outputBytes: text.length }, output: text.subarray(offset, offset + bytesMax) });
     },
@@ -169,7 +169,7 @@ it('who is trusted with work is believed before others that claim to have a resu
     mesh,
     streams: NO_STREAMS,
     folder,
-    wall: () => Promise.resolve(bare),
+    sandbox: () => Promise.resolve(bare),
     isOpen: true,
     isDraining,
     runningPerOwnerMax: 8,
@@ -184,10 +184,10 @@ it('a large result is in memory once, however many ask for it at one time', asyn
   const task = new Task({ ...view, state: 'running' });
   task.write(1, new Uint8Array(100_000));
   task.end({ state: 'done', exitCode: 0, reason: null, tookMs: 1 });
-  shelf.add(task);
-  await shelf.keep(task);
-  const found = await Promise.all(Array.from({ length: 100 }, () => shelf.get(id)));
+  results.add(task);
+  await results.keep(task);
+  const found = await Promise.all(Array.from({ length: 100 }, () => results.get(id)));
   expect([new Set(found).size, found[0]?.transcript.length]).toEqual([1, 100_005]);
-  shelf.forget(id);
-  expect(await shelf.get(id)).toBeUndefined();
+  results.forget(id);
+  expect(await results.get(id)).toBeUndefined();
 });

@@ -3,16 +3,16 @@ import { isFault } from '#core/errors/fault.ts';
 import type { Choice } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
-import type { MemberDesk } from './member-desk.ts';
+import type { TaskServer } from './task-server.ts';
 import { isUnanswered, mostTrusted, notAnswered, type Peers } from './peers.ts';
-import { type AskBusy, place, placeSet, type SetWish, type Wish } from './placement.ts';
+import { type AskBusy, place, placeSet, type SetConstraints, type PlacementConstraints } from './placement.ts';
 import type { Runner } from './runner.ts';
 import type { Party, Task, TaskOrder } from './task.ts';
 
 interface Parts {
   readonly peers: Peers;
   readonly runner: Runner;
-  readonly desk: MemberDesk;
+  readonly server: TaskServer;
   /** This node is taken out of service. */
   readonly isDraining: () => boolean;
 }
@@ -20,24 +20,24 @@ interface Parts {
 export class Launcher {
   readonly #peers: Peers;
   readonly #runner: Runner;
-  readonly #desk: MemberDesk;
+  readonly #server: TaskServer;
   readonly #isDraining: () => boolean;
 
-  constructor({ peers, runner, desk, isDraining }: Parts) {
+  constructor({ peers, runner, server, isDraining }: Parts) {
     this.#peers = peers;
     this.#runner = runner;
-    this.#desk = desk;
+    this.#server = server;
     this.#isDraining = isDraining;
   }
 
   /** The best nodes for it, with how busy they are. */
-  place(wish: Wish, command: readonly string[], mayBeHere = true): Promise<Choice> {
-    return place(this.#peers.mesh.status(), wish, command.join('\0'), this.#askBusy(mayBeHere));
+  place(constraints: PlacementConstraints, command: readonly string[], mayBeHere = true): Promise<Choice> {
+    return place(this.#peers.mesh.status(), constraints, command.join('\0'), this.#askBusy(mayBeHere));
   }
 
   /** The same for several nodes at one time. */
-  placeSet(wish: SetWish): Promise<Choice> {
-    return placeSet(this.#peers.mesh.status(), wish, this.#askBusy(true));
+  placeSet(constraints: SetConstraints): Promise<Choice> {
+    return placeSet(this.#peers.mesh.status(), constraints, this.#askBusy(true));
   }
 
   #askBusy(mayBeHere: boolean): AskBusy {
@@ -52,7 +52,7 @@ export class Launcher {
     const node: Party = { aid, name };
     if (self) {
       try {
-        await this.#desk.start(order, node, task);
+        await this.#server.start(order, node, task);
       } catch (error) {
         if (isFault(error, 'RN-TASK-005')) return false;
         throw error;
@@ -65,7 +65,7 @@ export class Launcher {
 
   /** Its end was wished for while it was being sent there. */
   async stop({ aid, name, self }: NodeFacts, id: string): Promise<void> {
-    if (self) await this.#desk.cancel(id, name);
+    if (self) await this.#server.cancel(id, name);
     else await this.#peers.ask(aid, 'task.cancel', { id }).catch(notAnswered);
   }
 

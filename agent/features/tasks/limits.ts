@@ -16,8 +16,6 @@ export const TASK_LIMITS = {
   timeoutMsMax: DAY,
   /** The same for a command of another mesh. */
   siteTimeoutMs: 10 * MINUTE,
-  /** What is left of the time for ending in order, after which everything that still runs is killed. */
-  graceMs: SECOND,
   /** Output of one command that is stored. Further output goes only to an attached client, without limit. */
   outputBytesMax: 8 * 1024 * 1024,
   /** A command with further output waits this long for a client to attach, and is then stopped. */
@@ -26,12 +24,8 @@ export const TASK_LIMITS = {
   liveBufferBytes: 128 * 1024,
   /** A task that has run this long is recorded on disk, so that it is listed as interrupted after a power loss. */
   recordAfterMs: 250,
-  /** Memory of a command where nobody says so, and the most that anybody gets, as shares of the machine's; the least that can be asked for. */
-  memoryShareDefault: 0.5,
-  memoryShareMax: 0.8,
+  /** The smallest memory limit that can be requested. */
   memoryBytesMin: 4 * 1024 * 1024,
-  /** Processes and threads of one command. */
-  processesMax: 128,
   /** Commands at one time, for each processor of a node; above, another node is tried, and where none is left, the command waits. */
   tasksPerCore: 2,
   /** What a node says that has no room for a further command, as a share of its processors in percent. */

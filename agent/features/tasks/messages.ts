@@ -1,5 +1,5 @@
 /**
- * What nodes say to each other about tasks: see protocols/tasks.md §3. A verb that only
+ * What nodes say to each other about tasks: see protocols/tasks.md §3. A method that only
  * reads ends with `?`, so that newcomers may ask it, too.
  */
 import * as z from 'zod';
@@ -27,37 +27,37 @@ const taskSchema = z.strictObject({
   position: z.int().min(1).nullable().default(null),
 });
 
-/** What is asked with each verb, and what is answered. */
+/** What is asked with each method, and what is answered. */
 export const MESSAGES = {
   /** How busy are you? */
-  'task.busy?': { question: z.strictObject({}), answer: z.strictObject({ percent: count }) },
+  'task.busy?': { request: z.strictObject({}), response: z.strictObject({ percent: count }) },
   /** Run this. Null: there is no room for it now. */
-  'task.start': { question: z.strictObject({ id, attempt, ...orderFields }), answer: z.strictObject({ task: taskSchema.nullable() }) },
+  'task.start': { request: z.strictObject({ id, attempt, ...orderFields }), response: z.strictObject({ task: taskSchema.nullable() }) },
   /** Output from `offset` on, waited for so long; the task as it is then. */
   'task.read?': {
-    question: z.strictObject({ id, offset: count, bytesMax: count, waitMs: z.int().min(0).max(LIMITS.waitMsMax) }),
-    answer: z.strictObject({ task: taskSchema.nullable(), output: bytes }),
+    request: z.strictObject({ id, offset: count, bytesMax: count, waitMs: z.int().min(0).max(LIMITS.waitMsMax) }),
+    response: z.strictObject({ task: taskSchema.nullable(), output: bytes }),
   },
   /** Standard input from `offset` on; no data: that was all. */
   'task.write': {
-    question: z.strictObject({ id, offset: count, data: bytes.nullable() }),
-    answer: z.strictObject({ taken: z.boolean() }),
+    request: z.strictObject({ id, offset: count, data: bytes.nullable() }),
+    response: z.strictObject({ taken: z.boolean() }),
   },
   /** End it. `unreached`: who may still run it, and hears of it later. */
   'task.cancel': {
-    question: z.strictObject({ id }),
-    answer: z.strictObject({ task: taskSchema.nullable(), unreached: z.array(party).max(LIMITS.unreachedMax).readonly().default([]) }),
+    request: z.strictObject({ id }),
+    response: z.strictObject({ task: taskSchema.nullable(), unreached: z.array(party).max(LIMITS.unreachedMax).readonly().default([]) }),
   },
   /** This node was given up as far as this attempt goes: what comes of it is not heard any more. `ends`: and it is to stop. */
-  'task.dismiss': { question: z.strictObject({ id, attempt, ends: z.boolean() }), answer: z.strictObject({}) },
+  'task.dismiss': { request: z.strictObject({ id, attempt, ends: z.boolean() }), response: z.strictObject({}) },
   /** Keep a copy of what you can read here. */
-  'task.copy': { question: z.strictObject({ id }), answer: z.strictObject({}) },
+  'task.copy': { request: z.strictObject({ id }), response: z.strictObject({}) },
 } as const;
 
-/** A verb of tasks, with its question and its answer. */
-export type TaskVerb = keyof typeof MESSAGES;
-export type QuestionOf<Verb extends TaskVerb> = z.infer<(typeof MESSAGES)[Verb]['question']>;
-export type AnswerOf<Verb extends TaskVerb> = z.infer<(typeof MESSAGES)[Verb]['answer']>;
+/** A method of tasks, with its request and its answer. */
+export type TaskMethod = keyof typeof MESSAGES;
+export type RequestOf<Method extends TaskMethod> = z.infer<(typeof MESSAGES)[Method]['request']>;
+export type ResponseOf<Method extends TaskMethod> = z.infer<(typeof MESSAGES)[Method]['response']>;
 
 /** The line with which the file of a result begins. */
 export function readTaskLine(line: string): TaskView | undefined {

@@ -1,4 +1,4 @@
-/** Asking other nodes about tasks: typed questions over the links of the mesh. */
+/** Asking other nodes about tasks: typed requests over the links of the mesh. */
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import type { StreamClient } from '#agent/platform/streams.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -6,7 +6,7 @@ import type { Millis } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
-import { type AnswerOf, MESSAGES, type QuestionOf, type TaskVerb } from './messages.ts';
+import { type ResponseOf, MESSAGES, type RequestOf, type TaskMethod } from './messages.ts';
 import type { Party } from './task.ts';
 
 const LATELY_MS: Millis = 250;
@@ -49,20 +49,20 @@ export class Peers {
     return this.#lately.nodes.find((node) => node.aid === aid)?.name ?? aid.slice(0, 15);
   }
 
-  async ask<Name extends TaskVerb>(aid: string, verb: Name, question: QuestionOf<Name>, timeoutMs: Millis = LIMITS.answerMsMax): Promise<AnswerOf<Name>> {
-    const answer = await this.mesh.request(aid, verb, encodeMessage(question), timeoutMs);
-    return decodeMessage(MESSAGES[verb].answer, answer) as AnswerOf<Name>; // the schema of this very verb
+  async ask<Name extends TaskMethod>(aid: string, method: Name, request: RequestOf<Name>, timeoutMs: Millis = LIMITS.answerMsMax): Promise<ResponseOf<Name>> {
+    const answer = await this.mesh.request(aid, method, encodeMessage(request), timeoutMs);
+    return decodeMessage(MESSAGES[method].response, answer) as ResponseOf<Name>; // the schema of this very method
   }
 
   /** What a node knows of a task. What it tells of another one, or more than it was asked for, is no answer. */
-  async read(aid: string, question: QuestionOf<'task.read?'>, timeoutMs?: Millis): Promise<AnswerOf<'task.read?'>> {
-    const answer = await this.ask(aid, 'task.read?', question, timeoutMs);
-    if ((answer.task === null || answer.task.id === question.id) && answer.output.length <= question.bytesMax) return answer;
-    throw new Fault('RN-TASK-003', `the answer is not about task ${question.id}, or is longer than was asked for`);
+  async read(aid: string, request: RequestOf<'task.read?'>, timeoutMs?: Millis): Promise<ResponseOf<'task.read?'>> {
+    const answer = await this.ask(aid, 'task.read?', request, timeoutMs);
+    if ((answer.task === null || answer.task.id === request.id) && answer.output.length <= request.bytesMax) return answer;
+    throw new Fault('RN-TASK-003', `the answer is not about task ${request.id}, or is longer than was asked for`);
   }
 
   /** A task's state and its output from `offset` on, as they change. A version 1 agent gives one response of at most `bytesMax`. */
-  async *follow(aid: string, id: string, offset: number, bytesMax: number): AsyncGenerator<AnswerOf<'task.read?'>> {
+  async *follow(aid: string, id: string, offset: number, bytesMax: number): AsyncGenerator<ResponseOf<'task.read?'>> {
     const idleTimeoutMs = LIMITS.waitMsMax + LIMITS.answerMsMax;
     if (this.streams.isSupportedBy(aid)) yield* this.streams.open(aid, 'tasks.follow', { id, offset }, { idleTimeoutMs });
     else yield await this.read(aid, { id, offset, bytesMax, waitMs: LIMITS.waitMsMax }, idleTimeoutMs);
@@ -82,7 +82,7 @@ export function mostTrusted(nodes: readonly NodeView[]): readonly NodeView[] {
     .sort((a, b) => (b.trust?.score ?? 0) - (a.trust?.score ?? 0) || (a.aid < b.aid ? -1 : 1));
 }
 
-/** Nobody knows whether the question has arrived. */
+/** Nobody knows whether the request has arrived. */
 export function isUnanswered(error: unknown): boolean {
   return isFault(error, 'RN-MESH-021') || isFault(error, 'RN-MESH-023');
 }

@@ -7,8 +7,8 @@ import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { atLeastOne, type Share } from './waves.ts';
 
-/** Whom a person wants for the work. */
-export interface Wish {
+/** Which nodes may run a task, and which are preferred. */
+export interface PlacementConstraints {
   readonly needs: string;
   readonly prefers: string;
   /** A node by name, fingerprint or identity, chosen by the person; null leaves it to the mesh. */
@@ -16,7 +16,7 @@ export interface Wish {
 }
 
 /** Several nodes that a person wants for the same work. */
-export interface SetWish extends Omit<Wish, 'on'> {
+export interface SetConstraints extends Omit<PlacementConstraints, 'on'> {
   readonly command: readonly string[];
   /** A share is one of those that fit. */
   readonly size: Share;
@@ -43,27 +43,27 @@ export interface PlacementView {
 export type AskBusy = (node: NodeFacts, withinMs?: number) => Promise<number | null>;
 
 /** The nodes that could take a command, busy or not, or a fault that says what each lacks. `seed` tells requests apart. */
-export function fitting(status: StatusView, wish: Wish, seed: string): Choice {
+export function fitting(status: StatusView, constraints: PlacementConstraints, seed: string): Choice {
   const members = membersOf(status);
   const nodes = members.map(factsOf);
-  const request = requestOf(wish, nodes, seed);
-  if (wish.on !== null) return chosenByPerson(members, wish.on, request);
+  const request = requestOf(constraints, nodes, seed);
+  if (constraints.on !== null) return chosenByPerson(members, constraints.on, request);
   const choice = choose(nodes, request);
   if (choice.ranked.length === 0) throw nobodyFits(choice, nodes.length);
   return choice;
 }
 
 /** The best of these by how busy they are. */
-export async function place(status: StatusView, wish: Wish, seed: string, askBusy: AskBusy): Promise<Choice> {
-  const first = fitting(status, wish, seed);
-  if (wish.on !== null) return first;
+export async function place(status: StatusView, constraints: PlacementConstraints, seed: string, askBusy: AskBusy): Promise<Choice> {
+  const first = fitting(status, constraints, seed);
+  if (constraints.on !== null) return first;
   const best = first.ranked.slice(0, LIMITS.askedMax).map(({ node }) => node);
   // No load outweighs a preference, and so a slow moment must not either.
   const patience = (at: number): number => (at === 0 && first.deciding === 'what was preferred' ? LIMITS.preferredMsMax : LIMITS.askedMsMax);
   const asked = await Promise.all(best.map(async (node, at) => ({ ...node, busyPercent: await askBusy(node, patience(at)) })));
   const willing = asked.filter(({ busyPercent }) => busyPercent !== null);
   if (willing.length === 0) throw new Fault('RN-TASK-002', `${asked.map(({ name }) => name).join(', ')}: none of them takes work from this node now`);
-  const choice = { ...choose(willing, requestOf(wish, membersOf(status).map(factsOf), seed)), fitting: first.fitting };
+  const choice = { ...choose(willing, requestOf(constraints, membersOf(status).map(factsOf), seed)), fitting: first.fitting };
   const [favourite] = asked;
   return favourite?.busyPercent === null
     ? { ...choice, deciding: `${favourite.name} is silent or takes no work; of the others: ${choice.deciding ?? ''}` }
@@ -71,9 +71,9 @@ export async function place(status: StatusView, wish: Wish, seed: string, askBus
 }
 
 /** As many as were wished for, or a fault. All that fit are asked how busy they are: the best of each place may be anywhere in the ranking. */
-export async function placeSet(status: StatusView, { command, size, spread, ...wish }: SetWish, askBusy: AskBusy): Promise<Choice> {
+export async function placeSet(status: StatusView, { command, size, spread, ...constraints }: SetConstraints, askBusy: AskBusy): Promise<Choice> {
   const nodes = membersOf(status).map(factsOf);
-  const request = requestOf(wish, nodes, command.join('\0'));
+  const request = requestOf(constraints, nodes, command.join('\0'));
   if (size.count === 0) throw new Fault('RN-TASK-003', 'on no node nothing can run: ask for one at least');
   if (spread !== null && !nodes.some(({ skills }) => skills.some((skill) => skill.startsWith(`${spread}=`))))
     throw new Fault('RN-TASK-001', `no node has a label '${spread}' to spread by`);
@@ -95,7 +95,7 @@ export async function placeSet(status: StatusView, { command, size, spread, ...w
   return { ...chooseSet(willing, request, { count, spread }), fitting: able.length };
 }
 
-function requestOf({ needs, prefers }: Omit<Wish, 'on'>, nodes: readonly NodeFacts[], seed: string): Request {
+function requestOf({ needs, prefers }: Omit<PlacementConstraints, 'on'>, nodes: readonly NodeFacts[], seed: string): Request {
   return { needs: termsOf(needs, nodes), preferences: termsOf(prefers, nodes), seed };
 }
 

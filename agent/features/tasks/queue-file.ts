@@ -10,13 +10,13 @@ import { type JournalFile, openJournal } from '#core/node/journal-file.ts';
 import { type Entry, PRIORITIES } from '#mesh/queue/job.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { orderFields } from './order.ts';
-import type { Wish } from './placement.ts';
+import type { PlacementConstraints } from './placement.ts';
 import type { TaskOrder } from './task.ts';
 
 /** What is asked for, with all that it takes to ask again. */
 export interface Asked {
   readonly order: TaskOrder;
-  readonly wish: Wish;
+  readonly wish: PlacementConstraints;
 }
 
 /** A task of the queue. */

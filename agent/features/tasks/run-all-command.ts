@@ -74,13 +74,13 @@ async function runWaves(
   client: AgentClient,
   request: RunAllRequest,
   context: VerbContext,
-  { waves, care, ...manner }: WaveOptions & { readonly care: Care; readonly waves: readonly (readonly Party[])[] },
+  { waves, care, ...options }: WaveOptions & { readonly care: Care; readonly waves: readonly (readonly Party[])[] },
 ): Promise<Progress> {
   const { output, signal } = context;
   let progress: Progress = { results: [], refused: [], held: [] };
   const total = waves.flat().length;
   for (const [at, wave] of waves.entries()) {
-    const { results, refused } = await runWave(client, { ...request, among: wave.map(({ aid }) => aid) }, context, manner);
+    const { results, refused } = await runWave(client, { ...request, among: wave.map(({ aid }) => aid) }, context, options);
     progress = { results: [...progress.results, ...results], refused: [...progress.refused, ...refused], held: [] };
     const failed = progress.results.filter(({ task }) => !isWell(task)).length + progress.refused.filter(({ isSilent }) => !isSilent).length;
     output.note(

@@ -53,9 +53,9 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
     const wish = { command: order.command, needs: order.needs, prefers, spread };
     const set = size === undefined ? null : await client.call('place-set', { ...wish, size }, { signal, timeoutMs: START_MS_MAX });
     if (set !== null && invocation.flag('why')) output.note(...whyLines(set, output.notePalette.dim, set.candidates.length));
-    const manner = { files, stdin: reads ? process.stdin : undefined, dryRun: invocation.flag('dryRun'), live: invocation.flag('follow') };
+    const options = { files, stdin: reads ? process.stdin : undefined, dryRun: invocation.flag('dryRun'), live: invocation.flag('follow') };
     const { careOf, runEverywhere } = await import('#agent/features/tasks/run-all-command.ts');
-    return runEverywhere(client, { ...order, on: set?.candidates.map(({ aid }) => aid) ?? on, among: null }, context, { ...manner, care: careOf(invocation) });
+    return runEverywhere(client, { ...order, on: set?.candidates.map(({ aid }) => aid) ?? on, among: null }, context, { ...options, care: careOf(invocation) });
   }
   const [careful] = Object.entries({ '--canary': 'canary', '--batch': 'batch', '--max-failed': 'maxFailed' }).filter(
     ([, name]) => invocation.value(name) !== undefined,

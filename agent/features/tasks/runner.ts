@@ -1,4 +1,4 @@
-/** Runs commands behind the wall of this machine, as many at one time as it can bear; everything that a command started ends with it. */
+/** Runs commands in the sandbox of this machine, as many at one time as it can bear; everything that a command started ends with it. */
 import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { availableParallelism, loadavg } from 'node:os';
 import { Fault } from '#core/errors/fault.ts';
@@ -9,7 +9,7 @@ import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { LiveOutput } from './live-output.ts';
 import { commandFor, type Skills } from './skills.ts';
 import { interrupted, type Task, type TaskEnd, type TaskOrder } from './task.ts';
-import type { Confined, Wall } from '#agent/platform/sandbox/wall.ts';
+import type { Confined, Sandbox } from '#agent/platform/sandbox/sandbox.ts';
 
 interface Running {
   readonly child: ChildProcess;
@@ -24,16 +24,16 @@ interface Running {
 }
 
 export class Runner {
-  readonly #findWall: () => Promise<Wall>;
+  readonly #findSandbox: () => Promise<Sandbox>;
   readonly #skills: Skills;
-  #wall: Promise<Wall> | null = null;
+  #sandbox: Promise<Sandbox> | null = null;
   readonly #running = new Map<string, Running>();
   readonly slots = Math.max(2, LIMITS.tasksPerCore * availableParallelism());
 
-  /** The wall is looked for when it is first needed; its fault is the answer to whoever asked. */
-  constructor(findWall: () => Promise<Wall>, skills: Skills = {}) {
+  /** The sandbox is looked for when it is first needed; its fault is the answer to whoever asked. */
+  constructor(findSandbox: () => Promise<Sandbox>, skills: Skills = {}) {
     this.#skills = skills;
-    this.#findWall = findWall;
+    this.#findSandbox = findSandbox;
   }
 
   /** See {@link busyPercentOf}. */
@@ -41,23 +41,23 @@ export class Runner {
     return busyPercentOf(loadavg()[0] ?? 0, availableParallelism(), this.#running.size >= this.slots);
   }
 
-  /** The wall stands, and nothing runs any more that an agent before this one has left behind. */
-  async ready(): Promise<Wall> {
-    this.#wall ??= this.#findWall();
+  /** The sandbox stands, and nothing runs any more that an agent before this one has left behind. */
+  async ready(): Promise<Sandbox> {
+    this.#sandbox ??= this.#findSandbox();
     try {
-      return await this.#wall;
+      return await this.#sandbox;
     } catch (error) {
-      this.#wall = null; // what is missing may have been installed by the next time
+      this.#sandbox = null; // what is missing may have been installed by the next time
       throw error;
     }
   }
 
   /** Start it; a fault means that nothing has run. */
   async start(order: TaskOrder, task: Task): Promise<void> {
-    const wall = await this.ready();
+    const sandbox = await this.ready();
     if (this.#running.has(order.id)) throw new Fault('RN-TASK-003', `task ${order.id} runs here already`);
     if (this.#running.size >= this.slots) throw new Fault('RN-TASK-005', `${String(this.slots)} commands run here already`);
-    const confined = wall({ ...order, command: commandFor(order, this.#skills) });
+    const confined = sandbox({ ...order, command: commandFor(order, this.#skills) });
     const [program = '', ...words] = confined.argv;
     let child: ChildProcessWithoutNullStreams;
     try {

@@ -5,21 +5,21 @@ import { type Platform, type Service, wireHandlers } from '#agent/platform/featu
 import { messageOf } from '#core/node/command-line/report.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { Drains } from './drains.ts';
-import type { TaskVerb } from './messages.ts';
+import type { TaskMethod } from './messages.ts';
 import type { Tasks } from './tasks.ts';
 
-const VERBS = ['task.busy?', 'task.start', 'task.read?', 'task.write', 'task.cancel', 'task.dismiss', 'task.copy'] as const satisfies readonly TaskVerb[];
+const METHODS = ['task.busy?', 'task.start', 'task.read?', 'task.write', 'task.cancel', 'task.dismiss', 'task.copy'] as const satisfies readonly TaskMethod[];
 
 export function start({ node, streams, settings, stateDirectory, announce, log }: Platform): Service<'tasks'> {
   const folder = join(stateDirectory, 'tasks');
   let loaded: Promise<Tasks> | null = null;
   const open = async (): Promise<Tasks> => {
-    const [module, { wallOfThisMachine }] = await Promise.all([import('./tasks.ts'), import('#agent/platform/sandbox/this-machine.ts')]);
+    const [module, { openSandbox }] = await Promise.all([import('./tasks.ts'), import('#agent/platform/sandbox/this-machine.ts')]);
     return new module.Tasks({
       mesh: node,
       streams,
       folder,
-      wall: wallOfThisMachine,
+      sandbox: openSandbox,
       skills: settings.skills,
       isOpen: settings.tasks,
       runningPerOwnerMax: settings.tasks_per_user,
@@ -49,7 +49,7 @@ export function start({ node, streams, settings, stateDirectory, announce, log }
   return {
     streams: {
       async *'tasks.follow'({ id, offset }, { from }) {
-        yield* (await load()).desk.follow(id, offset, from);
+        yield* (await load()).server.follow(id, offset, from);
       },
       async *'tasks.live'({ id }, { signal }) {
         yield* (await load()).runner.liveOutput(id, signal);
@@ -67,7 +67,7 @@ export function start({ node, streams, settings, stateDirectory, announce, log }
       ...drains.handlers,
       run: async (request) => (await load()).run(request),
       'run-all': async (request) => (await load()).runAll(request),
-      'place-set': async (wish) => (await load()).placeSet(wish),
+      'place-set': async (constraints) => (await load()).placeSet(constraints),
       'task-read': async ({ task, offset, waitMs }) => (await load()).read(task, offset, waitMs),
       'task-write': async ({ task, offset, data }) => ({
         taken: await (await load()).write(task, offset, data === null ? null : Buffer.from(data, 'base64')),
@@ -75,7 +75,7 @@ export function start({ node, streams, settings, stateDirectory, announce, log }
       'task-cancel': async ({ task }) => (await load()).cancel(task),
       tasks: async () => (await load()).list(),
     },
-    wire: { ...drains.wire, ...wireHandlers(VERBS, async (verb, body, from) => (await load()).desk.answer(verb, body, from)) },
+    wire: { ...drains.wire, ...wireHandlers(METHODS, async (method, body, from) => (await load()).server.answer(method, body, from)) },
     provides: { runForSite: async (request) => (await import('./site-command.ts')).runForSite(await load(), request) },
     stop: async () => {
       clearTimeout(recovery);

@@ -9,7 +9,7 @@ import { TASK_LIMITS } from './limits.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 vi.mock('#agent/platform/sandbox/this-machine.ts', () => ({
-  wallOfThisMachine:
+  openSandbox:
     async () =>
     ({ command }) => ({ argv: command, cwd: '/', environment: { PATH: '/usr/bin:/bin' }, stop: (group) => process.kill(-group), cleanUp: () => undefined }),
 }));

@@ -1,4 +1,4 @@
-/** Several nodes that work for each other, with real processes and without walls (those have a test of their own, and the virtual LAN). */
+/** Several nodes that work for each other, with real processes and without sandboxes (those have a test of their own, and the virtual LAN). */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,15 +8,15 @@ import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
 import { TASK_LIMITS } from './limits.ts';
 import { place } from './placement.ts';
-import type { TaskVerb } from './messages.ts';
+import type { TaskMethod } from './messages.ts';
 import { busyPercentOf } from './runner.ts';
 import { runForSite } from './site-command.ts';
 import { type RunRequest, Tasks } from './tasks.ts';
 import { isOver } from './task.ts';
 import { type Stream, TranscriptReader } from './transcript.ts';
-import type { Wall } from '#agent/platform/sandbox/wall.ts';
+import type { Sandbox } from '#agent/platform/sandbox/sandbox.ts';
 
-const bare: Wall = ({ command, environment }) => ({
+const bare: Sandbox = ({ command, environment }) => ({
   argv: ['/bin/sh', '-c', '"$@"; exit $?', 'sh', ...command],
   cwd: '/',
   environment: { PATH: '/usr/bin:/bin', ...environment },
@@ -90,12 +90,12 @@ function meshOf(observer: Name): Pick<MeshNode, 'status' | 'request' | 'record'>
       }
       if (verb === 'task.cancel' && to === 'cellar' && death !== null) {
         away.add(to);
-        if (death === 'after') return tasks.get(to)!.desk.answer(verb, body, `rn1${observer}`);
+        if (death === 'after') return tasks.get(to)!.server.answer(verb, body, `rn1${observer}`);
         await new Promise((resolve) => setTimeout(resolve, TASK_LIMITS.cancelMsMax));
         throw new Fault('RN-MESH-021', `${to} does not answer`);
       }
       try {
-        const answer = await tasks.get(to)!.desk.answer(verb as TaskVerb, body, `rn1${observer}`);
+        const answer = await tasks.get(to)!.server.answer(verb as TaskMethod, body, `rn1${observer}`);
         if (away.has(to)) throw new Fault('RN-MESH-021', `${to} does not answer`);
         return answer;
       } catch (error) {
@@ -116,7 +116,7 @@ function streamsOf(observer: Name) {
         if (away.has(to) || away.has(observer)) throw new Fault('RN-MESH-023', `there is no link to ${to}`);
       };
       checkLink();
-      for await (const update of server.desk.follow(id, offset, `rn1${observer}`)) {
+      for await (const update of server.server.follow(id, offset, `rn1${observer}`)) {
         checkLink();
         yield update;
       }
@@ -131,7 +131,7 @@ function open(name: Name, isOpen = true): void {
       mesh: meshOf(name),
       streams: streamsOf(name),
       folder: join(folder, name),
-      wall: () => Promise.resolve(bare),
+      sandbox: () => Promise.resolve(bare),
       skills: { greet: ['echo', `${name} greets`] },
       isOpen,
       isDraining: () => draining.has(name),

@@ -1,6 +1,6 @@
 /**
  * Work that goes where it fits: what people at this node ask for is placed, followed and kept here; a result is found by its number wherever it is. What members ask
- * of this node is answered by the desk. Loaded when somebody first has to do with tasks.
+ * of this node is answered by the server. Loaded when somebody first has to do with tasks.
  */
 import { randomBytes } from 'node:crypto';
 import { factsOf, select } from '#agent/platform/peers/selection.ts';
@@ -12,26 +12,26 @@ import { SECOND } from '#core/time/time.ts';
 import { missesOf } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
 import { attachInput, attachOutput, type TaskOutput } from './attach.ts';
-import { Dispatcher, type Manner } from './dispatcher.ts';
+import { Dispatcher, type SchedulingOptions } from './dispatcher.ts';
 import { follow, giveUp } from './follower.ts';
 import { HandOver } from './hand-over.ts';
 import { Launcher } from './launcher.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
-import { MemberDesk } from './member-desk.ts';
+import { TaskServer } from './task-server.ts';
 import { isUnanswered, notAnswered, Peers, type TaskMesh } from './peers.ts';
-import { type PlacementView, placementView, type SetWish, type Wish } from './placement.ts';
+import { type PlacementView, placementView, type SetConstraints, type PlacementConstraints } from './placement.ts';
 import { queuePath } from './queue-file.ts';
 import { Runner } from './runner.ts';
-import { Shelf } from './shelf.ts';
+import { ResultStore } from './result-store.ts';
 import type { Skills } from './skills.ts';
 import { type Cancelled, copyOf, interrupted, isInterrupted, newTask, type Party, type Task, type TaskOrder, type TaskView } from './task.ts';
-import type { Wall } from '#agent/platform/sandbox/wall.ts';
+import type { Sandbox } from '#agent/platform/sandbox/sandbox.ts';
 
 export interface TasksOptions {
   readonly mesh: TaskMesh;
   readonly streams: StreamClient;
   readonly folder: string;
-  readonly wall: () => Promise<Wall>;
+  readonly sandbox: () => Promise<Sandbox>;
   readonly skills?: Skills;
   /** The owner lets others run commands here. */
   readonly isOpen: boolean;
@@ -43,7 +43,7 @@ export interface TasksOptions {
 }
 
 /** What a person asks for. */
-export type RunRequest = Omit<TaskOrder, 'id' | 'attempt'> & Wish & Manner & { readonly dryRun: boolean };
+export type RunRequest = Omit<TaskOrder, 'id' | 'attempt'> & PlacementConstraints & SchedulingOptions & { readonly dryRun: boolean };
 
 /** Where it went, (dry run) would go, or can go when there is room. */
 export interface RunAnswer {
@@ -73,11 +73,11 @@ export interface TaskReading {
 }
 
 export class Tasks {
-  readonly desk: MemberDesk;
+  readonly server: TaskServer;
   readonly handOver: HandOver;
   readonly #peers: Peers;
   readonly runner: Runner;
-  readonly #shelf: Shelf;
+  readonly #results: ResultStore;
   readonly #launcher: Launcher;
   readonly #dispatcher: Dispatcher;
   readonly #log: Log;
@@ -86,30 +86,30 @@ export class Tasks {
   /** Recovered tasks whose node could not be reached. They are listed as unknown until it is back. */
   readonly #unconfirmed = new WeakSet<Task>();
 
-  constructor({ mesh, streams, folder, wall, skills, isOpen, isDraining, runningPerOwnerMax, log }: TasksOptions) {
+  constructor({ mesh, streams, folder, sandbox, skills, isOpen, isDraining, runningPerOwnerMax, log }: TasksOptions) {
     this.#peers = new Peers(mesh, streams);
-    this.runner = new Runner(wall, skills);
-    this.#shelf = new Shelf(folder, log);
+    this.runner = new Runner(sandbox, skills);
+    this.#results = new ResultStore(folder, log);
     this.#log = log;
     this.#isOpen = isOpen;
-    const [peers, runner, shelf] = [this.#peers, this.runner, this.#shelf];
-    this.desk = new MemberDesk({
+    const [peers, runner, results] = [this.#peers, this.runner, this.#results];
+    this.server = new TaskServer({
       peers,
       runner,
-      shelf,
+      results,
       isOpen,
       isDraining,
       withdraw: (id, reason) => this.#dispatcher.withdraw(id, reason),
       recall: (task, reason) => this.#dispatcher.recall(task, reason),
     });
-    this.handOver = new HandOver(peers, shelf);
-    this.#launcher = new Launcher({ peers, runner, desk: this.desk, isDraining });
-    this.#dispatcher = new Dispatcher({ peers, launcher: this.#launcher, shelf, path: queuePath(folder), runningPerOwnerMax, log });
-    for (const view of shelf.unfinished) if (!shelf.has(view.id)) this.#recover(view);
+    this.handOver = new HandOver(peers, results);
+    this.#launcher = new Launcher({ peers, runner, server: this.server, isDraining });
+    this.#dispatcher = new Dispatcher({ peers, launcher: this.#launcher, results, path: queuePath(folder), runningPerOwnerMax, log });
+    for (const view of results.unfinished) if (!results.has(view.id)) this.#recover(view);
     this.#sweeping = setInterval(() => {
-      this.#shelf.sweep(Date.now());
+      this.#results.sweep(Date.now());
     }, LIMITS.sweepMs).unref();
-    this.#shelf.sweep(Date.now());
+    this.#results.sweep(Date.now());
   }
 
   async run({ needs, prefers, on, dryRun, owner, priority, repeatable, ...order }: RunRequest): Promise<RunAnswer> {
@@ -121,7 +121,7 @@ export class Tasks {
   }
 
   /** The best so many nodes for a command; nothing runs. */
-  async placeSet(wish: SetWish): Promise<PlacementView> {
+  async placeSet(wish: SetConstraints): Promise<PlacementView> {
     return placementView(await this.#launcher.placeSet(wish));
   }
 
@@ -194,7 +194,7 @@ export class Tasks {
     const { id, node, by } = (await this.#find(number)).view;
     const { aid, name } = this.#peers.self;
     if (by.aid === aid || node.aid === aid) {
-      const { task, unreached } = await this.desk.cancel(id, name);
+      const { task, unreached } = await this.server.cancel(id, name);
       if (task !== null) return { task, unreached };
     }
     const told = this.#cancelAt(node, id);
@@ -214,7 +214,7 @@ export class Tasks {
 
   /** What was asked for here, ran here, or was copied to here. */
   list(): readonly TaskView[] {
-    return this.#shelf.list();
+    return this.#results.list();
   }
 
   /** End what an agent before this one has left behind. */
@@ -227,16 +227,16 @@ export class Tasks {
     this.#peers.isClosed = true;
     this.#dispatcher.close();
     await this.runner.close();
-    await this.#shelf.close();
+    await this.#results.close();
   }
 
   async #startOn(node: NodeFacts, order: TaskOrder): Promise<Task> {
-    if (this.#shelf.has(order.id)) throw new Fault('RN-TASK-003', `there was a task ${order.id} before`);
+    if (this.#results.has(order.id)) throw new Fault('RN-TASK-003', `there was a task ${order.id} before`);
     const task = newTask(order, this.#peers.self);
     if (!(await this.#launcher.start(node, order, task))) throw new Fault('RN-TASK-005', `${node.name} has no room for a further command`);
     if (node.self) {
-      this.#shelf.add(task);
-      void task.over.then(() => this.#shelf.keep(task));
+      this.#results.add(task);
+      void task.over.then(() => this.#results.keep(task));
     } else this.#keepUp(node.aid, task);
     return task;
   }
@@ -247,10 +247,10 @@ export class Tasks {
     const { aid, name } = view.node;
     const settle = async (lost: string | null): Promise<void> => {
       if (lost !== null) giveUp(task, lost);
-      if (lost === null || isInterrupted(task.view)) await this.#shelf.keep(task);
+      if (lost === null || isInterrupted(task.view)) await this.#results.keep(task);
       else this.#unconfirmed.add(task);
     };
-    this.#shelf.add(task);
+    this.#results.add(task);
     const settled =
       aid === this.#peers.self.aid ? settle(interrupted(`${name} lost power or was restarted while it ran it`)) : follow(this.#peers, aid, task).then(settle);
     settled.catch((error: unknown) => this.#log('error', `task ${view.id} cannot be recovered: ${messageOf(error)}`));
@@ -258,14 +258,14 @@ export class Tasks {
   }
 
   #keepUp(source: string, task: Task, isCopy = false): void {
-    this.#shelf.add(task, isCopy);
+    this.#results.add(task, isCopy);
     follow(this.#peers, source, task, { isCopy })
       .then(async (lost) => {
         if (this.#peers.isClosed) return;
         if (lost !== null) giveUp(task, lost);
         // A copy that was cut off says nothing about the task: another node is asked next time.
-        if (isCopy && lost !== null) this.#shelf.forget(task.view.id);
-        else await this.#shelf.keep(task);
+        if (isCopy && lost !== null) this.#results.forget(task.view.id);
+        else await this.#results.keep(task);
       })
       .catch((error: unknown) => {
         this.#log('error', `task ${task.view.id} is not followed any more: ${messageOf(error)}`);
@@ -304,9 +304,9 @@ export class Tasks {
 
   /** By its number, or by the beginning of one that is known here; else every member is asked. */
   async #find(number: string): Promise<Task> {
-    const known = number.length === 16 ? [] : this.#shelf.list().filter(({ id }) => id.startsWith(number));
+    const known = number.length === 16 ? [] : this.#results.list().filter(({ id }) => id.startsWith(number));
     if (known.length > 1) throw new Fault('RN-TASK-006', `${String(known.length)} tasks begin with ${number}; type more of it`);
-    const here = await this.#shelf.get(known[0]?.id ?? number);
+    const here = await this.#results.get(known[0]?.id ?? number);
     if (here !== undefined)
       return this.#unconfirmed.has(here) && this.#peers.online().some(({ aid }) => aid === here.view.node.aid) ? this.#recover(here.view) : here;
     if (number.length !== 16) throw new Fault('RN-TASK-006', `no task begins with ${number} here; other nodes are asked by the whole number of 16 digits`);

@@ -3,10 +3,10 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { TaskOrder } from '#agent/features/tasks/task.ts';
+import type { SandboxCommand } from './sandbox.ts';
 import { groupPlaces } from './group-places.ts';
-import { groupWall } from './group-wall.ts';
-import { ownUserWall } from './own-user-wall.ts';
+import { cgroupSandbox } from './cgroup-sandbox.ts';
+import { userSandbox } from './user-sandbox.ts';
 
 describe('control groups of version 2 are made (K-7)', () => {
   const all = 'memory pids cpu';
@@ -38,11 +38,19 @@ describe('control groups of version 2 are made (K-7)', () => {
 const places = process.getuid?.() === 0 ? groupPlaces() : [];
 
 describe.runIf(places.length > 0)('a command in a control group of this machine (K-7)', { timeout: 60_000 }, () => {
-  const order: TaskOrder = { id: '0123456789abcdef', command: [], environment: {}, timeoutMs: 10_000, memoryBytes: 32 * 2 ** 20, input: false, attempt: 1 };
-  // One for all: it knows which user is still being cleaned up behind. Not those of walls.test.ts, nor of any agent.
-  const inner = ownUserWall(62_300);
+  const order: SandboxCommand = {
+    id: '0123456789abcdef',
+    command: [],
+    environment: {},
+    timeoutMs: 10_000,
+    memoryBytes: 32 * 2 ** 20,
+    input: false,
+    attempt: 1,
+  };
+  // One for all: it knows which user is still being cleaned up behind. Not those of sandboxes.test.ts, nor of any agent.
+  const inner = userSandbox(62_300);
   const run = (script: string, where = places): string => {
-    const confined = groupWall(inner, where)({ ...order, command: ['sh', '-c', script] });
+    const confined = cgroupSandbox(inner, where)({ ...order, command: ['sh', '-c', script] });
     const [program = '', ...words] = confined.argv;
     const { stdout } = spawnSync(program, words, { cwd: confined.cwd, env: confined.environment, encoding: 'utf8' });
     confined.cleanUp();
@@ -59,9 +67,9 @@ describe.runIf(places.length > 0)('a command in a control group of this machine 
 
   it('is not begun where its group cannot be made', () => {
     const folder = mkdtempSync(join(tmpdir(), 'groups-'));
-    const wall = groupWall(inner, [{ folder, controllers: [] }]);
+    const sandbox = cgroupSandbox(inner, [{ folder, controllers: [] }]);
     rmSync(folder, { recursive: true });
-    expect(() => wall(order)).toThrow('cannot make a control group');
+    expect(() => sandbox(order)).toThrow('cannot make a control group');
   });
 
   it('is nobody there and cannot leave; the group goes with all that it started, and so does that of a dead agent', async () => {

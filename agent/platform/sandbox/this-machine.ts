@@ -1,9 +1,9 @@
-/** Which wall this machine offers: with systemd a transient service, without it a user of its own, in a control group where one can be made. One that offers neither runs nothing, and says so. */
+/** Which sandbox this machine offers: with systemd a transient service, without it a user of its own, in a control group where one can be made. One that offers neither runs nothing, and says so. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
 import { type GroupPlace, groupPlaces } from './group-places.ts';
-import { PATH, type Wall } from './wall.ts';
+import { PATH, type Sandbox } from './sandbox.ts';
 
 const CAP_SETUID = 1n << 7n;
 
@@ -22,13 +22,13 @@ export function confinementHere(): Confinement {
   return { kind: 'none', why: `there is no systemd with D-Bus, and ${why}` };
 }
 
-/** The wall of this machine; a fault where there is none. */
-export async function wallOfThisMachine(): Promise<Wall> {
+/** The sandbox of this machine; a fault where there is none. */
+export async function openSandbox(): Promise<Sandbox> {
   const here = confinementHere();
   if (here.kind === 'none') throw new Fault('RN-TASK-004', `this node cannot confine commands: ${here.why}`);
-  if (here.kind === 'systemd') return (await import('./systemd-wall.ts')).openSystemdWall(here.hasMemoryController);
-  const [{ groupWall }, { openOwnUserWall }] = await Promise.all([import('./group-wall.ts'), import('./own-user-wall.ts')]);
-  return groupWall(openOwnUserWall(), here.places);
+  if (here.kind === 'systemd') return (await import('./systemd-sandbox.ts')).openSystemdSandbox(here.hasMemoryController);
+  const [{ cgroupSandbox }, { openUserSandbox }] = await Promise.all([import('./cgroup-sandbox.ts'), import('./user-sandbox.ts')]);
+  return cgroupSandbox(openUserSandbox(), here.places);
 }
 
 /** Raspberry Pi OS boots without it, and systemd then ignores MemoryMax silently. */

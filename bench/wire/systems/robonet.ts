@@ -1,7 +1,6 @@
 /**
  * Two members of a mesh over one real link: Noise, batched frames, link chain, checkpoints, strict scanning. The body is a
- * known shape encoded by position. Rights are raised to T3 for the run (a newcomer is held to two frames a second), and
- * the inbound rates are lifted; nothing else differs from a node in the field.
+ * known shape encoded by position. The client is a member that has just joined, with default settings.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,7 +10,6 @@ import { assert } from '#core/errors/assert.ts';
 import { createMeshNode } from '#mesh/driver/create-mesh-node.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { HardwareBinding } from '#mesh/hcth/hardware-binding.ts';
-import { LEVEL_RATES } from '#mesh/session/limits.ts';
 import { Verb } from '#mesh/wire/verb.ts';
 import { ENGINE_FLAGS } from '#scripts/executable/engine-flags.ts';
 import type { WireSystem } from '../system.ts';
@@ -20,7 +18,6 @@ import { payloadShape } from './payload-shape.ts';
 const ECHO = new Verb('bench.echo', payloadShape, payloadShape);
 const TIMEOUT_MS = 30_000;
 const unbound: HardwareBinding = { kind: 'none', digest: new Uint8Array(32), secret: new Uint8Array(32), facts: new Map() };
-const rates = LEVEL_RATES.map(() => ({ framesPerSecond: 1e9, bytesPerSecond: 1e12 }));
 
 export const robonet: WireSystem = {
   name: 'roboNet',
@@ -28,8 +25,8 @@ export const robonet: WireSystem = {
   engineFlags: [...ENGINE_FLAGS, ...LONG_RUN_FLAGS],
   async serve() {
     const { node, remove } = await startNode('server');
-    await node.found({ name: 'bench', admission: 'token', trustProfile: 'lab' });
-    node.serve(ECHO, (payload) => payload);
+    await node.found({ name: 'bench', admission: 'token', trustProfile: 'home' });
+    node.serve(ECHO, (payload) => payload, 'read');
     const { token } = await node.invite({ role: 'member', uses: 4, expiresInMs: 600_000, label: null });
     return {
       address: { token, port: node.port },
@@ -57,7 +54,7 @@ export const robonet: WireSystem = {
 
 async function startNode(name: string): Promise<{ node: MeshNode; remove: () => void }> {
   const stateDirectory = mkdtempSync(join(tmpdir(), 'robonet-bench-'));
-  const node = createMeshNode({ stateDirectory, binding: unbound, name, port: 0, listenHosts: ['127.0.0.1'], rates, levelFloor: 3 });
+  const node = createMeshNode({ stateDirectory, binding: unbound, name, port: 0, listenHosts: ['127.0.0.1'] });
   await node.start();
   return { node, remove: () => rmSync(stateDirectory, { recursive: true, force: true }) };
 }

@@ -17,7 +17,7 @@ export interface Piece {
   readonly data: Uint8Array;
 }
 
-export class Arrivals {
+export class StagingArea {
   readonly #folder: string;
 
   constructor(folder: string) {

@@ -1,11 +1,11 @@
-/** A control group for each command around another wall, where no systemd makes one: its limits hold for all its processes together. */
+/** A control group for each command around another sandbox, where no systemd makes one: its limits hold for all its processes together. */
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
-import { TASK_LIMITS as LIMITS } from '#agent/features/tasks/limits.ts';
+import { SANDBOX_LIMITS as LIMITS } from './limits.ts';
 import { type GroupPlace, refusalOf } from './group-places.ts';
-import { memoryOf, type Wall } from './wall.ts';
+import { memoryOf, type Sandbox } from './sandbox.ts';
 
 const RETRY_MS = 200;
 /** Still as root, and before anything of the command runs; without rights it cannot leave. */
@@ -13,7 +13,7 @@ const ENTER =
   'while [ "$1" != -- ]; do echo 0 > "$1/cgroup.procs" || { echo "it cannot enter its control group, and was not begun" >&2; exit 126; }; shift; done; shift; exec "$@"';
 
 /** `inner` takes the rights away and ends the processes. Groups that an agent before this one has left are removed. */
-export function groupWall(inner: Wall, places: readonly GroupPlace[]): Wall {
+export function cgroupSandbox(inner: Sandbox, places: readonly GroupPlace[]): Sandbox {
   if (places.length === 0) return inner;
   for (const place of places) prepare(place);
   return (order) => {
@@ -49,7 +49,7 @@ function prepare({ folder, controllers }: GroupPlace): void {
   }
 }
 
-/** The limits of systemd-wall.ts in the words of both versions; a group has the files of its own controllers. */
+/** The limits of systemd-sandbox.ts in the words of both versions; a group has the files of its own controllers. */
 function make(group: string, memoryBytes: number): void {
   mkdirSync(group, { mode: 0o755 });
   const limits = {

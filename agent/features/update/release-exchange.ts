@@ -16,17 +16,17 @@ import { type OfferBy, offerSchema } from './offer.ts';
 const STALL_MS = 20 * SECOND;
 
 const MESSAGES = {
-  'release.offer?': { question: z.strictObject({ arch: z.string().max(16) }), answer: z.strictObject({ offer: offerSchema.nullable() }) },
+  'release.offer?': { request: z.strictObject({ arch: z.string().max(16) }), response: z.strictObject({ offer: offerSchema.nullable() }) },
   'release.read?': {
-    question: z.strictObject({ digest: z.string().max(128), offset: z.int().min(0), bytesMax: z.int().min(1).max(TASK_LIMITS.pieceBytes) }),
-    answer: z.strictObject({ data: z.custom<Uint8Array>((value) => value instanceof Uint8Array) }),
+    request: z.strictObject({ digest: z.string().max(128), offset: z.int().min(0), bytesMax: z.int().min(1).max(TASK_LIMITS.pieceBytes) }),
+    response: z.strictObject({ data: z.custom<Uint8Array>((value) => value instanceof Uint8Array) }),
   },
 } as const;
 
 /** What nodes ask each other about releases. */
-export type ReleaseVerb = keyof typeof MESSAGES;
+export type ReleaseMethod = keyof typeof MESSAGES;
 
-export class Passing {
+export class ReleaseExchange {
   readonly #node: Pick<MeshNode, 'status' | 'request' | 'record'>;
   readonly #streams: StreamClient;
   readonly #stateDirectory: string;
@@ -37,13 +37,13 @@ export class Passing {
     this.#stateDirectory = stateDirectory;
   }
 
-  answer(verb: ReleaseVerb, body: Uint8Array): Uint8Array {
+  answer(method: ReleaseMethod, body: Uint8Array): Uint8Array {
     const offer = keptRelease(this.#stateDirectory) ?? null;
-    if (verb === 'release.offer?') {
-      const { arch } = decodeMessage(MESSAGES[verb].question, body);
+    if (method === 'release.offer?') {
+      const { arch } = decodeMessage(MESSAGES[method].request, body);
       return encodeMessage({ offer: offer?.arch === arch ? offer : null });
     }
-    const { digest, offset, bytesMax } = decodeMessage(MESSAGES[verb].question, body);
+    const { digest, offset, bytesMax } = decodeMessage(MESSAGES[method].request, body);
     if (offer?.digest !== digest) throw new Fault('RN-AGENT-028', 'this node has another release by now');
     return encodeMessage({ data: readKept(this.#stateDirectory, offset, bytesMax) });
   }
@@ -56,7 +56,7 @@ export class Passing {
     const asked = new Peers(this.#node, this.#streams).online().map(async ({ aid, name }): Promise<readonly OfferBy[]> => {
       try {
         const answer = await this.#node.request(aid, 'release.offer?', encodeMessage({ arch }), 5 * SECOND);
-        const { offer } = decodeMessage(MESSAGES['release.offer?'].answer, answer);
+        const { offer } = decodeMessage(MESSAGES['release.offer?'].response, answer);
         return offer === null ? [] : [{ node: { aid, name }, offer }];
       } catch (error) {
         if (isFault(error)) return []; // away, of an older version, or a stranger to this node yet
@@ -92,9 +92,9 @@ export class Passing {
 
   async #pieces(aid: string, digest: string, offset: number, bytesMax: number): Promise<Uint8Array> {
     const asked = Array.from({ length: PIECES_AT_ONCE }, async (_, index) => {
-      const question = encodeMessage({ digest, offset: offset + index * bytesMax, bytesMax });
-      const answer = await this.#node.request(aid, 'release.read?', question, TASK_LIMITS.answerMsMax);
-      return decodeMessage(MESSAGES['release.read?'].answer, answer).data.slice();
+      const request = encodeMessage({ digest, offset: offset + index * bytesMax, bytesMax });
+      const answer = await this.#node.request(aid, 'release.read?', request, TASK_LIMITS.answerMsMax);
+      return decodeMessage(MESSAGES['release.read?'].response, answer).data.slice();
     });
     const pieces = await Promise.all(asked);
     const short = pieces.findIndex(({ length }) => length < bytesMax);

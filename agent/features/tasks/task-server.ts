@@ -3,18 +3,18 @@ import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts'
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { STREAM_LIMITS } from '#mesh/streams/limits.ts';
-import { type AnswerOf, MESSAGES, type QuestionOf, type TaskVerb } from './messages.ts';
+import { type ResponseOf, MESSAGES, type RequestOf, type TaskMethod } from './messages.ts';
 import { follow } from './follower.ts';
 import { notAnswered, type Peers } from './peers.ts';
 import type { Runner } from './runner.ts';
-import type { Shelf } from './shelf.ts';
+import type { ResultStore } from './result-store.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { type Cancelled, copyOf, isInterrupted, isOver, newTask, type Party, type Task, type TaskOrder, type TaskView } from './task.ts';
 
 interface Parts {
   readonly peers: Peers;
   readonly runner: Runner;
-  readonly shelf: Shelf;
+  readonly results: ResultStore;
   /** It waits here, and nobody wants it any more; false where it does not wait here. */
   readonly withdraw: (id: string, reason: string) => boolean;
   /** It was asked for here and runs elsewhere: it is ended there. Who cannot be told. */
@@ -25,9 +25,9 @@ interface Parts {
   readonly isDraining: () => boolean;
 }
 
-type Handlers = { readonly [Verb in TaskVerb]: (question: QuestionOf<Verb>, from: string) => Promise<AnswerOf<Verb>> | AnswerOf<Verb> };
+type Handlers = { readonly [Method in TaskMethod]: (request: RequestOf<Method>, from: string) => Promise<ResponseOf<Method>> | ResponseOf<Method> };
 
-export class MemberDesk {
+export class TaskServer {
   readonly #parts: Parts;
   readonly #handlers: Handlers;
   readonly #copying = new Set<string>();
@@ -36,7 +36,7 @@ export class MemberDesk {
 
   constructor(parts: Parts) {
     this.#parts = parts;
-    const { runner, shelf } = parts;
+    const { runner, results } = parts;
     this.#handlers = {
       'task.busy?': () => {
         this.#refuseWhereClosed();
@@ -58,7 +58,7 @@ export class MemberDesk {
       },
       'task.read?': async ({ id, offset, bytesMax, waitMs }) => {
         await this.#starting.get(id)?.catch(notAnswered);
-        const task = await shelf.get(id);
+        const task = await results.get(id);
         if (task === undefined) return { task: null, output: new Uint8Array(0) };
         if (bytesMax > 0) await task.beyond(offset, waitMs);
         return { task: task.view, output: task.transcript.read(offset, bytesMax) };
@@ -67,7 +67,7 @@ export class MemberDesk {
       'task.cancel': ({ id }, from) => this.cancel(id, this.#party(from).name),
       'task.copy': async ({ id }, from) => {
         if (this.#copying.size >= LIMITS.copiesMax) throw new Fault('RN-TASK-005', `${String(LIMITS.copiesMax)} results are copied to here already`);
-        if (shelf.has(id) || this.#copying.has(id)) return {};
+        if (results.has(id) || this.#copying.has(id)) return {};
         this.#copying.add(id);
         try {
           await this.#copy(id, from);
@@ -83,13 +83,13 @@ export class MemberDesk {
     };
   }
 
-  /** Bytes of a question, bytes of its answer. */
-  async answer<Verb extends TaskVerb>(verb: Verb, body: Uint8Array, from: string): Promise<Uint8Array> {
-    return encodeMessage(await this.#handlers[verb](decodeMessage(MESSAGES[verb].question, body) as QuestionOf<Verb>, from)); // the schema of this very verb
+  /** Bytes of a request, bytes of its answer. */
+  async answer<Method extends TaskMethod>(method: Method, body: Uint8Array, from: string): Promise<Uint8Array> {
+    return encodeMessage(await this.#handlers[method](decodeMessage(MESSAGES[method].request, body) as RequestOf<Method>, from)); // the schema of this very method
   }
 
   /** Yields on every change, and at least every `waitMsMax`, until the task is over and all stored output is sent. */
-  async *follow(id: string, start: number, from: string): AsyncGenerator<AnswerOf<'task.read?'>> {
+  async *follow(id: string, start: number, from: string): AsyncGenerator<ResponseOf<'task.read?'>> {
     for (let offset = start; ;) {
       const update = await this.#handlers['task.read?']({ id, offset, bytesMax: STREAM_LIMITS.chunkBytes, waitMs: LIMITS.waitMsMax }, from);
       offset += update.output.length;
@@ -99,27 +99,27 @@ export class MemberDesk {
   }
 
   async #copy(id: string, from: string): Promise<void> {
-    const { peers, shelf } = this.#parts;
+    const { peers, results } = this.#parts;
     const { task: view } = await peers.read(from, { id, offset: 0, bytesMax: 0, waitMs: 0 });
     if (view === null) return;
     const copy = copyOf(view, Date.now());
-    if ((await follow(peers, from, copy, { isCopy: true, msMax: LIMITS.copyMsMax })) !== null || shelf.has(id)) return;
-    shelf.add(copy);
-    await shelf.keep(copy);
+    if ((await follow(peers, from, copy, { isCopy: true, msMax: LIMITS.copyMsMax })) !== null || results.has(id)) return;
+    results.add(copy);
+    await results.keep(copy);
   }
 
   /** Run it here; `task` where who asks is this very node, which looks after it. */
   async start(order: TaskOrder, by: Party, task?: Task): Promise<Task> {
     this.#refuseWhileDraining();
-    const { runner, shelf, peers } = this.#parts;
+    const { runner, results, peers } = this.#parts;
     const { id, command } = order;
     if (task === undefined) await this.#makeRoom(order, by);
     const own = task ?? newTask(order, by);
     await runner.start(order, own);
     own.move({ state: 'running', node: peers.self, startedAt: Date.now(), position: null });
     if (task === undefined) {
-      shelf.add(own);
-      void own.over.then(() => shelf.keep(own));
+      results.add(own);
+      void own.over.then(() => results.keep(own));
     }
     const text = `${by.name} runs a command here: ${printable(command.join(' ')).slice(0, 200)}`;
     peers.mesh.record({ code: 'TASK_STARTED', severity: 'info', text, data: { task: id, by: by.aid } });
@@ -128,18 +128,18 @@ export class MemberDesk {
 
   /** A number stands for one command: another one would take the place of its result. Only who gave this node up may begin the same again here. */
   async #makeRoom({ id, attempt }: TaskOrder, by: Party): Promise<void> {
-    const { runner, shelf } = this.#parts;
-    const former = await shelf.get(id);
+    const { runner, results } = this.#parts;
+    const former = await results.get(id);
     if (former === undefined) return;
     if (former.view.by.aid !== by.aid || former.view.attempt >= attempt) throw new Fault('RN-TASK-003', `there was a task ${id} before`);
     if (runner.stop(id, 'cancelled', 'it is begun anew')) await former.over;
-    shelf.forget(id);
+    results.forget(id);
   }
 
   /** End it, if it runs here or was asked for here; as it is afterwards, null where it is not known here. */
   async cancel(id: string, who: string): Promise<Cancelled<TaskView | null>> {
-    const { runner, shelf, withdraw, recall } = this.#parts;
-    const task = await shelf.get(id);
+    const { runner, results, withdraw, recall } = this.#parts;
+    const task = await results.get(id);
     if (task === undefined) return { task: null, unreached: [] };
     const reason = `cancelled by ${who}`;
     if (withdraw(id, reason) || runner.stop(id, 'cancelled', reason)) await task.over;
@@ -149,14 +149,14 @@ export class MemberDesk {
 
   /** Who asked has given this node up, as it was silent for too long: what came or comes of the task here counts nowhere. */
   async #dismiss(id: string, attempt: number, ends: boolean, from: string): Promise<void> {
-    const { runner, shelf, peers } = this.#parts;
-    const task = await shelf.get(id);
+    const { runner, results, peers } = this.#parts;
+    const task = await results.get(id);
     if (task === undefined || task.view.attempt > attempt || task.view.by.aid !== from) return;
     const who = this.#party(from).name;
     const text = `${who} has given this node up meanwhile: the result of '${printable(task.view.command.join(' ')).slice(0, 100)}' is refused`;
     peers.mesh.record({ code: 'TASK_REFUSED', severity: 'notice', text, data: { task: id, by: from, attempt } });
     if (ends) runner.stop(id, 'cancelled', text);
-    if (ends || (task.isOver && !isInterrupted(task.view))) shelf.forget(id);
+    if (ends || (task.isOver && !isInterrupted(task.view))) results.forget(id);
     task.end({ state: 'unknown', exitCode: null, reason: text, tookMs: null });
   }
 

@@ -1,10 +1,21 @@
-/** What stands between a command of somebody else and this machine: no rights, limits, and a way to end everything that it has started. */
+/** A sandbox runs a command without privileges, within resource limits, and can stop every process that it started. */
 import { spawn } from 'node:child_process';
 import { totalmem } from 'node:os';
-import { TASK_LIMITS as LIMITS } from '#agent/features/tasks/limits.ts';
-import type { TaskOrder } from '#agent/features/tasks/task.ts';
+import { SANDBOX_LIMITS as LIMITS } from './limits.ts';
 
-/** A command behind a wall, ready to be started. */
+export interface SandboxCommand {
+  /** Unique among running commands. */
+  readonly id: string;
+  readonly command: readonly string[];
+  readonly environment: Readonly<Record<string, string>>;
+  readonly timeoutMs: number;
+  /** Null for the default share of the machine's memory. */
+  readonly memoryBytes: number | null;
+  /** Read from the start of standard input into the working directory. */
+  readonly files?: readonly { readonly name: string; readonly bytes: number; readonly isExecutable: boolean }[] | undefined;
+}
+
+/** A command in a sandbox, ready to be started. */
 export interface Confined {
   readonly argv: readonly string[];
   readonly cwd: string;
@@ -16,7 +27,7 @@ export interface Confined {
 }
 
 /** How commands are confined here. */
-export type Wall = (order: TaskOrder) => Confined;
+export type Sandbox = (order: SandboxCommand) => Confined;
 
 /** Where programs are looked for. */
 export const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
@@ -29,14 +40,14 @@ const TAKE_FILES = `while [ "$1" != -- ]; do
 done; shift; exec "$@"`;
 
 /** The words with which a command begins, behind whatever takes its rights away. */
-export function wordsOf({ command, files = [] }: TaskOrder): readonly string[] {
+export function wordsOf({ command, files = [] }: SandboxCommand): readonly string[] {
   if (files.length === 0) return [...SHELL, ...command];
   const announced = files.flatMap(({ name, bytes, isExecutable }) => [String(bytes), name, isExecutable ? '700' : '600']);
   return [...SHELL, '/bin/sh', '-c', TAKE_FILES, 'sh', ...announced, '--', ...command];
 }
 
 /** The most that a command may take here. */
-export function memoryOf({ memoryBytes }: TaskOrder): number {
+export function memoryOf({ memoryBytes }: SandboxCommand): number {
   return Math.min(memoryBytes ?? Infinity, Math.floor(totalmem() * (memoryBytes === null ? LIMITS.memoryShareDefault : LIMITS.memoryShareMax)));
 }
 

@@ -15,7 +15,7 @@ import { Transcript } from './transcript.ts';
 const FILE = /^([0-9a-f]{16})\.task$/;
 const HEAD_BYTES_MAX = 128 * 1024;
 
-export class Shelf {
+export class ResultStore {
   /** Tasks that were running when the previous agent stopped. */
   readonly unfinished: readonly TaskView[];
   readonly #running: RunningRecords;

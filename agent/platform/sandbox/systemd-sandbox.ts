@@ -1,13 +1,12 @@
 /**
- * The wall where systemd runs the machine: each command is a transient service with a user, a control group and a view of the disk of its own. The agent's own unit has given up
+ * The sandbox where systemd runs the machine: each command is a transient service with a user, a control group and a view of the disk of its own. The agent's own unit has given up
  * every right; systemd is asked as root, which the agent still is by name.
  */
 import { createHash } from 'node:crypto';
 import { literalWords } from '#core/node/systemd-words.ts';
 import { SECOND } from '#core/time/time.ts';
-import { TASK_LIMITS as LIMITS } from '#agent/features/tasks/limits.ts';
-import type { TaskOrder } from '#agent/features/tasks/task.ts';
-import { carryOut, type Confined, memoryOf, PATH, type Wall, wordsOf } from './wall.ts';
+import { SANDBOX_LIMITS as LIMITS } from './limits.ts';
+import { carryOut, type Confined, memoryOf, PATH, type Sandbox, wordsOf, type SandboxCommand } from './sandbox.ts';
 
 const RETRY_MS = 200;
 
@@ -40,15 +39,15 @@ const PROPERTIES = [
 ];
 
 /** Ready when nothing runs any more that an agent before this one has left behind. */
-export async function openSystemdWall(hasMemoryController: boolean): Promise<Wall> {
+export async function openSystemdSandbox(hasMemoryController: boolean): Promise<Sandbox> {
   await new Promise<void>((resolve) => {
     carryOut(['systemctl', 'stop', 'robonet-task-*.service'], resolve);
   });
-  return (order) => systemdWall(order, hasMemoryController);
+  return (order) => systemdSandbox(order, hasMemoryController);
 }
 
 /** Exported for its test. */
-export function systemdWall(order: TaskOrder, hasMemoryController: boolean = true): Confined {
+export function systemdSandbox(order: SandboxCommand, hasMemoryController: boolean = true): Confined {
   // Whoever knows the number of a task may read it, and the names of units are no secret.
   const unit = `robonet-task-${createHash('sha256').update(order.id).digest('hex').slice(0, 16)}.service`;
   const service = ['--quiet', '--pipe', '--wait', '--collect', '--service-type=exec', `--unit=${unit}`, '--description=a command of the mesh'];

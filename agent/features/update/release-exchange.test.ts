@@ -11,7 +11,7 @@ import { NO_STREAMS } from '#test/kit/streams.ts';
 import { fetchFirst, fetchRelease } from './fetch.ts';
 import { bringRelease, keepRelease, keptRelease } from './kept.ts';
 import { type Offer, refuseOlder, worthFetching } from './offer.ts';
-import { Passing, type ReleaseVerb } from './passing.ts';
+import { ReleaseExchange, type ReleaseMethod } from './release-exchange.ts';
 
 const blake = (data: Uint8Array): string => createHash('blake2b512').update(data).digest('hex');
 /** Whoever signs, as minisign does. */
@@ -109,15 +109,15 @@ describe('a release on its way', () => {
   const nodes = ['one', 'two', 'three'].map(
     (name) => ({ aid: `rn1${name}`, name, self: name === 'three', liveness: 'up', trust: { may: ['call-read-only'] } }) as unknown as NodeView,
   );
-  const passing = (name: string): Passing =>
-    new Passing(
+  const releases = (name: string): ReleaseExchange =>
+    new ReleaseExchange(
       {
         status: () => ({ nodes, self: nodes[2] }) as unknown as StatusView,
         record: () => undefined,
         request: async (aid, verb, body) => {
           const to = aid.slice(3);
           if (away.has(to) || left <= 0) throw new Fault('RN-MESH-023', `there is no link to ${to}`);
-          const answer = passing(to).answer(verb as ReleaseVerb, body);
+          const answer = releases(to).answer(verb as ReleaseMethod, body);
           left -= answer.length;
           return answer;
         },
@@ -125,16 +125,16 @@ describe('a release on its way', () => {
       NO_STREAMS,
       place(name),
     );
-  const read = (aid: string, offset: number) => passing('three').download(aid, digest, offset);
+  const read = (aid: string, offset: number) => releases('three').download(aid, digest, offset);
   const notes: string[] = [];
   const fetching = async (signal = new AbortController().signal): Promise<string> => {
-    const holders = (await passing('three').offers('x64')).map(({ node }) => node);
+    const holders = (await releases('three').offers('x64')).map(({ node }) => node);
     return fetchRelease({ read, stateDirectory: place('three'), offer, holders, note: (text) => notes.push(text), signal });
   };
 
   test('is offered to the right processors, and arrives whole; who has it passes it on', async () => {
-    expect((await passing('three').offers('x64')).map(({ node }) => node.name)).toEqual(['one', 'two']);
-    expect(await passing('three').offers('arm64')).toEqual([]);
+    expect((await releases('three').offers('x64')).map(({ node }) => node.name)).toEqual(['one', 'two']);
+    expect(await releases('three').offers('arm64')).toEqual([]);
     const file = await fetching();
     expect(readFileSync(file).equals(bytes)).toBe(true);
     keepRelease(place('three'), offer);
@@ -164,13 +164,13 @@ describe('a release on its way', () => {
     const file = await fetching();
     expect(readFileSync(file).equals(bytes)).toBe(true);
     rmSync(file);
-    const [liar, honest] = (await passing('three').offers('x64')).map(({ node }) => node);
+    const [liar, honest] = (await releases('three').offers('x64')).map(({ node }) => node);
     const candidates = [
       { offer: { ...offer, version: '9.0.0', bytes: 5_000 }, holders: [liar!] },
       { offer, holders: [honest!] },
     ];
     const source = {
-      read: passing('three').download.bind(passing('three')),
+      read: releases('three').download.bind(releases('three')),
       stateDirectory: place('three'),
       note: () => undefined,
       signal: AbortSignal.any([]),
@@ -181,6 +181,6 @@ describe('a release on its way', () => {
   test('half a copy is none', async () => {
     writeFileSync(place('one/release/signed'), bytes.subarray(1));
     expect(keptRelease(place('one'))).toBeUndefined();
-    expect((await passing('three').offers('x64')).map(({ node }) => node.name)).toEqual(['two']);
+    expect((await releases('three').offers('x64')).map(({ node }) => node.name)).toEqual(['two']);
   });
 });

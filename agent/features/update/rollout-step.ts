@@ -14,29 +14,29 @@ import { packagedExecutablePath } from '#provisioner/target/paths.ts';
 import { fetchFirst } from './fetch.ts';
 import { releaseInUse } from './kept.ts';
 import { refuseOlder, signedAt, worthFetching } from './offer.ts';
-import type { Passing } from './passing.ts';
+import type { ReleaseExchange } from './release-exchange.ts';
 import { leavePushed } from './pushed.ts';
 import { trustedKeys } from './trusted-keys.ts';
 import { expectedOf } from './update.ts';
 
-export interface TurnParts {
+export interface RolloutOptions {
   readonly node: MeshNode;
   readonly stateDirectory: string;
-  readonly passing: Passing;
+  readonly releases: ReleaseExchange;
   /** End this agent in order; whoever supervises it starts it again. */
   readonly end: () => void;
   readonly log: Log;
 }
 
 /** Returns where there is nothing to do; else the agent ends before that. */
-export async function beginTurn({ node, stateDirectory, passing, end, log }: TurnParts, args: Uint8Array): Promise<void> {
+export async function beginRolloutStep({ node, stateDirectory, releases, end, log }: RolloutOptions, args: Uint8Array): Promise<void> {
   const wanted = readPushArgs(args);
   if (wanted === undefined) throw new Fault('RN-AGENT-028', 'the order names no release');
   if (wanted.build === buildIdentity.build) return;
   const [executable, ...words] = selfCommand();
   if (words.length > 0 || executable === packagedExecutablePath)
     throw new Fault('RN-AGENT-027', words.length > 0 ? 'this agent runs from source' : 'this agent belongs to the Debian package robonet');
-  const offers = (await passing.offers(process.arch)).filter(({ offer }) => offer.build === wanted.build && offer.version === wanted.version);
+  const offers = (await releases.offers(process.arch)).filter(({ offer }) => offer.build === wanted.build && offer.version === wanted.version);
   const [first] = offers;
   if (first === undefined) throw new Fault('RN-AGENT-028', `no neighbour has release ${wanted.version} (${wanted.build}) for ${process.arch}`);
   const inUse = releaseInUse(stateDirectory);
@@ -48,7 +48,7 @@ export async function beginTurn({ node, stateDirectory, passing, end, log }: Tur
   const note = (text: string): void => {
     log('info', `fetching release ${wanted.version}: ${text}`);
   };
-  const source = { read: passing.download.bind(passing), stateDirectory, note, signal: new AbortController().signal };
+  const source = { read: releases.download.bind(releases), stateDirectory, note, signal: new AbortController().signal };
   const offer = await fetchFirst(candidates, source, (candidate) => candidate.offer);
   leavePushed(stateDirectory, { offer, expected: expectedOf(node.status()) });
   end();
@@ -56,7 +56,7 @@ export async function beginTurn({ node, stateDirectory, passing, end, log }: Tur
 }
 
 /** After the restart: what came of it, as soon as that is known. */
-export async function endTurn({ node, stateDirectory }: Pick<TurnParts, 'node' | 'stateDirectory'>, args: Uint8Array): Promise<void> {
+export async function finishRolloutStep({ node, stateDirectory }: Pick<RolloutOptions, 'node' | 'stateDirectory'>, args: Uint8Array): Promise<void> {
   // Both are gone when the trial is over and its end is told (trial.ts).
   while ([TRIAL_NAME, RETURNED_NAME].some((name) => existsSync(join(stateDirectory, name)))) await wait(SECOND / 2);
   if (readPushArgs(args)?.build === buildIdentity.build) return;

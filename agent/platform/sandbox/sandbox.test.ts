@@ -3,11 +3,11 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { ownUserWall } from './own-user-wall.ts';
-import { systemdWall } from './systemd-wall.ts';
-import type { TaskOrder } from '#agent/features/tasks/task.ts';
+import { userSandbox } from './user-sandbox.ts';
+import { systemdSandbox } from './systemd-sandbox.ts';
+import type { SandboxCommand } from './sandbox.ts';
 
-const order: TaskOrder = {
+const order: SandboxCommand = {
   id: '0123456789abcdef',
   command: ['echo', '$HOME ${PATH} $$', '; reboot'],
   environment: { LD_PRELOAD: '/tmp/evil.so' },
@@ -17,13 +17,13 @@ const order: TaskOrder = {
   attempt: 1,
 };
 
-/** That of the latest wall. No agent on this machine takes these: to end all that a user runs also ends what runs in containers. */
+/** That of the latest sandbox. No agent on this machine takes these: to end all that a user runs also ends what runs in containers. */
 let user = 62_220;
 
 /** Each with another user: the clean-up behind one command must not end the next. */
-function freshWall(): ReturnType<typeof ownUserWall> {
+function freshSandbox(): ReturnType<typeof userSandbox> {
   user += 2;
-  return ownUserWall(user);
+  return userSandbox(user);
 }
 
 /** Empty where it has ended meanwhile. */
@@ -38,8 +38,8 @@ function statusOf(process: string): string {
 /** What is left is cleaned up behind a command, by programs that a busy machine starts late. */
 const CLEANED = { timeout: 10_000 };
 
-describe('a command behind the wall of systemd (K-7)', () => {
-  const { argv, environment } = systemdWall(order);
+describe('a command in the sandbox of systemd (K-7)', () => {
+  const { argv, environment } = systemdSandbox(order);
 
   it('has a user, a group and limits of its own, and ends with the agent that asked for it', () => {
     for (const property of ['DynamicUser=yes', 'CapabilityBoundingSet=', 'MemoryMax=67108864', 'TasksMax=128', 'RuntimeMaxSec=16'])
@@ -47,12 +47,12 @@ describe('a command behind the wall of systemd (K-7)', () => {
   });
 
   it('is limited per process only where the memory controller is missing', () => {
-    expect(systemdWall(order, false).argv).toContain('--property=LimitDATA=67108864');
+    expect(systemdSandbox(order, false).argv).toContain('--property=LimitDATA=67108864');
     expect(argv.join()).not.toContain('LimitDATA');
   });
 
   it('gets no more memory than the machine can spare, whatever was asked for', () => {
-    const [, bytes] = /MemoryMax=(\d+)/.exec(systemdWall({ ...order, memoryBytes: 2 ** 50 }).argv.join(' ')) ?? [];
+    const [, bytes] = /MemoryMax=(\d+)/.exec(systemdSandbox({ ...order, memoryBytes: 2 ** 50 }).argv.join(' ')) ?? [];
     expect(Number(bytes)).toBeLessThan(totalmem());
   });
 
@@ -67,13 +67,13 @@ describe('a command behind the wall of systemd (K-7)', () => {
   });
 });
 
-describe.runIf(process.getuid?.() === 0)('a command behind the wall of a user of its own (K-7)', () => {
+describe.runIf(process.getuid?.() === 0)('a command in the sandbox of a user of its own (K-7)', () => {
   const run = (
     command: readonly string[],
     input = '',
-    files: TaskOrder['files'] = [],
+    files: SandboxCommand['files'] = [],
   ): { readonly status: number | null; readonly out: string; readonly err: string; readonly cwd: string } => {
-    const confined = freshWall()({ ...order, command, files });
+    const confined = freshSandbox()({ ...order, command, files });
     const [program = '', ...words] = confined.argv;
     const { status, stdout, stderr } = spawnSync(program, words, { cwd: confined.cwd, env: confined.environment, encoding: 'utf8', input });
     confined.cleanUp();
@@ -115,13 +115,13 @@ describe.runIf(process.getuid?.() === 0)('a command behind the wall of a user of
   });
 
   it('is not ended in the place of one before it that was cancelled', async () => {
-    const wall = freshWall();
-    const first = wall(order);
+    const sandbox = freshSandbox();
+    const first = sandbox(order);
     first.stop(0);
     first.cleanUp();
     await expect.poll(() => existsSync(first.cwd), CLEANED).toBe(false);
     await new Promise((resolve) => setTimeout(resolve, 50));
-    const next = wall({ ...order, environment: {}, command: ['sleep', '1.2'] });
+    const next = sandbox({ ...order, environment: {}, command: ['sleep', '1.2'] });
     const [program = '', ...words] = next.argv;
     const code = await new Promise((resolve) => spawn(program, words, { cwd: next.cwd, env: next.environment }).on('close', resolve));
     expect([next.argv.includes(`--reuid=${String(user)}`), code]).toEqual([true, 0]);

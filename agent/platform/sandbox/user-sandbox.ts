@@ -1,9 +1,9 @@
-/** The wall where there is no systemd: each command at one time has a user of its own, with limits on its processes. What that user runs is what the command has started. */
+/** The sandbox where there is no systemd: each command at one time has a user of its own, with limits on its processes. What that user runs is what the command has started. */
 import { chownSync, mkdtempSync, readdirSync, readFileSync, rmdir } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { TASK_LIMITS as LIMITS } from '#agent/features/tasks/limits.ts';
-import { carryOut, memoryOf, PATH, type Wall, wordsOf } from './wall.ts';
+import { SANDBOX_LIMITS as LIMITS } from './limits.ts';
+import { carryOut, memoryOf, PATH, type Sandbox, wordsOf } from './sandbox.ts';
 
 /** Numbers that no system gives to people or services (systemd's own for transient users). */
 const USER_FIRST = 61_184;
@@ -13,9 +13,9 @@ const RETRY_MS = 50;
 const CLEAR = 'chmod -R u+rwx "$1"; rm -rf -- "$1"';
 
 /** Ready when nothing runs any more that an agent before this one has left behind. */
-export function openOwnUserWall(): Wall {
+export function openUserSandbox(): Sandbox {
   endProcesses((user) => user >= USER_FIRST && user < USER_FIRST + USERS);
-  return ownUserWall();
+  return userSandbox();
 }
 
 /** Ends what runs as certain users; whether there was anything. */
@@ -37,7 +37,7 @@ function endProcesses(isMeant: (user: number) => boolean): boolean {
 }
 
 /** Exported for its test, which ends nobody's commands with a `first` user of its own. */
-export function ownUserWall(first = USER_FIRST): Wall {
+export function userSandbox(first = USER_FIRST): Sandbox {
   const taken = new Set<number>();
   return (order) => {
     let user = first;

@@ -1,0 +1,12 @@
+/** Limits of sandboxed commands. */
+import { SECOND } from '#core/time/time.ts';
+
+export const SANDBOX_LIMITS = {
+  /** Time between SIGTERM and SIGKILL. */
+  graceMs: SECOND,
+  /** Default and largest memory limit of a command, as shares of the machine's memory. */
+  memoryShareDefault: 0.5,
+  memoryShareMax: 0.8,
+  /** Processes and threads of one command. */
+  processesMax: 128,
+} as const;

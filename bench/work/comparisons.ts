@@ -1,0 +1,27 @@
+/** File transfer beside scp, and agent CPU per task beside the last release. Both need root and the executable in dist/. */
+import { measuredInLab } from '#bench/in-lab.ts';
+import { releasedProgram } from '#test/lan/stage/released.ts';
+
+interface Comparison {
+  readonly figures: unknown;
+  readonly table: string;
+}
+
+export async function runTransfer(rounds: number): Promise<Comparison> {
+  const figures = (await measuredInLab('bench/work/transfer.ts', '500', String(rounds))) as Record<'robonet' | 'scp', number>;
+  const { robonet, scp } = figures;
+  return { figures, table: `500 MB from a new member: file get ${robonet.toFixed(0)} MB/s, scp ${scp.toFixed(0)} MB/s, ratio ${(robonet / scp).toFixed(2)}` };
+}
+
+export async function runTaskCpu(rounds: number): Promise<Comparison> {
+  const figures = (await measuredInLab('bench/work/task-cpu.ts', releasedProgram('robonet'), String(rounds))) as readonly {
+    sandbox: string;
+    currentMs: number;
+    releasedMs: number;
+  }[];
+  const lines = figures.map(
+    ({ sandbox, currentMs, releasedMs }) =>
+      `Agent CPU per task, ${sandbox}: ${currentMs.toFixed(1)} ms, last release ${releasedMs.toFixed(1)} ms, ratio ${(currentMs / releasedMs).toFixed(2)}`,
+  );
+  return { figures, table: lines.join('\n') };
+}
