@@ -14,6 +14,8 @@ export default defineConfig({
       {
         test: {
           name: 'unit',
+          // Tests of `provision --found` must not touch the developer's own operator key.
+          env: { ROBONET_OPERATOR_KEY: 'node_modules/.cache/test-operator.key' },
           include: ['{core,mesh,provisioner,agent,scripts,bench}/**/*.test.ts', 'test/*.test.ts', 'test/sim/**/*.test.ts'],
           testTimeout: 60_000,
           expect: { poll: { timeout: 30_000 } },

@@ -168,6 +168,7 @@ let drained: DrainView[] = [];
 const handlers: Partial<ApiHandlers> = {
   status: answer,
   init: (request) => note('init', request, answer()),
+  'approvals.add-operator': () => ({ request: null, value: null }),
   join: (request) => note('join', request, answer()),
   leave: () => note('leave', {}, answer()),
   invite: (request) =>
@@ -366,7 +367,7 @@ async function robonet(...argv: readonly string[]): Promise<{ code: number; out:
   let err = '';
   const code = await runProgram(robonetProgram, {
     argv: ['--socket', join(folder, 'agent.sock'), ...argv],
-    env: {},
+    env: { ROBONET_OPERATOR_KEY: process.env['ROBONET_OPERATOR_KEY'] },
     stdout: { write: (text) => (out += String(text)) },
     stderr: { write: (text) => (err += String(text)) },
     signal: new AbortController().signal,
@@ -498,7 +499,7 @@ describe('status', () => {
   it('says who is here and how many voters may be lost, and lets no name rewrite the screen', async () => {
     const { code, out } = await robonet('status');
     expect(code).toBe(0);
-    expect(out).toContain('mesh home: 2 nodes, 2 online; leader attic, term 1; 1 voter, attic: without it nothing is decided');
+    expect(out).toContain('mesh home: 2 nodes, 2 online; leader attic, term 1; 1 voter (attic). The mesh is read-only while it is offline.');
     expect(out).toContain('no problems');
     expect(out).toMatch(/attic +online \(this node\) +voter, leader/);
     expect(out).not.toContain('\u001b');
@@ -800,7 +801,7 @@ describe('other verbs', () => {
 
   it('voters says how many may fail; add and remove pass the node on and say what comes of it', async () => {
     const shown = await robonet('voters');
-    expect(shown.out).toContain('1 voter, attic: without it nothing is decided; 1 must agree');
+    expect(shown.out).toContain('1 voter (attic). The mesh is read-only while it is offline.');
     expect(shown.out + shown.err).toContain('a laptop will do');
     const { out, err } = await robonet('voters', 'add', 'BBBB-BBBB-BBBB-BBBB');
     expect(out).toContain('votes as soon as it has kept up');

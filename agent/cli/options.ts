@@ -26,6 +26,9 @@ export const machineFailed = [EXIT.failed, 'a machine failed: those after it did
 /** Why somebody asks for what others approve, or answers so. */
 export const reasonOption: OptionSpec = { flags: '--reason <text>', text: 'recorded for everybody to read' };
 
+/** The options of a command that calls `runOperation`. */
+export const operationOptions: readonly OptionSpec[] = [{ flags: '--yes', text: 'do not ask for confirmation' }, reasonOption, dryRunOption];
+
 /** Which machines are to do something, and why: of every verb that changes them. */
 export const machineOptions: readonly OptionSpec[] = [
   { flags: '--on <node>', text: 'this node (repeatable)', repeatable: true, complete: nodeNames },

@@ -1,6 +1,7 @@
 /** A feature's contract declares each method once. Types, validation, routing and the reference pages derive from it. */
 import type * as z from 'zod';
 import type { FaultEntry } from '#core/errors/fault-entry.ts';
+import type { Risk as RiskClass } from '#mesh/approvals/catalogue.ts';
 
 export type Access = 'member' | 'read' | 'work' | 'site';
 
@@ -50,12 +51,34 @@ export interface TopicSpec {
   readonly access: Access;
 }
 
+/** A high-risk operation. Its handler runs on each target in turn, at most once, after the voters have approved it. */
+export interface OperationSpec {
+  readonly summary: string;
+  /** JSON of at most 2 KB. It is written to the log, so it must not contain secrets. */
+  readonly input: z.ZodType;
+  /** Voters approve `none` and `service` on a few nodes by themselves. The others always need a person; `irreversible` also needs two voters. */
+  readonly risk: RiskClass;
+}
+
+export interface OperationContext {
+  /** The node that requested it. */
+  readonly from: string;
+  /** Aborted when the agent stops. */
+  readonly signal: AbortSignal;
+}
+
+/** A handler returns a short result for the audit. If it throws, the remaining targets are skipped. */
+export type OperationHandlers<Specs> = {
+  readonly [Name in keyof Specs]: (input: ParsedInputOf<Specs[Name]>, context: OperationContext) => Promise<string> | string;
+};
+
 /** Method names start with the feature's name, as in `kv.put`. Routes released in version 0.1 have no prefix. */
 export interface Contract {
   readonly api?: Readonly<Record<string, ApiMethodSpec>>;
   readonly rpc?: Readonly<Record<string, RpcMethodSpec>>;
   readonly streams?: Readonly<Record<string, StreamSpec>>;
   readonly topics?: Readonly<Record<string, TopicSpec>>;
+  readonly operations?: Readonly<Record<string, OperationSpec>>;
   readonly errors?: Readonly<Record<string, FaultEntry>>;
   /** Event and problem codes, for `robonet explain`. */
   readonly events?: Readonly<Record<string, string>>;

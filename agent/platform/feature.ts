@@ -6,9 +6,22 @@ import type { VerbSpec } from '#core/node/command-line/verb.ts';
 import type { DriverClock } from '#mesh/driver/clock.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { Announcement } from './announcer.ts';
-import type { Access, ApiCaller, ApiContext, Contract, Contracts, Handlers, Provided, RpcContext, StreamHandlers } from './contract.ts';
+import type {
+  Access,
+  ApiCaller,
+  ApiContext,
+  Contract,
+  Contracts,
+  Handlers,
+  OperationContext,
+  OperationHandlers,
+  Provided,
+  RpcContext,
+  StreamHandlers,
+} from './contract.ts';
 import type { Leader } from './leader.ts';
 import type { Members } from './members.ts';
+import type { Operations } from './operations.ts';
 import type { RpcClient } from './rpc.ts';
 import type { StreamClient } from './streams.ts';
 import type { TopicClient } from './topics.ts';
@@ -92,12 +105,14 @@ export type Service<Name extends keyof Contracts> = ServiceHooks &
   (Contracts[Name] extends { api: infer Specs } ? { readonly api: Handlers<Specs, ApiContext> } : unknown) &
   (Contracts[Name] extends { rpc: infer Specs } ? { readonly rpc: Handlers<Specs, RpcContext> } : unknown) &
   (Contracts[Name] extends { streams: infer Specs } ? { readonly streams: StreamHandlers<Specs> } : unknown) &
+  (Contracts[Name] extends { operations: infer Specs } ? { readonly operations: OperationHandlers<Specs> } : unknown) &
   (Name extends keyof Provided ? { readonly provides: Provided[Name] } : unknown);
 
 export interface AnyService extends ServiceHooks {
   readonly api?: Readonly<Record<string, (input: never, context: ApiContext) => unknown>>;
   readonly rpc?: Readonly<Record<string, (input: never, context: RpcContext) => unknown>>;
   readonly streams?: Readonly<Record<string, (input: never, context: never) => unknown>>;
+  readonly operations?: Readonly<Record<string, (input: never, context: OperationContext) => unknown>>;
   readonly provides?: unknown;
 }
 
@@ -125,6 +140,8 @@ export interface AgentEnvironment {
 /** Everything a service may use. */
 export interface Platform extends AgentEnvironment {
   readonly members: Members;
+  /** Requests a declared operation. Commands use `runOperation` of the approvals feature instead. */
+  readonly approvals: Operations;
   readonly rpc: RpcClient;
   /** The feature's keys in the replicated store (docs/protocols/store.md). */
   readonly store: FeatureStore;

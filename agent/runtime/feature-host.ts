@@ -8,6 +8,7 @@ import type { ApiRouter, Contract, Provided, Route } from '#agent/platform/contr
 import type { AgentEnvironment, AnyService, Feature, Platform } from '#agent/platform/feature.ts';
 import { createLeader } from '#agent/platform/leader.ts';
 import { Members } from '#agent/platform/members.ts';
+import { Operations } from '#agent/platform/operations.ts';
 import { PeerRpc } from '#agent/platform/rpc.ts';
 import { PeerStreams } from '#agent/platform/streams.ts';
 import { PeerTopics } from '#agent/platform/topics.ts';
@@ -25,6 +26,7 @@ export class FeatureHost {
   readonly #rpc: PeerRpc;
   readonly #streams: PeerStreams;
   readonly #topics: PeerTopics;
+  readonly #operations: Operations;
   readonly #announcer: Announcer;
   readonly #starting = new Map<Feature, Promise<AnyService>>();
   readonly #running = new Map<Feature, AnyService>();
@@ -46,6 +48,7 @@ export class FeatureHost {
     this.#streams = new PeerStreams(node.streams, this.#members, (name) => this.#route('streams', name));
     this.#topics = new PeerTopics(node.topics, async (name) => (await findDeclaration(features, 'topics', name))?.spec, environment.log);
     node.streams.onUnknown = async (name) => void (await Promise.all([this.#streams.load(name), this.#topics.load(name)]));
+    this.#operations = new Operations(node, (name) => this.#route('operations', name), this.#stopping.signal);
     setMaxListeners(0, this.#stopping.signal);
     for (const feature of features)
       for (const name of Object.keys(feature.wire ?? {})) node.handle(name, (body, from) => this.#callWire(feature, name, body, from));
@@ -86,6 +89,7 @@ export class FeatureHost {
       leader: createLeader({ node, store, log, signal: this.#stopping.signal, campaigns: this.#campaigns }),
       directory,
       members: this.#members,
+      approvals: this.#operations,
       rpc: this.#rpc,
       streams: this.#streams,
       topics: this.#topics,
@@ -99,7 +103,7 @@ export class FeatureHost {
     };
   }
 
-  async #route<Section extends 'api' | 'rpc' | 'streams'>(
+  async #route<Section extends 'api' | 'operations' | 'rpc' | 'streams'>(
     section: Section,
     method: string,
   ): Promise<Route<NonNullable<Contract[Section]>[string], unknown> | undefined> {

@@ -571,4 +571,12 @@ export const meshFaults = {
     retry: 'later',
     exit: EXIT.unavailable,
   },
+  'RN-MESH-130': {
+    title: 'the operator key cannot be read or written',
+    why: 'The file is damaged, or its folder is not accessible to you.',
+    effect: 'Nothing was signed.',
+    next: 'Fix or restore the file, or set ROBONET_OPERATOR_KEY to another path.',
+    retry: 'never',
+    exit: EXIT.badInput,
+  },
 } as const satisfies Record<string, FaultEntry>;

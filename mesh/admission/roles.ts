@@ -40,12 +40,17 @@ export function roleLevelMax(role: Role): 0 | 1 | 2 | 3 | 4 {
 }
 
 /** Names of the times that voters can go by; the numbers are in mesh/consensus. */
-export const TIMINGS = ['lan', 'sdcard'] as const;
+export const TIMINGS = ['lan', 'sdcard', 'adaptive'] as const;
 
 /** One of them. */
 export type Timing = (typeof TIMINGS)[number];
 
-/** Where the founder names none: outside a laboratory, what bears Wi-Fi and SD cards. */
+/** The timing of a new mesh whose founder names none. */
+export function defaultTiming(trustProfile: TrustProfile): Timing {
+  return trustProfile === 'lab' ? 'lan' : 'adaptive';
+}
+
+/** The timing of a genesis without that field. */
 export function usualTiming(trustProfile: TrustProfile): Timing {
   return trustProfile === 'lab' ? 'lan' : 'sdcard';
 }

@@ -10,7 +10,9 @@ import { operationOf, operationsOf } from './catalogue.ts';
 import { hasSay, partiesOf, verifyCertificate } from './certificate.ts';
 import { decodeDecisions, type DecisionSet, verifyDecision } from './decision.ts';
 import { type Electorate, voterOf } from './electorate.ts';
+import { decodeEndorsement, endorse } from './endorsement.ts';
 import { APPROVAL_LIMITS as LIMITS } from './limits.ts';
+import { changeOperators } from './operators.ts';
 import { type Outcome, unpackOutcome, verifyOutcome } from './outcome.ts';
 import { quorumRange, quorumSettingFault } from './quorum.ts';
 import { readQuorumArgs } from './quorum-args.ts';
@@ -23,6 +25,7 @@ export const APPROVAL_ENTRIES = {
   commit: 'approval-commit',
   veto: 'approval-veto',
   outcome: 'approval-outcome',
+  endorsement: 'approval-endorsement',
 } as const;
 
 /** What of a committed entry matters here. */
@@ -37,7 +40,7 @@ export interface CommittedApproval {
 
 /** What an entry did; what came of time passing stands before what it says itself. */
 export type ApprovalEffect =
-  | { readonly kind: 'requested' | 'certified' | 'vetoed' | 'expired' | 'done' | 'stopped'; readonly state: RequestState }
+  | { readonly kind: 'requested' | 'confirmed' | 'certified' | 'vetoed' | 'expired' | 'done' | 'stopped'; readonly state: RequestState }
   | { readonly kind: 'outcome'; readonly state: RequestState; readonly outcome: Outcome }
   | { readonly kind: 'void'; readonly entry: string; readonly why: string };
 
@@ -93,9 +96,21 @@ function applyOwn(crypto: CryptoPort, approvals: Approvals, electorate: Electora
       const outcome = unpackOutcome(entry.body);
       return outcome === undefined ? 'the outcome does not decode' : applyOutcome(crypto, approvals, electorate, outcome);
     }
+    case APPROVAL_ENTRIES.endorsement: {
+      const endorsement = decodeEndorsement(entry.body);
+      const state = endorsement === undefined ? 'the endorsement does not decode' : endorse(crypto, approvals, electorate, endorsement);
+      if (typeof state === 'string') return state;
+      const kind = endorsement?.action === 'confirm' ? 'confirmed' : state.phase === 'vetoed' ? 'vetoed' : 'stopped';
+      return { approvals: withRequest(approvals, state), effects: [{ kind, state }] };
+    }
     default:
       return undefined;
   }
+}
+
+/** For how many log entries a request stays valid. */
+export function validityEntries({ version = 1 }: Electorate): number {
+  return version >= 2 ? LIMITS.validityEntriesBusy : LIMITS.validityEntries;
 }
 
 /** What is wrong with a request at this place of the log; also asked before it is proposed. */
@@ -108,13 +123,14 @@ export function requestFault(
 ): string | undefined {
   const operation = operationOf(order.operation);
   const voters = electorate.voters.length;
-  if (operation === undefined) return `${order.operation} is no command that is approved`;
+  if (operation === undefined || (operation.since ?? 1) > (electorate.version ?? 1)) return `${order.operation} is no command that is approved`;
   if (!bytesEqual(request.meshId, electorate.meshId)) return 'it is a request of another mesh';
   if (approvals.requests.has(hex(request.id))) return `request ${requestText(request.id)} was seen before`;
+  if (approvals.replayFloor > 0 && request.notAfterIndex <= approvals.replayFloor) return `request ${requestText(request.id)} is too old`;
   if (!verifyRequest(crypto, electorate.keyOf(request.initiator), request)) return `${fingerprintOf(request.initiator)} is no member that has signed it`;
   if (electorate.keyOf(request.host) === undefined) return `${fingerprintOf(request.host)}, where it was asked, is no member`;
-  if (request.notAfterIndex < index || request.notAfterIndex > index + LIMITS.validityEntries)
-    return `it is good up to entry ${request.notAfterIndex}; here that can be ${index} to ${index + LIMITS.validityEntries}`;
+  if (request.notAfterIndex < index || request.notAfterIndex > index + validityEntries(electorate))
+    return `it is good up to entry ${request.notAfterIndex}; here that can be ${index} to ${index + validityEntries(electorate)}`;
   if (operation.targets === 'some' ? order.targets.length === 0 : order.targets.length > 0)
     return operation.targets === 'some' ? 'it names no target' : 'this command has no targets';
   if (new Set(order.targets.map(aidText)).size < order.targets.length) return 'a target is named twice';
@@ -126,6 +142,12 @@ export function requestFault(
   const own = open.filter((state) => bytesEqual(state.request.initiator, request.initiator)).length;
   if (own >= LIMITS.pendingPerMemberMax)
     return `${own} requests of ${fingerprintOf(request.initiator)} wait already; ${LIMITS.pendingPerMemberMax} are allowed`;
+  return argsFault(approvals, order, voters);
+}
+
+function argsFault(approvals: Approvals, order: RequestEntry['order'], voters: number): string | undefined {
+  const operators = changeOperators(approvals.operators, order);
+  if (typeof operators === 'string') return operators;
   if (order.operation !== 'quorum-set') return undefined;
   const setting = readQuorumArgs(order.args);
   if (setting === undefined) return 'the setting does not decode';
@@ -136,9 +158,18 @@ function applyRequest(crypto: CryptoPort, approvals: Approvals, electorate: Elec
   const fault = requestFault(crypto, approvals, electorate, asked, entry.index);
   if (fault !== undefined) return fault;
   const isOwn = operationOf(asked.order.operation)?.own === true;
-  const state: RequestState = { ...asked, index: entry.index, at: entry.at, phase: isOwn ? 'done' : 'open', decided: null, outcomes: new Map() };
+  const state: RequestState = {
+    ...asked,
+    index: entry.index,
+    at: entry.at,
+    phase: isOwn ? 'done' : 'open',
+    decided: null,
+    outcomes: new Map(),
+    confirmations: [],
+    cancellation: null,
+  };
   const effects: ApprovalEffect[] = [{ kind: 'requested', state }, ...(isOwn ? [{ kind: 'done', state } as const] : [])];
-  return { approvals: forget(withRequest(approvals, state)), effects };
+  return { approvals: forget(withRequest(approvals, state), electorate), effects };
 }
 
 /** M for a request: a change of a command's quorum takes what the command itself takes, before and after; of a class, what its strictest takes (Q-8). */
@@ -218,23 +249,25 @@ function applyOutcome(crypto: CryptoPort, approvals: Approvals, electorate: Elec
   const changed: RequestState = { ...state, outcomes, phase };
   const effects: ApprovalEffect[] = [{ kind: 'outcome', state: changed, outcome }];
   if (phase !== 'certified') effects.push({ kind: phase, state: changed });
-  return { approvals: forget(withRequest(approvals, changed)), effects };
+  return { approvals: forget(withRequest(approvals, changed), electorate), effects };
 }
 
 function withRequest(approvals: Approvals, state: RequestState): Approvals {
   return { ...approvals, requests: new Map(approvals.requests).set(hex(state.request.id), state) };
 }
 
-/** The oldest settled ones go; none that could still be replayed, for as long as its id is the only thing against it (Q-11). */
-function forget(approvals: Approvals): Approvals {
+/** Drops the oldest settled requests. Their expiry, or from mesh version 2 on the replay floor, keeps them from coming back (Q-11). */
+function forget(approvals: Approvals, { version = 1 }: Electorate): Approvals {
   let surplus = approvals.requests.size - LIMITS.settledMax - LIMITS.pendingMax;
   if (surplus <= 0) return approvals;
   const requests = new Map(approvals.requests);
+  let { replayFloor } = approvals;
   for (const [id, { phase, request }] of approvals.requests) {
     if (surplus <= 0) break;
-    if (phase === 'open' || phase === 'certified' || request.notAfterIndex >= approvals.index) continue;
+    if (phase === 'open' || phase === 'certified' || (version < 2 && request.notAfterIndex >= approvals.index)) continue;
+    if (version >= 2) replayFloor = Math.max(replayFloor, request.notAfterIndex);
     requests.delete(id);
     surplus -= 1;
   }
-  return { ...approvals, requests };
+  return { ...approvals, requests, replayFloor };
 }

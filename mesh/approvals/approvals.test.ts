@@ -307,7 +307,9 @@ describe('an executor', () => {
     electorate: log.electorate,
     self: aidOf(self),
     wall: null,
-    sinceCertifiedMs: 0,
+    sinceCertifiedMs: () => 0,
+    isUp: () => true,
+    isCancelled: () => false,
     isDoubted: () => false,
     fence: { term: 0, index: 0 },
     ...more,
@@ -339,10 +341,10 @@ describe('an executor', () => {
     expect(turn({ fence: { term: 1, index: 2 } }).kind).toBe('acted');
     expect(turn({ fence: { term: 1, index: 9 } })).toMatchObject({ kind: 'refuse', why: expect.stringContaining('is not behind (1, 9)') as string });
     expect(turn({ fence: { term: 2, index: 1 } }).kind).toBe('refuse');
-    expect(turn({ sinceCertifiedMs: 61 * MINUTE })).toMatchObject({ kind: 'refuse', why: expect.stringContaining('61 min ago') as string });
-    expect(turn({ sinceCertifiedMs: null })).toMatchObject({ kind: 'refuse', why: expect.stringContaining('no clock') as string });
-    expect(turn({ sinceCertifiedMs: null, wall: WALL + MINUTE }).kind).toBe('execute');
-    expect(turn({ sinceCertifiedMs: null, wall: WALL + 90 * MINUTE }).kind).toBe('refuse');
+    expect(turn({ sinceCertifiedMs: () => 61 * MINUTE })).toMatchObject({ kind: 'refuse', why: expect.stringContaining('61 min ago') as string });
+    expect(turn({ sinceCertifiedMs: () => null })).toMatchObject({ kind: 'refuse', why: expect.stringContaining('no clock') as string });
+    expect(turn({ sinceCertifiedMs: () => null, wall: WALL + MINUTE }).kind).toBe('execute');
+    expect(turn({ sinceCertifiedMs: () => null, wall: WALL + 90 * MINUTE }).kind).toBe('refuse');
   });
 
   test('Q-13: it believes nobody that it holds for contested, and no voter that is none any more', () => {
@@ -556,7 +558,7 @@ describe('the state', () => {
 });
 
 test('Q-19: every command of the catalogue says what it can do and what it takes', () => {
-  expect(OPERATIONS.length).toBe(31);
+  expect(OPERATIONS.length).toBe(39);
   for (const { name, runs, targets } of OPERATIONS) {
     expect(operationOf(name)?.name).toBe(name);
     if (runs === 'in-turn') expect(targets).toBe('some');

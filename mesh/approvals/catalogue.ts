@@ -3,7 +3,7 @@
  * of them a release can also carry out is its nodes' business; a command that stands here is governed wherever it is built.
  */
 
-const RISKS = ['none', 'service', 'membership', 'policy', 'irreversible'] as const;
+export const RISKS = ['none', 'service', 'membership', 'policy', 'irreversible'] as const;
 
 /**
  * What goes wrong when it was the wrong command: nothing, a service is away, somebody is out, the rules have changed, data or
@@ -27,16 +27,18 @@ export interface Operation {
   readonly own: boolean;
   /** Targets act one after the other, or the log itself carries it out when it is certified. */
   readonly runs: 'in-turn' | 'by-log';
+  /** The mesh version that introduced it; 1 if absent. */
+  readonly since?: number;
 }
 
 const NAMES = [
   'drill', 'drain', 'undrain', 'agent-restart', 'reboot', 'shutdown', 'wipe', 'agent-push', 'service-restart', 'package-update', 'file-put', 'folder-copy', 'member-leave', 'member-remove', 'member-close', 'member-bar',
   'member-convict', 'member-unbar', 'member-settle', 'voter-add', 'voter-remove', 'quorum-set', 'policy-set', 'profile-set', 'tier-raise', 'author-pin', 'token-voter',
-  'secret-export', 'federation-create', 'federation-delete', 'disaster-recovery',
+  'secret-export', 'federation-create', 'federation-delete', 'disaster-recovery', 'operator-add', 'operator-revoke', 'store-write',
 ] as const; // prettier-ignore
 
 /** The name of a command in requests. */
-export type OperationName = (typeof NAMES)[number];
+export type OperationName = (typeof NAMES)[number] | `feature-${Risk}`;
 
 const onNodes = { targets: 'some', against: false, runs: 'in-turn', person: false, own: false } as const;
 const inLog = { targets: 'none', against: false, runs: 'by-log', person: false, own: false } as const;
@@ -81,6 +83,18 @@ export const OPERATIONS: readonly Operation[] = [
   { name: 'federation-create', what: 'federate with another mesh', risk: 'policy', ...inLog, person: true },
   { name: 'federation-delete', what: 'end a federation', risk: 'policy', ...inLog, person: true },
   { name: 'disaster-recovery', what: 'found the mesh again without its majority', risk: 'irreversible', ...inLog, person: true },
+  { name: 'operator-add', what: 'add an operator', risk: 'policy', ...inLog, person: true, since: 2 },
+  { name: 'operator-revoke', what: 'revoke an operator', risk: 'policy', ...inLog, person: true, since: 2 },
+  { name: 'store-write', what: 'change protected keys', risk: 'policy', ...inLog, person: true, since: 2 },
+  // Features declare their own operations (feature-args.ts). Each target checks the class against its own declaration.
+  ...RISKS.map((risk): Operation => ({
+    name: `feature-${risk}`,
+    what: 'run an operation',
+    risk,
+    ...onNodes,
+    person: risk !== 'none' && risk !== 'service',
+    since: 2,
+  })),
 ];
 
 const BY_NAME: ReadonlyMap<string, Operation> = new Map(OPERATIONS.map((operation) => [operation.name, operation]));

@@ -14,6 +14,8 @@ export interface VoterStanding {
 /** The same on every node that has applied the same entries. */
 export interface Electorate {
   readonly meshId: Uint8Array;
+  /** The mesh version; 1 if absent. */
+  readonly version?: number;
   /** Current voters, without those that are barred or removed. Their number is N. */
   readonly voters: readonly VoterStanding[];
   readonly memberCount: number;

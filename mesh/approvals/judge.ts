@@ -9,7 +9,9 @@ import type { Aid } from '#mesh/hcth/identity-text.ts';
 import { operationOf, takesPerson } from './catalogue.ts';
 import { hasSay } from './certificate.ts';
 import { type Electorate, voterOf } from './electorate.ts';
+import { confirmedBy } from './endorsement.ts';
 import { APPROVAL_LIMITS as LIMITS } from './limits.ts';
+import type { RequestEntry } from './request.ts';
 import { type Approvals, openRequests, type RequestState } from './state.ts';
 
 /** What a voter knows of its own. */
@@ -49,16 +51,29 @@ export function judgeRequest(approvals: Approvals, electorate: Electorate, state
   if (!hasSay(order, knows.self, electorate)) refuse.push('the command is against this node, which has no say in it');
   if (knows.initiatorHeld) refuse.push('whoever asks is in quarantine or contested');
   if (knows.verdictOpen) refuse.push('a verdict against whoever asks, or against the leader, is open');
-  if (knows.initiatorLevel !== null && knows.initiatorLevel < LEVEL_MIN) refuse.push(`whoever asks is at T${knows.initiatorLevel}; T${LEVEL_MIN} is needed`);
-  const atOnce = votersAtOnce(electorate, state);
-  const spare = Math.floor((electorate.voters.length - 1) / 2);
-  // The only one, and the second of two, cannot be spared either, but then nobody could ever touch it (protocol.md §3.3 rule 8): a person decides.
-  const isSecond = electorate.voters.length <= 2 && atOnce === 1;
-  const tooMany = `${atOnce} voter${atOnce === 1 ? '' : 's'} would be away at once; ${spare} can be`;
-  if (atOnce > spare && !isSecond) refuse.push(tooMany);
+  const isConfirmed = confirmedBy(approvals, state) !== undefined;
+  if (!isConfirmed && knows.initiatorLevel !== null && knows.initiatorLevel < LEVEL_MIN)
+    refuse.push(`whoever asks is at T${knows.initiatorLevel}; T${LEVEL_MIN} is needed`);
+  const lost = quorumLoss(electorate, state);
+  if (lost?.says === 'refuse') refuse.push(...lost.why);
   if (refuse.length > 0) return { says: 'refuse', why: refuse };
-  const ask = [...(isSecond && atOnce > spare ? [tooMany] : []), ...whyPerson(approvals, electorate, state, knows)];
-  return { says: ask.length === 0 || knows.personElsewhere ? 'approve' : 'ask', why: ask };
+  const ask = isResignation(state) && electorate.voters.length > 1 ? [] : [...(lost?.why ?? []), ...whyPerson(approvals, electorate, state, knows)];
+  return { says: ask.length === 0 || knows.personElsewhere || isConfirmed ? 'approve' : 'ask', why: ask };
+}
+
+/** The objection to a request that takes away more voters than the mesh can spare. It is the same on every node. */
+export function quorumLoss(electorate: Electorate, entry: RequestEntry): VoterJudgement | undefined {
+  const atOnce = votersAtOnce(electorate, entry);
+  const spare = Math.floor((electorate.voters.length - 1) / 2);
+  if (atOnce <= spare) return undefined;
+  // With one or two voters none can be spared, but each must remain serviceable, so a person decides.
+  const says = electorate.voters.length <= 2 && atOnce === 1 ? 'ask' : 'refuse';
+  return { says, why: [`${atOnce} voter${atOnce === 1 ? '' : 's'} would be away at once; ${spare} can be`] };
+}
+
+/** A voter gives up its own vote. */
+function isResignation({ order, request }: RequestState): boolean {
+  return order.operation === 'voter-remove' && order.targets.every((target) => bytesEqual(target, request.initiator));
 }
 
 /** Who contradicted itself is judged by the proof alone (SECU-10): no person's word is needed, and none takes its place. */
@@ -80,7 +95,7 @@ function whyPerson(approvals: Approvals, electorate: Electorate, { order, reques
   const others = openRequests(approvals).filter(({ request: other }) => !bytesEqual(other.id, request.id)).length;
   if (others >= LIMITS.pendingApproveMax) ask.push(`${others} other requests wait`);
   const recent = [...approvals.requests.values()].filter(
-    ({ phase, decided }) => phase !== 'vetoed' && decided !== null && decided.at > knows.wall - HOUR,
+    ({ phase, decided, confirmations }) => phase !== 'vetoed' && confirmations.length === 0 && decided !== null && decided.at > knows.wall - HOUR,
   ).length;
   if (recent >= LIMITS.approvedPerHourMax) ask.push(`${recent} were approved in the last hour`);
   if (takesPerson(operation, electorate.voters.length) && ask.length === 0) ask.push('this command takes a person');
@@ -88,7 +103,7 @@ function whyPerson(approvals: Approvals, electorate: Electorate, { order, reques
 }
 
 /** Voters that the command takes away at one time: what acts in turn takes one, the log takes all of them at once. */
-function votersAtOnce(electorate: Electorate, { order }: RequestState): number {
+function votersAtOnce(electorate: Electorate, { order }: RequestEntry): number {
   const operation = operationOf(order.operation);
   if (operation?.risk === 'none') return 0;
   const voters = order.targets.filter((target) => voterOf(electorate, target) !== undefined).length;

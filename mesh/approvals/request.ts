@@ -63,6 +63,10 @@ export interface RequestEntry {
   readonly order: Order;
 }
 
+export function argsBytesMax(operation: OperationName): number {
+  return operationOf(operation)?.since === undefined ? LIMITS.argsBytesMax : LIMITS.featureArgsBytesMax;
+}
+
 /** SHA-256 over the arguments. */
 export function argsDigest(crypto: CryptoPort, args: Uint8Array): Uint8Array {
   return crypto.sha256(ARGS_LABEL, args);
@@ -152,7 +156,8 @@ export function decodeRequestEntry(crypto: CryptoPort, body: Uint8Array): Reques
   const request = object === undefined ? undefined : openRequest(crypto, object);
   const args = reader.bin()?.slice();
   const count = reader.arrayHead();
-  if (request === undefined || args === undefined || args.length > LIMITS.argsBytesMax || count === undefined || count > LIMITS.targetsMax) return undefined;
+  if (request === undefined || args === undefined || args.length > argsBytesMax(request.operation) || count === undefined || count > LIMITS.targetsMax)
+    return undefined;
   const targets: Aid[] = [];
   for (let index = 0; index < count; index += 1) {
     const target = reader.bin(32)?.slice();

@@ -9,12 +9,21 @@ import type { Millis } from '#core/time/time.ts';
 import { type AidText, aidText } from '#mesh/hcth/identity-text.ts';
 import { type CommandName, operationOf } from './catalogue.ts';
 import { type DecisionSet, encodeDecisions } from './decision.ts';
+import type { Operators } from './operators.ts';
 import { type Outcome, packOutcome } from './outcome.ts';
 import { type ApprovalRequest, encodeRequestEntry, type Order } from './request.ts';
 import { approvalsFor } from './quorum.ts';
 
 /** `open` waits; `certified` may run; the others never will (again). */
 export type Phase = 'open' | 'certified' | 'vetoed' | 'expired' | 'done' | 'stopped';
+
+/** Who signed an endorsement (endorsement.ts). */
+export interface Signer {
+  /** The operator's name at the time; null for the node that issued the request. */
+  readonly operator: string | null;
+  readonly key: Uint8Array;
+  readonly signature: Uint8Array;
+}
 
 /** One request. */
 export interface RequestState {
@@ -28,6 +37,8 @@ export interface RequestState {
   readonly decided: { readonly set: DecisionSet; readonly term: number; readonly index: number; readonly at: Millis } | null;
   /** By executor, in the order in which they came. */
   readonly outcomes: ReadonlyMap<AidText, Outcome>;
+  readonly confirmations: readonly Signer[];
+  readonly cancellation: Signer | null;
 }
 
 export interface Approvals {
@@ -35,6 +46,9 @@ export interface Approvals {
   readonly requests: ReadonlyMap<string, RequestState>;
   /** Commands, and classes of them, that ask for another number of approvals than the mesh's own. */
   readonly quorums: ReadonlyMap<CommandName, number>;
+  readonly operators: Operators;
+  /** The highest `notAfterIndex` of a forgotten request; a request up to it may be a replay. 0 at mesh version 1. */
+  readonly replayFloor: number;
   /** Of the newest entry applied. */
   readonly index: number;
 }
@@ -43,7 +57,7 @@ export interface Approvals {
 const REQUEST_TEXT_MIN = 8;
 
 /** A mesh in which nothing was asked yet. */
-export const NO_APPROVALS: Approvals = { requests: new Map(), quorums: new Map(), index: 0 };
+export const NO_APPROVALS: Approvals = { requests: new Map(), quorums: new Map(), operators: new Map(), replayFloor: 0, index: 0 };
 
 /**
  * How many must approve a command among so many voters; null where nothing can be approved. One voter decides alone, but for
@@ -53,6 +67,11 @@ export function neededFor(approvals: Approvals, order: Pick<Order, 'operation'>,
   const { risk = 'none', runs = 'in-turn' } = operationOf(order.operation) ?? {};
   if (voters === 1) return runs === 'by-log' || risk !== 'irreversible' ? 1 : null;
   return approvalsFor(approvals.quorums.get(order.operation) ?? approvals.quorums.get(risk), voters);
+}
+
+/** Whether a request waits for approval or for a target. */
+export function isPending({ phase }: Pick<RequestState, 'phase'>): boolean {
+  return phase === 'open' || phase === 'certified';
 }
 
 /** Requests that still wait for approval. */
@@ -67,12 +86,12 @@ export function requestByDigest(approvals: Approvals, digest: Uint8Array): Reque
   return undefined;
 }
 
-/** SHA-256 over all of it; equal exactly where two nodes agree about everything here. */
+/** SHA-256 over requests, certificates, outcomes and quorums. */
 export function approvalsDigest(crypto: CryptoPort, approvals: Approvals): Uint8Array {
   return crypto.sha256(encodeApprovals(approvals));
 }
 
-/** All of it as bytes, in one way only. */
+/** The canonical encoding behind {@link approvalsDigest}. */
 export function encodeApprovals(approvals: Approvals): Uint8Array {
   const writer = new RmpWriter(4_096);
   writer.arrayHead(4);

@@ -6,11 +6,22 @@
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { Millis } from '#core/time/time.ts';
 import { type Aid, fingerprintOf } from '#mesh/hcth/identity-text.ts';
-import { operationOf } from './catalogue.ts';
 import { type CertificateEvidence, verifyCertificate } from './certificate.ts';
 import { APPROVAL_LIMITS as LIMITS } from './limits.ts';
 import { neededForRequest } from './apply.ts';
+import { blockerOf, remainingTargets, runningRequests, runsConcurrently } from './rollout.ts';
 import { type Approvals, outcomeOf, type RequestState } from './state.ts';
+
+/** Which certificates this node has acted on. It is stored before each step, so that no step runs twice. */
+export interface Fence {
+  /** The newest certificate acted on. */
+  readonly term: number;
+  readonly index: number;
+  /** Indexes of older certificates that were overtaken while they waited, and may still run. */
+  readonly deferred?: readonly number[];
+  /** Index of the certificate of the latest step; `index` if absent. */
+  readonly current?: number;
+}
 
 /** What this machine knows of its own. */
 export interface ExecutorKnowledge extends Pick<CertificateEvidence, 'crypto' | 'electorate'> {
@@ -18,11 +29,13 @@ export interface ExecutorKnowledge extends Pick<CertificateEvidence, 'crypto' | 
   /** Own wall clock; null where the machine has none to rely on. */
   readonly wall: Millis | null;
   /** How long ago this life of the machine applied the certificate; null where an earlier life did. */
-  readonly sinceCertifiedMs: Millis | null;
+  readonly sinceCertifiedMs: (index: number) => Millis | null;
+  readonly isUp: (aid: Aid) => boolean;
+  /** A valid cancellation is on its way into the log. */
+  readonly isCancelled: (state: RequestState) => boolean;
   /** Contested or convicted, by evidence that this machine holds. */
   readonly isDoubted: (aid: Aid) => boolean;
-  /** The highest (term, index) it has acted on. */
-  readonly fence: { readonly term: number; readonly index: number };
+  readonly fence: Fence;
 }
 
 /** Whether to act. */
@@ -31,45 +44,55 @@ export type Turn =
   /** It has, and only its outcome is not in the log yet: tell it again. */
   | { readonly kind: 'acted'; readonly state: RequestState }
   /** Keep the fence first, durably: a machine that dies over it must not begin again. */
-  | { readonly kind: 'execute'; readonly state: RequestState; readonly fence: { readonly term: number; readonly index: number } }
+  | { readonly kind: 'execute'; readonly state: RequestState; readonly fence: Fence }
   | { readonly kind: 'refuse'; readonly state: RequestState; readonly why: string };
 
-/** Commands run one at a time, in the order of their certificates; targets in the order of the request (Q-12). */
+/** This node's next step. It runs one at a time, and starts another only when the log has the outcome of the last (Q-12). */
 export function turnOf(approvals: Approvals, knows: ExecutorKnowledge): Turn {
-  const running = runningRequest(approvals);
-  if (running === undefined) return { kind: 'none' };
-  const next = running.order.targets.find((target) => outcomeOf(running, target) === undefined);
-  if (next === undefined || !bytesEqual(next, knows.self) || running.decided === null) return { kind: 'none' };
-  const { term, index } = running.decided;
-  if (term === knows.fence.term && index === knows.fence.index) return { kind: 'acted', state: running };
-  const why = doubt(approvals, running, knows);
-  return why === undefined ? { kind: 'execute', state: running, fence: { term, index } } : { kind: 'refuse', state: running, why };
+  const { fence, self } = knows;
+  const pending = runningRequests(approvals).filter((state) => remainingTargets(state).some((target) => bytesEqual(target, self)));
+  const acted = pending.find(({ decided }) => decided?.index === (fence.current ?? fence.index) && decided.term <= fence.term);
+  if (acted !== undefined) return { kind: 'acted', state: acted };
+  const state = pending.find((running) => {
+    const next = running.order.targets.find((target) => outcomeOf(running, target) === undefined);
+    return (
+      next !== undefined && bytesEqual(next, self) && !knows.isCancelled(running) && blockerOf(approvals, knows.electorate, running, knows.isUp) === undefined
+    );
+  });
+  if (state?.decided == null) return { kind: 'none' };
+  const why = doubt(approvals, state, knows);
+  return why === undefined ? { kind: 'execute', state, fence: advance(fence, state.decided, pending) } : { kind: 'refuse', state, why };
 }
 
-/** The certified request whose turns are taken now. */
-export function runningRequest(approvals: Approvals): RequestState | undefined {
-  let first: RequestState | undefined;
-  for (const state of approvals.requests.values()) {
-    if (state.phase !== 'certified' || state.decided === null || operationOf(state.order.operation)?.runs !== 'in-turn') continue;
-    if (first?.decided == null || state.decided.index < first.decided.index) first = state;
-  }
-  return first;
+function advance(fence: Fence, step: Fence, pending: readonly RequestState[]): Fence {
+  const wasDeferred = (index: number): boolean => fence.deferred?.includes(index) === true;
+  const { term, index } = wasDeferred(step.index) ? fence : step;
+  const others = pending.flatMap(({ decided }) => (decided === null || decided.index === step.index ? [] : [decided.index]));
+  return { term, index, current: step.index, deferred: others.filter((other) => wasDeferred(other) || (other > fence.index && other < index)) };
 }
 
 function doubt(approvals: Approvals, state: RequestState, knows: ExecutorKnowledge): string | undefined {
   const { request, order, decided, at: requestedAt } = state;
   if (decided === null) return 'it has no certificate';
   const { set: certificate, index, at, term } = decided;
-  if (term < knows.fence.term || (term === knows.fence.term && index < knows.fence.index))
+  const isBehind = term < knows.fence.term || (term === knows.fence.term && index <= knows.fence.index);
+  if (isBehind && knows.fence.deferred?.includes(index) !== true)
     return `its place (${term}, ${index}) is not behind (${knows.fence.term}, ${knows.fence.index}), on which this machine has acted`;
   const needed = neededForRequest(approvals, order, knows.electorate.voters.length);
   const { crypto, electorate } = knows;
-  const verdict = verifyCertificate({ crypto, request, order, certificate, electorate, needed, requestedAt, index, at });
-  if (verdict.kind === 'refused') return verdict.why;
+  if (runsConcurrently(electorate)) {
+    // This node verified the certificate when it applied it. Votes that have moved since do not stop a rollout.
+    const gone = [request.initiator, ...certificate.decisions.map(({ voter }) => voter)].find((aid) => electorate.keyOf(aid) === undefined);
+    if (gone !== undefined) return `${fingerprintOf(gone)}, which requested or approved it, is no longer a member`;
+  } else {
+    const verdict = verifyCertificate({ crypto, request, order, certificate, electorate, needed, requestedAt, index, at });
+    if (verdict.kind === 'refused') return verdict.why;
+  }
   const doubted = certificate.decisions.find(({ voter }) => knows.isDoubted(voter));
   if (doubted !== undefined) return `${fingerprintOf(doubted.voter)}, which approved it, is contested`;
   if (knows.isDoubted(request.initiator)) return `${fingerprintOf(request.initiator)}, which asked for it, is contested`;
-  const { sinceCertifiedMs: since, wall } = knows;
+  const { wall } = knows;
+  const since = knows.sinceCertifiedMs(index);
   if (since === null && wall === null) return 'it was certified before this start of the machine, which has no clock to tell how long ago';
   const age = Math.max(since ?? 0, wall === null ? 0 : wall - at);
   return age > LIMITS.executeMsMax

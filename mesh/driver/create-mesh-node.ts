@@ -54,6 +54,7 @@ import { bytesVerb, type Verb } from '#mesh/wire/verb.ts';
 import type { Access, Grant, RightsPolicy } from '#mesh/trust/rights.ts';
 import type { WriteTicket } from '#mesh/consensus/node/log-effects.ts';
 import { Alarm } from './alarm.ts';
+import { type Approvals, createApprovals } from './approvals.ts';
 import { BorderKeeper } from './border-keeper.ts';
 import type { BorderPort } from './border-port.ts';
 import { changeKey, type Rotated } from './change-key.ts';
@@ -124,6 +125,7 @@ class RunningNode implements MeshNode {
   #repairsTold = 0;
   readonly #border: BorderKeeper;
   readonly federation: Federation;
+  readonly approvals: Approvals = createApprovals((command) => this.#command(command));
   readonly streams: Streams;
   readonly topics: Topics;
   readonly store: NodeStore;
@@ -149,7 +151,7 @@ class RunningNode implements MeshNode {
     this.store = new NodeStore({
       crypto: this.#crypto,
       request: (request) => this.#command({ kind: 'store', request }),
-      requestApproval: async (words, reason) => (await this.act('store-write' as OperationName, words, [], reason)).request ?? '',
+      requestApproval: async (words, reason) => (await this.act('store-write', words, [], reason)).request ?? '',
       phaseOf: (request) => this.highRiskRequest(request).phase,
     });
     this.streams = new Streams({ ask: this.ask.bind(this), serve: this.serve.bind(this), findMember: (who) => this.#swarm?.findMember(who) });

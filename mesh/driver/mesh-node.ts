@@ -32,6 +32,7 @@ import type { TrustAccount } from '#mesh/swarm/trust-explanation.ts';
 import type { Verb } from '#mesh/wire/verb.ts';
 import type { Access, Grant, RightsPolicy } from '#mesh/trust/rights.ts';
 
+import type { Approvals } from './approvals.ts';
 import type { Federation } from './federation.ts';
 import type { NextKeyWhere } from './identity-keeper.ts';
 import type { Streams } from './streams/streams.ts';
@@ -102,6 +103,8 @@ export interface MeshNode {
 
   readonly streams: Streams;
   readonly topics: Topics;
+
+  readonly approvals: Approvals;
 
   /** Other meshes. */
   readonly federation: Federation;

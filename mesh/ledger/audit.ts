@@ -175,5 +175,8 @@ function decidedAlone(
     outcomes: [],
     entries: { request: entry.index, decision: entry.index },
     asksHere: null,
+    operators: [],
+    cancelledBy: null,
+    waitingFor: null,
   };
 }

@@ -8,6 +8,8 @@ import { neededForRequest } from '#mesh/approvals/apply.ts';
 import { operationOf } from '#mesh/approvals/catalogue.ts';
 import { partiesOf } from '#mesh/approvals/certificate.ts';
 import type { Decision } from '#mesh/approvals/decision.ts';
+import { decodeFeatureArgs } from '#mesh/approvals/feature-args.ts';
+import { decodeOperator } from '#mesh/approvals/operators.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
 import { readQuorumArgs } from '#mesh/approvals/quorum-args.ts';
 import type { Order } from '#mesh/approvals/request.ts';
@@ -53,12 +55,19 @@ export interface CommandView {
   readonly entries: { readonly request: number; readonly decision: number | null };
   /** Why a person has to decide at this very node; null where none is waited for here. */
   readonly asksHere: readonly string[] | null;
+  /** Names of the operators who signed it. */
+  readonly operators: readonly string[];
+  /** The operator or node that cancelled it. */
+  readonly cancelledBy: string | null;
+  /** What holds up the next step of an approved command. */
+  readonly waitingFor: string | null;
 }
 
 /** What only a running node knows of a request. */
 export interface LiveFacts {
   /** Words of voters that the log does not have yet. */
   readonly said: readonly Decision[];
+  readonly waitingFor: string | null;
   readonly asksHere: readonly string[] | null;
   /** How long it has been waiting, by this node's own clock: that of the node that wrote the entry may be another day's. */
   readonly openMs: Millis;
@@ -92,6 +101,9 @@ export function commandView(ledger: Ledger, state: RequestState, live?: LiveFact
     outcomes: [...state.outcomes.values()].map(({ executor, result, why }) => ({ ...named(executor), result, why })),
     entries: { request: index, decision: decided?.index ?? null },
     asksHere: live?.asksHere ?? null,
+    operators: state.confirmations.flatMap(({ operator }) => operator ?? []),
+    cancelledBy: state.cancellation === null ? null : (state.cancellation.operator ?? named(request.initiator).name),
+    waitingFor: live?.waitingFor ?? null,
   };
 }
 
@@ -103,6 +115,10 @@ export function phaseAt({ phase }: RequestState, openMs: Millis): Phase {
 /** `remove members: attic, cellar`. */
 export function orderWords(ledger: Ledger, order: Order): string {
   const targets = order.targets.map((aid) => knownAs(ledger, aid)).join(', ');
+  const feature = order.operation.startsWith('feature-') ? decodeFeatureArgs(order.args) : undefined;
+  if (feature !== undefined) return `run ${feature.name} ${feature.input} on ${targets}`;
+  const operator = order.operation.startsWith('operator-') ? decodeOperator(order.args) : undefined;
+  if (operator !== undefined) return `${operationOf(order.operation)?.what ?? ''}: ${operator.name} (${operator.role}, ${fingerprintOf(operator.key)})`;
   const detail = detailOf(ledger, order);
   return `${operationOf(order.operation)?.what ?? order.operation}${targets === '' ? '' : `: ${targets}`}${detail === null ? '' : ` (${detail})`}`;
 }
@@ -115,6 +131,7 @@ function detailOf(ledger: Ledger, order: Order): string | null {
   if (site !== undefined) return siteWords(site);
   const pushed = order.operation === 'agent-push' ? readPushArgs(order.args) : undefined;
   if (pushed !== undefined) return `release ${pushed.version}, ${pushed.build}`;
+  if (order.operation === 'store-write') return readWords(order.args)?.[0] ?? null;
   if (order.operation === 'voter-add') return isSpecialVote(order.args) ? 'as witness' : null;
   if (operationOf(order.operation)?.runs === 'in-turn') return readWords(order.args)?.join(' ') || null;
   const change = changeOf(order);

@@ -41,8 +41,7 @@ const ENTRY_VERSIONS: Readonly<Record<string, number>> = {
   verify: 2,
   grant: 2,
   'rights-policy': 2,
-  'operator-key': 2,
-  'approval-cancel': 2,
+  'approval-endorsement': 2,
   store: 2,
   checkpoint: 2,
 };

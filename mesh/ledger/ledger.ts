@@ -12,6 +12,7 @@ import { effectiveRole, type Registry, votersOf, withVoters } from '#mesh/admiss
 import { applyApproval, type ApprovalEffect } from '#mesh/approvals/apply.ts';
 import { operationOf } from '#mesh/approvals/catalogue.ts';
 import type { Electorate } from '#mesh/approvals/electorate.ts';
+import { changeOperators } from '#mesh/approvals/operators.ts';
 import { approvalsFor } from '#mesh/approvals/quorum.ts';
 import { type Approvals, NO_APPROVALS, type RequestState, withoutEffect } from '#mesh/approvals/state.ts';
 import { decodeConfiguration } from '#mesh/consensus/config/configuration.ts';
@@ -76,13 +77,14 @@ export function foundLedger(mesh: Mesh): Ledger {
 }
 
 /** Who may approve now. */
-export function electorateOf({ registry, voices }: Pick<Ledger, 'registry' | 'voices'>): Electorate {
+export function electorateOf({ registry, voices, version }: Pick<Ledger, 'registry' | 'voices' | 'version'>): Electorate {
   const keyOf: Electorate['keyOf'] = (aid) => {
     const text = aidText(aid);
     return registry.members.get(text)?.suspended === null ? registry.voterLogs.get(text)?.signKey : undefined;
   };
   return {
     meshId: registry.mesh.id,
+    version,
     voters: [...voices.heard].flatMap((text) => {
       const [member, log] = [registry.members.get(text), registry.voterLogs.get(text)];
       return member === undefined || log === undefined ? [] : [{ aid: member.aid, signKey: log.signKey, score: null }];
@@ -180,7 +182,17 @@ function carryOut(crypto: CryptoPort, ledger: Ledger, { order }: RequestState, e
     const voters: readonly AidText[] = votersOf(ledger.registry).map(({ text }) => text);
     return { ledger: { ...ledger, voices: grantVoices(ledger.voices, names, voters, isSpecialVote(order.args)) }, effect: null };
   }
-  if (order.operation === 'voter-remove') return { ledger: { ...ledger, voices: silence(ledger.voices, names, isSpecialVote(order.args)) }, effect: null };
+  if (order.operation === 'voter-remove') {
+    const voices = silence(ledger.voices, names, isSpecialVote(order.args));
+    // The last voters may resign at the same time.
+    if (voices.heard.size === 0 && ledger.version >= 2) return { ledger, effect: { kind: 'void', change: 'setting', why: 'the last vote cannot be removed' } };
+    return { ledger: { ...ledger, voices }, effect: null };
+  }
+  if (order.operation.startsWith('operator-')) {
+    const operators = changeOperators(ledger.approvals.operators, order);
+    if (typeof operators === 'string') return { ledger, effect: { kind: 'void', change: 'setting', why: operators } };
+    return { ledger: { ...ledger, approvals: { ...ledger.approvals, operators } }, effect: null };
+  }
   if (['quorum-set', 'store-write'].includes(order.operation)) return { ledger, effect: null };
   if (order.operation === 'federation-create' || order.operation === 'federation-delete') return federate(ledger, order, entry);
   const change = changeOf(order);

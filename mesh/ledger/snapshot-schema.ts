@@ -10,9 +10,10 @@ import { ADMISSION_MODES, ROLES } from '#mesh/admission/roles.ts';
 import type { MeshScores } from '#mesh/admission/score-report.ts';
 import { TokenTable } from '#mesh/admission/token-table.ts';
 import type { Decision } from '#mesh/approvals/decision.ts';
+import type { Operator } from '#mesh/approvals/operators.ts';
 import type { Outcome } from '#mesh/approvals/outcome.ts';
 import type { ApprovalRequest, Order } from '#mesh/approvals/request.ts';
-import type { Approvals, RequestState } from '#mesh/approvals/state.ts';
+import type { Approvals, RequestState, Signer } from '#mesh/approvals/state.ts';
 import type { Letter, LetterContent } from '#mesh/federation/letter.ts';
 import type { Seats, SeatsEvent } from '#mesh/federation/seats.ts';
 import type { Asked, Errand, Mark, Site, Sites } from '#mesh/federation/sites.ts';
@@ -192,6 +193,10 @@ const outcome = record<Outcome>({
   object: ['object', signed],
 });
 
+const signer = record<Signer>({ operator: ['operator', nullable(text)], key: ['key', bytes], signature: ['signature', bytes] });
+
+const operator = record<Operator>({ name: ['name', text], role: ['role', oneOf('admin', 'user', 'viewer')], key: ['key', bytes] });
+
 const requestState = record<RequestState>({
   request: ['request', request],
   order: ['order', order],
@@ -200,11 +205,15 @@ const requestState = record<RequestState>({
   phase: ['phase', oneOf('open', 'certified', 'vetoed', 'expired', 'done', 'stopped')],
   decided: ['decided', nullable(decided)],
   outcomes: ['outcomes', mapOf(text, outcome)],
+  confirmations: added(2, 'confirmations', listOf(signer), []),
+  cancellation: added(2, 'cancellation', nullable(signer), null),
 });
 
 const approvals = record<Approvals>({
   requests: ['requests', mapOf(text, requestState)],
   quorums: ['quorums', mapOf(name(), number)],
+  operators: added(2, 'operators', mapOf(text, operator), new Map()),
+  replayFloor: added(2, 'replayFloor', number, 0),
   index: ['index', number],
 });
 

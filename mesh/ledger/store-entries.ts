@@ -17,8 +17,7 @@ export function applyToStore(crypto: CryptoPort, store: StoreState, entry: Ledge
   const decoded = entry.kind === STORE_ENTRY ? decodeStoreEntry(entry.body) : undefined;
   if (decoded !== undefined) store.applyEntry(decoded, (id) => ledger.registry.members.get(id));
   for (const effect of approvals)
-    if (effect.kind === 'done' && effect.state.order.operation === ('store-write' as string))
-      applyApproved(crypto, store, readWords(effect.state.order.args) ?? []);
+    if (effect.kind === 'done' && effect.state.order.operation === 'store-write') applyApproved(crypto, store, readWords(effect.state.order.args) ?? []);
 }
 
 /** Separates the store from a ledger that was read from a snapshot. */

@@ -149,6 +149,7 @@ function readCapabilities(map: RmpMap | undefined): Capabilities | undefined {
     macs,
     labels: labelsOf(mapField(map, 'labels')),
     ...(drain === undefined ? {} : { drain }),
+    ...(map.get('sleeps') === true ? { sleeps: true } : {}),
   };
 }
 

@@ -6,6 +6,7 @@ import { requestText } from '#mesh/approvals/request.ts';
 import { findRequest, type Phase, type RequestState } from '#mesh/approvals/state.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
 import { type CommandView, commandView, phaseAt } from '#mesh/ledger/command-view.ts';
+import { waitingFor } from '#mesh/ledger/request-progress.ts';
 import type { SwarmCore } from './core.ts';
 import type { MeshState } from './mesh-state.ts';
 import type { Refusal } from './step.ts';
@@ -13,7 +14,12 @@ import type { Refusal } from './step.ts';
 /** A request with what is known of it here. */
 export function liveView({ rooms }: SwarmCore, mesh: MeshState, state: RequestState): CommandView {
   const said = rooms.approvals.decisionsOn(state, mesh);
-  return commandView(mesh.ledger, state, { said, asksHere: rooms.approvals.waitsHere(state.request.id), openMs: rooms.approvals.openFor(state.request.id) });
+  return commandView(mesh.ledger, state, {
+    said,
+    waitingFor: waitingFor(mesh.ledger, state, (aid) => rooms.orders.isUp(aid)),
+    asksHere: rooms.approvals.waitsHere(state.request.id),
+    openMs: rooms.approvals.openFor(state.request.id),
+  });
 }
 
 /** The request that a person means and can answer so at this node, or why not. */

@@ -2,7 +2,7 @@
  * The rooms of a node: one page that shows how it hangs together. What each may ask of the others stands in `doors/`: types only, so that rooms need not import each other.
  */
 import type { AdmissionDoor, DepartureDoor, JoiningDoor, LobbyDoor, SecretDoor } from './doors/admission.ts';
-import type { ApprovalDoor, LeaderWatchDoor, OrderDoor, TurnDoor } from './doors/approvals.ts';
+import type { ApprovalDoor, EndorsementDoor, LeaderWatchDoor, OrderDoor, TurnDoor } from './doors/approvals.ts';
 import type { ContestDoor, EvidenceDoor, SettlementDoor } from './doors/evidence.ts';
 import type { HistoryDoor, IdentityDoor, PastDoor, RecheckDoor, SelfDoor, StatementDoor } from './doors/history.ts';
 import type { ConnectionDoor, HandshakeDoor, LinkDoor, MemberDoor, PresenceDoor, SplitDoor, TopologyDoor } from './doors/links.ts';
@@ -48,6 +48,7 @@ export interface Rooms {
   readonly voters: VoterDoor;
   readonly orders: OrderDoor;
   readonly approvals: ApprovalDoor;
+  readonly endorsements: EndorsementDoor;
   readonly turns: TurnDoor;
   readonly leaderWatch: LeaderWatchDoor;
   readonly departures: DepartureDoor;

@@ -30,7 +30,33 @@ export interface SelfFacts {
 }
 
 /** Things a person or a program asks of this node; each is answered by exactly one reply with the same number. */
-export type Command =
+export type Command = BasicCommand | { readonly kind: 'dry-run'; readonly command: HighRiskCommand };
+
+/** Commands whose only effect is one request for approval. */
+export type HighRiskCommand = Extract<
+  BasicCommand,
+  {
+    readonly kind:
+      | 'order'
+      | 'act'
+      | 'drill'
+      | 'drain'
+      | 'undrain'
+      | 'push-agent'
+      | 'forget'
+      | 'close'
+      | 'bar'
+      | 'unbar'
+      | 'add-voter'
+      | 'remove-voter'
+      | 'set-admission'
+      | 'set-quorum'
+      | 'federate'
+      | 'unfederate';
+  }
+>;
+
+type BasicCommand =
   | { readonly kind: 'found'; readonly options: FoundOptions }
   | { readonly kind: 'join'; readonly options: JoinOptions }
   /** `votersLost`: the owner says that the voters that are missing will not come back. */
@@ -77,6 +103,12 @@ export type Command =
   | { readonly kind: 'federate' | 'unfederate'; readonly site: SiteOrder }
   /** What the gateway writes down about other meshes; only where this node leads. */
   | { readonly kind: 'site'; readonly change: SiteChange }
+  /** Requests any operation of the catalogue, with encoded arguments. */
+  | { readonly kind: 'order'; readonly operation: OperationName; readonly args: Uint8Array; readonly targets: readonly string[]; readonly reason: string }
+  | { readonly kind: 'endorse'; readonly endorsement: Uint8Array }
+  | { readonly kind: 'cancel'; readonly request: string }
+  | { readonly kind: 'request-entry'; readonly request: string }
+  | { readonly kind: 'operators' }
   /** A member's signed request for the log, at the leader. */
   | { readonly kind: 'submit'; readonly entry: Uint8Array }
   | { readonly kind: 'finalize-upgrade'; readonly dryRun: boolean }

@@ -29,6 +29,7 @@ import { ConnectionDesk } from './desks/connection-desk.ts';
 import { ContestDesk } from './desks/contest-desk.ts';
 import { DepartureDesk } from './desks/departure-desk.ts';
 import { DecisionDesk } from './desks/decision-desk.ts';
+import { EndorsementDesk } from './desks/endorsement-desk.ts';
 import { EvidenceDesk } from './desks/evidence-desk.ts';
 import { ForwardDesk } from './desks/forward-desk.ts';
 import { FenceDesk } from './desks/fence-desk.ts';
@@ -105,6 +106,7 @@ export class Swarm {
         voters: new VoterDesk(core),
         orders: new OrderDesk(core),
         approvals: new ApprovalDesk(core),
+        endorsements: new EndorsementDesk(core),
         turns: new TurnDesk(core),
         leaderWatch: new LeaderWatchDesk(core),
         departures: new DepartureDesk(core),
@@ -350,7 +352,7 @@ export class Swarm {
     earliest = Math.min(earliest, this.#core.strangers.wakeAt, this.#core.rooms.topology.wakeAt, this.#core.rooms.store.wakeAt);
     earliest = Math.min(earliest, this.#core.rooms.statements.wakeAt, this.#core.rooms.decisions.wakeAt);
     const { orders, approvals, turns, voters, leaderWatch, forwards, scores, growth, splits, fences, follows } = this.#core.rooms;
-    earliest = Math.min(earliest, orders.wakeAt, approvals.wakeAt, turns.wakeAt, voters.wakeAt, leaderWatch.wakeAt);
+    earliest = Math.min(earliest, orders.wakeAt, approvals.wakeAt, this.#core.rooms.endorsements.wakeAt, turns.wakeAt, voters.wakeAt, leaderWatch.wakeAt);
     earliest = Math.min(earliest, forwards.wakeAt, scores.wakeAt, growth.wakeAt, splits.wakeAt, fences.wakeAt, follows.wakeAt);
     if (this.#core.mesh !== null) earliest = Math.min(earliest, this.#core.mesh.log.wakeAt);
     if (this.#core.mayDial) earliest = Math.min(earliest, this.#core.dials.wakeAt());
@@ -410,6 +412,7 @@ export class Swarm {
     this.#core.rooms.decisions.tick();
     this.#core.rooms.orders.tick();
     this.#core.rooms.approvals.tick();
+    this.#core.rooms.endorsements.tick();
     this.#core.rooms.turns.tick();
     this.#core.rooms.leaderWatch.tick();
     this.#core.rooms.voters.tick();

@@ -45,6 +45,8 @@ export interface Capabilities {
   readonly labels?: Readonly<Record<string, string>>;
   /** Its owner takes it out of service. */
   readonly drain?: DrainStage;
+  /** It has a battery or has been suspended, so the mesh prefers other voters. */
+  readonly sleeps?: true;
 }
 
 /** What a node that is taken out of service still has to give away: work and results first, then its vote; `done`: it may be unplugged. */

@@ -184,6 +184,7 @@ export const GOSSIP_TOPIC = {
   OUTCOME: 10,
   REQUEST: 11,
   INVITATION: 12,
+  ENDORSEMENT: 16,
   RELEASE: 13,
   FACTS_REQUEST: 14,
 } as const;

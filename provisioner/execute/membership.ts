@@ -1,6 +1,7 @@
 /** Invitation, join (or founding), and the confirmation from both ends. */
 import { setTimeout as wait } from 'node:timers/promises';
 import { Fault } from '#core/errors/fault.ts';
+import { ensureOperatorKey, formatPublicKey } from '#mesh/driver/operator-key.ts';
 import { confirmIntervalMs, confirmTimeoutMs, joinTimeoutMs, joinWaitSeconds } from '#provisioner/execute/limits.ts';
 import { lastWords, mustRun, runScript, stagingOf, type HostRun } from '#provisioner/execute/run.ts';
 import { depositScript, joinScript } from '#provisioner/execute/target-scripts.ts';
@@ -25,9 +26,10 @@ export async function joinMesh(step: StepOf<'join-mesh'>, run: HostRun): Promise
   run.invitation = null;
 }
 
-/** The first host of a mesh. */
+/** Founds the mesh on its first host. The user becomes its admin; their private key stays on this machine. */
 export async function foundMesh(step: StepOf<'found-mesh'>, run: HostRun): Promise<void> {
-  await enter(run, ['init', step.name, '--json'], step.manifest, '');
+  const { name, key } = ensureOperatorKey(process.env);
+  await enter(run, ['init', step.name, '--json', '--operator', `${name}:${formatPublicKey(key.publicKey)}`], step.manifest, '');
 }
 
 async function enter(run: HostRun, argv: readonly string[], manifest: Manifest | null, stdin: string): Promise<void> {

@@ -27,6 +27,9 @@ export function commandOf(more: Partial<CommandView> = {}): CommandView {
     outcomes: [],
     entries: { request: 7, decision: null },
     asksHere: null,
+    operators: [],
+    cancelledBy: null,
+    waitingFor: null,
     ...more,
   };
 }

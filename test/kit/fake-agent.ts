@@ -18,6 +18,12 @@ export interface FakeAgent {
   stop(): Promise<void>;
 }
 
+/** A mesh without operators, in which every high-risk command passes its checks. */
+const DEFAULTS: Partial<ApiHandlers> = {
+  'approvals.operators': () => [],
+  'approvals.preview': () => ({ what: '', needed: 1, voters: 1, needsPerson: false, waitingFor: null }),
+};
+
 /** The real contracts in front of a test's handlers. Methods without a handler are refused. */
 export function fakeRouter(handlers: Partial<ApiHandlers>, calls: (readonly [string, unknown])[] = []): ApiRouter {
   return async (method) => {
@@ -27,7 +33,7 @@ export function fakeRouter(handlers: Partial<ApiHandlers>, calls: (readonly [str
         spec: declared.spec,
         invoke: async (input, context) => {
           calls.push([method, input]);
-          const handler = handlers[method as ApiMethod];
+          const handler = handlers[method as ApiMethod] ?? DEFAULTS[method as ApiMethod];
           if (handler === undefined) throw new Fault('RN-AGENT-009', `the test has no answer to ${method}`);
           return handler(input as never, context);
         },
@@ -45,7 +51,7 @@ export async function startFakeAgent(answers: Partial<ApiHandlers>): Promise<Fak
   return {
     calls,
     folder,
-    robonet: (words, signal) => runRobonet(path, words, signal),
+    robonet: (words, signal) => runRobonet(path, words, signal, { HOME: folder }),
     stop: async () => {
       await server.close();
       rmSync(folder, { recursive: true, force: true });

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { hex } from '#core/bytes/bytes.ts';
 import { APPROVAL_ENTRIES, applyApproval } from '#mesh/approvals/apply.ts';
 import { encodeDecisions, type Decision, makeDecision } from '#mesh/approvals/decision.ts';
+import { encodeEndorsement, signEndorsement } from '#mesh/approvals/endorsement.ts';
 import { makeOutcome, packOutcome } from '#mesh/approvals/outcome.ts';
 import { writeQuorumArgs } from '#mesh/approvals/quorum-args.ts';
 import { argsDigest, encodeRequestEntry, type RequestEntry, targetsDigest } from '#mesh/approvals/request.ts';
@@ -94,6 +95,11 @@ const remove = requestOf('ada', { ...restartOf('bob'), operation: 'member-remove
 add('Q-5', 'ada asks to remove bob', 'request', encodeRequestEntry(remove));
 refuse('Q-5', 'with the approval of bob', 'commit', set(remove, [decisionOf('ada', remove), decisionOf('bob', remove)]));
 refuse('Q-5', 'vetoed by bob', 'veto', set(remove, [decisionOf('bob', remove, false, true)]));
+const endorsement = (by: string, action: 'confirm' | 'cancel') => signEndorsement(crypto, identityOf(by).signKey, action, remove.request.digest);
+refuse('Q-30', 'confirmed with a node key', 'endorsement', encodeEndorsement(endorsement('ada', 'confirm')));
+refuse('Q-31', 'cancelled by another node', 'endorsement', encodeEndorsement(endorsement('bob', 'cancel')));
+refuse('Q-31', 'a confirmation passed off as a cancellation', 'endorsement', encodeEndorsement({ ...endorsement('ada', 'confirm'), action: 'cancel' }));
+add('Q-31', 'ada cancels it', 'endorsement', encodeEndorsement(endorsement('ada', 'cancel')));
 
 const document = {
   meshId: hex(MESH_ID),

@@ -55,9 +55,7 @@ describe('a verb that changes machines', () => {
   it('wants to be told which, and shows what it would mean on each', async () => {
     expect(await robonet('reboot')).toMatchObject({ code: 64, err: expect.stringContaining('--on NODE, --needs LIST or --all') });
     const dry = await agent.robonet(['reboot', '--needs', 'camera', '--dry-run']);
-    expect(dry.out).toBe(
-      'would reboot the machines (class: service), which takes 2 of 3 voters\nwould do it on attic: up for 3 d\nwould do it on cellar: up for 3 d\nwould do it on shed: up for 3 d\n',
-    );
+    expect(dry.out).toBe('Would reboot attic, cellar, shed. No further approval is needed.\n  attic: up for 3 d\n  cellar: up for 3 d\n  shed: up for 3 d\n');
     expect(dry.err).toContain('left out garage: offline');
     expect(asked()).toEqual([]);
   });
@@ -91,9 +89,9 @@ describe('a verb that changes machines', () => {
     const { createClient } = await import('#agent/api/client.ts');
     await agent.stop();
     agent = await startFakeAgent({ request: () => commandOf({ phase: 'certified', outcomes: [{ aid: 'rn1aaaa', name: 'attic', result: 'done', why: '' }] }) });
-    const context = { output: { note: () => undefined }, signal: new AbortController().signal } as never;
+    const context = { output: { note: () => undefined }, env: { HOME: agent.folder }, signal: new AbortController().signal } as never;
     await expect(approved(createClient(`${agent.folder}/agent.sock`), { request: 'x', value: null }, context, 300)).rejects.toThrow(
-      /^cellar has its turn and has told nothing for/,
+      /^gave up after .* waiting for cellar to finish/,
     );
   });
 });
@@ -112,11 +110,7 @@ describe('a sentence that orders something', () => {
 
   it('shows with --dry-run whom it means, and asks nobody to confirm anything', async () => {
     const { code, out } = await robonet('do', '--dry-run', 'reboot the 2 hottest nodes');
-    expect([code, out, asked()]).toEqual([
-      0,
-      'would reboot the machines (class: service), which takes 2 of 3 voters\nwould do it on cellar: up for 3 d\nwould do it on shed: up for 3 d\n',
-      [],
-    ]);
+    expect([code, out, asked()]).toEqual([0, 'Would reboot cellar, shed. No further approval is needed.\n  cellar: up for 3 d\n  shed: up for 3 d\n', []]);
   });
 
   it('does nothing where no node is as it says', async () => {

@@ -1,14 +1,14 @@
 /** The verbs that change machines: what it would mean is shown, the mesh is asked, and each node's turn is told. */
 import type { ActAnswer, ActRequest } from '#agent/features/actions/order.ts';
 import { ACTION_LIMITS as LIMITS } from '#agent/features/actions/limits.ts';
-import type { ActionName } from '#agent/features/actions/registry.ts';
+import { type ActionName, actionOf } from '#agent/features/actions/registry.ts';
 import type { AgentClient } from '#agent/api/client.ts';
-import { approved, shortId } from '#agent/features/approvals/approval.ts';
+import { approved, outlook, shortId } from '#agent/features/approvals/approval.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { assert } from '#core/errors/assert.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { MINUTE } from '#core/time/time.ts';
@@ -16,6 +16,12 @@ import { MINUTE } from '#core/time/time.ts';
 const POLL_MS = 500;
 /** A machine that says that it goes off is gone within this. */
 const GONE_MS_MAX = 2 * MINUTE;
+
+interface Plan extends ActAnswer {
+  /** Completes "Would ...". */
+  readonly summary: string;
+  readonly outlook: string;
+}
 
 export async function actOnNodes(action: ActionName, invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const on = invocation.texts('on');
@@ -31,42 +37,46 @@ export async function actOnNodes(action: ActionName, invocation: Invocation, con
 }
 
 /** `--dry-run`: what would be asked for, and what each node says of it. */
-export function sayPlan(plan: ActAnswer, context: Pick<VerbContext, 'output'>): ExitCode {
-  sayWould(context, planWords(plan), ...plan.targets.map(({ name, text }) => `do it on ${name}: ${text}`));
+export function sayPlan(plan: Plan, { output }: Pick<VerbContext, 'output'>): ExitCode {
+  output.line(printable(`Would ${plan.summary}. ${plan.outlook}`), ...plan.targets.map(({ name, text }) => printable(`  ${name}: ${text}`)));
+  output.document('dry-run', { would: [plan.summary, ...plan.targets.map(({ name, text }) => `do it on ${name}: ${text}`)] });
   return EXIT.ok;
 }
 
-/** What it would mean, from the nodes themselves. */
-export async function preview(client: AgentClient, request: Omit<ActRequest, 'dryRun'>, { output, signal }: VerbContext): Promise<ActAnswer> {
+/** Runs the checks of the targets and of the mesh, for both a dry run and the real command. */
+export async function preview(client: AgentClient, request: Omit<ActRequest, 'dryRun'>, context: VerbContext): Promise<Plan> {
+  const { output, signal } = context;
   const plan = await client.call('act', { ...request, dryRun: true }, { signal, timeoutMs: 2 * LIMITS.lookMsMax });
   for (const { name, why } of plan.left) output.note(`${output.notePalette.warn('left out')} ${printable(`${name}: ${why}`)}`);
-  return plan;
-}
-
-/** "restart a service (nginx), class service, takes 2 of 3 voters". */
-function planWords({ what, risk, needed, voters, person }: ActAnswer): string {
-  const approval = needed === null ? 'too few voters for it' : `takes ${String(needed)} of ${String(voters)} voter${voters === 1 ? '' : 's'}`;
-  return `${what} (class: ${risk}), which ${approval}${person ? ", a person's word among them" : ''}`;
+  const operation = actionOf(plan.action)?.operation;
+  assert(operation !== undefined, 'the agent plans only known actions');
+  const verb = operation === 'reboot' ? 'reboot' : operation === 'shutdown' ? 'shut down' : `${plan.what} on`;
+  return {
+    ...plan,
+    summary: `${verb} ${plan.targets.map(({ name }) => name).join(', ')}`,
+    outlook: await outlook(client, { kind: 'act', operation, words: request.words, targets: plan.targets.map(({ aid }) => aid) }, context),
+  };
 }
 
 /** What is meant, node by node in the order of their turns. */
-export function showPlan(plan: ActAnswer, { output }: Pick<VerbContext, 'output'>): void {
+export function showPlan(plan: Plan, { output }: Pick<VerbContext, 'output'>): void {
   const rows = plan.targets.map(({ name, voter, text }, place) => [String(place + 1), printable(name), voter ? 'voter' : '', printable(text)]);
   const table = renderTable(
-    ['TURN', 'NODE', '', 'NOW'].map((heading) => ({ heading })),
+    ['STEP', 'NODE', '', 'NOW'].map((heading) => ({ heading })),
     rows,
     output.notePalette.dim,
   );
-  output.note(printable(planWords(plan)), ...table);
+  output.note(printable(`About to ${plan.summary}. ${plan.outlook}`), ...table);
 }
 
 /** Ask the mesh for exactly what was shown, and follow it to its end. */
 export async function carryOut(client: AgentClient, request: Omit<ActRequest, 'dryRun'>, plan: ActAnswer, context: VerbContext): Promise<ExitCode> {
   const { output, signal } = context;
   const on = plan.targets.map(({ aid }) => aid);
-  const ordered = await client.call('act', { ...request, on, needs: '', dryRun: false }, { signal, timeoutMs: 2 * LIMITS.lookMsMax });
-  const number = ordered.request ?? '';
   const { self } = await client.call('status', {}, { signal });
+  // Not interruptible: Ctrl-C needs the request's id to cancel it.
+  const ordered = await client.call('act', { ...request, on, needs: '', dryRun: false }, { timeoutMs: 2 * LIMITS.lookMsMax });
+  const number = ordered.request ?? '';
   try {
     await approved(client, { request: number, value: null }, context, LIMITS.patienceMs);
   } catch (error) {

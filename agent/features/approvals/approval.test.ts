@@ -30,6 +30,9 @@ beforeAll(async () => {
       return view;
     },
     answer: ({ approves }) => commandOf({ given: approves ? 2 : 1, phase: approves ? 'open' : 'vetoed', expiresAt: noon }),
+    'approvals.cancel': () => {
+      throw new Fault('RN-MESH-110', 'this mesh is at version 1');
+    },
     log: () => ledger.records.map((record) => Buffer.from(record).toString('base64url')),
   });
 });
@@ -41,10 +44,10 @@ beforeEach(() => {
 
 describe('what takes approval', () => {
   it('tells how to get it, then what became of it', async () => {
-    course = [...Array.from({ length: 5 }, () => commandOf({ expiresAt: noon })), commandOf({ phase: 'done' })];
+    course = [...Array.from({ length: 10 }, () => commandOf({ expiresAt: noon })), commandOf({ phase: 'done' })];
     const { code, out, err } = await agent.robonet(['policy', 'admission', 'closed']);
     expect([code, out]).toEqual([0, 'admission is closed from now on, on every node.\n']);
-    expect(err).toContain('waits for approval: 1 of 2; at another voter run `robonet approve 3fa9c2d1`');
+    expect(err).toContain('Waiting for approval (1 of 2 voters). Run `robonet approve 3fa9c2d1`');
   });
 
   it.each([
@@ -63,13 +66,13 @@ describe('what takes approval', () => {
     expect(err).toContain(words);
   });
 
-  it('is taken back by Ctrl-C', async () => {
+  it('is denied on Ctrl-C in a mesh of version 1', async () => {
     const stop = new AbortController();
     const running = agent.robonet(['policy', 'quorum', 'membership', '2'], stop.signal);
     setTimeout(() => stop.abort('SIGINT'), 400);
     const { code, err } = await running;
     expect(code).toBe(130);
-    expect(err).toContain('it is taken back: nothing runs');
+    expect(err).toContain('is not in the log yet');
     expect(agent.calls).toContainEqual(['answer', { request: commandOf().id, approves: false, reason: 'taken back' }]);
   });
 });

@@ -1,66 +1,93 @@
-/** What takes the approval of others, at the command line: waiting for it with everything that happens on the way, and answering. */
-import { failureWords, nextOf } from '#agent/features/approvals/command-words.ts';
+/** High-risk commands at the command line: previews them, signs them, shows what they wait for, and cancels them on Ctrl-C. */
+import { setTimeout } from 'node:timers/promises';
 import type { AgentClient } from '#agent/api/client.ts';
-import { clientFor } from '#agent/cli/connection.ts';
+import type { Api, InputOf } from '#agent/platform/contract.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration, formatRelative } from '#core/terminal/duration.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
+import { isPending } from '#mesh/approvals/state.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { Ordered } from '#mesh/swarm/views.ts';
+import { failureWords, nextOf } from './command-words.ts';
+import { type Admin, currentAdmin, predatesOperators, sign } from './signing.ts';
 
-const POLL_MS = 250;
-/** Voters' own checks answer within this; only after it is a person worth asking for. */
+const POLL_MS = 100;
+/** Most requests finish within this time and need no progress message. */
 const QUIET_MS = 700;
-const WITHDRAW_MS_MAX = 1_500;
+/** The program has two seconds to clean up after Ctrl-C. */
+const INTERRUPT_WAIT_MS = 1_000;
 
-/**
- * Wait until the request is settled, telling what happens; its value, or a fault that says why nothing came of it. A machine that
- * has its turn and tells nothing is waited for with `patienceMs`.
- */
-export async function approved<Value>(
-  client: AgentClient,
-  { request, value }: Ordered<Value>,
-  { output, signal }: VerbContext,
-  patienceMs = Infinity,
-): Promise<Value> {
+type Previewed = InputOf<Api['approvals.preview']>;
+
+/** Runs the checks of the real command, and says what it would need and wait for. */
+export async function outlook(client: AgentClient, command: Previewed, context: VerbContext): Promise<string> {
+  const { needsPerson, waitingFor } = await client.call('approvals.preview', command, { signal: context.signal });
+  const isCovered = !needsPerson || (await currentAdmin(client, context)) !== null;
+  const approval = isCovered ? 'No further approval is needed.' : 'An admin, or a person on another voter, must approve it.';
+  return waitingFor === null ? approval : `${approval} It must wait for ${waitingFor}.`;
+}
+
+/** The `--dry-run` of a high-risk command. Each of `would` completes "Would ...". */
+export async function dryRun(client: AgentClient, command: Previewed, context: VerbContext, ...would: readonly string[]): Promise<undefined> {
+  context.output.line(printable(`Would ${would.join(', then ')}. ${await outlook(client, command, context)}`));
+  context.output.document('dry-run', { would });
+  return undefined;
+}
+
+/** Signs the request if the user is an admin, and waits until it is done. Throws if it fails, or if a target reports nothing for `patienceMs`. */
+export async function approved<Value>(client: AgentClient, { request, value }: Ordered<Value>, context: VerbContext, patienceMs = Infinity): Promise<Value> {
   if (request === null) return value;
+  const { output, signal } = context;
+  const admin = await currentAdmin(client, context);
+  if (admin !== null && !signal.aborted) await sign(client, admin, 'confirm', request);
   const beganAt = performance.now();
   let told = '';
-  let [turns, turnAt] = [0, beganAt];
+  let [steps, stepAt] = [0, beganAt];
   for (;;) {
-    if (signal.aborted) return withdraw(client, request, output.note.bind(output));
+    if (signal.aborted) throw new Fault('RN-CLI-003', 'interrupted', { effect: await withdraw(client, request, admin, context) });
     const view = await client.call('request', { request });
     if (view.phase === 'done') return value;
-    if (view.phase !== 'open' && view.phase !== 'certified') {
-      const hasFailed = view.outcomes.some(({ result }) => result !== 'done');
-      throw new Fault(hasFailed ? 'RN-ACT-003' : 'RN-MESH-072', failureWords(view));
+    if (!isPending(view)) throw new Fault(view.outcomes.some(({ result }) => result !== 'done') ? 'RN-ACT-003' : 'RN-MESH-072', failureWords(view));
+    if (view.phase === 'open' || view.outcomes.length > steps) [steps, stepAt] = [view.outcomes.length, performance.now()];
+    if (performance.now() - stepAt > patienceMs) {
+      const text = printable(`gave up after ${formatDuration(patienceMs)} waiting for ${view.waitingFor ?? `${nextOf(view) ?? 'a node'} to finish`}`);
+      // A slow step may finish on its own. A blocked one must not start when nobody is watching.
+      throw new Fault('RN-ACT-004', text, view.waitingFor == null ? {} : { effect: await withdraw(client, request, admin, context) });
     }
-    if (view.phase === 'open' || view.outcomes.length > turns) [turns, turnAt] = [view.outcomes.length, performance.now()];
-    if (performance.now() - turnAt > patienceMs)
-      throw new Fault('RN-ACT-004', printable(`${nextOf(view) ?? 'a machine'} has its turn and has told nothing for ${formatDuration(patienceMs)}`));
     const words = progressWords(view);
     if (words !== told && performance.now() - beganAt > QUIET_MS) {
       told = words;
       output.note(words);
     }
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    await setTimeout(POLL_MS);
   }
 }
 
-/** Ctrl-C: the person who asked takes it back, where that is still possible. */
-async function withdraw(client: AgentClient, request: string, note: (text: string) => void): Promise<never> {
-  let left = 'it is taken back: nothing runs';
-  try {
-    await client.call('answer', { request, approves: false, reason: 'taken back' }, { timeoutMs: WITHDRAW_MS_MAX });
-  } catch (error) {
+async function withdraw(client: AgentClient, request: string, admin: Admin | null, { output }: VerbContext): Promise<string> {
+  const result = await cancel(client, request, admin, INTERRUPT_WAIT_MS).catch((error: unknown) => {
     if (!isFault(error)) throw error;
-    left = `request ${shortId({ id: request })} goes on without this terminal (${error.message})`;
+    return `Request ${shortId({ id: request })} was not cancelled: ${error.message}.`;
+  });
+  output.note(result);
+  return result;
+}
+
+/** Cancels as the admin, or else as the issuing node, and describes the result. */
+export async function cancel(client: AgentClient, request: string, admin: Admin | null, waitMs: number): Promise<string> {
+  try {
+    await (admin === null ? client.call('approvals.cancel', { request }) : sign(client, admin, 'cancel', request));
+  } catch (error) {
+    if (!predatesOperators(error)) throw error;
+    await client.call('answer', { request, approves: false, reason: 'taken back' });
   }
-  note(left);
-  throw new Fault('RN-CLI-003', 'interrupted', { effect: `${left}.` });
+  const id = shortId({ id: request });
+  for (const deadline = performance.now() + waitMs; performance.now() < deadline; await setTimeout(POLL_MS)) {
+    const view = await client.call('request', { request });
+    if (view.phase === 'done') return `Request ${id} finished before it could be cancelled.`;
+    if (!isPending(view)) return `Request ${id}: ${failureWords(view)}.`;
+  }
+  return `The cancellation of ${id} is not in the log yet. The agent keeps sending it; check with \`robonet requests\`.`;
 }
 
 /** What people type. */
@@ -69,27 +96,10 @@ export function shortId({ id }: Pick<CommandView, 'id'>): string {
 }
 
 function progressWords(view: CommandView): string {
-  const done = view.outcomes.map(({ name, result, why }) => `${printable(name)} ${result}${why === '' ? '' : ` (${printable(why)})`}`).join(', ');
-  if (view.phase === 'certified')
-    return `approved; ${String(view.outcomes.length)} of ${String(view.targets.length)} machines had their turn${done === '' ? '' : `: ${done}`}; now ${printable(nextOf(view) ?? '-')}`;
-  const until = formatRelative(view.expiresAt, Date.now());
-  return `waits for approval: ${String(view.given)} of ${String(view.needed)}; at another voter run \`robonet approve ${shortId(view)}\` (expires ${until}, Ctrl-C takes it back)`;
-}
-
-/** `robonet approve REQUEST`, `robonet deny REQUEST`. */
-export async function answerRequest(invocation: Invocation, context: VerbContext, approves: boolean): Promise<undefined> {
-  const client = clientFor(invocation);
-  const typed = invocation.argument(0) ?? '';
-  const { output, signal } = context;
-  const before = await client.call('request', { request: typed }, { signal });
-  const what = `${approves ? 'approve' : 'deny'} what ${before.by.name} asks for: ${before.what}`;
-  if (invocation.flag('dryRun')) return sayWould(context, what);
-  const reason = invocation.text('reason') ?? '';
-  const view = await client.call('answer', { request: before.id, approves, reason }, { signal });
-  output.document('answered', { approves, command: view });
-  output.line(printable(`${approves ? 'approved' : 'denied'}: ${view.what} (${shortId(view)}, asked by ${view.by.name}).`));
-  if (approves && view.phase === 'open') output.note(`${String(view.given)} of ${String(view.needed)} approvals so far`);
-  return undefined;
+  if (view.phase === 'open')
+    return `Waiting for approval (${String(view.given)} of ${String(view.needed)} voters). Run \`robonet approve ${shortId(view)}\` as an admin or on another voter. Ctrl-C cancels.`;
+  const done = view.outcomes.length === 0 ? 'Approved.' : `Done on ${view.outcomes.map(({ name }) => name).join(', ')}.`;
+  return printable(view.waitingFor == null ? `${done} Running on ${nextOf(view) ?? '-'}.` : `${done} Waiting for ${view.waitingFor}. Ctrl-C cancels.`);
 }
 
 /** Commands that wait or run, as a table. */
@@ -100,7 +110,7 @@ export function commandTable(commands: readonly CommandView[], dim: (text: strin
     printable(`${view.by.name}${view.reason === '' ? '' : `: ${view.reason}`}`),
     view.targets.length === 0 ? '-' : `${String(view.targets.length)} of ${String(view.members)}`,
     `${String(view.given)} of ${String(view.needed)}`,
-    view.phase === 'open' ? formatRelative(view.expiresAt, Date.now()) : 'runs',
+    view.phase === 'open' ? formatRelative(view.expiresAt, Date.now()) : printable(view.waitingFor == null ? 'runs' : `waits for ${view.waitingFor}`),
   ]);
   return renderTable(
     ['REQUEST', 'COMMAND', 'ASKED BY', 'NODES', 'APPROVALS', 'EXPIRES'].map((heading) => ({ heading })),

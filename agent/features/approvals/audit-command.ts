@@ -77,7 +77,13 @@ function writeLog(file: string, log: object): void {
 
 function overview(commands: readonly CommandView[], dim: (text: string) => string): readonly string[] {
   if (commands.length === 0) return ['nothing that takes approval was ever asked for here.'];
-  const rows = commands.map((view) => [shortId(view), formatTimestamp(view.since), printable(view.by.name), printable(view.what), view.phase]);
+  const rows = commands.map((view) => [
+    shortId(view),
+    formatTimestamp(view.since),
+    printable(view.operators.length === 0 ? view.by.name : `${view.operators.join(', ')} (${view.by.name})`),
+    printable(view.what),
+    view.phase,
+  ]);
   return renderTable(
     ['REQUEST', 'ASKED', 'BY', 'COMMAND', 'ENDED'].map((heading) => ({ heading })),
     rows,
@@ -90,12 +96,13 @@ function closeUp(view: CommandView): readonly string[] {
   const { by, reason, decisions, outcomes, entries, phase } = view;
   const said = decisions.map(({ name, approves, person, why }) => [
     approves ? 'approved by' : 'denied by',
-    `${name}: ${person ? 'a person there' : "the node's own check"}${why === '' ? '' : ` (${why})`}`,
+    `${name}: ${person && !view.operators.some((operator) => why === `signed by ${operator}`) ? 'a person there' : "the node's own check"}${why === '' ? '' : ` (${why})`}`,
   ]);
   const done = outcomes.map(({ name, result, why }) => [`on ${name}`, `${result}${why === '' ? '' : ` (${why})`}`]);
   const isGood = phase === 'done' || phase === 'open' || phase === 'certified';
   const lines = [
     ['asked by', `${by.name}, ${formatTimestamp(view.since)}, entry ${String(entries.request)} of the log${reason === '' ? '' : `: ${reason}`}`],
+    ...view.operators.map((name) => ['signed by', `the operator ${name}`]),
     ...said,
     ...done,
     ['ended', `${phase}${isGood ? '' : `: ${failureWords(view)}`}${entries.decision === null ? '' : `, decided by entry ${String(entries.decision)}`}`],

@@ -9,6 +9,10 @@ export function nextOf({ targets, outcomes }: CommandView): string | undefined {
 
 /** Why nothing, or not all, has come of it. */
 export function failureWords(view: CommandView): string {
+  if (view.cancelledBy != null) {
+    const done = view.outcomes.length === 0 ? '' : `; done on ${view.outcomes.map(({ name }) => name).join(', ')}`;
+    return printable(`cancelled by ${view.cancelledBy}${done}; ${view.phase === 'vetoed' ? 'nothing ran' : 'no further step starts'}`);
+  }
   const noes = view.decisions.filter(({ approves }) => !approves).map(({ name, why }) => `${name}${why === '' ? '' : ` (${why})`}`);
   if (view.phase === 'vetoed') return printable(`denied by ${noes.join(', ')}: nothing ran anywhere`);
   if (view.phase === 'expired') return `${String(view.given)} of ${String(view.needed)} approvals came in time: nothing ran anywhere`;

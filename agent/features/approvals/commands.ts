@@ -6,6 +6,7 @@ import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption } from '#core/node/command-line/verb.ts';
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
 import { ADMISSION_MODES } from '#mesh/admission/roles.ts';
+import { operatorCommand } from './operator-commands.ts';
 
 const tooFew = [EXIT.tryAgain, 'too few voters can be reached'] as const;
 
@@ -17,8 +18,24 @@ function parseQuorum(text: string): Parsed<number | null> {
 
 export const commands: readonly CommandGroup[] = [
   {
+    parent: 'requests',
+    commands: [
+      {
+        name: 'cancel',
+        summary: 'cancel a command that waits or is rolling out',
+        description: 'Works on the node that issued the command, or anywhere as an admin. A step that has already started finishes.',
+        arguments: [{ form: '<request>', text: 'its 8 digits, from `robonet requests`' }],
+        options: [dryRunOption],
+        examples: [['robonet requests cancel 3fa9c2d1', 'no further node starts it']],
+        exits: [agentSilent, [EXIT.notPermitted, 'it has ended, or is not yours'], [EXIT.badInput, 'no such request']],
+        run: async (invocation, context) => (await import('./answer-command.ts')).cancelRequest(invocation, context),
+      },
+    ],
+  },
+  {
     topic: 'Approvals and security',
     commands: [
+      operatorCommand,
       {
         name: 'drill',
         summary: 'try out a command that takes approval: it changes nothing',

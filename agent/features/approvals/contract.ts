@@ -3,13 +3,97 @@ import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
 import { approvalReason, nodeReference, nothing, requestNumber } from '#agent/platform/inputs.ts';
 import { ADMISSION_MODES } from '#mesh/admission/roles.ts';
+import { OPERATIONS } from '#mesh/approvals/catalogue.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
+import { OPERATOR_NAME, OPERATOR_ROLES } from '#mesh/approvals/operators.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { PolicyView } from '#mesh/ledger/policy-view.ts';
+import type { Preview } from '#mesh/ledger/request-progress.ts';
 import type { Ordered } from '#mesh/swarm/views.ts';
+
+const targets = z.array(nodeReference).max(APPROVAL_LIMITS.targetsMax);
+const operator = z.strictObject({ name: z.string().regex(OPERATOR_NAME), role: z.enum(OPERATOR_ROLES), key: z.string().max(64) });
+const operation = z.strictObject({ name: z.string().max(100), input: z.unknown(), nodes: targets.optional(), reason: approvalReason.optional() });
+
+export type OperatorView = z.infer<typeof operator>;
+
+/** A command to check. New features use `operation`. */
+const previewed = z.discriminatedUnion('kind', [
+  z.strictObject({ kind: z.literal('operation'), operation }),
+  z.strictObject({ kind: z.enum(['operator-add', 'operator-revoke']), operator }),
+  z.strictObject({
+    kind: z.literal('act'),
+    operation: z.enum(OPERATIONS.map(({ name }) => name)),
+    words: z.array(z.string()).default([]),
+    targets,
+    reason: approvalReason.default(''),
+  }),
+  z.strictObject({ kind: z.enum(['forget', 'unbar', 'remove-voter']), who: nodeReference }),
+  z.strictObject({ kind: z.literal('add-voter'), who: nodeReference, witness: z.boolean() }),
+  z.strictObject({ kind: z.literal('bar'), who: nodeReference, reason: z.string() }),
+  z.strictObject({ kind: z.literal('close'), who: nodeReference, replacedBy: nodeReference.nullable() }),
+  z.strictObject({ kind: z.literal('set-admission'), admission: z.enum(ADMISSION_MODES) }),
+  z.strictObject({ kind: z.literal('set-quorum'), command: z.string().max(32), quorum: z.int().min(0).max(1_000).nullable() }),
+]);
 
 export const contract = {
   api: {
+    'approvals.preview': {
+      summary: 'Run the checks of a high-risk command without requesting it.',
+      role: 'viewer',
+      risk: 'read',
+      input: previewed,
+      output: z.custom<Preview>(),
+    },
+    'approvals.request': {
+      summary: 'Request an operation that a feature declares.',
+      role: 'admin',
+      risk: 'high',
+      input: operation,
+      output: z.custom<{ readonly request: string }>(),
+    },
+    'approvals.entry': {
+      summary: "A request's log entry in base64url, for an operator to sign.",
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ request: requestNumber }),
+      output: z.custom<{ readonly entry: string }>(),
+    },
+    'approvals.endorse': {
+      summary: "Submit an admin's signed confirmation or cancellation.",
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ endorsement: z.string().max(400) }),
+      output: z.custom<null>(),
+    },
+    'approvals.cancel': {
+      summary: 'Cancel a request that this node issued.',
+      role: 'local',
+      risk: 'write',
+      input: z.strictObject({ request: requestNumber }),
+      output: z.custom<null>(),
+    },
+    'approvals.operators': {
+      summary: 'The operators of the mesh.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.custom<readonly OperatorView[]>(),
+    },
+    'approvals.add-operator': {
+      summary: 'Add an operator.',
+      role: 'admin',
+      risk: 'high',
+      input: operator,
+      output: z.custom<Ordered<unknown>>(),
+    },
+    'approvals.revoke-operator': {
+      summary: 'Revoke an operator.',
+      role: 'admin',
+      risk: 'high',
+      input: operator,
+      output: z.custom<Ordered<unknown>>(),
+    },
     drill: {
       summary: 'Run a high-risk command that changes nothing.',
       role: 'admin',
@@ -60,6 +144,7 @@ export const contract = {
       output: z.custom<readonly string[]>(),
     },
   },
+  events: { COMMAND_PENDING: 'a high-risk command is running, or waits for approval, a node or another command' },
 } as const satisfies Contract;
 
 declare module '#agent/platform/contract.ts' {

@@ -3,8 +3,14 @@ import * as z from 'zod';
 import { count, documentOf, flag, text } from '#agent/platform/documents/shared.ts';
 import { command, risk } from '#agent/platform/documents/waiting.ts';
 
+const operator = z.strictObject({ name: text, role: z.enum(['admin', 'user', 'viewer']), key: text.describe('the public key') });
+
 export const documents = {
-  answered: documentOf('answered', { approves: flag, command }).describe('`approve REQUEST`, `deny REQUEST`'),
+  operators: documentOf('operators', { operators: z.array(operator) }).describe('`operator list`'),
+  'operator-key': documentOf('operator-key', { path: text.describe('of the private key'), key: text.describe('the public key') }).describe('`operator key`'),
+  'operator-added': documentOf('operator-added', { operator }).describe('`operator add`'),
+  'operator-revoked': documentOf('operator-revoked', { operator }).describe('`operator revoke`'),
+  answered: documentOf('answered', { approves: flag, command }).describe('`approve REQUEST`, `deny REQUEST`, `requests cancel`'),
   drill: documentOf('drill', { command }).describe('`drill`'),
   policy: documentOf('policy', {
     admission: z.enum(['closed', 'approve', 'token', 'open']),

@@ -2,10 +2,9 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { approved, shortId } from './approval.ts';
+import { approved, dryRun, shortId } from './approval.ts';
 
 /** `robonet drill [NODE…]`. */
 export async function drill(invocation: Invocation, context: VerbContext): Promise<undefined> {
@@ -15,8 +14,8 @@ export async function drill(invocation: Invocation, context: VerbContext): Promi
   const nodes = named.length > 0 ? named : status.nodes.filter((node) => node.self || node.liveness === 'up');
   const names = nodes.map(({ name }) => printable(name)).join(', ');
   if (invocation.flag('dryRun'))
-    return sayWould(context, `ask for approval, then let ${names} take their turns, one after the other; nothing is changed on them`);
-  const ordered = await client.call('drill', { nodes: nodes.map(({ aid }) => aid), reason: invocation.text('reason') ?? '' }, { signal: context.signal });
+    return dryRun(client, { kind: 'act', operation: 'drill', targets: nodes.map(({ aid }) => aid) }, context, `run a drill on ${names}, which changes nothing`);
+  const ordered = await client.call('drill', { nodes: nodes.map(({ aid }) => aid), reason: invocation.text('reason') ?? '' });
   await approved(client, ordered, context);
   const command = await client.call('request', { request: ordered.request ?? '' });
   context.output.document('drill', { command });

@@ -1,9 +1,8 @@
 /** `policy`: what the mesh demands before it lets machines in and lets commands run. */
-import { approved } from '#agent/features/approvals/approval.ts';
+import { approved, dryRun } from '#agent/features/approvals/approval.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import type { Parsed } from '#core/terminal/parsed.ts';
 import { nearest } from '#core/terminal/suggest.ts';
@@ -52,9 +51,9 @@ export async function setQuorum(invocation: Invocation, context: VerbContext, pa
   const quorum = count.value;
   const words = quorum === null ? 'as many as the mesh asks for by itself' : `${String(quorum)} voters`;
   const what = command === LOG_QUORUM ? `every decision takes the agreement of ${words}` : `${command} takes the approval of ${words}`;
-  if (invocation.flag('dryRun')) return sayWould(context, `ask for approval of this: ${what}`);
+  if (invocation.flag('dryRun')) return dryRun(clientFor(invocation), { kind: 'set-quorum', command, quorum }, context, `change the policy: ${what}`);
   const client = clientFor(invocation);
-  await approved(client, await client.call('set-quorum', { command, quorum }, { signal: context.signal }), context);
+  await approved(client, await client.call('set-quorum', { command, quorum }), context);
   context.output.document('policy-set', { what: 'quorum', command, quorum });
   context.output.line(`From now on ${what}.`);
   return undefined;
@@ -64,9 +63,9 @@ export async function setQuorum(invocation: Invocation, context: VerbContext, pa
 export async function setAdmission(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const admission = ADMISSION_MODES.find((mode) => mode === invocation.argument(0));
   if (admission === undefined) throw new Fault('RN-CLI-001', `'${invocation.argument(0) ?? ''}' is not one of ${ADMISSION_MODES.join(', ')}`);
-  if (invocation.flag('dryRun')) return sayWould(context, `ask for approval that new machines get in by ${admission} from then on`);
+  if (invocation.flag('dryRun')) return dryRun(clientFor(invocation), { kind: 'set-admission', admission }, context, `set admission to ${admission}`);
   const client = clientFor(invocation);
-  await approved(client, await client.call('set-admission', { admission }, { signal: context.signal }), context);
+  await approved(client, await client.call('set-admission', { admission }), context);
   context.output.document('policy-set', { what: 'admission', admission });
   context.output.line(`admission is ${admission} from now on, on every node.`);
   return undefined;

@@ -1,9 +1,24 @@
 /** The approvals feature inside the running agent. */
 import type { Platform, Service } from '#agent/platform/feature.ts';
+import { encodeOperator } from '#mesh/approvals/operators.ts';
+import { formatPublicKey, parsePublicKey } from '#mesh/driver/operator-key.ts';
+import type { HighRiskCommand } from '#mesh/swarm/step.ts';
+import type { OperatorView } from './contract.ts';
 
-export function start({ node }: Platform): Service<'approvals'> {
+export function start({ node, approvals }: Platform): Service<'approvals'> {
   return {
     api: {
+      'approvals.preview': (command) => {
+        if (command.kind === 'operation') return approvals.preview(command.operation);
+        return node.approvals.preview('operator' in command ? operatorOrder(command.kind, command.operator) : command);
+      },
+      'approvals.request': async (operation) => ({ request: await approvals.request(operation) }),
+      'approvals.entry': async ({ request }) => ({ entry: Buffer.from(await node.approvals.entry(request)).toString('base64url') }),
+      'approvals.endorse': ({ endorsement }) => node.approvals.endorse(new Uint8Array(Buffer.from(endorsement, 'base64url'))).then(() => null),
+      'approvals.cancel': ({ request }) => node.approvals.cancel(request).then(() => null),
+      'approvals.operators': async () => (await node.approvals.operators()).map(({ name, role, key }) => ({ name, role, key: formatPublicKey(key) })),
+      'approvals.add-operator': (operator) => node.approvals.request(operatorOrder('operator-add', operator)),
+      'approvals.revoke-operator': (operator) => node.approvals.request(operatorOrder('operator-revoke', operator)),
       drill: ({ nodes, reason }) => node.drill(nodes, reason),
       'set-admission': ({ admission }) => node.setAdmission(admission),
       'set-quorum': ({ command, quorum }) => node.setQuorum(command, quorum),
@@ -15,4 +30,8 @@ export function start({ node }: Platform): Service<'approvals'> {
     // A drill exercises approval and rollout; the step itself does nothing.
     wire: { 'turn.drill': () => new Uint8Array(0) },
   };
+}
+
+function operatorOrder(operation: 'operator-add' | 'operator-revoke', { name, role, key }: OperatorView): HighRiskCommand {
+  return { kind: 'order', operation, args: encodeOperator({ name, role, key: parsePublicKey(key) }), targets: [], reason: '' };
 }

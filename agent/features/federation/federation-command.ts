@@ -1,7 +1,7 @@
 /** `federation`: other meshes, what they may use here, and what they do for this one. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/features/approvals/approval.ts';
+import { approved, dryRun } from '#agent/features/approvals/approval.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -100,8 +100,14 @@ async function change(
   context: VerbContext,
 ): Promise<undefined> {
   const may = site.exports.length === 0 ? 'use nothing here' : `use here: ${site.exports.join(', ')}`;
-  if (invocation.flag('dryRun')) return sayWould(context, printable(`ask for approval that the mesh "${site.name}" (${fingerprint}) may ${may}`));
-  await approved(client, await client.call('federation-add', site, { signal: context.signal }), context);
+  if (invocation.flag('dryRun'))
+    return dryRun(
+      client,
+      { kind: 'act', operation: 'federation-create', targets: [] },
+      context,
+      printable(`ask for approval that the mesh "${site.name}" (${fingerprint}) may ${may}`),
+    );
+  await approved(client, await client.call('federation-add', site), context);
   context.output.document('federation-set', { name: site.name, fingerprint, exports: site.exports });
   context.output.line(printable(`the mesh "${site.name}" (${fingerprint}) may ${may}.`));
   return undefined;
@@ -120,8 +126,14 @@ export async function removeMesh(invocation: Invocation, context: VerbContext): 
   const client = clientFor(invocation);
   const { name, fingerprint, waiting } = await knownSite(client, invocation.argument(0) ?? '', context.signal);
   const dropped = waiting === 0 ? '' : `; ${String(waiting)} letters that wait for it are dropped`;
-  if (invocation.flag('dryRun')) return sayWould(context, printable(`ask for approval to end the federation with "${name}" (${fingerprint})${dropped}`));
-  await approved(client, await client.call('federation-remove', { site: name }, { signal: context.signal }), context);
+  if (invocation.flag('dryRun'))
+    return dryRun(
+      client,
+      { kind: 'act', operation: 'federation-delete', targets: [] },
+      context,
+      printable(`end the federation with "${name}" (${fingerprint})${dropped}`),
+    );
+  await approved(client, await client.call('federation-remove', { site: name }), context);
   context.output.document('federation-set', { name, fingerprint, exports: null });
   context.output.line(printable(`the federation with "${name}" has ended${dropped}.`));
   return undefined;

@@ -5,6 +5,7 @@
 import { join } from 'node:path';
 import type { FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
 import type { HardwareRecord } from '#agent/features/hardware/facts/facts.ts';
+import { hasSlept } from '#agent/features/hardware/facts/sleep.ts';
 import { readCapabilities, readConditions, readHardware } from '#agent/features/hardware/hardware.ts';
 import { compareHardware, type HardwareDifference, hardwareChangedCondition } from '#agent/features/hardware/judge/compare-hardware.ts';
 import { conditionChanges } from '#agent/features/hardware/judge/conditions.ts';
@@ -122,6 +123,10 @@ export class HardwareWatch {
   }
 
   #poll(): void {
+    if (this.#capabilities.sleeps !== true && hasSlept(this.#options.facts)) {
+      this.#capabilities = { ...this.#capabilities, sleeps: true };
+      this.#options.onChange(this.#capabilities, this.#conditions);
+    }
     const now = Date.now();
     const before = this.#conditions.filter((condition) => condition.kind !== 'hardware-changed' || now - condition.since < CHANGE_SHOWN_MS);
     this.#adopt(readConditions(this.#options.facts, identifyProfile(this.#record).profile, before, now));

@@ -11,6 +11,7 @@ import { describeMachine } from './facts/machine-description.ts';
 import { readRecord } from './facts/machine.ts';
 import { Sensors } from './facts/sensors.ts';
 import { limits } from './facts/limits.ts';
+import { sleeps } from './facts/sleep.ts';
 import { judgeCapabilities } from './judge/capabilities.ts';
 import { judgeConditions } from './judge/conditions.ts';
 import { identifyProfile } from './profiles/identify-profile.ts';
@@ -25,7 +26,8 @@ export function readHardware(root: FactsRoot): HardwareRecord {
 export async function readCapabilities(root: FactsRoot, agentVersion: string): Promise<Capabilities> {
   const record = await describeMachine(root, readRecord(root));
   const space = root.space(root.exists(root.statePath) ? root.statePath : '/');
-  return judgeCapabilities(record, { profile: identifyProfile(record).profile.id, agentVersion, space, allowance: readAllowance(root) });
+  const capabilities = judgeCapabilities(record, { profile: identifyProfile(record).profile.id, agentVersion, space, allowance: readAllowance(root) });
+  return sleeps(root) ? { ...capabilities, sleeps: true } : capabilities;
 }
 
 /**

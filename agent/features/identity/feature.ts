@@ -4,7 +4,7 @@ import { commands } from './commands.ts';
 
 export const identity: Feature = {
   name: 'identity',
-  requires: ['approvals', 'discovery', 'status'],
+  requires: ['approvals', 'discovery', 'status', 'voters'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

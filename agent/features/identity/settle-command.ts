@@ -1,7 +1,8 @@
 /** `node bar`, `node unbar`, `identity settle`: what the owner decides about identities in the wrong hands, or in two. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { approved } from '#agent/features/approvals/approval.ts';
+import { removeVote } from '#agent/features/voters/hand-over.ts';
+import { approved, dryRun } from '#agent/features/approvals/approval.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -17,9 +18,16 @@ export async function barNode(invocation: Invocation, context: VerbContext): Pro
   // An identity that is no member is named in full; whoever is one may be named as people do.
   const node = typed.startsWith('rn1') ? null : findNode(await client.call('status', {}, { signal: context.signal }), typed);
   const what = node === null ? typed : `${node.name} (${node.fingerprint})`;
+  const hasVote = node !== null && node.voter && !node.self;
   if (invocation.flag('dryRun'))
-    return sayWould(context, `bar ${what} from the mesh: ${reason}; its links are cut and every member refuses it until \`robonet node unbar\``);
-  const barred = await approved(client, await client.call('bar', { node: node?.aid ?? typed, reason }, { signal: context.signal }), context);
+    return dryRun(
+      client,
+      hasVote ? { kind: 'remove-voter', who: node.aid } : { kind: 'bar', who: node?.aid ?? typed, reason },
+      context,
+      `bar ${what} from the mesh: ${reason}; its links are cut and every member refuses it until \`robonet node unbar\``,
+    );
+  if (hasVote) await removeVote(client, node, context);
+  const barred = await approved(client, await client.call('bar', { node: node?.aid ?? typed, reason }), context);
   context.output.document('barred', { node: barred, reason });
   context.output.line(`${printable(barred.name)} (${barred.fingerprint}) is barred: ${printable(reason)}. Every member refuses it from now on.`);
   context.output.note(`to lift it: \`robonet node unbar ${printable(barred.name)}\`; it would begin at trust 0`);
@@ -30,8 +38,9 @@ export async function barNode(invocation: Invocation, context: VerbContext): Pro
 export async function unbarNode(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
   const typed = invocation.argument(0) ?? '';
-  if (invocation.flag('dryRun')) return sayWould(context, `lift the bar of ${typed}; it would be a member again, at trust 0`);
-  const node = await approved(client, await client.call('unbar', { node: typed }, { signal: context.signal }), context);
+  if (invocation.flag('dryRun'))
+    return dryRun(client, { kind: 'unbar', who: typed }, context, `lift the bar of ${typed}; it would be a member again, at trust 0`);
+  const node = await approved(client, await client.call('unbar', { node: typed }), context);
   context.output.document('unbarred', { node });
   context.output.line(`${printable(node.name)} (${node.fingerprint}) may come back; it begins at trust 0.`);
   return undefined;
@@ -56,7 +65,7 @@ export async function settleIdentity(invocation: Invocation, context: VerbContex
         : `declare ${copy} the copy of ${node.name}: that machine gives the identity up and asks to be let in as a new one`;
     return sayWould(context, effect, ...(node.contest === null ? [] : machinesOf(node.contest)), ...history);
   }
-  await approved(client, await client.call('settle', { node: node.aid, copy }, { signal: context.signal }), context);
+  await approved(client, await client.call('settle', { node: node.aid, copy }), context);
   context.output.document('settled', { node: { aid: node.aid, fingerprint: node.fingerprint, name: node.name }, copy });
   if (copy === null) context.output.line(`${printable(node.name)} is one machine; its trust grows again.`);
   else {

@@ -2,7 +2,8 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { answerRequest, approved, commandTable } from '#agent/features/approvals/approval.ts';
+import { answerRequest } from '#agent/features/approvals/answer-command.ts';
+import { approved, commandTable } from '#agent/features/approvals/approval.ts';
 import type { PendingBoard } from '#agent/features/discovery/contract.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

@@ -95,7 +95,12 @@ export const commands: readonly CommandGroup[] = [
             default: 'approve',
           },
           { flags: '--trust-profile <profile>', text: 'how fast trust grows', choices: TRUST_PROFILES, default: 'home' },
-          { flags: '--timing <profile>', text: 'a dead leader is replaced in 1-2 s (lan), or in 3-6 s (sdcard: the default outside a lab)', choices: TIMINGS },
+          {
+            flags: '--timing <profile>',
+            text: 'leader failover: about 2 s, longer if disks or links stall (adaptive, the default); 1-2 s (lan); 3-6 s (sdcard)',
+            choices: TIMINGS,
+          },
+          { flags: '--operator <name:key>', text: 'the first admin, with a key from `robonet operator key`; default: you' },
           noStartOption,
           dryRunOption,
         ],

@@ -21,7 +21,7 @@ export const contract = {
         name: meshName,
         admission: z.enum(ADMISSION_MODES),
         trustProfile: z.enum(['lab', 'home', 'fleet']),
-        timing: z.enum(['lan', 'sdcard']).optional(),
+        timing: z.enum(['lan', 'sdcard', 'adaptive']).optional(),
       }),
       output: z.custom<StatusAnswer>(),
     },

@@ -1,10 +1,13 @@
 /** `init`, `join`, `leave`: this node's way into and out of a mesh. */
 import { type AgentClient, SOCKET_PATH } from '#agent/api/client.ts';
 import { clientFor, socketPath } from '#agent/cli/connection.ts';
+import { outlook } from '#agent/features/approvals/approval.ts';
+import { firstAdmin, recordOperator } from '#agent/features/approvals/operator-command.ts';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import { printStatus } from '#agent/features/status/status-command.ts';
 import { installedAgent, setupSteps } from '#agent/features/members/setup.ts';
 import { describeStep } from '#agent/service/plan.ts';
+import { handOver, planHandOver } from '#agent/features/voters/hand-over.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -14,7 +17,7 @@ import { readTextFile } from '#core/node/read-text-file.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { printable } from '#core/terminal/table.ts';
 import { meshNameFault } from '#mesh/admission/names.ts';
-import { ADMISSION_MODES, TIMINGS, TRUST_PROFILES, usualTiming } from '#mesh/admission/roles.ts';
+import { ADMISSION_MODES, TIMINGS, TRUST_PROFILES, defaultTiming } from '#mesh/admission/roles.ts';
 import type { FoundOptions, JoinOptions } from '#mesh/swarm/views.ts';
 
 const TOKEN_BYTES_MAX = 4_096;
@@ -32,17 +35,24 @@ export async function initMesh(invocation: Invocation, context: VerbContext): Pr
     trustProfile: oneOf(TRUST_PROFILES, invocation.text('trustProfile')),
     timing: TIMINGS.find((name) => name === invocation.text('timing')),
   };
+  const given = invocation.text('operator');
   const unfit = meshNameFault(options.name);
   if (unfit !== undefined) throw new Fault('RN-CLI-001', `a mesh cannot be called '${printable(options.name)}': ${unfit}`, { next: 'Choose another name.' });
   if (invocation.flag('dryRun'))
     return sayWould(
       context,
       ...(await firstSteps(invocation, context)),
-      `found the mesh ${options.name} with this node as its only voter (admission ${options.admission}, trust profile ${options.trustProfile}, timing ${options.timing ?? usualTiming(options.trustProfile)})`,
+      `found the mesh ${options.name} with this node as its only voter (admission ${options.admission}, trust profile ${options.trustProfile}, timing ${options.timing ?? defaultTiming(options.trustProfile)})`,
+      given === undefined
+        ? 'make you its first admin, and create your operator key if you have none'
+        : `make ${firstAdmin(given, context).operator.name} its first admin`,
     );
+  const { operator, path } = firstAdmin(given, context);
   const client = await installedAgent(invocation, context);
   const status = await client.call('init', options, { signal: context.signal });
   context.output.line(`founded the mesh ${printable(options.name)}; this node is ${printable(status.self.name)} (${status.self.fingerprint}).`);
+  await recordOperator(client, operator, context);
+  if (path !== null) context.output.note(`You are its admin, ${operator.name}. Your operator key is ${path}; back it up.`);
   context.output.note('add machines with `provision --scan`, or with `robonet invite` here and `robonet join` there.');
   printStatus(status, context.output);
   return undefined;
@@ -177,9 +187,18 @@ export async function leaveMesh(invocation: Invocation, context: VerbContext): P
   const client = clientFor(invocation);
   const before = await client.call('status', {}, { signal: context.signal });
   const name = before.mesh?.name;
+  const votersLost = invocation.flag('votersLost');
+  const plan = votersLost ? null : planHandOver(before);
+  if (plan !== null)
+    await outlook(
+      client,
+      plan.successor === null ? { kind: 'remove-voter', who: before.self.aid } : { kind: 'add-voter', who: plan.successor.aid, witness: false },
+      context,
+    );
   if (invocation.flag('dryRun'))
     return sayWould(
       context,
+      ...(plan === null ? [] : [`hand this node's vote to ${plan.successor?.name ?? 'the other voters'}`]),
       name === undefined ? 'do nothing: this node belongs to no mesh' : `leave the mesh ${name} in order and remove its secrets from this machine`,
     );
   if (name === undefined && before.state === 'unjoined') {
@@ -187,7 +206,7 @@ export async function leaveMesh(invocation: Invocation, context: VerbContext): P
     context.output.document('status', before);
     return undefined;
   }
-  const votersLost = invocation.flag('votersLost');
+  if (plan !== null) await handOver(client, before, context);
   const status = await client.call('leave', { votersLost }, { signal: context.signal, timeoutMs: JOIN_MS_DEFAULT });
   context.output.line(`left the mesh ${printable(name ?? '')}; this node belongs to no mesh now.`);
   if (votersLost)

@@ -4,13 +4,13 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { closedWords, conditionWords, machineWords, onlineWords, roleWords, rttWords, trustWords } from '#agent/cli/node-text.ts';
-import { approved } from '#agent/features/approvals/approval.ts';
+import { removeVote } from '#agent/features/voters/hand-over.ts';
+import { approved, dryRun } from '#agent/features/approvals/approval.ts';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
@@ -139,8 +139,15 @@ function conditionLine(condition: Condition, now: number): string {
 export async function forgetNode(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
   const node = findNode(await client.call('status', {}, { signal: context.signal }), invocation.argument(0) ?? '');
-  if (invocation.flag('dryRun')) return sayWould(context, `remove ${node.name} (${node.fingerprint}) from the mesh for good; its identity could not come back`);
-  const forgotten = await approved(client, await client.call('forget', { node: node.aid }, { signal: context.signal }), context);
+  if (invocation.flag('dryRun'))
+    return dryRun(
+      client,
+      { kind: node.voter && !node.self ? 'remove-voter' : 'forget', who: node.aid },
+      context,
+      `remove ${node.name} (${node.fingerprint}) from the mesh for good; its identity could not come back`,
+    );
+  if (node.voter && !node.self) await removeVote(client, node, context);
+  const forgotten = await approved(client, await client.call('forget', { node: node.aid }), context);
   context.output.document('node', forgotten);
   context.output.line(`${printable(forgotten.name)} (${forgotten.fingerprint}) is no longer a member; a reinstalled machine may take its name.`);
   return undefined;
@@ -148,9 +155,8 @@ export async function forgetNode(invocation: Invocation, context: VerbContext): 
 
 /** Close an identity once the voters agree; one that has a vote loses that first. */
 export async function closeForGood(client: AgentClient, node: NodeView, replacedBy: string | null, context: VerbContext): Promise<ClosedView> {
-  const { signal } = context;
-  if (node.voter) await approved(client, await client.call('remove-voter', { node: node.aid }, { signal }), context);
-  return await approved(client, await client.call('close', { node: node.aid, replacedBy }, { signal }), context);
+  if (node.voter && !node.self) await removeVote(client, node, context);
+  return await approved(client, await client.call('close', { node: node.aid, replacedBy }), context);
 }
 
 /** `robonet node close NAME`. */
@@ -161,7 +167,9 @@ export async function closeNode(invocation: Invocation, context: VerbContext): P
   const replacedBy = invocation.text('replacedBy');
   const successor = replacedBy === undefined ? null : findNode(status, replacedBy);
   if (invocation.flag('dryRun'))
-    return sayWould(
+    return dryRun(
+      client,
+      node.voter && !node.self ? { kind: 'remove-voter', who: node.aid } : { kind: 'close', who: node.aid, replacedBy: successor?.aid ?? null },
       context,
       ...(node.voter ? [`take the vote of ${node.name}`] : []),
       `close the identity of ${node.name} (${node.fingerprint}) for good, on every node${successor === null ? '' : `, as replaced by ${successor.name} (${successor.fingerprint})`}`,

@@ -239,9 +239,14 @@ function waiting({ requests }: StatusView): readonly Problem[] {
 }
 
 function commands({ approvals }: StatusView): readonly Problem[] {
-  return approvals.flatMap(({ id, what, by, asksHere, given, needed, phase }) => {
-    if (asksHere === null || phase !== 'open') return [];
+  return approvals.flatMap(({ id, what, by, asksHere, given, needed, phase, waitingFor }) => {
     const number = id.slice(0, 8);
+    if (phase !== 'open' && phase !== 'certified') return [];
+    if (asksHere === null || phase !== 'open') {
+      const awaited = phase === 'open' ? `approval (${String(given)} of ${String(needed)} voters)` : waitingFor;
+      const text = `request ${number} (${what}) ${awaited === null ? 'is running' : `waits for ${awaited}`}`;
+      return [problem('COMMAND_PENDING', 'notice', text, `To cancel it, run \`robonet requests cancel ${number}\` on ${by.name} or as an admin.`)];
+    }
     return [
       problem(
         'APPROVAL_WANTED',

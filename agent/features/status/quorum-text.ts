@@ -11,6 +11,6 @@ export function quorumWords(status: StatusView): string {
   const { voters, quorum } = mesh;
   if (margin < 0) return `read-only: ${String(quorum + margin)} of ${String(voters)} voters can be reached, need ${String(quorum)}`;
   const only = status.nodes.find((node) => node.voter)?.name ?? 'none';
-  if (voters === 1) return `1 voter, ${printable(only)}: without it nothing is decided`;
+  if (voters === 1) return `1 voter (${printable(only)}). The mesh is read-only while it is offline.`;
   return `${String(voters)} voters, can lose ${margin === 0 ? 'none' : `${String(margin)} more`}`;
 }

@@ -1,7 +1,6 @@
 /** `update --everywhere`: the release of this node on all others, one after the other. */
-import { approved } from '#agent/features/approvals/approval.ts';
+import { approved, dryRun } from '#agent/features/approvals/approval.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -36,8 +35,14 @@ export async function updateEverywhere(invocation: Invocation, context: VerbCont
       effect: 'Nothing was changed.',
       next: 'Update one node with --file first.',
     });
-  if (invocation.flag('dryRun')) return sayWould(context, `ask for approval, then have ${names} take ${what}, one after the other`);
-  await approved(client, await client.call('push-agent', { nodes: targets.map(({ aid }) => aid), release }, { signal }), context);
+  if (invocation.flag('dryRun'))
+    return dryRun(
+      client,
+      { kind: 'act', operation: 'agent-push', targets: targets.map(({ aid }) => aid) },
+      context,
+      `have ${names} take ${what}, one after the other`,
+    );
+  await approved(client, await client.call('push-agent', { nodes: targets.map(({ aid }) => aid), release }), context);
   output.document('update-everywhere', { release, nodes: targets.map(({ name }) => name), skipped });
   output.line(`${names} ${targets.length === 1 ? 'runs' : 'run'} ${what} now.`);
   return undefined;

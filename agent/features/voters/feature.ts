@@ -5,6 +5,7 @@ import { commands } from './commands.ts';
 export const voters: Feature = {
   name: 'voters',
   requires: ['approvals', 'status'],
+  exports: ['hand-over.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

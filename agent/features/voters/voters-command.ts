@@ -1,13 +1,12 @@
 /** `voters`, `voters add`, `voters remove`: who decides in this mesh, and how many of them may be lost. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { approved } from '#agent/features/approvals/approval.ts';
+import { approved, dryRun } from '#agent/features/approvals/approval.ts';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import { quorumMargin } from '#agent/features/status/problems.ts';
 import { quorumWords } from '#agent/features/status/quorum-text.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 
@@ -17,7 +16,7 @@ function advice({ mesh, nodes }: StatusAnswer): string | null {
   if (nodes.length === 2)
     return 'two machines cannot tell which of them is cut off: with a third, a laptop will do (`robonet voters add LAPTOP --witness`), either may be lost';
   if (mesh.voters === 2) return 'with two voters both are needed: give a third machine a vote, and one may be lost';
-  return 'the mesh gives itself more voters as its machines prove reliable; `robonet voters add NODE` does so now';
+  return 'verified members become voters within a minute (`robonet node verify NODE`); others must earn trust first';
 }
 
 /** `robonet voters`. */
@@ -29,7 +28,7 @@ export async function showVoters(invocation: Invocation, { output, signal }: Ver
     .filter((node) => node.voter)
     .map(({ aid, fingerprint, name, leader, witness, liveness }) => ({ aid, fingerprint, name, leader, witness, liveness }));
   output.document('voters', { quorum: mesh.quorum, term: mesh.term, leader: mesh.leader, margin: quorumMargin(status) ?? 0, voters });
-  output.line(`${quorumWords(status)}; ${String(mesh.quorum)} must agree; term ${String(mesh.term)}`);
+  output.line(mesh.voters === 1 ? quorumWords(status) : `${quorumWords(status)}; ${String(mesh.quorum)} must agree; term ${String(mesh.term)}`);
   for (const { name, fingerprint, leader, witness, liveness } of voters)
     output.line(`  ${printable(name)} (${fingerprint}) ${leader ? 'leads' : liveness}${witness ? ', witness' : ''}`);
   const next = advice(status);
@@ -43,8 +42,14 @@ export async function addVoter(invocation: Invocation, context: VerbContext): Pr
   const status = await client.call('status', {}, { signal: context.signal });
   const node = findNode(status, invocation.argument(0) ?? '');
   const witness = invocation.flag('witness');
-  if (invocation.flag('dryRun')) return sayWould(context, `give ${node.name} (${node.fingerprint}) a vote as soon as it has caught up with the log`);
-  const voter = await approved(client, await client.call('add-voter', { node: node.aid, witness }, { signal: context.signal }), context);
+  if (invocation.flag('dryRun'))
+    return dryRun(
+      client,
+      { kind: 'add-voter', who: node.aid, witness },
+      context,
+      `give ${node.name} (${node.fingerprint}) a vote as soon as it has caught up with the log`,
+    );
+  const voter = await approved(client, await client.call('add-voter', { node: node.aid, witness }), context);
   context.output.document('voter-added', { node: voter });
   context.output.line(
     `${printable(voter.name)} (${voter.fingerprint}) gets the log, and votes as soon as it has kept up with it for 10 s${witness ? '; it does not lead while another one can' : ''}.`,
@@ -58,8 +63,9 @@ export async function addVoter(invocation: Invocation, context: VerbContext): Pr
 export async function removeVoter(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
   const node = findNode(await client.call('status', {}, { signal: context.signal }), invocation.argument(0) ?? '');
-  if (invocation.flag('dryRun')) return sayWould(context, `take the vote of ${node.name} (${node.fingerprint}); it stays a member`);
-  const voter = await approved(client, await client.call('remove-voter', { node: node.aid }, { signal: context.signal }), context);
+  if (invocation.flag('dryRun'))
+    return dryRun(client, { kind: 'remove-voter', who: node.aid }, context, `take the vote of ${node.name} (${node.fingerprint}); it stays a member`);
+  const voter = await approved(client, await client.call('remove-voter', { node: node.aid }), context);
   context.output.document('voter-removed', { node: voter });
   context.output.line(`${printable(voter.name)} (${voter.fingerprint}) has no vote any more; it stays a member, and gets none by itself.`);
   return undefined;

@@ -21,7 +21,7 @@ export const mesh = z.strictObject({
   name: text,
   admission: z.enum(['closed', 'approve', 'token', 'open']),
   trustProfile: z.enum(['lab', 'home', 'fleet']),
-  timing: z.enum(['lan', 'sdcard']).describe('the times of elections and leases'),
+  timing: z.enum(['lan', 'sdcard', 'adaptive']).describe('the times of elections and leases'),
   quorum: count,
   voters: count,
   leader: text.nullable(),

@@ -18,6 +18,7 @@ export const capabilities = z.strictObject({
   skills: z.array(text),
   macs: z.array(text),
   labels: z.record(text, text).optional().describe('`labels` of its configuration'),
+  sleeps: z.literal(true).optional().describe('it has a battery or has been suspended'),
   drain: z.enum(['tasks', 'vote', 'done']).optional().describe('it is taken out of service: what it still has to give away; `done`: safe to unplug'),
 });
 

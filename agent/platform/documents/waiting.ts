@@ -43,6 +43,9 @@ export const command = z.strictObject({
   decisions: z.array(z.strictObject({ ...named.shape, approves: flag, person: flag.describe("a person there; else the node's own check"), why: text })),
   outcomes: z.array(z.strictObject({ ...named.shape, result: z.enum(['done', 'failed', 'refused']), why: text })).describe('of machines that had their turn'),
   entries: z.strictObject({ request: count, decision: count.nullable() }).describe("places in the mesh's log"),
+  operators: z.array(text).describe('the operators who signed it'),
+  cancelledBy: text.nullable().describe('the operator or node that cancelled it'),
+  waitingFor: text.nullable().describe('what holds up the next step of an approved command'),
   asksHere: z.array(text).nullable().describe('why a person has to decide at this very node; null where none is waited for'),
 });
 

@@ -17,6 +17,8 @@ export interface Timing {
   readonly probeMs: Millis;
   /** How much faster one machine's clock may run than another's, in per cent. */
   readonly clockErrorPercent: number;
+  /** How far a voter may extend its timeouts after stalls (lease/stall-watch.ts); 0 if absent. */
+  readonly slackMsMax?: Millis;
 }
 
 /** The profiles that ship. */
@@ -25,6 +27,8 @@ export const TIMING_PROFILES = {
   lan: { heartbeatMs: 100, electionMsMin: 1_000, electionMsMax: 2_000, leaseMs: 700, probeMs: 5_000, clockErrorPercent: 5 },
   /** Wi-Fi and SD cards, which stall for a quarter of a second now and then. */
   sdcard: { heartbeatMs: 500, electionMsMin: 3_000, electionMsMax: 6_000, leaseMs: 2_000, probeMs: 600_000, clockErrorPercent: 5 },
+  /** The default: fast failover, which slows to about that of `sdcard` while disks or links stall. */
+  adaptive: { heartbeatMs: 300, electionMsMin: 1_500, electionMsMax: 2_300, leaseMs: 1_000, probeMs: 600_000, clockErrorPercent: 5, slackMsMax: 3_500 },
 } as const satisfies Record<string, Timing>;
 
 /** Name of a profile. */

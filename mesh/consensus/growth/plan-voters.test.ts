@@ -11,6 +11,8 @@ const member = (id: string, more: Partial<Candidate> = {}): Candidate => ({
   upMs: DAY,
   awayMs: 0,
   isSound: true,
+  isVerified: false,
+  sleeps: false,
   isLeaving: false,
   place: null,
   ...more,

@@ -1,7 +1,7 @@
 /**
- * How a mesh chooses its voters by itself (protocol.md §3.7): three as soon as three machines have earned it, five out of
+ * How a mesh chooses its voters by itself (protocol.md §3.7): three as soon as three machines are eligible, five out of
  * five; an odd number, because the even one more can lose no more; spread over what fails together. A voter that stays away,
- * is trusted no longer or is taken out of service is replaced, once its successor votes. One change at a time, and none that
+ * sleeps, is trusted no longer or is taken out of service is replaced, once its successor votes. One change at a time, and none that
  * anybody could miss: the machine judges each again (C-14, C-15). Pure: the leader says what it sees.
  */
 import type { Millis } from '#core/time/time.ts';
@@ -14,6 +14,10 @@ export interface Candidate {
   readonly id: ServerId;
   /** Its role allows it, and no person has taken its vote. */
   readonly mayVote: boolean;
+  /** The owner verified it and it is online, so it needs no earned trust. */
+  readonly isVerified: boolean;
+  /** It has a battery or has been suspended. */
+  readonly sleeps: boolean;
   /** Mesh score in ten-thousandths; 0 for none. */
   readonly score: number;
   /** For how long it has been a member without its score falling. */
@@ -35,6 +39,8 @@ export interface Circumstances {
   readonly voters: readonly ServerId[];
   /** Who has been given a vote and does not use it yet: it gets the log first. */
   readonly coming: readonly ServerId[];
+  /** Voters that keep their vote even if they sleep. */
+  readonly pinned?: readonly ServerId[];
   /** How many must agree, where a person has set that. */
   readonly quorum: number | null;
   /** Score from which a member may vote: 0.60, less in a young mesh. */
@@ -66,8 +72,12 @@ export function planVoters(members: readonly Candidate[], circumstances: Circums
   };
   const count = ids.length;
   const leaving = voters.find(({ isLeaving, awayMs }) => isLeaving && awayMs === 0);
-  const handOver = leaving === undefined ? null : (successorOf(count, spares.length, grow) ?? farewellOf(leaving, voters, circumstances));
+  const handOver =
+    leaving === undefined ? null : (successorOf(count, spares.length, grow) ?? farewellOf(leaving, voters, circumstances, 'it is taken out of service'));
   if (handOver !== null) return handOver;
+  const alwaysOn = spares.filter(({ sleeps }) => !sleeps);
+  const relief = replaceSleeper(voters, alwaysOn, circumstances);
+  if (relief !== null) return relief;
   const lost = voters.flatMap((voter) => {
     const why = faultOf(voter, circumstances);
     return why === undefined ? [] : [{ id: voter.id, why }];
@@ -78,11 +88,25 @@ export function planVoters(members: readonly Candidate[], circumstances: Circums
     const isSpent = count > 3 && (count % 2 === 0 || count >= CONFIG_LIMITS.votersMax || (spares.length === 0 && lost.length > 1));
     return isSpent ? { kind: 'take', ids: [first.id], why: `it ${first.why}` } : grow(1, `another voter ${first.why}`);
   }
-  const wanted = LIMITS.steps.findLast((step) => step <= count + spares.length) ?? 1;
+  // One machine that sleeps may be the third voter; two would take the quorum with them.
+  const mayAddSleeper = count < 3 && spares.length > alwaysOn.length && !voters.some(({ sleeps }) => sleeps);
+  const wanted = LIMITS.steps.findLast((step) => step <= count + alwaysOn.length + Number(mayAddSleeper)) ?? 1;
   // A whole step to the next odd number, once a day; the first at once.
   const next = count % 2 === 0 ? count + 1 : count + 2;
   const mayGrow = count % 2 === 0 || count === 1 || grownMs >= dayMs;
   return wanted >= next && mayGrow ? grow(next - count, `${next} voters can lose ${(next - 1) / 2}`) : null;
+}
+
+/** Moves a vote from a machine that sleeps to one that stays on. The successors vote first. */
+function replaceSleeper(voters: readonly Candidate[], alwaysOn: readonly Candidate[], circumstances: Circumstances): VoterStep {
+  const sleeper = voters.find(({ id, sleeps }) => sleeps && circumstances.pinned?.includes(id) !== true);
+  if (sleeper === undefined) return null;
+  const count = voters.length;
+  const wanted = count < 3 ? 4 - count : count % 2;
+  const ids = count < CONFIG_LIMITS.votersMax ? choose(alwaysOn, voters, wanted) : [];
+  if (ids.length > 0) return { kind: 'give', ids, why: 'it stays on, and another voter sleeps' };
+  const hasSuccessor = count % 2 === 0 && voters.some(({ sleeps }) => !sleeps) && voters.every((voter) => voter === sleeper || voter.awayMs === 0);
+  return hasSuccessor ? farewellOf(sleeper, voters, circumstances, 'it sleeps, and other voters stay on') : null;
 }
 
 /** An odd number can lose more than the even one below it: where somebody can follow, the successor votes first. */
@@ -92,32 +116,30 @@ function successorOf(count: number, spareCount: number, grow: (by: number, why: 
 }
 
 /** It goes as soon as the others can decide without it. */
-function farewellOf(leaving: Candidate, voters: readonly Candidate[], { voters: ids, quorum }: Circumstances): VoterStep {
+function farewellOf(leaving: Candidate, voters: readonly Candidate[], { voters: ids, quorum }: Circumstances, why: string): VoterStep {
   const rest = ids.filter((id) => id !== leaving.id);
   const up = voters.filter((voter) => voter !== leaving && voter.awayMs === 0).length;
-  return rest.length > 0 && up >= quorumOf({ voters: rest, learners: [], quorum })
-    ? { kind: 'take', ids: [leaving.id], why: 'it is taken out of service' }
-    : null;
+  return rest.length > 0 && up >= quorumOf({ voters: rest, learners: [], quorum }) ? { kind: 'take', ids: [leaving.id], why } : null;
 }
 
 /** Whether a member may be given a vote without a person's word. */
 export function isEligible(member: Candidate | undefined, { scoreMin, ageMs, dayMs }: Pick<Circumstances, 'scoreMin' | 'ageMs' | 'dayMs'>): boolean {
   if (member === undefined) return false;
-  const { mayVote, score, steadyMs, upMs, isSound } = member;
-  return mayVote && isSound && score >= scoreMin && steadyMs >= Math.min(dayMs, ageMs / 3) && upMs >= dayMs / 144;
+  const { mayVote, score, steadyMs, upMs, isSound, isVerified } = member;
+  return mayVote && isSound && (isVerified || (score >= scoreMin && steadyMs >= Math.min(dayMs, ageMs / 3) && upMs >= dayMs / 144));
 }
 
 /** Why a voter should not be one any more. */
-function faultOf({ score, steadyMs, awayMs, isLeaving }: Candidate, { scoreMin, dayMs }: Circumstances): string | undefined {
+function faultOf({ score, steadyMs, awayMs, isLeaving, isVerified }: Candidate, { scoreMin, dayMs }: Circumstances): string | undefined {
   if (awayMs >= dayMs / 24) return 'has been away for long';
   if (awayMs > 0 && isLeaving) return 'was switched off while it was taken out of service';
-  return score < Math.min(LIMITS.scoreMin, scoreMin) && score > 0 && steadyMs >= dayMs ? 'is not trusted any longer' : undefined;
+  return !isVerified && score < Math.min(LIMITS.scoreMin, scoreMin) && score > 0 && steadyMs >= dayMs ? 'is not trusted any longer' : undefined;
 }
 
-/** The best of them, one after the other: where nobody votes yet first, then the more trusted; among equals always the same. */
+/** Prefers machines that stay on, then places without a voter, then higher trust. Ties go to the lower id. */
 function choose(spares: readonly Candidate[], voters: readonly Candidate[], count: number): readonly ServerId[] {
   const alike = ({ place }: Candidate): number => (place === null ? 0 : voters.filter((voter) => voter.place === place).length);
-  const [best] = [...spares].sort((a, b) => alike(a) - alike(b) || b.score - a.score || (a.id < b.id ? -1 : 1));
+  const [best] = [...spares].sort((a, b) => Number(a.sleeps) - Number(b.sleeps) || alike(a) - alike(b) || b.score - a.score || (a.id < b.id ? -1 : 1));
   if (best === undefined || count === 0) return [];
   return [
     best.id,

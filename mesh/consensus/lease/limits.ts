@@ -6,4 +6,6 @@ export const LEASE_LIMITS = {
   fullBytesMax: 256 * 1024 * 1024,
   /** … nor nearly full; snapshots are taken. */
   highBytesMax: 1024 * 1024 * 1024,
+  /** A stall extends a voter's timeouts for so long. */
+  stallMemoryMs: 600_000,
 } as const;

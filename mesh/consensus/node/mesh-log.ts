@@ -773,7 +773,7 @@ export class MeshLog {
   }
 
   /** What the pending entries continue. */
-  get #front(): { readonly index: number; readonly digest: Uint8Array } {
+  get #front(): { readonly index: number; readonly term: number; readonly digest: Uint8Array } {
     return this.#ahead?.stored.base ?? this.#log.end;
   }
 

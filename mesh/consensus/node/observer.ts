@@ -18,6 +18,8 @@ export interface CommittedNotice {
 
 /** Where the believed part of the log ends, and what holds there. */
 export interface Believed {
+  /** Of the last believed entry, if known. */
+  readonly term?: number;
   readonly index: number;
   readonly digest: Uint8Array;
   readonly config: Configuration;
@@ -42,8 +44,9 @@ export function believable(believed: Believed, pending: readonly SealedEntry[], 
   for (const [at, sealed] of pending.entries()) {
     const { entry } = sealed;
     const signer = aidText(entry.voter);
-    // A leader that is voted out leads until that is committed.
-    if (!isVoter(config, signer) && !isVoter(before, signer)) break;
+    // A leader that is voted out leads until that is committed. What it appended meanwhile counts once the remaining voters vouch for it.
+    const isLeftover = entry.term === believed.term && entry.kind !== ENTRY_KINDS.config;
+    if (!isVoter(config, signer) && !isVoter(before, signer) && !isLeftover) break;
     if (entry.kind === ENTRY_KINDS.config) {
       [before, config] = [config, decodeConfiguration(entry.body) ?? config];
       // Who votes from here on, those have to say who voted before, or whom this node believed last: what they count as committed, everything

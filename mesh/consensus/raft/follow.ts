@@ -20,6 +20,7 @@ import { isProperlyNamed, tellState } from './take-snapshot.ts';
  * nothing about its heartbeat: it may lead the present term by now, where that number is another one's (C-12).
  */
 export function heed(node: RaftNode, from: ServerId, term: number): boolean {
+  node.stalls.heard(from, term, node.now.mono);
   if (term < node.term) {
     reply(node, from, 0, { accepted: false, match: 0, hint: node.log.end });
     return false;

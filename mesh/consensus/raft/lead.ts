@@ -93,6 +93,7 @@ function heard(node: RaftNode, from: ServerId, message: AppendReply | SnapshotRe
   const progress = message.term === node.term ? node.leading?.progress.get(from) : undefined;
   if (progress === undefined || message.incarnation < progress.incarnation) return undefined;
   if (message.incarnation > progress.incarnation) progress.begin(message.incarnation, node.log.lastIndex + 1);
+  else if (isVoter(node.config, from)) node.stalls.heard(from, node.term, node.now.mono);
   progress.heardAt = node.now.mono;
   progress.damaged = message.damaged;
   // An answer to a heartbeat that this leader has not sent is none.
@@ -140,11 +141,12 @@ export function tickLeader(node: RaftNode): void {
   const { leading, timing } = node;
   if (leading === null) return;
   const { mono } = node.now;
-  if (mono - node.storage.waitingSince >= timing.electionMsMin) return stepDown(node, 'its disk does not confirm');
+  const timeoutMs = timing.electionMsMin + node.stalls.slackMs(mono);
+  if (mono - node.storage.waitingSince >= timeoutMs) return stepDown(node, 'its disk does not confirm');
   const heardOf = valuesOf(node, leading, node.config, mono, ({ heardAt }) => heardAt);
   const since = mono - (reachedBy(node.quorum, heardOf) || Number.NEGATIVE_INFINITY);
   if (since === Number.POSITIVE_INFINITY) return stepDown(node, 'no quorum was heard: too few of its voters count');
-  if (since >= timing.electionMsMin) return stepDown(node, `no quorum was heard for ${Math.round(since)} ms`);
+  if (since >= timeoutMs) return stepDown(node, `no quorum was heard for ${Math.round(since)} ms`);
   if (leading.transfer !== null && mono >= leading.transfer.until) endTransfer(node, leading);
   if (node.storage.fullness === 'full' && leading.transfer === null && !maybeTransferAway(node, leading)) return stepDown(node, 'its disk is full');
   if (mono >= leading.heartbeatAt) {

@@ -8,6 +8,7 @@ import { type Millis, NEVER } from '#core/time/time.ts';
 import { type Configuration, isVoter, quorumOf, type ServerId } from '../config/configuration.ts';
 import type { Timing } from '../config/timing.ts';
 import { type Lease, PresenceWatch } from '../lease/lease.ts';
+import { StallWatch } from '../lease/stall-watch.ts';
 import { StorageWatch } from '../lease/storage-watch.ts';
 import type { LogEntry, ProposalKey, SealedEntry } from '../log.ts';
 import type { SignerKeys } from '../snapshot/judge.ts';
@@ -93,6 +94,7 @@ export class RaftNode {
   readonly log: RaftLog;
   readonly configs: ConfigHistory;
   readonly storage: StorageWatch;
+  readonly stalls: StallWatch;
   readonly presence: PresenceWatch;
   readonly recovery = new VoteRecovery();
   readonly book = new VoteBook();
@@ -174,6 +176,7 @@ export class RaftNode {
     if (this.damagedSince !== stored.hard.damagedSince || this.term !== stored.hard.term) this.#hardDirty = true;
     this.abstainUntil = now.mono + timing.electionMsMin;
     this.storage = new StorageWatch(now.mono);
+    this.stalls = new StallWatch(timing);
     this.presence = new PresenceWatch(timing);
   }
 

@@ -14,7 +14,7 @@ import { appendOwn, broadcast, syncProgress } from './replicate.ts';
 export function resetElection(node: RaftNode): void {
   const { electionMsMin, electionMsMax } = node.timing;
   // A witness stands only where nobody else has, or could have won (C-42).
-  const patience = isWitness(node.config, node.self) ? electionMsMax : 0;
+  const patience = (isWitness(node.config, node.self) ? electionMsMax : 0) + node.stalls.slackMs(node.now.mono);
   node.electionAt = node.mayStand ? node.now.mono + patience + electionMsMin + node.now.chance * (electionMsMax - electionMsMin) : NEVER;
 }
 

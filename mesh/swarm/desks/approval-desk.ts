@@ -10,7 +10,9 @@ import { hasSay } from '#mesh/approvals/certificate.ts';
 import { DecisionCollector } from '#mesh/approvals/collector.ts';
 import { type Decision, encodeDecisions, makeDecision, packDecision, unpackDecision } from '#mesh/approvals/decision.ts';
 import { voterOf } from '#mesh/approvals/electorate.ts';
+import { confirmedBy } from '#mesh/approvals/endorsement.ts';
 import { judgeRequest, type VoterJudgement } from '#mesh/approvals/judge.ts';
+import { hasAdmin } from '#mesh/approvals/operators.ts';
 import { requestText } from '#mesh/approvals/request.ts';
 import { openRequests, type RequestState } from '#mesh/approvals/state.ts';
 import { type Aid, aidText } from '#mesh/hcth/identity-text.ts';
@@ -23,6 +25,9 @@ import type { SwarmCore } from '../core.ts';
 import { SWARM_LIMITS as LIMITS } from '../limits.ts';
 import type { MeshState } from '../mesh-state.ts';
 import type { ApprovalDoor } from '../doors/approvals.ts';
+
+/** How long a voter waits for an operator's signature, which follows its request, before it refuses or asks a person. */
+const SIGNATURE_WAIT_MS = 3_000;
 
 export class ApprovalDesk implements ApprovalDoor {
   readonly #core: SwarmCore;
@@ -45,7 +50,7 @@ export class ApprovalDesk implements ApprovalDoor {
     if (mesh === null || effects.length === 0) return;
     for (const effect of effects) {
       if (effect.kind === 'requested') this.#heardAt.set(hex(effect.state.request.id), this.#core.now.mono);
-      else if (effect.kind !== 'void') this.#heardAt.delete(hex(effect.state.request.id));
+      else if (effect.kind !== 'void' && effect.kind !== 'confirmed') this.#heardAt.delete(hex(effect.state.request.id));
       this.#tell(effect, mesh);
     }
     this.#consider(mesh);
@@ -91,7 +96,7 @@ export class ApprovalDesk implements ApprovalDoor {
     const { says, why }: VoterJudgement = judgeRequest(mesh.approvals, electorate, state, {
       self: self.aid,
       // Whoever asks writes down the host, too: only this node itself needs no trust.
-      initiatorLevel: bytesEqual(request.initiator, self.aid) ? null : this.#levelOf(request.initiator),
+      initiatorLevel: bytesEqual(request.initiator, self.aid) ? null : this.#initiatorLevel(request.initiator),
       initiatorHeld: this.#isDoubted(request.initiator),
       verdictOpen: mesh.log.leader !== null && this.#isDoubtedText(mesh.log.leader),
       personElsewhere: this.#collector.of(state, electorate).some(({ approves, person, voter }) => approves && person && !this.#isAsking(state, voter)),
@@ -100,8 +105,16 @@ export class ApprovalDesk implements ApprovalDoor {
       isProven: (target) => rooms.evidence.proofOf(aidText(target)) !== undefined,
       wall: this.#core.now.wall,
     });
-    if (says !== 'ask') return this.#say(state, says === 'approve', false, why.join('; '), mesh);
     const number = hex(request.id);
+    const operator = confirmedBy(mesh.approvals, state);
+    if (says === 'approve' && operator !== undefined) return this.#say(state, true, true, `signed by ${operator}`, mesh);
+    const signatureDueAt =
+      operator === undefined && hasAdmin(mesh.approvals.operators) ? (this.#heardAt.get(number) ?? -Infinity) + SIGNATURE_WAIT_MS : -Infinity;
+    if (says !== 'approve' && this.#core.now.mono < signatureDueAt) {
+      this.#wakeAt = Math.min(this.#wakeAt, signatureDueAt);
+      return;
+    }
+    if (says !== 'ask') return this.#say(state, says === 'approve', false, why.join('; '), mesh);
     if (!this.#waiting.has(number))
       this.#core.event(
         'APPROVAL_WANTED',
@@ -116,6 +129,12 @@ export class ApprovalDesk implements ApprovalDoor {
 
   #isAsking({ request }: RequestState, voter: Aid): boolean {
     return bytesEqual(voter, request.initiator) || bytesEqual(voter, request.host);
+  }
+
+  /** A member that may start work counts as T2. */
+  #initiatorLevel(aid: Aid): number {
+    const peer = this.#core.peers.get(aidText(aid));
+    return Math.max(this.#levelOf(aid), peer !== undefined && this.#core.rightsOf(peer).work ? 2 : 0);
   }
 
   #levelOf(aid: Aid): 0 | 1 | 2 | 3 | 4 {
@@ -196,7 +215,7 @@ export class ApprovalDesk implements ApprovalDoor {
     for (const { kind, state, set } of this.#collector.ripe(mesh.approvals, mesh.electorate)) {
       const number = hex(state.request.id);
       // One that is refused is not repeated before the next tick, nor is one more approval worth another entry.
-      if (this.#proposed.has(number)) continue;
+      if (this.#proposed.has(number) || this.#core.rooms.endorsements.isCancelled(state)) continue;
       this.#proposed.add(number);
       const body = encodeDecisions(set);
       this.#core.rooms.decisions.enter({ kind: APPROVAL_ENTRIES[kind], body }, () => undefined);
@@ -219,7 +238,14 @@ export class ApprovalDesk implements ApprovalDoor {
     const data = { request: hex(request.id), operation: order.operation };
     const what = `${orderWords(mesh.ledger, order)} (${requestText(request.id)}, asked by ${this.#core.nameOf(by)})`;
     const names = (decided?.set.decisions ?? []).map(({ voter }) => this.#core.nameOf(aidText(voter))).join(', ');
+    const { cancellation } = effect.state;
+    if (cancellation !== null && effect.kind !== 'confirmed') {
+      const text = `cancelled by ${cancellation.operator ?? this.#core.nameOf(by)}: ${what}`;
+      return this.#core.event(effect.kind === 'vetoed' ? 'COMMAND_VETOED' : 'COMMAND_STOPPED', 'notice', text, by, null, data);
+    }
     switch (effect.kind) {
+      case 'confirmed':
+        return;
       case 'requested':
         return this.#core.event('COMMAND_REQUESTED', 'notice', `approval is asked for: ${what}`, by, null, data);
       case 'certified':

@@ -4,6 +4,7 @@
 import { findToken } from '#mesh/admission/invitation.ts';
 import { commandNameOf } from '#mesh/approvals/catalogue.ts';
 import { writeQuorumArgs } from '#mesh/approvals/quorum-args.ts';
+import { encodeRequestEntry } from '#mesh/approvals/request.ts';
 import { writeWords } from '#mesh/approvals/word-args.ts';
 import { encodeSiteChange } from '#mesh/federation/entries.ts';
 import { writeSiteOrder } from '#mesh/federation/site-order.ts';
@@ -117,6 +118,7 @@ export class CommandDesk implements CommandDoor {
         return this.#core.rooms.repairs.repair(id, command.reason, command.plan);
       case 'follow':
         return this.#core.rooms.follows.follow(id, command.who, command.plan, mesh);
+      case 'order':
       case 'drill':
       case 'drain':
       case 'undrain':
@@ -134,6 +136,19 @@ export class CommandDesk implements CommandDoor {
         });
       case 'answer':
         return this.#core.rooms.approvals.answer(id, command.request, command.approves, command.reason, mesh);
+      case 'dry-run':
+        return this.#core.rooms.orders.dryRun(id, () => this.#onMemberCommand(id, command.command, by, mesh));
+      case 'endorse':
+        return this.#core.rooms.endorsements.submit(id, command.endorsement, mesh);
+      case 'cancel':
+        return this.#core.rooms.endorsements.cancel(id, command.request, mesh);
+      case 'request-entry': {
+        const state = mesh.approvals.requests.get(command.request);
+        if (state === undefined) return this.#core.refuse(id, 'RN-MESH-073', `no request has the id "${command.request}"`);
+        return this.#core.fx.reply({ id, kind: 'done', value: encodeRequestEntry(state) });
+      }
+      case 'operators':
+        return this.#core.fx.reply({ id, kind: 'done', value: [...mesh.approvals.operators.values()] });
       case 'submit':
         return this.#core.rooms.orders.submit(id, command.entry, mesh);
       case 'finalize-upgrade':
@@ -161,7 +176,10 @@ export class CommandDesk implements CommandDoor {
 
   #order(
     id: number,
-    command: Extract<Command, { kind: 'act' | 'drill' | 'drain' | 'undrain' | 'push-agent' | 'set-admission' | 'set-quorum' | 'federate' | 'unfederate' }>,
+    command: Extract<
+      Command,
+      { kind: 'order' | 'act' | 'drill' | 'drain' | 'undrain' | 'push-agent' | 'set-admission' | 'set-quorum' | 'federate' | 'unfederate' }
+    >,
     mesh: MeshState,
   ): void {
     const { orders } = this.#core.rooms;
@@ -180,6 +198,7 @@ export class CommandDesk implements CommandDoor {
         if (fault !== undefined) return this.#core.refuse(id, 'RN-MESH-080', fault);
         return orders.order(id, { operation, args: writeSiteOrder(command.site), targets: [] }, null);
       }
+      case 'order':
       case 'act':
       case 'drill':
       case 'drain':
@@ -189,6 +208,7 @@ export class CommandDesk implements CommandDoor {
         const missing = members.find(({ member }) => member === undefined);
         if (missing !== undefined) return this.#core.refuse(id, 'RN-MESH-020', `no member is called "${missing.who}"`);
         const targets = members.flatMap(({ member }) => (member === undefined ? [] : [member.aid]));
+        if (command.kind === 'order') return orders.order(id, { operation: command.operation, args: command.args, targets }, null, command.reason);
         if (command.kind === 'push-agent') return orders.order(id, { operation: 'agent-push', args: writePushArgs(command.release), targets }, null);
         if (command.kind === 'act') return orders.order(id, { operation: command.operation, args: writeWords(command.words), targets }, null, command.reason);
         return orders.order(id, { operation: command.kind, args: Uint8Array.of(0xc0), targets }, null, command.reason);

@@ -137,7 +137,7 @@ export class DepartureDesk implements DepartureDoor {
     const mesh = this.#core.mesh;
     const entry = decodeRequestEntry(this.#core.crypto, body);
     const refuse = (code: string, text: string): void => void session.send({ kind: 'err', id: wireId, code, text });
-    if (mesh === null || !mesh.log.decides) return refuse('QUORUM_UNREACHABLE', 'only a voter can record a departure');
+    if (mesh === null || !mesh.log.decides) return refuse('QUORUM_UNREACHABLE', 'no leader is ready to record the departure; try again in a few seconds');
     if (entry?.order.operation !== 'member-leave' || !bytesEqual(entry.request.initiator, peer.aid))
       return refuse('NOT_PERMITTED', 'a departure is signed by who leaves');
     session.send({ kind: 'res', id: wireId, body: new Uint8Array(0) });

@@ -217,7 +217,8 @@ export class ForwardDesk implements ForwardDoor {
     if (index !== undefined) return refuse('RN-MESH-038', decidedAs(command, index).text);
     if (decisions.isWaiting(key)) return refuse('RN-MESH-019', 'it was asked for before, and waits for a quorum');
     if (term !== mesh.log.term) return refuse('RN-MESH-036', 'another leader was elected meanwhile');
-    if (!mesh.log.proposes) return refuse('RN-MESH-019', decisions.noLeaderWords(mesh));
+    // During an election the caller tries again.
+    if (!mesh.log.proposes) return refuse(decisions.hasQuorum(mesh) ? 'RN-MESH-036' : 'RN-MESH-019', decisions.noLeaderWords(mesh));
     const id = this.#hear((reply) => {
       if (session.state !== 'open') return;
       if (reply.kind === 'done') session.send({ kind: 'res', id: wireId, body: encodeAnswer(reply.value) });

@@ -122,6 +122,7 @@ export class GossipDesk implements GossipDoor {
     if (topic === GOSSIP_TOPIC.CONTEST) return this.#core.rooms.contests.onNotice(peer, body.slice());
     if (topic === GOSSIP_TOPIC.DECISION) return this.#core.rooms.approvals.onDecision(peer.text, body);
     if (topic === GOSSIP_TOPIC.REQUEST) return this.#core.rooms.leaderWatch.onRequest(peer, body);
+    if (topic === GOSSIP_TOPIC.ENDORSEMENT) return this.#core.rooms.endorsements.onGossip(body);
     if (topic === GOSSIP_TOPIC.OUTCOME) return this.#core.rooms.turns.onOutcome(body);
     if (topic === GOSSIP_TOPIC.PRESENCE) return own ? this.#core.rooms.presence.onMessage(peer, body) : undefined;
     if (topic === GOSSIP_TOPIC.ADDRESSES) return this.#onAddresses(peer, aidText(origin), body);

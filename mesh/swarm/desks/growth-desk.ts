@@ -3,10 +3,12 @@
  * voters judge the same, each with its own eyes, before they approve; so every voter watches.
  */
 import { DAY, type Millis, NEVER } from '#core/time/time.ts';
+import { isVerified } from '#mesh/admission/admission-kind.ts';
 import { effectiveRole, type Member } from '#mesh/admission/registry.ts';
 import { meshScoreOf } from '#mesh/admission/mesh-scores.ts';
 import { ADMISSION_LIMITS } from '#mesh/admission/limits.ts';
 import { type Candidate, type Circumstances, isEligible, planVoters, type VoterStep } from '#mesh/consensus/growth/plan-voters.ts';
+import { hasAdmin } from '#mesh/approvals/operators.ts';
 import { openRequests } from '#mesh/approvals/state.ts';
 import type { AidText } from '#mesh/hcth/identity-text.ts';
 import { writeVoteArgs } from '#mesh/ledger/vote-args.ts';
@@ -46,10 +48,11 @@ export class GrowthDesk implements GrowthDoor {
     if (mesh === null || !mesh.isVoter(self.text)) return;
     const members = [...mesh.registry.members.values()];
     this.#look(members);
-    if (!(mesh.log.decides || this.#isLeaving(self.text)) || this.#core.options.choosesVoters === false) return;
+    if (!(mesh.log.decides || this.#resigns(self.text)) || this.#core.options.choosesVoters === false) return;
     // What was asked for is settled first, whoever asked.
     if (openRequests(mesh.approvals).some(({ order }) => order.operation.startsWith('voter-'))) return;
     const { voters, quorum } = mesh.log.config;
+    if (voters.some((text) => !mesh.ledger.voices.granted.has(text))) return;
     const standards = this.#standards(mesh);
     const step = planVoters(
       members.map((member) => this.#candidate(member, mesh, standards.scoreMin)),
@@ -57,6 +60,8 @@ export class GrowthDesk implements GrowthDoor {
         ...standards,
         voters,
         quorum,
+        // Without an operator key, the founder's vote is what lets its user confirm commands.
+        pinned: hasAdmin(mesh.approvals.operators) ? [...mesh.ledger.voices.witnesses] : voters,
         coming: [...mesh.ledger.voices.granted].filter((text) => !voters.includes(text)),
         grownMs: now.wall - (mesh.registry.votedAt ?? mesh.mesh.genesis.foundedAt),
       },
@@ -64,7 +69,7 @@ export class GrowthDesk implements GrowthDoor {
     if (step === null) return;
     // Who is still there is put out by nobody else: it asks for that itself (Q-15).
     const [first] = step.ids;
-    const isFarewell = step.kind === 'take' && first !== undefined && this.#seen.get(first)?.isUp === true && this.#isLeaving(first);
+    const isFarewell = step.kind === 'take' && first !== undefined && this.#seen.get(first)?.isUp === true && this.#resigns(first);
     if (isFarewell ? first !== self.text : !mesh.log.decides) return;
     const operation = step.kind === 'give' ? 'voter-add' : 'voter-remove';
     for (const text of step.ids) {
@@ -76,6 +81,11 @@ export class GrowthDesk implements GrowthDoor {
     }
   }
 
+  #resigns(text: AidText): boolean {
+    const { self, facts, peers } = this.#core;
+    return this.#isLeaving(text) || (text === self.text ? facts.capabilities : peers.get(text)?.capabilities)?.sleeps === true;
+  }
+
   #isLeaving(text: AidText): boolean {
     const { self, facts, peers } = this.#core;
     return ['vote', 'done'].includes((text === self.text ? facts.capabilities : peers.get(text)?.capabilities)?.drain ?? '');
@@ -85,7 +95,7 @@ export class GrowthDesk implements GrowthDoor {
     const what = kind === 'give' ? 'gets a vote' : 'has no vote any more';
     if (failed === undefined) return this.#core.event('VOTERS_CHOSEN', 'notice', `${name} ${what}: ${why}`, text, null);
     // Who said no is not asked again at once.
-    this.#nextAt = this.#core.now.mono + dayMs / 24;
+    this.#nextAt = this.#core.now.mono + (failed.code === 'RN-MESH-072' ? dayMs / 24 : 2 * LIMITS.growthMs);
     this.#core.event('VOTERS_WAIT', 'notice', `${name} does not get its vote changed now (${why}): ${failed.text}`, text, null);
   }
 
@@ -113,6 +123,13 @@ export class GrowthDesk implements GrowthDoor {
     }
   }
 
+  #isVerified(member: Member, mesh: MeshState): boolean {
+    const peer = this.#core.peers.get(member.text);
+    // Voters of mesh version 1 would ask a person about such a vote.
+    if (mesh.ledger.version < 2 || !isVerified(mesh.registry, member)) return false;
+    return this.#core.rooms.orders.isUp(member.aid) && (peer === undefined || !this.#core.isSuspended(peer));
+  }
+
   #candidate(member: Member, mesh: MeshState, scoreMin: number): Candidate {
     const { now, self, peers, facts } = this.#core;
     const { text } = member;
@@ -130,10 +147,12 @@ export class GrowthDesk implements GrowthDoor {
         capabilities?.drain === undefined &&
         !this.#core.rooms.fences.isApart(text) &&
         (peer === undefined || peer.trust.standing === 'clear'),
+      isVerified: this.#isVerified(member, mesh) && capabilities !== null,
+      sleeps: capabilities?.sleeps === true,
       score: isNear ? scoreMin : logged,
       steadyMs: now.wall - Math.max(member.admittedAt, mesh.registry.scores.fellAt.get(text) ?? 0),
       upMs: isUp ? now.mono - since : 0,
-      awayMs: isUp ? 0 : now.mono - since,
+      awayMs: isUp ? 0 : Math.max(1, now.mono - since),
       isSound: !conditions.some(({ kind, until }) => until === null && UNSOUND.has(kind)),
       isLeaving: this.#isLeaving(text),
       place: placeOf(capabilities),

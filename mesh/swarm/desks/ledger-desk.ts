@@ -8,6 +8,7 @@ import type { EntryEffect } from '#mesh/admission/apply-entry.ts';
 import { encodeChange } from '#mesh/admission/entries.ts';
 import { GENESIS_RANDOM_BYTES, makeGenesis, type Mesh, verifyGenesis } from '#mesh/admission/genesis.ts';
 import { type Member, type Registry, type RemovedIdentity, removalWords } from '#mesh/admission/registry.ts';
+import { defaultTiming } from '#mesh/admission/roles.ts';
 import { decideSeal } from '#mesh/admission/seal-rotations.ts';
 import { VoterLog } from '#mesh/admission/voter-log.ts';
 import { type Timing, TIMING_PROFILES } from '#mesh/consensus/config/timing.ts';
@@ -162,6 +163,7 @@ export class LedgerDesk implements LedgerDoor {
     for (const peer of this.#core.peers.values()) this.#core.applyLevel(peer);
     rooms.secrets.onVotersChanged();
     rooms.settlements.onRestored(before, mesh);
+    rooms.turns.onRestored();
   }
 
   #onDecision(index: number, effect: EntryEffect): void {
@@ -282,7 +284,7 @@ export class LedgerDesk implements LedgerDoor {
       name: options.name,
       admission: options.admission,
       trustProfile: options.trustProfile,
-      timing: options.timing,
+      timing: options.timing ?? (this.#core.supportedVersion >= 2 ? defaultTiming(options.trustProfile) : undefined),
       version: this.#core.supportedVersion,
     };
     const verdict = makeGenesis(

@@ -7,15 +7,19 @@ import type { FaultCode } from '#core/errors/fault.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { applyDecision, type EntryEffect } from '#mesh/admission/apply-entry.ts';
 import type { LedgerChange } from '#mesh/admission/entries.ts';
-import { APPROVAL_ENTRIES, type ApprovalEffect, neededForRequest, requestFault } from '#mesh/approvals/apply.ts';
+import { APPROVAL_ENTRIES, type ApprovalEffect, neededForRequest, requestFault, validityEntries } from '#mesh/approvals/apply.ts';
 import { operationOf } from '#mesh/approvals/catalogue.ts';
 import { hasSay } from '#mesh/approvals/certificate.ts';
 import type { Electorate } from '#mesh/approvals/electorate.ts';
+import { quorumLoss } from '#mesh/approvals/judge.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
-import { decodeRequestEntry, encodeRequestEntry, makeRequest, type Order, REQUEST_ID_BYTES, type RequestEntry } from '#mesh/approvals/request.ts';
-import type { RequestState } from '#mesh/approvals/state.ts';
-import { aidText } from '#mesh/hcth/identity-text.ts';
+import { argsBytesMax, decodeRequestEntry, encodeRequestEntry, makeRequest, type Order, REQUEST_ID_BYTES, type RequestEntry } from '#mesh/approvals/request.ts';
+import { isPending, type RequestState } from '#mesh/approvals/state.ts';
+import { LOG_LIMITS } from '#mesh/consensus/limits.ts';
+import { type Aid, aidText } from '#mesh/hcth/identity-text.ts';
+import { versionRefusal } from '#mesh/ledger/entry-versions.ts';
 import { governedAs, orderOf } from '#mesh/ledger/governed.ts';
+import { previewOrder } from '#mesh/ledger/request-progress.ts';
 import type { SwarmCore } from '../core.ts';
 import { SWARM_LIMITS as LIMITS } from '../limits.ts';
 import type { MeshState } from '../mesh-state.ts';
@@ -42,6 +46,8 @@ export class OrderDesk implements OrderDoor {
   readonly #entering = new Set<string>();
   /** Numbers of those that a person asked for. */
   readonly #personal = new Set<string>();
+  /** The command that is only being checked. */
+  #dryRunId: number | null = null;
 
   constructor(core: SwarmCore) {
     this.#core = core;
@@ -59,6 +65,12 @@ export class OrderDesk implements OrderDoor {
   }
 
   order(id: number, order: Order, value: unknown, reason = ''): void {
+    const { mesh } = this.#core;
+    if (id === this.#dryRunId && mesh !== null) {
+      const entry = this.#prepare(order, reason, mesh);
+      if ('code' in entry) return this.#core.refuse(id, entry.code, entry.text);
+      return this.#core.fx.reply({ id, kind: 'done', value: previewOrder(mesh.ledger, entry, this.#core.now.wall, (aid) => this.isUp(aid)) });
+    }
     this.wish(order, reason, {
       person: true,
       done: (failed, request) => {
@@ -69,16 +81,10 @@ export class OrderDesk implements OrderDoor {
   }
 
   wish(order: Order, reason: string, wish: Wish): void {
-    const { mesh, self, crypto } = this.#core;
+    const { mesh } = this.#core;
     if (mesh === null) return wish.done({ code: 'RN-MESH-005', text: 'this node belongs to no mesh' }, '');
-    const entry = this.sign(order, reason, mesh);
-    // Our own key may not stand in the log yet; the leader sees to that.
-    const { keyOf, ...rest } = mesh.electorate;
-    const electorate: Electorate = { ...rest, keyOf: (aid) => (bytesEqual(aid, self.aid) ? self.signKey.publicKey : keyOf(aid)) };
-    const fault = requestFault(crypto, mesh.approvals, electorate, entry, mesh.log.commitIndex + 1);
-    if (fault !== undefined) return wish.done({ code: 'RN-MESH-070', text: fault }, '');
-    const missing = this.#shortfall(mesh, electorate, entry);
-    if (missing !== undefined) return wish.done({ code: 'RN-MESH-071', text: missing }, '');
+    const entry = this.#prepare(order, reason, mesh);
+    if ('code' in entry) return wish.done(entry, '');
     const number = hex(entry.request.id);
     this.#asked.set(number, { ...wish, until: this.#core.now.mono + LIMITS.decisionMsMax + 2_000, stands: false, void: null });
     if (wish.person) this.#personal.add(number);
@@ -93,13 +99,48 @@ export class OrderDesk implements OrderDoor {
     });
   }
 
+  dryRun(id: number, run: () => void): void {
+    this.#dryRunId = id;
+    try {
+      run();
+    } finally {
+      this.#dryRunId = null;
+    }
+  }
+
+  isUp(aid: Aid): boolean {
+    return bytesEqual(aid, this.#core.self.aid) || this.#core.rooms.presence.livenessOf(aidText(aid)) === 'up';
+  }
+
+  /** Signs a request and runs every check that this node can make before sending it. */
+  #prepare(order: Order, reason: string, mesh: MeshState): RequestEntry | Refusal {
+    const { self, crypto } = this.#core;
+    const invalid = (text: string): Refusal => ({ code: 'RN-MESH-070', text });
+    const tooOld = versionRefusal(mesh.ledger.version, operationOf(order.operation)?.since ?? 1, 'this command');
+    if (tooOld !== undefined) return tooOld;
+    const bytesMax = argsBytesMax(order.operation);
+    if (order.args.length > bytesMax) return invalid(`the arguments have ${order.args.length} bytes; the limit is ${bytesMax}`);
+    if (order.targets.length > APPROVAL_LIMITS.targetsMax) return invalid(`one request takes at most ${APPROVAL_LIMITS.targetsMax} nodes`);
+    const entry = this.sign(order, reason, mesh);
+    if (encodeRequestEntry(entry).length > LOG_LIMITS.bodyBytesMax) return invalid('the request is too large for one log entry; name fewer nodes at a time');
+    // Our own key may not stand in the log yet; the leader sees to that.
+    const { keyOf, ...rest } = mesh.electorate;
+    const electorate: Electorate = { ...rest, keyOf: (aid) => (bytesEqual(aid, self.aid) ? self.signKey.publicKey : keyOf(aid)) };
+    const fault = requestFault(crypto, mesh.approvals, electorate, entry, mesh.log.commitIndex + 1);
+    if (fault !== undefined) return invalid(fault);
+    const missing = this.#shortfall(mesh, electorate, entry);
+    if (missing !== undefined) return { code: 'RN-MESH-071', text: missing };
+    const lost = order.operation === 'member-convict' ? undefined : quorumLoss(electorate, entry);
+    return lost?.says === 'refuse' ? { code: 'RN-MESH-072', text: `the mesh would lose quorum: ${lost.why.join('; ')}` } : entry;
+  }
+
   sign(order: Order, reason: string, mesh: MeshState): RequestEntry {
     const { crypto, entropy, self } = this.#core;
     // Our log may be behind: what others have told of theirs counts, too.
     let basis = mesh.log.commitIndex;
     for (const { session, payload } of this.#core.contexts.values()) if (session.state === 'open') basis = Math.max(basis, payload?.ledger.commit ?? 0);
     const terms = { meshId: mesh.id, id: entropy(REQUEST_ID_BYTES), initiator: self.aid, host: self.aid, reason, basis };
-    return makeRequest(crypto, self.signKey, { ...terms, notAfterIndex: basis + APPROVAL_LIMITS.validityEntries }, order);
+    return makeRequest(crypto, self.signKey, { ...terms, notAfterIndex: basis + validityEntries(mesh.electorate) }, order);
   }
 
   isPersonal(request: Uint8Array): boolean {
@@ -111,7 +152,7 @@ export class OrderDesk implements OrderDoor {
     const { length: voters } = electorate.voters;
     const needed = neededForRequest(mesh.approvals, order, voters) ?? 0;
     const able = electorate.voters.filter(({ aid }) => hasSay(order, aid, electorate));
-    const up = able.filter(({ aid }) => bytesEqual(aid, this.#core.self.aid) || this.#core.rooms.presence.livenessOf(aidText(aid)) === 'up');
+    const up = able.filter(({ aid }) => this.isUp(aid));
     if (operationOf(order.operation)?.own === true || up.length >= needed) return undefined;
     const without = able.length < voters ? `, ${voters - able.length} of them has no say in it` : '';
     return `${order.operation} takes ${needed} of ${voters} voters${without}; ${up.length} can be reached now`;
@@ -163,7 +204,7 @@ export class OrderDesk implements OrderDoor {
     if (mesh === null) return;
     for (const [number, asked] of [...this.#asked]) {
       const state = asked.stands ? mesh.approvals.requests.get(number) : undefined;
-      if (state === undefined || (asked.untilSettled === true && isUnderWay(state))) continue;
+      if (state === undefined || (asked.untilSettled === true && isPending(state))) continue;
       this.#asked.delete(number);
       const failed = failureOf(state, asked.void);
       asked.done(failed === undefined ? undefined : { code: 'RN-MESH-072', text: failed }, number);
@@ -189,10 +230,6 @@ export class OrderDesk implements OrderDoor {
       if (!stands && this.#core.now.mono >= until)
         this.#fail(number, 'RN-MESH-037', 'whether the request stands in the log is not known; look with `robonet requests` before you try again');
   }
-}
-
-function isUnderWay({ phase }: RequestState): boolean {
-  return phase === 'open' || phase === 'certified';
 }
 
 /** Why nothing has come of it; undefined for what may yet come to something, or has. */

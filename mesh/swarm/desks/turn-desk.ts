@@ -3,14 +3,15 @@
  * what became of it until that stands in the log (protocol.md §3.6 EXECUTE). Where it is in its turn is on the disk before it
  * acts: a machine that dies over it does not begin again.
  */
-import { hex } from '#core/bytes/bytes.ts';
+import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { APPROVAL_ENTRIES, type ApprovalEffect } from '#mesh/approvals/apply.ts';
 import { makeOutcome, type OutcomeResult, packOutcome, unpackOutcome } from '#mesh/approvals/outcome.ts';
 import { outcomeOf, requestByDigest, type RequestState } from '#mesh/approvals/state.ts';
-import { runningRequest, turnOf } from '#mesh/approvals/turn.ts';
+import { remainingTargets, runningRequests, runsConcurrently } from '#mesh/approvals/rollout.ts';
+import { type Fence, turnOf } from '#mesh/approvals/turn.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
 import { GOSSIP_TOPIC } from '#mesh/wire/message.ts';
 import type { SwarmCore } from '../core.ts';
@@ -23,9 +24,7 @@ import type { CallRefusal } from '../step.ts';
 export const TURN_VERB = 'turn.';
 
 /** The newest turn of this machine, as the disk has it. */
-interface Taken {
-  readonly term: number;
-  readonly index: number;
+interface Taken extends Fence {
   /** Null while it acts. */
   readonly result: OutcomeResult | null;
   readonly why: string;
@@ -37,6 +36,8 @@ const TOLD_AFTER: ReadonlySet<string> = new Set(['agent-restart', 'agent-push', 
 /** It is asked by the same verb with this behind it. */
 const AFTER = '.after';
 const RESULTS = ['done', 'failed', 'refused'] as const;
+/** How often a step that waits checks whether it can start. */
+const RECHECK_MS = 500;
 const BUSY = 'too many calls are under way here';
 
 export class TurnDesk implements TurnDoor {
@@ -62,6 +63,10 @@ export class TurnDesk implements TurnDoor {
     if (effects.length > 0) this.#act();
   }
 
+  onRestored(): void {
+    this.#wakeAt = this.#core.now.mono;
+  }
+
   get wakeAt(): Millis {
     return this.#wakeAt;
   }
@@ -79,13 +84,22 @@ export class TurnDesk implements TurnDoor {
       this.#wakeAt = this.#core.now.mono + LIMITS.approvalRepeatMs;
       return;
     }
+    const isNext = runningRequests(mesh.approvals).some((state) =>
+      remainingTargets(state)
+        .slice(0, 1)
+        .some((target) => bytesEqual(target, self.aid)),
+    );
+    if (!isNext) return;
+    this.#wakeAt = this.#core.now.mono + RECHECK_MS;
     const isClockGood = !this.#core.facts.conditions.some(({ kind, until }) => kind === 'clock-unsynchronised' && until === null);
     const turn = turnOf(mesh.approvals, {
       crypto,
       electorate: mesh.electorate,
       self: self.aid,
       wall: isClockGood ? this.#core.now.wall : null,
-      sinceCertifiedMs: this.#sinceCertified(mesh),
+      sinceCertifiedMs: (index) => this.#sinceCertified(index),
+      isUp: (aid) => this.#core.rooms.orders.isUp(aid),
+      isCancelled: (state) => this.#core.rooms.endorsements.isCancelled(state),
       isDoubted: (aid) => this.#core.rooms.contests.view(aidText(aid)) !== null || this.#core.rooms.evidence.proofOf(aidText(aid)) !== undefined,
       fence: this.#taken,
     });
@@ -102,13 +116,26 @@ export class TurnDesk implements TurnDoor {
         this.#core.event('COMMAND_REFUSED', 'warning', `this node does not carry out ${turn.state.order.operation}: ${turn.why}`, self.text, null);
         return this.#tell(turn.state, 'refused', turn.why);
       case 'execute':
+        if (runsConcurrently(mesh.electorate) && !this.#isCaughtUp(mesh)) return;
         this.#keep({ ...turn.fence, result: null, why: '' });
         return this.#call(turn.state);
     }
   }
 
-  #sinceCertified({ approvals }: MeshState): Millis | null {
-    const at = this.#certifiedAt.get(runningRequest(approvals)?.decided?.index ?? 0);
+  /** A node that was offline must not run a command whose cancellation it has yet to read. */
+  #isCaughtUp(mesh: MeshState): boolean {
+    const { log, approvals } = mesh;
+    if (approvals.index < log.commitIndex) return false;
+    if (log.decides) return true;
+    const commits = log.config.voters.flatMap((voter) => {
+      const session = this.#core.peers.get(voter)?.session;
+      return session?.state === 'open' ? [this.#core.contextOf(session).payload?.ledger.commit ?? 0] : [];
+    });
+    return commits.length > 0 && approvals.index >= Math.max(...commits);
+  }
+
+  #sinceCertified(index: number): Millis | null {
+    const at = this.#certifiedAt.get(index);
     return at === undefined ? null : this.#core.now.mono - at;
   }
 
@@ -138,11 +165,15 @@ export class TurnDesk implements TurnDoor {
   #keep(taken: Taken): void {
     this.#taken = taken;
     const writer = new RmpWriter(256);
-    writer.arrayHead(4);
+    const { current = taken.index, deferred = [] } = taken;
+    // Agents of mesh version 1 read exactly four fields; steps run out of order only from version 2 on.
+    const extra = current === taken.index && deferred.length === 0 ? [] : [current, ...deferred];
+    writer.arrayHead(4 + extra.length);
     writer.int(taken.term);
     writer.int(taken.index);
     writer.int(taken.result === null ? 0 : RESULTS.indexOf(taken.result) + 1);
     writer.str(taken.why.slice(0, 160));
+    for (const index of extra) writer.int(index);
     this.#core.fx.persist({ kind: 'document', name: 'turn', record: writer.copy() });
   }
 
@@ -174,8 +205,10 @@ export class TurnDesk implements TurnDoor {
 
 function readTaken(record: Uint8Array): Taken | undefined {
   const reader = new RmpReader(record);
-  if (reader.arrayHead() !== 4) return undefined;
+  const count = reader.arrayHead() ?? 0;
+  if (count < 4 || count > record.length) return undefined;
   const [term, index, result, why] = [reader.uint(), reader.uint(), reader.uint(RESULTS.length), reader.str(640)];
+  const [current, ...deferred] = Array.from({ length: count - 4 }, () => reader.uint() ?? 0);
   if (term === undefined || index === undefined || result === undefined || why === undefined || !reader.atEnd) return undefined;
-  return { term, index, result: result === 0 ? null : (RESULTS[result - 1] ?? null), why };
+  return { term, index, current: current ?? index, deferred, result: result === 0 ? null : (RESULTS[result - 1] ?? null), why };
 }

@@ -20,7 +20,7 @@ import type { VoterDoor } from '../doors/log.ts';
 import type { Refusal } from '../step.ts';
 
 /** Commands that change the configuration of the log. */
-const OURS: ReadonlySet<string> = new Set(['voter-add', 'voter-remove', 'quorum-set']);
+const OURS: ReadonlySet<string> = new Set(['voter-add', 'voter-remove', 'quorum-set', 'member-leave', 'member-remove']);
 
 export class VoterDesk implements VoterDoor {
   readonly #core: SwarmCore;
@@ -44,7 +44,9 @@ export class VoterDesk implements VoterDoor {
     if (member.text !== this.#core.self.text && this.#core.rooms.presence.livenessOf(member.text) !== 'up')
       return refuse(`${member.name} cannot be reached now; a voter that is away only takes away`);
     if (this.#core.rooms.fences.isApart(member.text)) return refuse(`${member.name} goes by other voters; \`robonet status\` there says what to do`);
-    this.#order(id, 'voter-add', writeVoteArgs(witness), member);
+    // The mesh would move a plain vote away from a machine that sleeps.
+    const capabilities = member.text === this.#core.self.text ? this.#core.facts.capabilities : this.#core.peers.get(member.text)?.capabilities;
+    this.#order(id, 'voter-add', writeVoteArgs(witness || capabilities?.sleeps === true), member);
   }
 
   remove(id: number, who: string, mesh: MeshState): void {

@@ -6,6 +6,7 @@ import type { ApprovalEffect } from '#mesh/approvals/apply.ts';
 import type { Decision } from '#mesh/approvals/decision.ts';
 import type { Order, RequestEntry } from '#mesh/approvals/request.ts';
 import type { RequestState } from '#mesh/approvals/state.ts';
+import type { Aid } from '#mesh/hcth/identity-text.ts';
 import type { Session } from '#mesh/session/session.ts';
 import type { MeshState } from '../mesh-state.ts';
 import type { Peer } from '../peer.ts';
@@ -26,6 +27,9 @@ export interface OrderDoor {
   decide(id: number, change: LedgerChange, value: unknown, reason?: string): void;
   order(id: number, order: Order, value: unknown, reason?: string): void;
   wish(order: Order, reason: string, wish: Wish): void;
+  /** Runs a command's checks and replies with a preview; nothing is requested. */
+  dryRun(id: number, run: () => void): void;
+  isUp(aid: Aid): boolean;
   /** A request of this node, signed. */
   sign(order: Order, reason: string, mesh: MeshState): RequestEntry;
   /** A member's signed request, at the leader. */
@@ -59,6 +63,18 @@ export interface ApprovalDoor {
   tick(): void;
 }
 
+/** Confirmations and cancellations of requests. */
+export interface EndorsementDoor {
+  /** Cancels a request that this node issued. */
+  cancel(id: number, typed: string, mesh: MeshState): void;
+  /** Replies once the endorsement is verified; the request shows when the log has it. */
+  submit(id: number, body: Uint8Array, mesh: MeshState): void;
+  onGossip(body: Uint8Array): void;
+  isCancelled(state: RequestState): boolean;
+  readonly wakeAt: Millis;
+  tick(): void;
+}
+
 /** Whether the leader keeps anything out of the log. */
 export interface LeaderWatchDoor {
   /** A request of ours, told to every voter. */
@@ -73,6 +89,8 @@ export interface LeaderWatchDoor {
 /** This machine's turns in commands. */
 export interface TurnDoor {
   onApproved(effects: readonly ApprovalEffect[]): void;
+  /** A snapshot may contain a command for this node. */
+  onRestored(): void;
   /** It has acted, or could not; `told` is what it says of that. */
   onActed(refusal: CallRefusal | null, told: string): void;
   /** At the leader: a machine tells what became of its turn. */

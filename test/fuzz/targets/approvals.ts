@@ -3,6 +3,9 @@ import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import type { SignKey } from '#core/crypto/crypto.ts';
 import { APPROVAL_ENTRIES, applyApproval } from '#mesh/approvals/apply.ts';
 import { decodeDecisions, encodeDecisions, makeDecision } from '#mesh/approvals/decision.ts';
+import { decodeEndorsement, encodeEndorsement, signEndorsement } from '#mesh/approvals/endorsement.ts';
+import { decodeFeatureArgs, encodeFeatureArgs } from '#mesh/approvals/feature-args.ts';
+import { decodeOperator, encodeOperator } from '#mesh/approvals/operators.ts';
 import { makeOutcome, packOutcome, unpackOutcome } from '#mesh/approvals/outcome.ts';
 import { decodeRequestEntry, encodeRequestEntry, isOrderOf } from '#mesh/approvals/request.ts';
 import { encodeApprovals } from '#mesh/approvals/state.ts';
@@ -25,7 +28,13 @@ const outcome = packOutcome(
   makeOutcome(crypto, identityOf('bob').signKey, { digest: entry.request.digest, executor: aidOf('bob'), result: 'done', why: 'all well', term: 1, index: 2 }),
 );
 const veto = encodeDecisions({ digest: entry.request.digest, decisions: [decisionOf('bob', entry, false, true)] });
-const specimens: readonly Uint8Array[] = [encodeRequestEntry(requestOf('bob', restartOf('cy'))), certificate, veto, outcome];
+const specimens: readonly Uint8Array[] = [
+  encodeRequestEntry(requestOf('bob', restartOf('cy'))),
+  certificate,
+  veto,
+  outcome,
+  encodeEndorsement(signEndorsement(crypto, identityOf('ada').signKey, 'cancel', entry.request.digest)),
+];
 
 function keyOf(aid: Uint8Array): SignKey {
   return identityOf(NAMES.find((known) => bytesEqual(aidOf(known), aid)) ?? 'nobody').signKey;
@@ -62,6 +71,12 @@ const entries: FuzzTarget = {
     if (set !== undefined) sameBytes(encodeDecisions(set), body, 'decisions made again');
     const told = unpackOutcome(body);
     if (told !== undefined) sameBytes(packOutcome(told), body, 'an outcome made again');
+    const endorsement = decodeEndorsement(body);
+    if (endorsement !== undefined) sameBytes(encodeEndorsement(endorsement), body, 'an endorsement encoded again');
+    const operator = decodeOperator(body);
+    if (operator !== undefined) sameBytes(encodeOperator(operator), body, 'an operator encoded again');
+    const args = decodeFeatureArgs(body);
+    if (args !== undefined) sameBytes(encodeFeatureArgs(args), body, "an operation's arguments encoded again");
     let accepted = false;
     for (const before of [waiting, certified]) {
       const index = before.index + 1;

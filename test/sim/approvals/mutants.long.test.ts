@@ -157,7 +157,10 @@ const MUTANTS: readonly Mutant[] = [
   {
     rule: 'Q-13',
     name: 'a machine forgets that it has acted',
-    changes: [['turn.ts', "if (term === knows.fence.term && index === knows.fence.index) return { kind: 'acted', state: running };", '']],
+    changes: [
+      ['turn.ts', "if (acted !== undefined) return { kind: 'acted', state: acted };", ''],
+      ['turn.ts', 'index <= knows.fence.index', 'index < knows.fence.index'],
+    ],
     seed: 0,
     checkers: ['in-turn-and-once'],
   },

@@ -15,7 +15,8 @@ import { makeOutcome, packOutcome } from '#mesh/approvals/outcome.ts';
 import { readQuorumArgs, writeQuorumArgs } from '#mesh/approvals/quorum-args.ts';
 import { encodeRequestEntry, makeRequest, type Order, type RequestEntry } from '#mesh/approvals/request.ts';
 import { type Approvals, approvalsDigest, NO_APPROVALS, openRequests, outcomeOf, type RequestState } from '#mesh/approvals/state.ts';
-import { runningRequest, turnOf } from '#mesh/approvals/turn.ts';
+import { runningRequests } from '#mesh/approvals/rollout.ts';
+import { turnOf } from '#mesh/approvals/turn.ts';
 import { orderText, Truth, type TrueElectorate } from './truth.ts';
 
 interface Entry {
@@ -280,7 +281,7 @@ class World {
       }
       case 6: {
         // A machine that cannot be reached is said to be done, so that the next one begins.
-        const running = runningRequest(liar.approvals);
+        const [running] = runningRequests(liar.approvals);
         const victim = running?.order.targets.find((aid) => outcomeOf(running, aid) === undefined);
         if (running?.decided == null || victim === undefined) return;
         const { term, index } = running.decided;
@@ -439,7 +440,9 @@ class World {
       electorate: electorate.real,
       self: node.aid,
       wall: null,
-      sinceCertifiedMs: 0,
+      sinceCertifiedMs: () => 0,
+      isUp: () => true,
+      isCancelled: () => false,
       isDoubted: () => false,
       fence: node.fence,
     });

@@ -1,0 +1,48 @@
+/** `robonet approve REQUEST`, `deny REQUEST` and `requests cancel REQUEST`. */
+import { clientFor } from '#agent/cli/connection.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+import { isPending } from '#mesh/approvals/state.ts';
+import { cancel, shortId } from './approval.ts';
+import { currentAdmin, sign } from './signing.ts';
+
+const CANCEL_WAIT_MS = 10_000;
+
+export async function answerRequest(invocation: Invocation, context: VerbContext, approves: boolean): Promise<undefined> {
+  const client = clientFor(invocation);
+  const { output, signal } = context;
+  const before = await client.call('request', { request: invocation.argument(0) ?? '' }, { signal });
+  const admin = before.phase === 'open' ? await currentAdmin(client, context) : null;
+  if (!approves && (before.phase === 'certified' || (admin !== null && !(await client.call('status', {}, { signal })).self.voter)))
+    return cancelRequest(invocation, context);
+  const signs = approves && admin !== null && !before.operators.includes(admin.name);
+  const answer = { request: before.id, approves, reason: invocation.text('reason') ?? '' };
+  if (invocation.flag('dryRun')) {
+    if (before.phase !== 'open') throw new Fault('RN-MESH-074', `request ${shortId(before)} does not wait for approval`);
+    if (!signs && !(await client.call('status', {}, { signal })).self.voter) throw new Fault('RN-MESH-074', 'this node has no vote; answer on a voter');
+    return sayWould(context, `${approves ? 'approve' : 'deny'} what ${before.by.name} asks for: ${before.what}`);
+  }
+  if (signs) await sign(client, admin, 'confirm', before.id);
+  const view = await (signs ? client.call('request', { request: before.id }) : client.call('answer', answer, { signal }));
+  output.document('answered', { approves, command: view });
+  output.line(printable(`${approves ? 'approved' : 'denied'}: ${view.what} (${shortId(view)}, asked by ${view.by.name}).`));
+  if (approves && !signs && view.phase === 'open') output.note(`${String(view.given)} of ${String(view.needed)} approvals so far`);
+  return undefined;
+}
+
+export async function cancelRequest(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const client = clientFor(invocation);
+  const { output, signal } = context;
+  const view = await client.call('request', { request: invocation.argument(0) ?? '' }, { signal });
+  if (!isPending(view)) throw new Fault('RN-MESH-074', `request ${shortId(view)} has already ended`, { next: `See \`robonet audit ${shortId(view)}\`.` });
+  const admin = await currentAdmin(client, context);
+  if (admin === null && (await client.call('status', {}, { signal })).self.aid !== view.by.aid)
+    throw new Fault('RN-MESH-074', 'only an admin or the node that issued a request can cancel it', { next: `Run this on ${printable(view.by.name)}.` });
+  if (invocation.flag('dryRun')) return sayWould(context, `cancel request ${shortId(view)}: ${view.what}`);
+  output.line(await cancel(client, view.id, admin, CANCEL_WAIT_MS));
+  output.document('answered', { approves: false, command: await client.call('request', { request: view.id }) });
+  return undefined;
+}

@@ -1,0 +1,81 @@
+/** `robonet operator`: the people who may confirm high-risk commands. */
+import type { AgentClient } from '#agent/api/client.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable, renderTable } from '#core/terminal/table.ts';
+import { OPERATOR_NAME, OPERATOR_ROLES, type OperatorRole } from '#mesh/approvals/operators.ts';
+import { ensureOperatorKey, formatPublicKey, loadOperatorKey, parsePublicKey } from '#mesh/driver/operator-key.ts';
+import { approved, dryRun } from './approval.ts';
+import type { OperatorView } from './contract.ts';
+
+export async function listOperators(invocation: Invocation, { output, signal, env }: VerbContext): Promise<undefined> {
+  const operators = await clientFor(invocation).call('approvals.operators', {}, { signal });
+  const own = loadOperatorKey(env);
+  const ownKey = own === null ? null : formatPublicKey(own.key.publicKey);
+  output.document('operators', { operators });
+  const rows = operators.map(({ name, role, key }) => [printable(key === ownKey ? `${name} (you)` : name), role, key]);
+  if (rows.length === 0) output.note('This mesh has no operators. Add yourself with `robonet operator add NAME`.');
+  else output.line(...renderTable([{ heading: 'NAME' }, { heading: 'ROLE' }, { heading: 'KEY' }], rows, output.palette.dim));
+  return undefined;
+}
+
+export function showKey({ output, env }: VerbContext): undefined {
+  const { path, name, key } = ensureOperatorKey(env);
+  const text = formatPublicKey(key.publicKey);
+  output.document('operator-key', { path, key: text });
+  output.line(text);
+  output.note(`The private key is in ${path}. An admin adds you with \`robonet operator add ${name} KEY\`.`);
+  return undefined;
+}
+
+export async function addOperator(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const role = OPERATOR_ROLES.find((known) => known === invocation.text('role')) ?? 'admin';
+  const isDry = invocation.flag('dryRun');
+  // A dry run creates no key; any unused one gives the same result.
+  const ownKey = (): string => formatPublicKey((isDry ? loadOperatorKey(context.env) : ensureOperatorKey(context.env))?.key.publicKey ?? new Uint8Array(32));
+  const operator = checked(invocation.argument(0) ?? '', role, invocation.argument(1) ?? ownKey());
+  const client = clientFor(invocation);
+  if (isDry) return dryRun(client, { kind: 'operator-add', operator }, context, `add the operator ${operator.name} as ${role}`);
+  await recordOperator(client, operator, context);
+  context.output.document('operator-added', { operator });
+  context.output.line(`Added the operator ${operator.name} as ${role}.`);
+  return undefined;
+}
+
+export async function revokeOperator(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const client = clientFor(invocation);
+  const typed = invocation.argument(0) ?? '';
+  const operators = await client.call('approvals.operators', {}, { signal: context.signal });
+  const operator = operators.find(({ name, key }) => name === typed || key === typed);
+  if (operator === undefined) throw new Fault('RN-MESH-020', `no operator is named '${printable(typed)}'`, { next: '`robonet operator list` shows them.' });
+  if (operator.role === 'admin' && operators.filter(({ role }) => role === 'admin').length === 1)
+    context.output.note('This is the last admin. Without one, high-risk commands need `robonet approve` on a voter.');
+  if (invocation.flag('dryRun')) return dryRun(client, { kind: 'operator-revoke', operator }, context, `revoke the operator ${operator.name}`);
+  await approved(client, await client.call('approvals.revoke-operator', operator), context);
+  context.output.document('operator-revoked', { operator });
+  context.output.line(`Revoked the operator ${printable(operator.name)}.`);
+  return undefined;
+}
+
+/** The first admin of a new mesh: `NAME:KEY` if given, else the invoking user, whose key is created if needed. */
+export function firstAdmin(given: string | undefined, { env }: VerbContext): { readonly operator: OperatorView; readonly path: string | null } {
+  if (given !== undefined) {
+    const [name = '', key = ''] = given.split(':');
+    return { operator: checked(name, 'admin', key), path: null };
+  }
+  const { name, key, path } = ensureOperatorKey(env);
+  return { operator: { name, role: 'admin', key: formatPublicKey(key.publicKey) }, path };
+}
+
+export async function recordOperator(client: AgentClient, operator: OperatorView, context: VerbContext): Promise<void> {
+  await approved(client, await client.call('approvals.add-operator', operator), context);
+}
+
+function checked(name: string, role: OperatorRole, key: string): OperatorView {
+  if (OPERATOR_NAME.test(name)) return { name, role, key: formatPublicKey(parsePublicKey(key)) };
+  throw new Fault('RN-CLI-001', `'${printable(name)}' cannot be an operator's name`, {
+    next: 'Give the name before the key: up to 48 letters, digits and . _ @ -',
+  });
+}

@@ -1,0 +1,49 @@
+import { agentSilent, notApproved } from '#agent/cli/options.ts';
+import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
+
+const list: NonNullable<VerbSpec['run']> = async (invocation, context) => (await import('./operator-command.ts')).listOperators(invocation, context);
+
+export const operatorCommand: VerbSpec = {
+  name: 'operator',
+  summary: 'manage the people who may confirm high-risk commands',
+  description: "An operator is a person's key, kept in ~/.config/robonet/operator.key or the file named by ROBONET_OPERATOR_KEY.",
+  examples: [['robonet operator list', 'names, roles and public keys']],
+  exits: [agentSilent],
+  run: list,
+  verbs: [
+    { name: 'list', summary: 'list the operators', examples: [['robonet operator list', 'names, roles and public keys']], exits: [agentSilent], run: list },
+    {
+      name: 'key',
+      summary: 'print your public key; creates a key if you have none',
+      examples: [['robonet operator key', 'send the output to an admin']],
+      run: async (_invocation, context) => (await import('./operator-command.ts')).showKey(context),
+    },
+    {
+      name: 'add',
+      summary: 'add an operator',
+      arguments: [
+        { form: '<name>', text: 'the name shown in the audit' },
+        { form: '[key]', text: 'from `robonet operator key`; default: your own' },
+      ],
+      options: [
+        { flags: '--role <role>', text: 'only an admin (the default) confirms high-risk commands', choices: ['admin', 'user', 'viewer'] },
+        dryRunOption,
+      ],
+      examples: [
+        ['robonet operator add me', 'add your own key'],
+        ['robonet operator add guest KEY --role viewer', "add another person's key"],
+      ],
+      exits: [agentSilent, notApproved],
+      run: async (invocation, context) => (await import('./operator-command.ts')).addOperator(invocation, context),
+    },
+    {
+      name: 'revoke',
+      summary: 'revoke an operator on every node',
+      arguments: [{ form: '<name>', text: "the operator's name or public key" }],
+      options: [dryRunOption],
+      examples: [['robonet operator revoke guest', 'the key confirms nothing from now on']],
+      exits: [agentSilent, notApproved],
+      run: async (invocation, context) => (await import('./operator-command.ts')).revokeOperator(invocation, context),
+    },
+  ],
+};

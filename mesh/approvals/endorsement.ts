@@ -1,0 +1,66 @@
+/** A signature that confirms or cancels one request. It covers the request's digest, and so its mesh, command, arguments and targets. */
+import { bytesEqual, utf8 } from '#core/bytes/bytes.ts';
+import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
+import { RmpReader } from '#core/msgpack/reader.ts';
+import { RmpWriter } from '#core/msgpack/writer.ts';
+import { labelled } from '#mesh/hcth/labels.ts';
+import type { Electorate } from './electorate.ts';
+import { adminOf } from './operators.ts';
+import { requestText } from './request.ts';
+import { type Approvals, isPending, requestByDigest, type RequestState } from './state.ts';
+
+const LABEL = labelled('HCTH1:endorse');
+
+export interface Endorsement {
+  readonly action: 'confirm' | 'cancel';
+  readonly digest: Uint8Array;
+  /** An admin's public key. The node that issued the request may also cancel it. */
+  readonly key: Uint8Array;
+  readonly signature: Uint8Array;
+}
+
+export function signEndorsement(crypto: CryptoPort, key: SignKey, action: Endorsement['action'], digest: Uint8Array): Endorsement {
+  return { action, digest, key: key.publicKey, signature: crypto.sign(key, LABEL, digest, utf8(action)) };
+}
+
+export function encodeEndorsement({ action, digest, key, signature }: Endorsement): Uint8Array {
+  const writer = new RmpWriter(160);
+  writer.arrayHead(4);
+  writer.str(action);
+  writer.bin(digest);
+  writer.bin(key);
+  writer.bin(signature);
+  return writer.copy();
+}
+
+export function decodeEndorsement(body: Uint8Array): Endorsement | undefined {
+  const reader = new RmpReader(body);
+  if (reader.arrayHead() !== 4) return undefined;
+  const [action, digest, key, signature] = [reader.str(16), reader.bin(32)?.slice(), reader.bin(32)?.slice(), reader.bin(64)?.slice()];
+  if ((action !== 'confirm' && action !== 'cancel') || digest === undefined || key === undefined || signature === undefined) return undefined;
+  return reader.atEnd ? { action, digest, key, signature } : undefined;
+}
+
+/** The request after an endorsement, or why the endorsement is invalid. */
+export function endorse(crypto: CryptoPort, approvals: Approvals, electorate: Electorate, endorsement: Endorsement): RequestState | string {
+  const { action, digest, key, signature } = endorsement;
+  const state = requestByDigest(approvals, digest);
+  if (state === undefined) return 'the request is unknown';
+  const admin = adminOf(approvals.operators, key);
+  const issuerKey = action === 'cancel' ? electorate.keyOf(state.request.initiator) : undefined;
+  if (admin === undefined && (issuerKey === undefined || !bytesEqual(issuerKey, key)))
+    return action === 'cancel' ? 'only an admin or the node that issued a request can cancel it' : 'the key does not belong to an admin of this mesh';
+  if (!crypto.verify(key, signature, LABEL, digest, utf8(action))) return 'the signature is invalid';
+  const signer = { operator: admin?.name ?? null, key, signature };
+  const id = requestText(state.request.id);
+  if (action === 'cancel')
+    return isPending(state) ? { ...state, phase: state.phase === 'open' ? 'vetoed' : 'stopped', cancellation: signer } : `request ${id} has already ended`;
+  // Voters approve routine commands before the signature arrives. It is recorded anyway, so that the audit names the person.
+  if (state.confirmations.some((earlier) => bytesEqual(earlier.key, key))) return `request ${id} already has this signature`;
+  return { ...state, confirmations: [...state.confirmations, signer] };
+}
+
+/** The name of a current admin who confirmed the request. */
+export function confirmedBy({ operators }: Approvals, { confirmations }: RequestState): string | undefined {
+  return confirmations.flatMap(({ key }) => adminOf(operators, key) ?? [])[0]?.name;
+}
