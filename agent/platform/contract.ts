@@ -2,8 +2,9 @@
 import type * as z from 'zod';
 import type { FaultEntry } from '#core/errors/fault-entry.ts';
 import type { Risk as RiskClass } from '#mesh/approvals/catalogue.ts';
+import type { Access } from '#mesh/trust/rights.ts';
 
-export type Access = 'member' | 'read' | 'work' | 'site';
+export type { Access };
 
 /** The lowest operator role that may call a method. `local` methods are served only on the node's own socket. */
 export type Role = 'viewer' | 'user' | 'admin' | 'local';

@@ -51,7 +51,7 @@ export class FeatureHost {
     this.#operations = new Operations(node, (name) => this.#route('operations', name), this.#stopping.signal);
     setMaxListeners(0, this.#stopping.signal);
     for (const feature of features)
-      for (const name of Object.keys(feature.wire ?? {})) node.handle(name, (body, from) => this.#callWire(feature, name, body, from));
+      for (const [name, access] of Object.entries(feature.wire ?? {})) node.handle(name, (body, from) => this.#callWire(feature, name, body, from), access);
   }
 
   /** Starts the background services. Call after the node has started and holds the lock on the state folder. */
