@@ -36,7 +36,7 @@ const lan = useLan(
   () => NAMES.map((name) => ({ name, programs: { robonet: robonetProgram() }, ext4: { path: STATE, bytes: 8 * 1024 * 1024 } })),
   async () => {
     const [one, two, three] = NAMES.map((name) => lan.host(name));
-    await found(one!, { timing: 'lan', admission: 'token' });
+    await found(one!, { admission: 'token' });
     await adopt(one!, [two!, three!]);
     await waitForMembers(one!, NAMES, lan.evidence);
     for (const name of ['two', 'three']) await robonetOk(one!, ['voters', 'add', name]);
@@ -74,7 +74,7 @@ async function expectTermOver(before: { readonly term: number; readonly commitIn
 test('MESH-04 the leader loses power: another one serves writes, and the old one follows', async () => {
   const [one, two, three] = NAMES.map((name) => lan.host(name));
   const before = (await statusOf(two!)).mesh!;
-  expect(before).toMatchObject({ leader: 'one', voters: 3, quorum: 2, trustProfile: 'home', timing: 'lan' });
+  expect(before).toMatchObject({ leader: 'one', voters: 3, quorum: 2, trustProfile: 'home', timing: 'adaptive' });
   // Some are decided before the cut, and at each of the two one is on its way when it comes, or goes to the dead leader.
   const cut = delay(100).then(() => one!.powerCut());
   const inFlight = Promise.all([two!, three!].map((host) => writeDuring(host, cut, 10)));
@@ -179,7 +179,7 @@ test('MESH-07 the line of the leader comes and goes: another one leads, never be
   const isReplaced = async (): Promise<boolean> => (await write(other)).answer === 'done';
   const flap = async (): Promise<void> => {
     // Shorter than its lease, longer than that, as long as an election takes, and again.
-    for (const awayMs of [300, 800, null, 800, 300]) {
+    for (const awayMs of [300, 1_100, null, 1_100, 300]) {
       await leader.unplug();
       await (awayMs === null ? waitFor('the others decide', { withinMs: 20_000, evidence: lan.evidence }, isReplaced) : delay(awayMs));
       await leader.replug();

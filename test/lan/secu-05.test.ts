@@ -224,7 +224,7 @@ test('SECU-05 a node that lost all keys re-enters as new with trust 0, and its o
     (await statusOf(laptop)).requests.some((request) => request.aid === fresh.aid),
   );
   const would = await laptop.check(['robonet', 'approve', fresh.fingerprint, '--replaces', 'cellar', '--dry-run']);
-  expect(would).toContain('would close the identity of cellar');
+  expect(would).toContain('close the identity of cellar');
   await withApproval(laptop, ['approve', fresh.fingerprint, '--replaces', 'cellar'], hosts(['kitchen', 'attic']));
   for (const name of members) {
     await waitFor(`${name} has the old identity closed`, { withinMs: WITHIN_MS, evidence: lan.evidence }, async () =>

@@ -7,6 +7,7 @@ import { quorumMargin } from '#agent/features/status/problems.ts';
 import { quorumWords } from '#agent/features/status/quorum-text.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 
@@ -42,6 +43,13 @@ export async function addVoter(invocation: Invocation, context: VerbContext): Pr
   const status = await client.call('status', {}, { signal: context.signal });
   const node = findNode(status, invocation.argument(0) ?? '');
   const witness = invocation.flag('witness');
+  // The mesh may have chosen it a moment ago.
+  if (node.voter && node.witness === witness && (await client.call('policy', {})).voters === status.mesh?.voters) {
+    if (invocation.flag('dryRun')) return sayWould(context, `do nothing: ${node.name} is already a voter`);
+    context.output.document('voter-added', { node: { aid: node.aid, name: node.name, fingerprint: node.fingerprint } });
+    context.output.line(`${printable(node.name)} is already a voter.`);
+    return undefined;
+  }
   if (invocation.flag('dryRun'))
     return dryRun(
       client,
