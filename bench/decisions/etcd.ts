@@ -5,14 +5,12 @@
 import { spawn } from 'node:child_process';
 import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from 'node:http2';
 import { join } from 'node:path';
-import type { Deciders } from './deciders.ts';
+import { type Deciders, measureWrites, VALUE_BYTES } from './deciders.ts';
 
 const NAMES = ['one', 'two', 'three'] as const;
 const FIRST_PORT = 23_790;
 const START_MS_MAX = 20_000;
 const REPEAT_MS = 20;
-/** As large as an invitation in the log. */
-const VALUE_BYTES = 250;
 
 /** @param electionMs its shortest election timeout; heartbeats come ten times as often */
 export async function startEtcd(folder: string, electionMs: number): Promise<Deciders> {
@@ -30,15 +28,7 @@ export async function startEtcd(folder: string, electionMs: number): Promise<Dec
   const one = clients[leader] ?? fail();
   return {
     pids: children.flatMap(({ pid }) => pid ?? []),
-    async load(inFlight, ms) {
-      const since = performance.now();
-      let done = 0;
-      const worker = async (number: number): Promise<void> => {
-        for (; performance.now() - since < ms; done += 1) await put(one, `key-${String(number)}`);
-      };
-      await Promise.all(Array.from({ length: inFlight }, async (_, number) => worker(number)));
-      return (done * 1_000) / (performance.now() - since);
-    },
+    load: async (inFlight, ms) => measureWrites(inFlight, ms, async (key) => put(one, key)),
     async loseLeader(signal) {
       const lost = await leaderOf(clients);
       const at = Date.now();
