@@ -9,6 +9,7 @@ import { membershipTargets } from './targets/membership.ts';
 import { networkTextTargets } from './targets/network-text.ts';
 import { pastTargets } from './targets/past.ts';
 import { repairTargets } from './targets/repair.ts';
+import { storeTargets } from './targets/store.ts';
 import { rmpTargets } from './targets/rmp.ts';
 import { storageTargets } from './targets/storage.ts';
 import { trustTargets } from './targets/trust.ts';
@@ -23,6 +24,7 @@ export const fuzzTargets: readonly FuzzTarget[] = [
   ...pastTargets,
   ...admissionTargets,
   ...repairTargets,
+  ...storeTargets,
   ...approvalTargets,
   ...trustTargets,
   ...membershipTargets,

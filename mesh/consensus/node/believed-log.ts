@@ -179,7 +179,7 @@ export class BelievedLog {
     this.#bytes += sealed.bytes.length;
     this.#bytesSinceSnapshot += sealed.bytes.length;
     if (entry.kind === ENTRY_KINDS.repair) this.#repairs = [...this.#repairs, sealed];
-    if (Object.values<string>(ENTRY_KINDS).includes(entry.kind)) return false;
+    if (entry.kind === STORE_ENTRY || Object.values<string>(ENTRY_KINDS).includes(entry.kind)) return false;
     const isRepeat = this.#proposals.indexOf(entry.key) !== undefined;
     if (isRepeat) this.#repeats.add(entry.index);
     else this.#proposals.add(entry.key, entry.index);

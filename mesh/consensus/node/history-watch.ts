@@ -10,7 +10,7 @@ import { configurationIn } from '../raft/config-history.ts';
 import { NO_BASE } from '../raft/raft-log.ts';
 import type { BelievedLog } from './believed-log.ts';
 import type { LogFault, Parting } from './log-effects.ts';
-import { believable, type Believed, type CommittedNotice } from './observer.ts';
+import { believable, type Believed, type CommittedNotice } from './commit-rule.ts';
 import { type Claim, type LogKeyPort, OtherHistory, weigh } from './other-history.ts';
 
 /** What it weighs by. */

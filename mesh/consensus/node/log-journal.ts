@@ -75,14 +75,14 @@ export class LogJournal {
     }
   }
 
-  /** Appends without making the step wait for the disk. Snapshots keep these hard states from piling up. */
+  /** Appends without making the step wait for the disk. Term and vote must be unchanged. Snapshots keep these hard states from piling up. */
   appendInBackground(entries: readonly SealedEntry[], hard: HardState | null, ticket: WriteTicket): void {
-    if (hard !== null) this.setHard(hard);
-    if (this.#hard !== null) this.#writes.push({ kind: 'append', record: packHardState(this.#hard), ticket });
     for (const sealed of entries) {
       this.#log.append(sealed);
       this.#writes.push({ kind: 'append', record: packEntry(sealed), ticket });
     }
+    if (hard !== null) this.setHard(hard);
+    if (this.#hard !== null) this.#writes.push({ kind: 'append', record: packHardState(this.#hard), ticket });
   }
 
   /** Entries from here on go; which. The file has to be written anew for it. */

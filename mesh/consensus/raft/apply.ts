@@ -3,7 +3,7 @@
  * log's own entries have their meaning here: configurations, digests of the state.
  */
 import { type Configuration, quorumOf } from '../config/configuration.ts';
-import { isSnapshotPoint, type SealedEntry } from '../log.ts';
+import { isSnapshotPoint, type SealedEntry, STORE_ENTRY } from '../log.ts';
 import { ENTRY_KINDS } from './config-history.ts';
 import type { RaftNode } from './node.ts';
 import { proposalText } from './proposal-table.ts';
@@ -25,6 +25,8 @@ function applyOne(node: RaftNode, sealed: SealedEntry): void {
   let duplicateOf: number | null = null;
   if (kind === ENTRY_KINDS.config || kind === ENTRY_KINDS.repair) onConfiguration(node, sealed);
   else if (kind === ENTRY_KINDS.digest) onNamed(node, sealed);
+  // The store detects repeats itself, and its many entries would push all others out of the table.
+  else if (kind === STORE_ENTRY) settle(node, sealed, null);
   else if (kind !== ENTRY_KINDS.noop) {
     duplicateOf = node.proposals.indexOf(key) ?? null;
     if (duplicateOf === null) node.proposals.add(key, index);

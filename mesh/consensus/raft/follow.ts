@@ -48,11 +48,14 @@ export function onAppendRequest(node: RaftNode, from: ServerId, message: AppendR
   const why = take(node, message);
   if (why !== undefined) return node.event({ kind: 'peer-misbehaved', from, why });
   const match = previous.index + entries.length;
+  // A message that only commits store entries needs no reply. Every heartbeat starts a new round, and gets one.
+  const onlyCommits = entries.length === 0 && round === node.answeredRound && Math.min(commit, match) > node.commit && log.at(match)?.entry.kind === STORE_ENTRY;
+  node.answeredRound = round;
   if (Math.min(commit, match) > node.commit) node.commit = Math.min(commit, match);
   applyCommitted(node);
   tellState(node);
   resetElection(node);
-  reply(node, from, round, { accepted: true, match, hint: log.end });
+  if (!onlyCommits) reply(node, from, round, { accepted: true, match, hint: log.end });
 }
 
 /** Append what is new; the reason where something cannot be right, and then nothing was changed. */

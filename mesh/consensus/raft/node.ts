@@ -118,6 +118,8 @@ export class RaftNode {
   abstainUntil: Millis;
   /** When a leader was last heard. */
   heardAt: Millis = Number.NEGATIVE_INFINITY;
+  /** The leader's heartbeat round that this follower last accepted. */
+  answeredRound = 0;
   electionAt: Millis = NEVER;
   recoverAt: Millis = NEVER;
   /** Who is for us, in this campaign. */

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { aidText } from '#mesh/hcth/identity-text.ts';
 import { bytesFor, crypto, identityOf } from '#test/kit/identities.ts';
-import { type Configuration, encodeConfiguration } from '../config/configuration.ts';
-import { sealEntry } from '../entry-codec.ts';
-import type { SealedEntry } from '../log.ts';
-import { believable, type CommittedNotice } from './observer.ts';
+import { type Configuration, encodeConfiguration } from '#mesh/consensus/config/configuration.ts';
+import { sealEntry } from '#mesh/consensus/entry-codec.ts';
+import type { SealedEntry } from '#mesh/consensus/log.ts';
+import { believable, type CommittedNotice } from './commit-rule.ts';
 import { packHardState, unpackHardState } from './stored-log.ts';
 
 const idOf = (name: string): string => aidText(identityOf(name).established.aid);

@@ -6,9 +6,9 @@
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
-import { type Configuration, decodeConfiguration, isVoter, quorumOf } from '../config/configuration.ts';
-import type { SealedEntry } from '../log.ts';
-import { ENTRY_KINDS } from '../raft/config-history.ts';
+import { type Configuration, decodeConfiguration, isVoter, quorumOf } from '#mesh/consensus/config/configuration.ts';
+import type { SealedEntry } from '#mesh/consensus/log.ts';
+import { ENTRY_KINDS } from '#mesh/consensus/raft/config-history.ts';
 
 /** What a voter says of itself: so far everything is committed, and the chain has this digest there. */
 export interface CommittedNotice {

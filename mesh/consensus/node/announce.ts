@@ -1,0 +1,41 @@
+/** Tells linked members what is committed. */
+import { STORE_ENTRY } from '../log.ts';
+import { ENTRY_KINDS } from '../raft/config-history.ts';
+import type { LogReplica } from './log-replica.ts';
+
+/** Entries of this size fit into the smallest frame that a member accepts. */
+const LINK_BYTES_MIN = 3_000;
+/** Room for the fields around the entries of a message. */
+const MESSAGE_HEAD_BYTES = 256;
+
+/** What changed of commit, term or leader, to those who are no servers: the leader sends the entries with it. */
+export function announceCommit(replica: LogReplica): void {
+  const mark = `${replica.commitIndex} ${replica.term} ${replica.leader ?? ''}`;
+  if (mark === replica.told || replica.machine === null) return;
+  replica.told = mark;
+  const fresh = replica.out.committed.map(({ sealed }) => sealed);
+  const isChange = fresh.some(({ entry }) => entry.kind === ENTRY_KINDS.config);
+  const first = replica.decides ? fresh[0]?.entry.index : undefined;
+  // Servers learn of store commits from the leader; a notice for each would double their traffic.
+  const isRoutine = fresh.length > 0 && fresh.every(({ entry }) => entry.kind === STORE_ENTRY);
+  for (const peer of replica.linked.keys()) {
+    // Who is made a server hears of it as an observer.
+    const observes = !replica.isServer(peer) || isChange;
+    if (isRoutine && !observes) continue;
+    // As much as fits into one frame; the peer fetches the rest.
+    const entries = observes && first !== undefined ? replica.entriesFrom(first, linkBytes(replica, peer)) : null;
+    if (entries !== null) replica.out.send.push({ to: peer, message: { kind: 'append', entries, term: replica.term, commit: replica.commitIndex } });
+    if (!replica.isOnlyVoter) replica.out.send.push({ to: peer, message: replica.notice });
+  }
+}
+
+/** Of an only voter on two machines each reaches some members, and no learner listens: who hears of an entry tells the others (C-68). */
+export function passOn(replica: LogReplica): void {
+  const { isDoubtful } = replica.options;
+  if (!replica.config.voters.every(isDoubtful)) return;
+  for (const peer of replica.linked.keys()) if (!isDoubtful(peer)) replica.out.send.push({ to: peer, message: replica.notice });
+}
+
+export function linkBytes(replica: LogReplica, peer: string): number {
+  return Math.max(LINK_BYTES_MIN, (replica.options.messageBytesMax?.(peer) ?? 0) - MESSAGE_HEAD_BYTES);
+}

@@ -1,0 +1,191 @@
+/** The state of the log on one node. As in `raft/`, the other files of this folder are functions on it. */
+import { type Instant, type Millis, NEVER } from '#core/time/time.ts';
+import { type Configuration, decodeConfiguration, isVoter, quorumOf, serversOf } from '../config/configuration.ts';
+import type { Fullness } from '../lease/storage-watch.ts';
+import { LOG_LIMITS as LIMITS } from '../limits.ts';
+import type { LogMessage, SealedEntry } from '../log.ts';
+import { RAFT_LIMITS } from '../raft/limits.ts';
+import { ConsensusMachine } from '../raft/machine.ts';
+import type { Judged } from '../snapshot/judge.ts';
+import { SnapshotTaker } from '../snapshot/taker.ts';
+import { BelievedLog } from './believed-log.ts';
+import { type HistoryStep, HistoryWatch } from './history-watch.ts';
+import { type LogFault, type LogOutput, noOutput, type WriteTicket } from './log-effects.ts';
+import { LogJournal } from './log-journal.ts';
+import type { MeshLogOptions, SnapshotPace } from './log-options.ts';
+import { LogPeer } from './log-peer.ts';
+import type { LogKeyPort } from './other-history.ts';
+import { SnapshotFerry } from './snapshot-ferry.ts';
+
+type Notice = Extract<LogMessage, { kind: 'committed' }>;
+type HistoryHandler = (step: HistoryStep | undefined, now: Instant) => void;
+
+export class LogReplica {
+  readonly options: MeshLogOptions;
+  readonly limits: Omit<typeof RAFT_LIMITS, keyof SnapshotPace> & SnapshotPace;
+  readonly log: BelievedLog;
+  readonly journal: LogJournal;
+  /** A snapshot of somebody else, with its proof in front of the pending entries: it counts when those do. */
+  ahead: Judged<LogKeyPort> | null = null;
+  /** Behind what is believed: verified and not believed yet. */
+  pending: SealedEntry[];
+  readonly taker: SnapshotTaker;
+  readonly ferry = new SnapshotFerry();
+  readonly histories: HistoryWatch;
+  fullness: Fullness;
+  machine: ConsensusMachine | null = null;
+  /** The newest configuration in the journal that was asked for, as long as it is the newest. */
+  #lastAppended: { readonly sealed: SealedEntry; readonly config: Configuration | undefined } | null = null;
+  /** When this server began to serve. */
+  servesSince: Millis = 0;
+  /** Since when this server follows nobody; null while it does, or leads. */
+  leaderlessSince: Millis | null = null;
+  readonly linked = new Map<string, LogPeer>();
+  /** The newest word of everybody linked; only that of voters counts, and who votes may be what it is about. */
+  readonly notices = new Map<string, Notice>();
+  told = '';
+  /** Background writes of the running machine. */
+  tickets = new WeakSet<WriteTicket>();
+  /** When a store entry was last committed, unless the journal has recorded that since. */
+  storeCommitAt: Millis = NEVER;
+  /** It joined in this run, and has not caught up yet: of those who vote by what it knows, everybody may have left. */
+  isNew: boolean;
+  /** When enough of those who vote, as it believes, were linked last. */
+  heardAt: Millis | null = null;
+  out: ReturnType<typeof noOutput> = noOutput();
+
+  /** Injected, because replacing a history restarts the Raft machine that reports it. */
+  readonly onHistoryStep: HistoryHandler;
+
+  constructor(options: MeshLogOptions, onHistoryStep: HistoryHandler) {
+    const { snapshot, entries, hard } = options.stored;
+    this.options = options;
+    this.onHistoryStep = onHistoryStep;
+    this.limits = { ...RAFT_LIMITS, ...options.snapshots };
+    this.fullness = options.fullness;
+    this.taker = new SnapshotTaker(options.crypto);
+    this.log = new BelievedLog(options, snapshot);
+    this.journal = new LogJournal(snapshot?.stored ?? null, entries, hard);
+    const commit = Math.min(hard?.commit ?? Number.POSITIVE_INFINITY, this.journal.lastIndex);
+    for (const sealed of entries) if (sealed.entry.index <= commit) this.log.commit(sealed);
+    this.pending = entries.filter(({ entry }) => entry.index > commit);
+    this.isNew = this.log.lastIndex <= 1;
+    this.histories = new HistoryWatch({ ...options, log: this.log, words: () => this.words });
+  }
+
+  get commitIndex(): number {
+    return this.log.lastIndex;
+  }
+
+  get head(): Uint8Array {
+    return this.log.end.digest;
+  }
+
+  get config(): Configuration {
+    return this.log.config;
+  }
+
+  get quorum(): number {
+    return quorumOf(this.config);
+  }
+
+  get term(): number {
+    return this.machine?.term ?? Math.max(this.#newestWord?.term ?? 0, this.log.end.term);
+  }
+
+  get leader(): string | null {
+    const [only, second] = this.appended.voters;
+    if (only !== undefined && second === undefined) return only;
+    return this.machine === null ? (this.#newestWord?.leader ?? null) : this.machine.leader;
+  }
+
+  /** What a voter has said last of the newest term. */
+  get #newestWord(): { readonly term: number; readonly leader: string | null } | undefined {
+    let newest: { readonly term: number; readonly leader: string | null } | undefined;
+    for (const [from, word] of this.notices) {
+      if (!this.isVoter(from) || (newest !== undefined && word.term < newest.term)) continue;
+      if (newest === undefined || word.term > newest.term || newest.leader === null) newest = word;
+    }
+    return newest;
+  }
+
+  get decides(): boolean {
+    return this.machine?.ready ?? this.isOnlyVoter;
+  }
+
+  get leads(): boolean {
+    return this.machine?.view.role === 'leader';
+  }
+
+  isVoter(text: string): boolean {
+    return isVoter(this.config, text);
+  }
+
+  isServer(text: string): boolean {
+    return serversOf(this.config).includes(text);
+  }
+
+  get repairs(): readonly SealedEntry[] {
+    return this.log.repairs;
+  }
+
+  /** Nobody else to talk to: there is nothing to wake up for. */
+  get isQuiet(): boolean {
+    return this.machine?.isAlone ?? true;
+  }
+
+  get isOnlyVoter(): boolean {
+    const { voters } = this.appended;
+    return voters.length === 1 && voters[0] === this.options.self.text;
+  }
+
+  get appended(): Configuration {
+    if (this.journal.lastIndex <= this.log.lastIndex) return this.config;
+    const last = this.journal.lastConfig;
+    if (last === undefined || last.entry.index <= this.log.lastIndex) return this.config;
+    // Asked for all the time, and an entry never changes.
+    if (this.#lastAppended?.sealed !== last) this.#lastAppended = { sealed: last, config: decodeConfiguration(last.entry.body) };
+    return this.#lastAppended.config ?? this.config;
+  }
+
+  entriesFrom(index: number, bytesMax: number): readonly SealedEntry[] {
+    return this.log.from(Math.max(1, index), { entriesMax: LIMITS.appendEntriesMax, bytesMax });
+  }
+
+  get notice(): Notice {
+    return { kind: 'committed', term: this.term, commit: this.commitIndex, digest: this.head, leader: this.leader };
+  }
+
+  fault(fault: LogFault): void {
+    this.out.faults.push(fault);
+  }
+
+  /** What the pending entries continue. */
+  get front(): { readonly index: number; readonly digest: Uint8Array } {
+    return this.ahead?.stored.base ?? this.log.end;
+  }
+
+  forgetPending(): void {
+    this.pending = [];
+    this.ahead = null;
+  }
+
+  /** Whom this node believes when somebody else's state is to take the place of its own. */
+  get trusted(): Configuration {
+    const voters = this.options.voices();
+    return voters.length > 1 ? { ...this.config, voters } : this.config;
+  }
+
+  /** What each server holds for committed, this one included, where it is one. */
+  get words(): ReadonlyMap<string, Notice> {
+    const { self, isDoubtful } = this.options;
+    return new Map([...this.notices, [self.text, this.notice] as const].filter(([server]) => !isDoubtful(server)));
+  }
+
+  take(): LogOutput {
+    const out = { ...this.out, persist: this.journal.take() };
+    this.out = noOutput();
+    return out;
+  }
+
+}
