@@ -56,6 +56,23 @@ export interface SealedEntry {
   readonly digest: Uint8Array;
 }
 
+/** An entry as it travels: the bytes that were signed, and the signature. */
+export interface PackedEntry {
+  readonly bytes: Uint8Array;
+  readonly signature: Uint8Array;
+}
+
+/** Where a log ends; the later of two ends has the higher term, then the higher index. */
+export interface LogEnd {
+  readonly index: number;
+  readonly term: number;
+}
+
+/** The last entry that is not kept any more; index 0 for none. */
+export interface LogBase extends LogEnd {
+  readonly digest: Uint8Array;
+}
+
 /** What members say to each other about the log, beside what its servers say (raft/messages.ts). */
 export type LogMessage =
   | {

@@ -10,7 +10,7 @@ import { concat, hex, utf8 } from '#core/bytes/bytes.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
 import { labelled, LABELS } from '#mesh/hcth/labels.ts';
 import { encodeProposals, encodeSnapshot, signSnapshot, snapshotDigest } from '#mesh/consensus/snapshot/snapshot.ts';
-import { ProposalTable } from '#mesh/consensus/raft/proposal-table.ts';
+import { ProposalTable } from '#mesh/consensus/proposal-table.ts';
 import { bytesFor, crypto, identityOf } from '#test/kit/identities.ts';
 import { meshOf } from '#test/kit/meshes.ts';
 

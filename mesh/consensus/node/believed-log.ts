@@ -6,10 +6,10 @@ import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { assert } from '#core/errors/assert.ts';
 import type { Configuration } from '../config/configuration.ts';
 import { openEntry } from '../entry-codec.ts';
-import type { SealedEntry } from '../log.ts';
+import type { LogBase, SealedEntry } from '../log.ts';
 import { ConfigHistory, ENTRY_KINDS } from '../raft/config-history.ts';
-import { ProposalTable } from '../raft/proposal-table.ts';
-import { type LogBase, NO_BASE, RaftLog } from '../raft/raft-log.ts';
+import { ProposalTable } from '#mesh/consensus/proposal-table.ts';
+import { NO_BASE, RaftLog } from '../raft/raft-log.ts';
 import { decodeSnapshot, type StoredSnapshot } from '../snapshot/snapshot.ts';
 import type { LogKeyPort } from './other-history.ts';
 

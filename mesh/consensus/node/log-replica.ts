@@ -5,7 +5,7 @@ import type { Fullness } from '../lease/storage-watch.ts';
 import { LOG_LIMITS as LIMITS } from '../limits.ts';
 import type { LogMessage, SealedEntry } from '../log.ts';
 import { RAFT_LIMITS } from '../raft/limits.ts';
-import { ConsensusMachine } from '../raft/machine.ts';
+import type { ConsensusMachine } from '../raft/machine.ts';
 import type { Judged } from '../snapshot/judge.ts';
 import { SnapshotTaker } from '../snapshot/taker.ts';
 import { BelievedLog } from './believed-log.ts';
@@ -13,7 +13,7 @@ import { type HistoryStep, HistoryWatch } from './history-watch.ts';
 import { type LogFault, type LogOutput, noOutput, type WriteTicket } from './log-effects.ts';
 import { LogJournal } from './log-journal.ts';
 import type { MeshLogOptions, SnapshotPace } from './log-options.ts';
-import { LogPeer } from './log-peer.ts';
+import type { LogPeer } from './log-peer.ts';
 import type { LogKeyPort } from './other-history.ts';
 import { SnapshotFerry } from './snapshot-ferry.ts';
 
@@ -187,5 +187,4 @@ export class LogReplica {
     this.out = noOutput();
     return out;
   }
-
 }

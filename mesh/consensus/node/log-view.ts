@@ -116,7 +116,9 @@ export class LogView {
 
   /** Whether nobody has led for so long that an election which can be won would have been. */
   isStranded({ mono }: Instant): boolean {
-    return this.replica.machine !== null && this.replica.leaderlessSince !== null && mono >= this.replica.leaderlessSince + this.replica.options.timing.electionMsMax;
+    return (
+      this.replica.machine !== null && this.replica.leaderlessSince !== null && mono >= this.replica.leaderlessSince + this.replica.options.timing.electionMsMax
+    );
   }
 
   /** Learners that could vote now, as the leader sees it. */
@@ -168,7 +170,10 @@ export class LogView {
   leaderlessFor({ mono }: Instant): number | null {
     if (!isVoter(this.appended, this.replica.options.self.text)) return null;
     if (this.replica.machine === null || this.replica.leads) return 0;
-    return (mono - Math.max(this.replica.servesSince, this.replica.machine.view.heardAt, this.replica.leaderlessSince ?? 0)) / this.replica.options.timing.electionMsMax;
+    return (
+      (mono - Math.max(this.replica.servesSince, this.replica.machine.view.heardAt, this.replica.leaderlessSince ?? 0)) /
+      this.replica.options.timing.electionMsMax
+    );
   }
 
   get wakeAt(): Millis {
@@ -184,5 +189,4 @@ export class LogView {
   entriesFrom(index: number, bytesMax: number): readonly SealedEntry[] {
     return this.replica.entriesFrom(index, bytesMax);
   }
-
 }

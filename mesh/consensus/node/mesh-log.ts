@@ -154,5 +154,4 @@ export class MeshLog extends LogView {
     }
     return this.replica.take();
   }
-
 }

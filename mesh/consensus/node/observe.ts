@@ -37,7 +37,13 @@ export function onNotice(replica: LogReplica, from: string, message: Extract<Log
   maybeFetch(replica, from, now);
 }
 
-export function onAppend(replica: LogReplica, from: string, entries: readonly { readonly bytes: Uint8Array; readonly signature: Uint8Array }[], commit: number, now: Instant): void {
+export function onAppend(
+  replica: LogReplica,
+  from: string,
+  entries: readonly { readonly bytes: Uint8Array; readonly signature: Uint8Array }[],
+  commit: number,
+  now: Instant,
+): void {
   const peer = replica.linked.get(from);
   if (peer !== undefined) peer.commit = Math.max(peer.commit, commit);
   const opened: SealedEntry[] = [];

@@ -28,6 +28,7 @@ export function receive(replica: LogReplica, from: string, message: LogMessage |
     default:
       if (electsTooShort(replica, message, now)) return;
       // Nobody leads the only voter.
-      if (replica.machine !== null && !(replica.isOnlyVoter && message.kind === 'snapshot-request')) runMachine(replica, { kind: 'receive', from, message }, now);
+      if (replica.machine !== null && !(replica.isOnlyVoter && message.kind === 'snapshot-request'))
+        runMachine(replica, { kind: 'receive', from, message }, now);
   }
 }

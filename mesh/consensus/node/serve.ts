@@ -70,7 +70,8 @@ export function runMachine(replica: LogReplica, input: ConsensusInput, now: Inst
   perform(replica, { ...output, write, events: output.events.filter((event) => !isForked(event)) });
   if (input.kind === 'receive' && output.events.some(isForked)) replica.onHistoryStep(replica.histories.isCovered(input.from), now);
   // It leads, and its log does not go with what is committed here: one of the two has lost decisions.
-  for (const event of output.events) if (event.kind === 'peer-misbehaved') replica.onHistoryStep(replica.histories.lookInto(event.from, replica.commitIndex, now), now);
+  for (const event of output.events)
+    if (event.kind === 'peer-misbehaved') replica.onHistoryStep(replica.histories.lookInto(event.from, replica.commitIndex, now), now);
   if (output.committed.some(({ sealed }) => CHANGES_STORE.has(sealed.entry.kind))) replica.storeCommitAt = now.mono;
   if (write !== null) return runMachine(replica, { kind: 'persisted', upTo: write.id }, now);
   if (now.mono - replica.storeCommitAt >= replica.options.timing.electionMsMin) recordCommit(replica);

@@ -6,7 +6,7 @@ import { type Configuration, quorumOf } from '../config/configuration.ts';
 import { isSnapshotPoint, type SealedEntry, STORE_ENTRY } from '../log.ts';
 import { ENTRY_KINDS } from './config-history.ts';
 import type { RaftNode } from './node.ts';
-import { proposalText } from './proposal-table.ts';
+import { proposalText } from '#mesh/consensus/proposal-table.ts';
 import { onNamed } from './keep-snapshot.ts';
 
 /** Hand up whatever can be. */

@@ -6,9 +6,10 @@ import { assert } from '#core/errors/assert.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
 import { type Configuration, decodeConfiguration } from '../config/configuration.ts';
 import type { LogEntry, SealedEntry } from '../log.ts';
+import { DIGEST_ENTRY } from '../snapshot/named-state.ts';
 
 /** Kinds of entries that are the log's own business. */
-export const ENTRY_KINDS = { noop: 'raft-noop', config: 'raft-config', digest: 'raft-digest', repair: 'raft-repair' } as const;
+export const ENTRY_KINDS = { noop: 'raft-noop', config: 'raft-config', digest: DIGEST_ENTRY, repair: 'raft-repair' } as const;
 
 /** Who votes from an entry on; undefined where it says nothing of that. After a repair, whoever signed it (C-54). */
 export function configurationIn({ kind, body, voter }: LogEntry): Configuration | undefined {

@@ -4,9 +4,10 @@
  */
 import { NEVER } from '#core/time/time.ts';
 import type { ServerId } from '../config/configuration.ts';
-import { isAsNew, type LogEnd, type PreVoteReply, type PreVoteRequest, type VoteReply, type VoteRequest } from './messages.ts';
+import { isAsNew, type PreVoteReply, type PreVoteRequest, type VoteReply, type VoteRequest } from './messages.ts';
 import type { RaftNode } from './node.ts';
 import { becomeFollower, becomeLeader, resetElection, setLeader } from './roles.ts';
+import type { LogEnd } from '../log.ts';
 
 /** The election timeout has passed. */
 export function campaign(node: RaftNode): void {

@@ -6,11 +6,11 @@
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { ServerId } from '../config/configuration.ts';
 import { openEntry, verifyEntry } from '../entry-codec.ts';
-import type { SealedEntry } from '../log.ts';
+import type { PackedEntry, SealedEntry } from '../log.ts';
 import { applyCommitted } from './apply.ts';
 import { ENTRY_KINDS } from './config-history.ts';
 import { stand } from './election.ts';
-import type { AppendReply, AppendRequest, PackedEntry, TimeoutNow } from './messages.ts';
+import type { AppendReply, AppendRequest, TimeoutNow } from './messages.ts';
 import type { RaftNode } from './node.ts';
 import { becomeFollower, resetElection, setLeader } from './roles.ts';
 import { isProperlyNamed, tellState } from './take-snapshot.ts';

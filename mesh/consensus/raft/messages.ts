@@ -4,18 +4,7 @@
  * identities (protocol.md §3.3 rule 13).
  */
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
-
-/** An entry as it travels: the bytes that were signed, and the signature. */
-export interface PackedEntry {
-  readonly bytes: Uint8Array;
-  readonly signature: Uint8Array;
-}
-
-/** Where a log ends; the later of two ends has the higher term, then the higher index. */
-export interface LogEnd {
-  readonly index: number;
-  readonly term: number;
-}
+import type { LogEnd, PackedEntry } from '../log.ts';
 
 /** "Would you vote for me?" Changes nothing at whoever is asked; `term` is the one that the sender would stand in. */
 export interface PreVoteRequest {

@@ -22,7 +22,7 @@ import type { Answer, Committed, ConsensusEvent, ConsensusOutput, HardState, Pre
 import type { RAFT_LIMITS } from './limits.ts';
 import type { ConsensusMessage, StateTold } from './messages.ts';
 import type { Progress } from './progress.ts';
-import { ProposalTable } from './proposal-table.ts';
+import { ProposalTable } from '#mesh/consensus/proposal-table.ts';
 import { NO_BASE, RaftLog } from './raft-log.ts';
 
 /** What a server starts from. */

@@ -8,7 +8,7 @@ import { bodyBytesMaxOf, type Proposal, type ProposalKey } from '../log.ts';
 import type { ProposalClass, Refusal } from './inputs.ts';
 import { beginTransfer, changeNow, isReady, leaseAt, maybeCommit, releaseReads } from './lead.ts';
 import type { Leading, RaftNode } from './node.ts';
-import { proposalText } from './proposal-table.ts';
+import { proposalText } from '#mesh/consensus/proposal-table.ts';
 import { appendOwn, broadcast, spread } from './replicate.ts';
 
 const no = (node: RaftNode, code: Refusal['code'], why: string): Refusal => ({ code, why, leader: node.leader });

@@ -5,13 +5,7 @@
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import { assert } from '#core/errors/assert.ts';
 import { LOG_LIMITS } from '../limits.ts';
-import type { SealedEntry } from '../log.ts';
-import type { LogEnd } from './messages.ts';
-
-/** The last entry that is not kept any more; index 0 for none. */
-export interface LogBase extends LogEnd {
-  readonly digest: Uint8Array;
-}
+import type { LogBase, LogEnd, SealedEntry } from '../log.ts';
 
 /** The base of a log that has everything. */
 export const NO_BASE: LogBase = { index: 0, term: 0, digest: new Uint8Array(32) };

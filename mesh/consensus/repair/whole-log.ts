@@ -2,7 +2,8 @@
 import { packEntry } from '../entry-codec.ts';
 import { packHardState, packSnapshotPieces, type StoredLog } from '../node/stored-log.ts';
 import type { HardState } from '../raft/inputs.ts';
-import { type LogBase, NO_BASE } from '../raft/raft-log.ts';
+import { NO_BASE } from '../raft/raft-log.ts';
+import type { LogBase } from '../log.ts';
 
 /** Verified from the genesis on. */
 export type WholeLog = Pick<StoredLog, 'snapshot' | 'entries'>;

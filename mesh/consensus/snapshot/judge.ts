@@ -8,8 +8,7 @@ import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { ServerId } from '../config/configuration.ts';
 import { openEntry, verifyEntry } from '../entry-codec.ts';
 import type { LogEntry, SealedEntry } from '../log.ts';
-import { ENTRY_KINDS } from '../raft/config-history.ts';
-import { decodeNamedState, isSignedByQuorum, signersOf } from './named-state.ts';
+import { decodeNamedState, DIGEST_ENTRY, isSignedByQuorum, signersOf } from './named-state.ts';
 import { decodeSnapshot, type SnapshotContent, snapshotDigest, type StoredSnapshot, unpackSnapshot } from './snapshot.ts';
 
 /** The keys that entries are signed with, as they follow from the entries before. */
@@ -59,7 +58,7 @@ export function judgeSnapshot<Keys extends SignerKeys>(options: JudgeOptions<Key
   }
   const digest = snapshotDigest(crypto, parts.bytes);
   const last = proof.at(-1)?.entry;
-  const named = last?.kind === ENTRY_KINDS.digest ? decodeNamedState(last.body) : undefined;
+  const named = last?.kind === DIGEST_ENTRY ? decodeNamedState(last.body) : undefined;
   if (named === undefined || named.index !== content.base.index || !bytesEqual(named.digest, digest)) return 'its digest was not committed';
   const keyOf = (voter: ServerId): Uint8Array | undefined => keys.keyOf(voter);
   if (!isSignedByQuorum(options, named, content.config, keyOf)) return 'too few voters have signed its digest';

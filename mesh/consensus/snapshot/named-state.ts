@@ -9,6 +9,9 @@ import { type Configuration, isVoter, quorumOf, type ServerId } from '../config/
 import { CONFIG_LIMITS } from '../config/limits.ts';
 import { verifySnapshot } from './snapshot.ts';
 
+/** Kind of that entry. */
+export const DIGEST_ENTRY = 'raft-digest';
+
 /** What one server says of its state. */
 export interface StateWord {
   readonly voter: ServerId;

@@ -8,10 +8,8 @@ import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
 import { type Configuration, decodeConfiguration, encodeConfiguration } from '../config/configuration.ts';
-import type { SealedEntry } from '../log.ts';
-import type { PackedEntry } from '../raft/messages.ts';
-import { ProposalTable } from '../raft/proposal-table.ts';
-import type { LogBase } from '../raft/raft-log.ts';
+import type { LogBase, PackedEntry, SealedEntry } from '../log.ts';
+import { ProposalTable } from '#mesh/consensus/proposal-table.ts';
 
 /** What a snapshot says. */
 export interface SnapshotContent {

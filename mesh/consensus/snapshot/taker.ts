@@ -5,10 +5,8 @@
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { Configuration } from '../config/configuration.ts';
-import type { SealedEntry } from '../log.ts';
-import type { PackedEntry } from '../raft/messages.ts';
-import type { ProposalTable } from '../raft/proposal-table.ts';
-import type { LogBase } from '../raft/raft-log.ts';
+import type { LogBase, PackedEntry, SealedEntry } from '../log.ts';
+import type { ProposalTable } from '#mesh/consensus/proposal-table.ts';
 import { decodeNamedState, type NamedState } from './named-state.ts';
 import { encodeProposals, encodeSnapshot, snapshotDigest } from './snapshot.ts';
 

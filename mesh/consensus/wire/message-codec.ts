@@ -9,7 +9,8 @@ import { HCTH_LIMITS } from '#mesh/hcth/limits.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import { isEntryTooLong } from '../entry-codec.ts';
 import { RAFT_LIMITS } from '../raft/limits.ts';
-import type { ConsensusMessage, LogEnd, PackedEntry, SnapshotRequest } from '../raft/messages.ts';
+import type { ConsensusMessage, SnapshotRequest } from '../raft/messages.ts';
+import type { LogEnd, PackedEntry } from '../log.ts';
 
 const KINDS = {
   'pre-vote-request': 16,

@@ -11,7 +11,7 @@ import type { ConfigChange } from '#mesh/consensus/config/change.ts';
 import { LOG_LIMITS } from '#mesh/consensus/limits.ts';
 import type { LogEntry, ProposalKey } from '#mesh/consensus/log.ts';
 import type { Answer } from '#mesh/consensus/raft/inputs.ts';
-import { proposalText } from '#mesh/consensus/raft/proposal-table.ts';
+import { proposalText } from '#mesh/consensus/proposal-table.ts';
 import type { AidText } from '#mesh/hcth/identity-text.ts';
 import { entryVersion, versionRefusal } from '#mesh/ledger/entry-versions.ts';
 import type { SwarmCore } from '../core.ts';

@@ -4,7 +4,7 @@
  */
 import { createRng, type Rng } from '#core/random/random.ts';
 import type { Answer } from '#mesh/consensus/raft/inputs.ts';
-import { proposalText } from '#mesh/consensus/raft/proposal-table.ts';
+import { proposalText } from '#mesh/consensus/proposal-table.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
 import type { Call } from './linearizable.ts';
 import type { Server } from './server.ts';

@@ -10,7 +10,7 @@ import { CONFIG_LIMITS } from '#mesh/consensus/config/limits.ts';
 import type { SealedEntry } from '#mesh/consensus/log.ts';
 import { ENTRY_KINDS } from '#mesh/consensus/raft/config-history.ts';
 import type { ConsensusOutput, Write } from '#mesh/consensus/raft/inputs.ts';
-import { proposalText } from '#mesh/consensus/raft/proposal-table.ts';
+import { proposalText } from '#mesh/consensus/proposal-table.ts';
 import { encodeVote } from '#mesh/hcth/vote.ts';
 import { decodeStatement } from '#mesh/hcth/statement-log.ts';
 import type { Server } from './server.ts';

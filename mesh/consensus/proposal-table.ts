@@ -6,8 +6,8 @@
 import { fromHex, hex } from '#core/bytes/bytes.ts';
 import type { RmpReader } from '#core/msgpack/reader.ts';
 import type { RmpWriter } from '#core/msgpack/writer.ts';
-import { LOG_LIMITS } from '../limits.ts';
-import type { ProposalKey } from '../log.ts';
+import { LOG_LIMITS } from './limits.ts';
+import type { ProposalKey } from './log.ts';
 
 /** A key as text, for maps. */
 export function proposalText(key: ProposalKey): string {
