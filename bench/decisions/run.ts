@@ -42,7 +42,7 @@ export async function runDecisions({ rounds, inFlight, measureMs, say }: Decisio
   for (let round = 1; round <= rounds; round += 1)
     for (const system of ['etcd', 'robonet'] as const) {
       const folder = mkdtempSync(join('dist', `bench-${system}-`));
-      const voters = system === 'etcd' ? await startEtcd(folder, TIMING_PROFILES.lan.electionMsMin) : await startRobonet(folder);
+      const voters = system === 'etcd' ? await startEtcd(folder, TIMING_PROFILES.adaptive.electionMsMin) : await startRobonet(folder);
       try {
         const row = await measure(system, voters, inFlight, measureMs);
         results[system].push(row);

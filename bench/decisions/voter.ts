@@ -36,7 +36,7 @@ async function decideSoon(): Promise<number> {
 async function carryOut(order: Order): Promise<string | number> {
   switch (order.do) {
     case 'found':
-      await node.found({ name: 'bench', admission: 'token', trustProfile: 'home', timing: 'lan' });
+      await node.found({ name: 'bench', admission: 'token', trustProfile: 'home' });
       return (await node.invite({ role: 'member', uses: 9, expiresInMs: 600_000, label: null })).token;
     case 'join':
       await node.join({ mode: 'token', token: order.token, peers: [`127.0.0.1:${String(order.port)}`] });

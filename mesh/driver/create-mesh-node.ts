@@ -460,8 +460,8 @@ class RunningNode implements MeshNode {
   }
 
   /** What was said waits for the end of the turn; where nothing was said, this was all of it. */
-  #goOn({ flushWanted }: SwarmEffects): void {
-    if (flushWanted) this.#scheduleFlush();
+  #goOn({ flushWanted, replies }: SwarmEffects): void {
+    if (flushWanted) this.#scheduleFlush(replies.length > 0);
     else if (!this.#flushScheduled) this.#endTurn();
   }
 
@@ -499,12 +499,19 @@ class RunningNode implements MeshNode {
     throw error;
   }
 
-  #scheduleFlush(): void {
+  #scheduleFlush(afterReplies = false): void {
     if (this.#flushScheduled) return;
     this.#flushScheduled = true;
     // After the promise jobs of this turn: everything they send goes out in the same frame.
-    process.nextTick(this.#flush);
+    if (afterReplies) queueMicrotask(() => process.nextTick(this.#decideAndFlush));
+    else process.nextTick(this.#flush);
   }
+
+  /** A caller that just got its reply often writes again: the new entry then shares a frame with the last one's commit. */
+  readonly #decideAndFlush = (): void => {
+    this.#decide();
+    this.#flush();
+  };
 
   readonly #flush = (): void => {
     this.#flushScheduled = false;
@@ -865,10 +872,10 @@ class RunningNode implements MeshNode {
   readonly #decide = (): void => {
     const swarm = this.#swarm;
     const commands = this.#commands.splice(0);
-    if (!this.#running || swarm === null) return;
+    if (!this.#running || swarm === null || commands.length === 0) return;
     try {
       this.#input({ kind: 'commands', commands });
-      this.#alarm.set();
+      if (commands.some(({ command }) => command.kind !== 'store')) this.#alarm.set();
     } catch (error) {
       // Whoever gave them hears why, and that none of them was carried out.
       for (const { id } of commands) this.#pending.take(id)?.reject(error);

@@ -6,7 +6,7 @@ import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { assert } from '#core/errors/assert.ts';
 import type { Configuration } from '../config/configuration.ts';
 import { openEntry } from '../entry-codec.ts';
-import type { LogBase, SealedEntry } from '../log.ts';
+import { type LogBase, type SealedEntry, STORE_ENTRY } from '../log.ts';
 import { ConfigHistory, ENTRY_KINDS } from '../raft/config-history.ts';
 import { ProposalTable } from '#mesh/consensus/proposal-table.ts';
 import { NO_BASE, RaftLog } from '../raft/raft-log.ts';

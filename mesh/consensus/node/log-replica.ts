@@ -161,7 +161,7 @@ export class LogReplica {
   }
 
   /** What the pending entries continue. */
-  get front(): { readonly index: number; readonly digest: Uint8Array } {
+  get front(): { readonly index: number; readonly term: number; readonly digest: Uint8Array } {
     return this.ahead?.stored.base ?? this.log.end;
   }
 

@@ -6,7 +6,7 @@
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { ServerId } from '../config/configuration.ts';
 import { openEntry, verifyEntry } from '../entry-codec.ts';
-import type { PackedEntry, SealedEntry } from '../log.ts';
+import { type PackedEntry, type SealedEntry, STORE_ENTRY } from '../log.ts';
 import { applyCommitted } from './apply.ts';
 import { ENTRY_KINDS } from './config-history.ts';
 import { stand } from './election.ts';
@@ -49,7 +49,8 @@ export function onAppendRequest(node: RaftNode, from: ServerId, message: AppendR
   if (why !== undefined) return node.event({ kind: 'peer-misbehaved', from, why });
   const match = previous.index + entries.length;
   // A message that only commits store entries needs no reply. Every heartbeat starts a new round, and gets one.
-  const onlyCommits = entries.length === 0 && round === node.answeredRound && Math.min(commit, match) > node.commit && log.at(match)?.entry.kind === STORE_ENTRY;
+  const onlyCommits =
+    entries.length === 0 && round === node.answeredRound && Math.min(commit, match) > node.commit && log.at(match)?.entry.kind === STORE_ENTRY;
   node.answeredRound = round;
   if (Math.min(commit, match) > node.commit) node.commit = Math.min(commit, match);
   applyCommitted(node);

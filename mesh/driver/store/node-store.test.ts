@@ -82,3 +82,17 @@ test('a holder keeps its lease by renewing, and gives it up when the leader is g
   await founder.stop();
   await expect.poll(() => lease.signal.aborted, SOON).toBe(true);
 });
+
+test('a protected key changes only after approval', async () => {
+  const founder = await found();
+  const { store } = await admit(founder);
+  await founder.verify('member');
+  const value = new Uint8Array(10_000);
+  await expect(founder.store.put('app/approved/a', value)).rejects.toMatchObject({ code: STORE_ERRORS.forbidden });
+  const pending = await store.requestApproval({ writes: [{ kind: 'put', key: 'app/approved/a', value }] }, 'test');
+  expect(founder.highRiskRequest(pending.request).what).toContain('put app/approved/a');
+  expect(await store.get('app/approved/a')).toBeUndefined();
+  await founder.answerRequest(pending.request, true, '');
+  const { revision } = await pending.result();
+  expect(await founder.store.get('app/approved/a')).toMatchObject({ revision });
+});
