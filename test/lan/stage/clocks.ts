@@ -11,10 +11,15 @@ const CACHE_SECONDS = 0;
 
 /** The agent starts again, with a clock that {@link setClock} sets. It ends with its host. */
 export async function restartWithOwnClock(host: Host): Promise<void> {
-  await copyFile(`/usr/lib/${machine()}-linux-gnu/faketime/libfaketimeMT.so.1`, host.path(LIBRARY));
-  await writeFile(host.path(OFFSET), '+0\n');
   await host.check(['robonet', 'agent', 'stop']);
-  const settings = [`FAKETIME_TIMESTAMP_FILE=${OFFSET}`, `FAKETIME_CACHE_DURATION=${CACHE_SECONDS}`, 'FAKETIME_DONT_FAKE_MONOTONIC=1'];
+  await startWithOwnClock(host, 0);
+}
+
+/** Starts the agent with a wall clock that is `aheadMs` ahead of the real one. File times are left as they are. */
+export async function startWithOwnClock(host: Host, aheadMs: Millis): Promise<void> {
+  await copyFile(`/usr/lib/${machine()}-linux-gnu/faketime/libfaketimeMT.so.1`, host.path(LIBRARY));
+  await setClock(host, aheadMs);
+  const settings = [`FAKETIME_TIMESTAMP_FILE=${OFFSET}`, `FAKETIME_CACHE_DURATION=${CACHE_SECONDS}`, 'FAKETIME_DONT_FAKE_MONOTONIC=1', 'NO_FAKE_STAT=1'];
   await host.check([
     'sh',
     '-c',

@@ -1,0 +1,71 @@
+/** The last release: its executables, built from git, and a mesh with data that it wrote. */
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { request } from 'node:http';
+import { join, resolve } from 'node:path';
+import { json } from 'node:stream/consumers';
+import type { Host } from '../lab/host/host.ts';
+import { robonetOk, statusOf } from './documents.ts';
+
+const RELEASE = 'b7fa499';
+const ROOT = resolve(import.meta.dirname, '../../..');
+
+/** State folders that the release wrote, and what it reported about them. */
+export const RELEASED_STATE = join(ROOT, `test/fixtures/state-${RELEASE}`);
+/** Lets a state folder open on another machine. */
+export const PORTABLE_CONFIG = 'hardware_binding: none\n';
+
+/** Builds the release on first use, with the checkout's installed packages. Needs the full git history. */
+export function releasedProgram(name: 'robonet' | 'provision'): string {
+  const dist = join(ROOT, '.cache', `release-${RELEASE}`);
+  if (!existsSync(dist)) {
+    const source = `${dist}-source`;
+    rmSync(source, { recursive: true, force: true });
+    mkdirSync(source, { recursive: true });
+    execFileSync('git', ['archive', '--output', join(source, 'source.tar'), RELEASE], { cwd: ROOT });
+    execFileSync('tar', ['-xf', 'source.tar'], { cwd: source });
+    symlinkSync(join(ROOT, 'node_modules'), join(source, 'node_modules'));
+    execFileSync(process.execPath, ['scripts/build.ts', '--only', `agent-${process.arch},provision-${process.arch}`], { cwd: source });
+    renameSync(join(source, 'dist'), dist);
+    rmSync(source, { recursive: true });
+  }
+  return join(dist, `${name}-linux-${process.arch}`);
+}
+
+function call(host: Host, method: string, body: object): Promise<any> {
+  return new Promise((done, fail) => {
+    const options = { socketPath: host.path('/run/robonet/agent.sock'), method: 'POST', path: `/v1/${method}`, agent: false };
+    request(options, (response) => void json(response).then((value) => (response.statusCode === 200 ? done(value) : fail(new Error(JSON.stringify(value)))), fail))
+      .on('error', fail)
+      .end(JSON.stringify(body));
+  });
+}
+
+/** Makes and revokes invitations at the leader until the log has passed its next snapshot, which is taken every 1,000 entries. */
+export async function fillLogToSnapshot(leader: Host): Promise<void> {
+  const { commitIndex } = (await statusOf(leader)).mesh!;
+  const inviteAndRevoke = async (): Promise<void> => {
+    const { tokenId } = await call(leader, 'invite', { role: 'member', uses: 1, expiresInMs: 60_000, label: null });
+    await call(leader, 'revoke-invitation', { tokenId });
+  };
+  for (let index = commitIndex % 1_000; index < 1_020; index += 20) await Promise.all(Array.from({ length: 10 }, inviteAndRevoke));
+}
+
+/** The stored data of a node as its commands report it, without what changes by itself. */
+export async function storedData(host: Host) {
+  const { mesh, self, nodes, degraded } = await statusOf(host);
+  const { tasks } = await robonetOk<any>(host, ['tasks']);
+  const { schedules } = await robonetOk<any>(host, ['schedule']);
+  const { invitations } = await robonetOk<any>(host, ['invite', 'list']);
+  const federation = await robonetOk<any>(host, ['federation']);
+  return {
+    mesh: mesh?.id,
+    self: self.aid,
+    degraded,
+    members: nodes.map(({ name, aid, joinedAt }) => ({ name, aid, joinedAt })),
+    invitations: invitations.filter(({ label }) => label !== null),
+    tasks: await Promise.all(tasks.map(async ({ id, command, exitCode }) => ({ id, command, exitCode, output: await host.check(['robonet', 'task', id]) }))),
+    schedules: schedules.map(({ id, sentence }) => ({ id, sentence })),
+    sites: [federation.self, ...federation.sites].map(({ name, fingerprint }) => ({ name, fingerprint })),
+  };
+}
