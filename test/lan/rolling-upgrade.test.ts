@@ -6,7 +6,7 @@ import { copyFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Host } from './lab/host/host.ts';
-import { eventsOf, nodesOf, robonetOk, robonetRefused, statusOf } from './stage/documents.ts';
+import { allowOlderDocuments, eventsOf, nodesOf, robonetOk, robonetRefused, statusOf } from './stage/documents.ts';
 import { useLan } from './stage/lan.ts';
 import { adopt, expectHealthy, found, invite } from './stage/mesh.ts';
 import { asAdmin } from './stage/provisioning.ts';
@@ -15,6 +15,8 @@ import { Publisher } from './stage/releases.ts';
 
 const PATIENT = { timeout: 90_000, interval: 500 };
 const members = () => ['laptop', 'attic', 'shed'].map((name) => lan.host(name));
+
+allowOlderDocuments();
 
 const lan = useLan(() => [
   { name: 'laptop', ownsKey: true, programs: { provision: releasedProgram('provision') } },

@@ -38,6 +38,8 @@ function ownProblems(status: StatusView, interfacesUsed: number | null): readonl
     problems.push(
       problem('NO_INTERFACE', 'critical', 'no network interface that faces a LAN is left', 'Run `robonet doctor` to see why each was passed over.'),
     );
+  if (status.mesh?.upgradeRequired != null)
+    problems.push(problem('UPGRADE_REQUIRED', 'critical', `upgrade required: ${status.mesh.upgradeRequired}`, 'Run `sudo robonet update` on this node.'));
   for (const flag of status.degraded)
     problems.push(problem('STATE_DEGRADED', 'critical', `stored state is degraded: ${flag}`, 'See `robonet explain STATE_DEGRADED`.'));
   if (status.startReason === 'restore' && status.state === 'member')

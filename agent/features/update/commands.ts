@@ -20,6 +20,7 @@ export const commands: readonly CommandGroup[] = [
           { flags: '--self', text: 'install the executable that runs this command; needs no signature', conflicts: ['file', 'rollback', 'everywhere'] },
           { flags: '--rollback', text: 'go back to the release before this one' },
           { flags: '--everywhere', text: 'have all other nodes take the release of this one, one after the other; the first that fails ends it' },
+          { flags: '--finalize', text: 'once all nodes are updated: switch on new features now instead of after 24 hours; no rollback afterwards' },
           dryRunOption,
         ],
         examples: [
@@ -27,12 +28,13 @@ export const commands: readonly CommandGroup[] = [
           ['sudo robonet update --file robonet-linux-arm64 --key release.pub', 'the first time: whose releases are trusted here'],
           ['sudo robonet update', 'on each other node: fetched from its neighbours, also without the internet; goes on where it was interrupted'],
           ['robonet update --everywhere', 'takes a yes at another voter: `robonet approve …`'],
+          ['robonet update --finalize', 'end the rollback window'],
           ['sudo robonet update --rollback', 'the previous release again'],
         ],
         exits: [
           [EXIT.failed, 'the new release did not prove itself, and the previous one runs; --everywhere: on one node, and the rest did not begin'],
           [EXIT.badInput, 'not signed as it must be, or not for this machine'],
-          [EXIT.tryAgain, 'the neighbours that have it went away; what was fetched stays'],
+          [EXIT.tryAgain, 'the neighbours that have it went away; what was fetched stays; --finalize: a member is offline or not updated'],
           [EXIT.notPermitted, 'not root; --everywhere: denied, or not approved in time'],
         ],
         run: async (invocation, context) => (await import('./update-command.ts')).updateAgent(invocation, context),

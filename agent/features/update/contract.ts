@@ -31,6 +31,13 @@ export const contract = {
       }),
       output: z.custom<Ordered<null>>(),
     },
+    'update.finalize': {
+      summary: 'Raise the mesh version, which ends the rollback window.',
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({ dryRun: z.boolean() }),
+      output: z.object({ from: z.int(), to: z.int() }),
+    },
     releases: {
       summary: 'List the releases that members offer.',
       role: 'viewer',
@@ -47,6 +54,8 @@ export const contract = {
     },
   },
   events: {
+    MESH_UPGRADED: 'the mesh version was raised; older releases can no longer be installed',
+    UPGRADE_REQUIRED: 'this agent cannot read the mesh log and has stopped applying it',
     UPDATE_DONE: 'a new release of the agent has proved itself and stays',
     UPDATE_RETURNED: 'a new release of the agent did not run, or did not find its mesh; the previous one runs again',
   },

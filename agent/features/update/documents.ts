@@ -12,6 +12,7 @@ export const documents = {
     signed: text.nullable().describe('what the signer wrote beside the signature'),
     neighbours: z.array(name).describe('who had it, where it was fetched'),
   }).describe('`update`'),
+  'update-finalize': documentOf('update-finalize', { from: z.int(), to: z.int() }).describe('`update --finalize`: the mesh version before and after'),
   'update-everywhere': documentOf('update-everywhere', {
     release,
     nodes: z.array(name).describe('they run it now, updated in this order'),

@@ -35,7 +35,7 @@ export interface Release {
   readonly build: string;
 }
 
-const versionSchema = z.looseObject({ type: z.literal('version'), version: z.string().max(64), build: z.string().max(64), packaged: z.literal(true) });
+const versionSchema = z.looseObject({ type: z.literal('version'), version: z.string().max(64), build: z.string().max(64), packaged: z.literal(true), meshVersion: z.int().default(1) });
 
 /** Who vouches for a release. */
 export interface Vouched {
@@ -146,6 +146,16 @@ async function firstBytes(path: string, count: number): Promise<Buffer> {
 
 /** The new executable says who it is, or it is none of ours, or does not run here. */
 export async function askRelease(executable: string, file: string): Promise<Release> {
+  const { version, build } = await askVersion(executable, file);
+  return { version, build };
+}
+
+/** The highest mesh version that an executable supports. */
+export async function meshVersionOf(executable: string): Promise<number> {
+  return (await askVersion(executable, 'the release')).meshVersion;
+}
+
+async function askVersion(executable: string, file: string): Promise<z.infer<typeof versionSchema>> {
   let answer: unknown;
   try {
     const { stdout } = await run(executable, ['version', '--json'], { timeout: SELF_TEST_MS_MAX, env: { PATH: '/usr/bin:/bin' }, cwd: '/' });
@@ -157,5 +167,5 @@ export async function askRelease(executable: string, file: string): Promise<Rele
   }
   const read = versionSchema.safeParse(answer);
   if (!read.success) throw new Fault('RN-AGENT-024', `${file} is not an agent of roboNet`);
-  return { version: read.data.version, build: read.data.build };
+  return read.data;
 }

@@ -19,6 +19,7 @@ export function start({ node, streams, settings, stateDirectory, fatal, log }: P
       'push-agent': ({ nodes, release }) => node.pushAgent(nodes, release),
       releases: ({ arch }) => releases.offers(arch),
       'release-read': async ({ node: aid, digest, offset }) => ({ data: Buffer.from(await releases.read(aid, digest, offset)).toString('base64') }),
+      'update.finalize': ({ dryRun }) => node.finalizeUpgrade(dryRun),
     },
     wire: {
       ...wireHandlers(['release.offer?', 'release.read?'], (name, body) => releases.answer(name, body)),

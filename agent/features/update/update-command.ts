@@ -12,7 +12,7 @@ import { freshPath, takePrevious } from '#agent/features/update/place.ts';
 import { keepPlaced, notePlaced } from '#agent/features/update/pushed.ts';
 import { askRelease, type Release, type ReleaseSource, unpackRelease } from '#agent/features/update/release.ts';
 import { RELEASE_KEY_PATH, trustedKeys } from '#agent/features/update/trusted-keys.ts';
-import { installRelease } from '#agent/features/update/update.ts';
+import { installRelease, refuseIncompatible } from '#agent/features/update/update.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
@@ -38,6 +38,7 @@ interface Found {
 export async function updateAgent(invocation: Invocation, context: VerbContext): Promise<undefined> {
   if (invocation.flag('self')) return upgradeAgent(invocation, context);
   const file = invocation.text('file');
+  if (invocation.flag('finalize')) return (await import('./finalize-command.ts')).finalizeUpgrade(invocation, context);
   if (invocation.flag('everywhere')) return (await import('#agent/features/update/update-everywhere-command.ts')).updateEverywhere(invocation, context);
   if (file !== undefined && invocation.flag('rollback')) throw new Fault('RN-CLI-001', 'either --file FILE or --rollback');
   const executable = ownExecutable();
@@ -50,6 +51,7 @@ export async function updateAgent(invocation: Invocation, context: VerbContext):
         : await checked({ file, signatureFile: invocation.text('signature') ?? `${file}.minisig` }, fresh, invocation);
     if (found === undefined) return undefined;
     const { release, comment, neighbours } = found;
+    await refuseIncompatible(fresh, createClient(SOCKET_PATH), context.signal);
     const changed = release.build !== buildIdentity.build;
     if (invocation.flag('dryRun'))
       return sayWould(

@@ -17,7 +17,7 @@ import type { StatusView } from '#mesh/swarm/views.ts';
 import { gateScript, TRIAL_NAME } from '#provisioner/plan/gate.ts';
 import { TURN_MS_MAX, UPDATE_MS_MAX } from './limits.ts';
 import { placeRelease } from './place.ts';
-import type { Release } from './release.ts';
+import { meshVersionOf, type Release } from './release.ts';
 import type { Expected } from './trial-file.ts';
 
 const run = promisify(execFile);
@@ -60,6 +60,16 @@ export async function installRelease({ executable, from = buildIdentity, to, cli
   if (now.agent.build === to.build) return;
   const told = (await client.call('events', { limit: 50 }, { signal })).find(({ code }) => code === 'UPDATE_RETURNED');
   throw new Fault('RN-AGENT-025', told?.text ?? `release ${to.version} (${to.build}) did not run`, { cause: failure });
+}
+
+/** Refuses an executable that could not read the log of the running agent's mesh. */
+export async function refuseIncompatible(executable: string, client: AgentClient, signal: AbortSignal): Promise<void> {
+  const needed = (await statusOf(client, signal))?.mesh?.version ?? 1;
+  const supported = await meshVersionOf(executable);
+  if (supported < needed)
+    throw new Fault('RN-AGENT-027', `that release supports mesh version ${supported}, and this mesh is at version ${needed}`, {
+      next: 'Keep this release or install a newer one. A finalized upgrade cannot be rolled back.',
+    });
 }
 
 /** One voter after the other: where several are updated at one time, each waits until the others are back. */

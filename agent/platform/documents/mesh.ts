@@ -28,6 +28,8 @@ export const mesh = z.strictObject({
   term: count,
   commitIndex: count,
   foundedAt: wall,
+  version: z.int().optional().describe('the mesh version; absent at version 1 agents'),
+  upgradeRequired: text.nullable().optional().describe('why this agent has stopped applying the log'),
   parting: z
     .strictObject({
       with: text,

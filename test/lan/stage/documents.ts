@@ -31,6 +31,13 @@ export interface Answer<T> {
   readonly result: CommandResult;
 }
 
+let isCurrentRelease = true;
+
+/** For a test file that also runs an older release, whose documents lack the fields added since. */
+export function allowOlderDocuments(): void {
+  isCurrentRelease = false;
+}
+
 /** Runs `robonet …ARGS --json` on a host and reads its document, whatever the exit code. */
 export async function robonet<T = Readonly<Record<string, unknown>>>(
   host: Host,
@@ -61,7 +68,7 @@ export async function robonetRefused(host: Host, args: readonly string[], option
 /** The document of a run of `robonet`, which must be as docs/reference/json.md says. */
 function documented<T>(result: CommandResult): T {
   const document = parseDocument<T>(result);
-  const fault = documentFault(document);
+  const fault = isCurrentRelease ? documentFault(document) : undefined;
   if (fault !== undefined) throw new Error(`a document is not as docs/reference/json.md says: ${fault}\n${describeResult(result)}`);
   return document;
 }
