@@ -87,7 +87,7 @@ test('a rolling upgrade with one rollback loses neither trust nor data', { timeo
 test('the last release still federates with the upgraded mesh, and is told to upgrade when it tries to join', async () => {
   const [laptop, hill] = [lan.host('laptop'), lan.host('hill')];
   await robonetOk(laptop, ['federation', 'run', 'hill', 'drill'], { timeoutMs: 90_000 });
-  await robonetOk(hill, ['leave', '--yes']);
+  await robonetOk(hill, ['leave']);
   const refusal = await robonetRefused(hill, ['join', '--token-file', '-'], { stdin: await invite(laptop) });
   expect(refusal).toMatchObject({ code: 'RN-MESH-015', message: expect.stringContaining('upgrade the older agent') });
 });

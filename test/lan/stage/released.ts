@@ -35,7 +35,7 @@ export function releasedProgram(name: 'robonet' | 'provision'): string {
 function call(host: Host, method: string, body: object): Promise<any> {
   return new Promise((done, fail) => {
     const options = { socketPath: host.path('/run/robonet/agent.sock'), method: 'POST', path: `/v1/${method}`, agent: false };
-    request(options, (response) => void json(response).then((value) => (response.statusCode === 200 ? done(value) : fail(new Error(JSON.stringify(value)))), fail))
+    request(options, (response) => void json(response).then((value) => (response.statusCode === 200 ? done(value.result) : fail(new Error(JSON.stringify(value)))), fail))
       .on('error', fail)
       .end(JSON.stringify(body));
   });
