@@ -15,7 +15,15 @@ export const documents = {
     retry: z.enum(['never', 'later', 'now']).optional(),
     exit: count.optional(),
   }).describe('`explain CODE`'),
-  version: documentOf('version', { version: text, build: text, packaged: flag, meshVersion: z.int().describe('the highest mesh version it supports'), node: text, arch: text, platform: text }).describe('`version`'),
+  version: documentOf('version', {
+    version: text,
+    build: text,
+    packaged: flag,
+    meshVersion: z.int().describe('the highest mesh version it supports'),
+    node: text,
+    arch: text,
+    platform: text,
+  }).describe('`version`'),
   error: documentOf('error', {
     error: z.strictObject({
       code: text.describe('ERRORS.md'),

@@ -264,6 +264,7 @@ function readChange(kind: string, fields: Fields): LedgerChange | undefined {
     case 'unbar':
       return { kind, aid: fields.bytes('a', 32), by: fields.bytes('b', 32), certificate: readCertificate(fields) };
     case 'settle':
+      fields.require(fields.has('c') === fields.has('o'), 'both machines are named, or neither');
       return {
         kind,
         aid: fields.bytes('a', 32),

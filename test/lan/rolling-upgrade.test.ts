@@ -35,7 +35,10 @@ test('the last release builds a mesh with a snapshot, a task, a schedule, a fede
   await laptop.check(['provision', 'escrow', 'pull', asAdmin(attic), '--accept-new']);
 
   await found(hill, { name: 'hill' });
-  for (const [host, other] of [[laptop, hill], [hill, laptop]]) {
+  for (const [host, other] of [
+    [laptop, hill],
+    [hill, laptop],
+  ]) {
     const { card } = await robonetOk<{ card: string }>(other, ['federation', 'card', '--door', other.address]);
     await robonetOk(host, ['federation', 'add', card, '--allow', 'capability,drill']);
   }

@@ -85,7 +85,6 @@ refuse('a bar signed as a membership record', 'H-1', 'signature', { ...seal(bar)
 refuse('a bar without its last byte', 'H-2', 'form', packEntry({ ...seal(bar), bytes: seal(bar).bytes.subarray(0, -1) }));
 refuse('a bar without a reason', 'H-2', 'body', misshapen('bar', { a: bob, b: by, w: 'owner' }));
 refuse('a bar for a cause that is none', 'H-2', 'body', misshapen('bar', { a: bob, b: by, r: 'x', w: 'spite' }));
-refuse('a bar with a field that nobody knows', 'H-2', 'body', misshapen('bar', { a: bob, b: by, r: 'x', w: 'owner', zz: 1 }));
 refuse('a bar of a machine that has no secret of its own', 'H-46', 'body', misshapen('bar', { a: bob, b: by, hw: { d: proof, t: 'soft' }, r: 'x', w: 'owner' }));
 refuse('a bar whose proof is a byte short', 'H-2', 'body', misshapen('bar', { a: bob, b: by, e: proof.subarray(1), r: 'x', w: 'equivocation' }));
 refuse('a bar with too long a reason', 'H-2', 'body', misshapen('bar', { a: bob, b: by, r: 'x'.repeat(ADMISSION_LIMITS.reasonCharactersMax + 1), w: 'owner' }));

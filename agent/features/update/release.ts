@@ -35,7 +35,13 @@ export interface Release {
   readonly build: string;
 }
 
-const versionSchema = z.looseObject({ type: z.literal('version'), version: z.string().max(64), build: z.string().max(64), packaged: z.literal(true), meshVersion: z.int().default(1) });
+const versionSchema = z.looseObject({
+  type: z.literal('version'),
+  version: z.string().max(64),
+  build: z.string().max(64),
+  packaged: z.literal(true),
+  meshVersion: z.int().default(1),
+});
 
 /** Who vouches for a release. */
 export interface Vouched {

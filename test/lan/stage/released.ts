@@ -7,6 +7,8 @@ import { json } from 'node:stream/consumers';
 import type { Host } from '../lab/host/host.ts';
 import { robonetOk, statusOf } from './documents.ts';
 
+type Row = Record<string, string | null>;
+
 const RELEASE = 'b7fa499';
 const ROOT = resolve(import.meta.dirname, '../../..');
 
@@ -32,10 +34,13 @@ export function releasedProgram(name: 'robonet' | 'provision'): string {
   return join(dist, `${name}-linux-${process.arch}`);
 }
 
-function call(host: Host, method: string, body: object): Promise<any> {
+function call(host: Host, method: string, body: object): Promise<{ readonly tokenId?: string }> {
   return new Promise((done, fail) => {
     const options = { socketPath: host.path('/run/robonet/agent.sock'), method: 'POST', path: `/v1/${method}`, agent: false };
-    request(options, (response) => void json(response).then((value) => (response.statusCode === 200 ? done(value.result) : fail(new Error(JSON.stringify(value)))), fail))
+    request(
+      options,
+      (response) => void json(response).then((value) => (response.statusCode === 200 ? done(value.result) : fail(new Error(JSON.stringify(value)))), fail),
+    )
       .on('error', fail)
       .end(JSON.stringify(body));
   });
@@ -54,10 +59,10 @@ export async function fillLogToSnapshot(leader: Host): Promise<void> {
 /** The stored data of a node as its commands report it, without what changes by itself. */
 export async function storedData(host: Host) {
   const { mesh, self, nodes, degraded } = await statusOf(host);
-  const { tasks } = await robonetOk<any>(host, ['tasks']);
-  const { schedules } = await robonetOk<any>(host, ['schedule']);
-  const { invitations } = await robonetOk<any>(host, ['invite', 'list']);
-  const federation = await robonetOk<any>(host, ['federation']);
+  const { tasks } = await robonetOk<Record<string, Row[]>>(host, ['tasks']);
+  const { schedules } = await robonetOk<Record<string, Row[]>>(host, ['schedule']);
+  const { invitations } = await robonetOk<Record<string, Row[]>>(host, ['invite', 'list']);
+  const federation = await robonetOk<{ self: Row; sites: Row[] }>(host, ['federation']);
   return {
     mesh: mesh?.id,
     self: self.aid,
