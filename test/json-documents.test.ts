@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { problemsOf } from '#agent/features/status/problems.ts';
 import { raftOf, SANDBOX } from '#agent/features/status/self-report.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
-import type { Invitation, InvitationShown, NodeView, Ordered } from '#mesh/swarm/views.ts';
+import type { Invitation, InvitationShown, NodeView, Ordered } from '#mesh/node/state/views.ts';
 import { documentFault } from '#scripts/documents/document-schemas.ts';
 import { World, type WorldNode } from '#test/kit/small-world.ts';
 

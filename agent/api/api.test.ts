@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import type { ApiHandlers } from '#agent/platform/contract.ts';
 import { Fault } from '#core/errors/fault.ts';
-import type { EventRecord } from '#mesh/swarm/views.ts';
+import type { EventRecord } from '#mesh/node/state/views.ts';
 import { fakeRouter } from '#test/kit/fake-agent.ts';
 import { createClient } from './client.ts';
 import { BODY_BYTES_MAX } from './limits.ts';

@@ -8,7 +8,7 @@ import type { ApiCaller, CallOptions } from '#agent/platform/contract.ts';
 import { Fault, faultFromReport, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
-import type { EventRecord } from '#mesh/swarm/views.ts';
+import type { EventRecord } from '#mesh/node/state/views.ts';
 import { endWords, lastEnd } from './last-end.ts';
 import { ANSWER_BYTES_MAX, ANSWER_MS_MAX } from './limits.ts';
 import { encodeField, ERROR_TRAILER, INPUT_HEADER, STREAM_TYPES } from './protocol.ts';

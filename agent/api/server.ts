@@ -11,7 +11,7 @@ import { validate } from '#agent/platform/validate.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errorReport, messageOf } from '#core/node/command-line/report.ts';
-import type { EventRecord } from '#mesh/swarm/views.ts';
+import type { EventRecord } from '#mesh/node/state/views.ts';
 import { BODY_BYTES_MAX, EVENTS_MAX, STREAM_BACKLOG_BYTES_MAX, STREAMS_MAX } from './limits.ts';
 import { API_VERSION, encodeField, ERROR_TRAILER, INPUT_HEADER, STREAM_TYPES } from './protocol.ts';
 import { somebodyListens } from './socket.ts';

@@ -1,7 +1,7 @@
 /** Resolves a node named on the command line. */
 import { Fault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
-import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
+import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 
 /** The node meant by a name, identity or fingerprint. */
 export function findNode(status: StatusView, text: string): NodeView {

@@ -6,7 +6,7 @@ import type { Palette } from '#core/terminal/palette.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { Millis } from '#core/time/time.ts';
-import type { ClosedView, NodeView } from '#mesh/swarm/views.ts';
+import type { ClosedView, NodeView } from '#mesh/node/state/views.ts';
 
 /** "online (this node)", "online, not reachable from here", "offline, last seen 3 min ago". */
 export function onlineWords(node: NodeView, now: Millis, palette: Palette): string {

@@ -1,6 +1,6 @@
 /** Merges what each feature says about this node into the one announcement that members receive. */
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
-import type { Capabilities, Condition } from '#mesh/swarm/views.ts';
+import type { Capabilities, Condition } from '#mesh/node/state/views.ts';
 import type { EffectiveSettings } from './config/load-config.ts';
 
 export interface Announcement {

@@ -1,6 +1,6 @@
 /** The member list, cached: building a full status for every call is too slow for hot paths. */
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
-import type { NodeView } from '#mesh/swarm/views.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 import { findMember, membersOf } from './peers/selection.ts';
 
 /** Capabilities and trust change without an event, so the cache also expires. */

@@ -8,7 +8,7 @@ import { isPending } from '#mesh/approvals/state.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { Preview } from '#mesh/ledger/request-progress.ts';
-import type { HighRiskCommand } from '#mesh/swarm/step.ts';
+import type { HighRiskCommand } from '#mesh/node/state/step.ts';
 import type { OperationContext, OperationSpec, Route } from './contract.ts';
 import { validate } from './validate.ts';
 

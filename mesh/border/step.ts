@@ -1,5 +1,5 @@
 /**
- * What goes into a border and what comes out. Connections are numbered by the runner, as for the swarm (mesh/swarm/step.ts);
+ * What goes into a border and what comes out. Connections are numbered by the runner, as for the swarm (mesh/node/state/step.ts);
  * the log and the other voters are the runner's business, too.
  */
 import type { Millis } from '#core/time/time.ts';

@@ -1,8 +1,8 @@
 /** The agent's interface to high-risk requests: dry runs, operators' signatures, cancellation and generic operations. */
 import type { Operator } from '#mesh/approvals/operators.ts';
 import type { Preview } from '#mesh/ledger/request-progress.ts';
-import type { Command, HighRiskCommand } from '#mesh/swarm/step.ts';
-import type { Ordered } from '#mesh/swarm/views.ts';
+import type { Command, HighRiskCommand } from '#mesh/node/state/step.ts';
+import type { Ordered } from '#mesh/node/state/views.ts';
 
 export interface Approvals {
   /** Resolves when the request is in the log; `highRiskRequest` shows its progress. */

@@ -12,7 +12,7 @@ import type { Errand, Sites } from '#mesh/federation/sites.ts';
 import { errandKey } from '#mesh/federation/sites.ts';
 import { parseAid } from '#mesh/hcth/identity-text.ts';
 import { parseAddress } from '#mesh/membership/address-policy.ts';
-import type { SwarmInput } from '#mesh/swarm/step.ts';
+import type { SwarmInput } from '#mesh/node/state/step.ts';
 import type { Connection, Transport } from '#mesh/transport/transport.ts';
 import { Alarm } from './alarm.ts';
 import type { BorderPort } from './border-port.ts';

@@ -6,7 +6,7 @@ import type { BorderEvent, Home } from '#mesh/border/step.ts';
 import type { SiteChange } from '#mesh/federation/entries.ts';
 import type { Sites } from '#mesh/federation/sites.ts';
 import type { Aid } from '#mesh/hcth/identity-text.ts';
-import type { NodeView } from '#mesh/swarm/views.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Transport } from '#mesh/transport/transport.ts';
 import type { DriverClock } from './clock.ts';
 

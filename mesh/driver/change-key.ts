@@ -2,9 +2,9 @@
 import { Fault } from '#core/errors/fault.ts';
 import type { ReadIdentity } from '#mesh/hcth/identity-document.ts';
 import { aidText, fingerprintOf } from '#mesh/hcth/identity-text.ts';
-import type { SwarmInput } from '#mesh/swarm/step.ts';
-import type { Swarm } from '#mesh/swarm/swarm.ts';
-import type { EventRecord, StatusView } from '#mesh/swarm/views.ts';
+import type { SwarmInput } from '#mesh/node/state/step.ts';
+import type { Swarm } from '#mesh/node/swarm.ts';
+import type { EventRecord, StatusView } from '#mesh/node/state/views.ts';
 import type { IdentityKeeper } from './identity-keeper.ts';
 import type { RotationOrder } from './mesh-node.ts';
 import type { NodeState } from './node-state.ts';

@@ -1,7 +1,7 @@
 /** Asks the members that took part in a split for their accounts of it. */
 import { isFault } from '#core/errors/fault.ts';
-import { type HealReport, healReport, type Witness } from '#mesh/swarm/heal-report.ts';
-import { decodeSplitAccount, SPLIT_VERB, type SplitAccount } from '#mesh/swarm/split-account.ts';
+import { type HealReport, healReport, type Witness } from '#mesh/node/log/heal-report.ts';
+import { decodeSplitAccount, SPLIT_VERB, type SplitAccount } from '#mesh/node/log/split-account.ts';
 import { DRIVER_LIMITS as LIMITS } from './limits.ts';
 import type { MeshNode } from './mesh-node.ts';
 

@@ -3,7 +3,7 @@
  * transport reports into inputs of the swarm; moves bytes and understands none.
  */
 import { isFault } from '#core/errors/fault.ts';
-import type { SwarmInput } from '#mesh/swarm/step.ts';
+import type { SwarmInput } from '#mesh/node/state/step.ts';
 import type { Address, Connection, Dialling, Listener, Transport } from '#mesh/transport/transport.ts';
 import { DRIVER_LIMITS as LIMITS } from './limits.ts';
 import { NeighbourTable } from './neighbour-table.ts';

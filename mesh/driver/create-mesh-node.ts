@@ -25,13 +25,13 @@ import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { PushedRelease } from '#mesh/ledger/push-args.ts';
 import type { PolicyView } from '#mesh/ledger/policy-view.ts';
 import { parseAddress } from '#mesh/membership/address-policy.ts';
-import { encodeIntent } from '#mesh/swarm/joiner.ts';
-import type { Command, IncomingAnswer, IncomingCall, Persist, Refusal, SelfFacts, SwarmEffects, SwarmInput } from '#mesh/swarm/step.ts';
-import { isQuiet } from '#mesh/swarm/effects.ts';
-import type { HealReport } from '#mesh/swarm/heal-report.ts';
-import type { FollowPlan, RepairPlan } from '#mesh/swarm/repair-views.ts';
-import { SlotTable } from '#mesh/swarm/slot-table.ts';
-import { Swarm } from '#mesh/swarm/swarm.ts';
+import { encodeIntent } from '#mesh/node/state/joiner.ts';
+import type { Command, IncomingAnswer, IncomingCall, Persist, Refusal, SelfFacts, SwarmEffects, SwarmInput } from '#mesh/node/state/step.ts';
+import { isQuiet } from '#mesh/node/state/effects.ts';
+import type { HealReport } from '#mesh/node/log/heal-report.ts';
+import type { FollowPlan, RepairPlan } from '#mesh/node/state/repair-views.ts';
+import { SlotTable } from '#mesh/node/state/slot-table.ts';
+import { Swarm } from '#mesh/node/swarm.ts';
 import type {
   AdmissionMode,
   AdmissionRequest,
@@ -47,7 +47,7 @@ import type {
   NodeView,
   Ordered,
   StatusView,
-} from '#mesh/swarm/views.ts';
+} from '#mesh/node/state/views.ts';
 import { TRUST_PROFILES } from '#mesh/trust/profiles.ts';
 import { createTcpTransport } from '#mesh/transport/tcp.ts';
 import { bytesVerb, type Verb } from '#mesh/wire/verb.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { concat, textOf, utf8 } from '#core/bytes/bytes.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { appendToFile, type DiskCalls, moveAside, readWholeFile } from '#core/node/disk.ts';
-import type { EventRecord } from '#mesh/swarm/views.ts';
+import type { EventRecord } from '#mesh/node/state/views.ts';
 import { DRIVER_LIMITS as LIMITS } from './limits.ts';
 
 const NEWLINE = 10;

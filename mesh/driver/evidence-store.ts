@@ -5,7 +5,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { type DiskCalls, ensureDirectory, isFolder, readWholeFile, removeFile, replaceFile } from '#core/node/disk.ts';
-import type { StoredEvidence } from '#mesh/swarm/step.ts';
+import type { StoredEvidence } from '#mesh/node/state/step.ts';
 import { DRIVER_LIMITS as LIMITS } from './limits.ts';
 
 const CONVICTION = 'proof-';

@@ -4,7 +4,7 @@ import type { Applicant, SiteReading } from '#mesh/border/step.ts';
 import type { SiteSummary } from '#mesh/border/news.ts';
 import type { SiteCard } from '#mesh/federation/card.ts';
 import type { SiteOrder } from '#mesh/federation/site-order.ts';
-import type { Ordered } from '#mesh/swarm/views.ts';
+import type { Ordered } from '#mesh/node/state/views.ts';
 import type { SiteJob } from './border-keeper.ts';
 
 /** A mesh that lies behind another one. */

@@ -5,7 +5,7 @@ import type { Log } from '#core/log/log.ts';
 import type { Entropy } from '#core/random/random.ts';
 import type { SnapshotPace } from '#mesh/consensus/node/log-options.ts';
 import type { LevelRate } from '#mesh/session/limits.ts';
-import type { Capabilities, TrustLevel } from '#mesh/swarm/views.ts';
+import type { Capabilities, TrustLevel } from '#mesh/node/state/views.ts';
 import type { Transport } from '#mesh/transport/transport.ts';
 import type { DriverClock } from './clock.ts';
 import type { BindingSource } from './identity-store.ts';

@@ -25,10 +25,10 @@ import type {
   NodeView,
   Ordered,
   StatusView,
-} from '#mesh/swarm/views.ts';
-import type { HealReport } from '#mesh/swarm/heal-report.ts';
-import type { FollowPlan, RepairPlan } from '#mesh/swarm/repair-views.ts';
-import type { TrustAccount } from '#mesh/swarm/trust-explanation.ts';
+} from '#mesh/node/state/views.ts';
+import type { HealReport } from '#mesh/node/log/heal-report.ts';
+import type { FollowPlan, RepairPlan } from '#mesh/node/state/repair-views.ts';
+import type { TrustAccount } from '#mesh/node/state/trust-explanation.ts';
 import type { Verb } from '#mesh/wire/verb.ts';
 import type { Access, Grant, RightsPolicy } from '#mesh/trust/rights.ts';
 

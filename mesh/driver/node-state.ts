@@ -16,7 +16,7 @@ import { RmpWriter } from '#core/msgpack/writer.ts';
 import { unwrapDocument, wrapDocument } from '#core/journal/document.ts';
 import type { Sealer } from '#mesh/hcth/log-seal.ts';
 import { pruneStatements } from '#mesh/hcth/own-statements.ts';
-import type { CachedAddress, DocumentName, Persist, StoredEvidence } from '#mesh/swarm/step.ts';
+import type { CachedAddress, DocumentName, Persist, StoredEvidence } from '#mesh/node/state/step.ts';
 import type { WriteTicket } from '#mesh/consensus/node/log-effects.ts';
 import { readEvidence, writeEvidence } from './evidence-store.ts';
 import { DRIVER_LIMITS as LIMITS } from './limits.ts';

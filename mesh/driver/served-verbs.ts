@@ -2,7 +2,7 @@
 import { isFault } from '#core/errors/fault.ts';
 import { RmpReader } from '#core/msgpack/reader.ts';
 import type { Shape } from '#core/msgpack/shape.ts';
-import type { IncomingCall } from '#mesh/swarm/step.ts';
+import type { IncomingCall } from '#mesh/node/state/step.ts';
 import type { Verb } from '#mesh/wire/verb.ts';
 import type { Access } from '#mesh/trust/rights.ts';
 

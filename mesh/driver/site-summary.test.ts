@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { NodeView } from '#mesh/swarm/views.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 import { UNKNOWN_CAPABILITIES } from './mesh-node-options.ts';
 import { summaryOf } from './site-summary.ts';
 

@@ -1,7 +1,7 @@
 /** What all machines of a mesh have together, for other meshes: sums, so that none of the machines shows. */
 import { BORDER_LIMITS as LIMITS } from '#mesh/border/limits.ts';
 import type { SiteSummary } from '#mesh/border/news.ts';
-import type { NodeView } from '#mesh/swarm/views.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 
 /** Machines that are switched off count, too: who fails inside is nobody's business outside. */
 export function summaryOf(nodes: readonly NodeView[]): SiteSummary {

@@ -2,7 +2,7 @@
  * A card in a machine of another kind, or one that was not written to its end, may start nothing that could speak on the LAN. So the mesh speaks for it: the label of its
  * invitation says what it was made for. Pure.
  */
-import type { InvitationShown, StatusView } from '#mesh/swarm/views.ts';
+import type { InvitationShown, StatusView } from '#mesh/node/state/views.ts';
 
 const STARTS = { 'Raspberry Pi': 'a Raspberry Pi 3, Zero 2 W or newer (arm64)', PC: 'a 64-bit PC (amd64)' } as const;
 

@@ -25,7 +25,7 @@ const machines = [
   'mesh/store',
   'mesh/federation',
 ];
-const mesh = [...handshake, ...machines, 'mesh/ledger', 'mesh/session', 'mesh/swarm', 'mesh/border', 'mesh/transport', 'mesh/driver'];
+const mesh = [...handshake, ...machines, 'mesh/ledger', 'mesh/session', 'mesh/node', 'mesh/border', 'mesh/transport', 'mesh/driver'];
 const everything = ['core', 'mesh', 'provisioner', 'agent', 'scripts', 'bench', 'test', 'hw-profiles', 'images'];
 
 /** All floors; the longest matching folder counts. */
@@ -38,7 +38,7 @@ export const floors: readonly Floor[] = [
   ...machines.map((folder) => ({ folder, below: [...core, ...handshake] })),
   { folder: 'mesh/ledger', below: [...core, ...handshake, ...machines] },
   { folder: 'mesh/session', below: [...core, ...handshake, ...machines] },
-  { folder: 'mesh/swarm', below: [...core, ...handshake, ...machines, 'mesh/ledger', 'mesh/session'] },
+  { folder: 'mesh/node', below: [...core, ...handshake, ...machines, 'mesh/ledger', 'mesh/session'] },
   { folder: 'mesh/border', below: [...core, ...handshake, ...machines, 'mesh/session'] },
   { folder: 'mesh/transport', below: [...core, 'core/node'] },
   { folder: 'mesh/driver', below: ['core', ...mesh] },

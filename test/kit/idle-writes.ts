@@ -9,7 +9,7 @@ import type { DiskCalls } from '#core/node/disk.ts';
 import { HOUR, type Millis, MINUTE, SECOND } from '#core/time/time.ts';
 import { EventRing } from '#mesh/driver/event-ring.ts';
 import { NodeState } from '#mesh/driver/node-state.ts';
-import type { Invitation } from '#mesh/swarm/views.ts';
+import type { Invitation } from '#mesh/node/state/views.ts';
 import { World, type WorldNode, type WorldNodeOptions } from '#test/kit/small-world.ts';
 
 /** Counted per hour. */

@@ -18,9 +18,9 @@ import { assert } from '#core/errors/assert.ts';
 import { type Address, addressText } from '#mesh/membership/address-policy.ts';
 import type { LevelRate } from '#mesh/session/limits.ts';
 import { bytesVerb } from '#mesh/wire/verb.ts';
-import type { CachedAddress, Command, Persist, Reply, SwarmEffects, SwarmInput } from '#mesh/swarm/step.ts';
-import { Swarm } from '#mesh/swarm/swarm.ts';
-import type { Capabilities, EventRecord, TrustLevel } from '#mesh/swarm/views.ts';
+import type { CachedAddress, Command, Persist, Reply, SwarmEffects, SwarmInput } from '#mesh/node/state/step.ts';
+import { Swarm } from '#mesh/node/swarm.ts';
+import type { Capabilities, EventRecord, TrustLevel } from '#mesh/node/state/views.ts';
 import type { Access } from '#mesh/trust/rights.ts';
 
 /** Facts of a machine that nobody looks at. */

@@ -1,5 +1,5 @@
 /** Meshes in the small world of the swarm's tests: so many members, so many voters, and what became of a command. */
-import type { AdmissionMode, Invitation } from '#mesh/swarm/views.ts';
+import type { AdmissionMode, Invitation } from '#mesh/node/state/views.ts';
 import type { World, WorldNode, WorldNodeOptions } from '#test/kit/small-world.ts';
 
 /** What may be different in a mesh of a test. */

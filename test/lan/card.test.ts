@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { PendingBoard } from '#agent/features/discovery/contract.ts';
 import { REPORTS_PER_MINUTE_MAX } from '#agent/features/onboarding/reports/limits.ts';
-import type { InvitationShown } from '#mesh/swarm/views.ts';
+import type { InvitationShown } from '#mesh/node/state/views.ts';
 import { partitionsOf } from '#provisioner/image/partitions.ts';
 import { type CommandResult, runChecked, runCommand } from '#test/lan/lab/command.ts';
 import { waitFor } from '#test/lan/lab/wait-for.ts';

@@ -5,7 +5,7 @@
  */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { EventRecord, NodeView } from '#mesh/swarm/views.ts';
+import type { EventRecord, NodeView } from '#mesh/node/state/views.ts';
 import { Capture } from './lab/capture.ts';
 import { tcpDirections } from './lab/pcap.ts';
 import { waitFor } from './lab/wait-for.ts';

@@ -5,7 +5,7 @@
  */
 import { expect, test } from 'vitest';
 import { stageBoard } from '#test/kit/stage-facts.ts';
-import type { AdmissionRequest, NodeView } from '#mesh/swarm/views.ts';
+import type { AdmissionRequest, NodeView } from '#mesh/node/state/views.ts';
 import { record } from './lab/report.ts';
 import { waitFor } from './lab/wait-for.ts';
 import { eventsOf, nodesOf, robonetOk, statusOf } from './stage/documents.ts';

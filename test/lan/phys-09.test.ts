@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import { type FactChanges, stageBoard, stageFacts, stagings } from '#test/kit/stage-facts.ts';
 import type { PlacementView } from '#agent/features/tasks/placement.ts';
 import type { TaskView } from '#agent/features/tasks/task.ts';
-import type { Condition, ConditionKind } from '#mesh/swarm/views.ts';
+import type { Condition, ConditionKind } from '#mesh/node/state/views.ts';
 import { record } from './lab/report.ts';
 import { waitFor } from './lab/wait-for.ts';
 import { eventsOf, nodesOf, robonetOk } from './stage/documents.ts';

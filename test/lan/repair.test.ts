@@ -1,7 +1,7 @@
 /** A lost quorum is repaired by the commands that `robonet status` names, with real processes and disks (C-53 to C-57). */
 import { expect, test } from 'vitest';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
-import type { FollowPlan, RepairPlan } from '#mesh/swarm/repair-views.ts';
+import type { FollowPlan, RepairPlan } from '#mesh/node/state/repair-views.ts';
 import type { Host } from './lab/host/host.ts';
 import { waitFor } from './lab/wait-for.ts';
 import { robonetOk, robonetRefused, statusOf } from './stage/documents.ts';

@@ -4,7 +4,7 @@
  * and records the attempt.
  */
 import { expect, test } from 'vitest';
-import type { AdmissionRequest } from '#mesh/swarm/views.ts';
+import type { AdmissionRequest } from '#mesh/node/state/views.ts';
 import { Capture } from './lab/capture.ts';
 import { record } from './lab/report.ts';
 import { waitFor } from './lab/wait-for.ts';

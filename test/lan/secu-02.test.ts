@@ -4,7 +4,7 @@
  * the same number.
  */
 import { expect, test } from 'vitest';
-import type { TrustView } from '#mesh/swarm/views.ts';
+import type { TrustView } from '#mesh/node/state/views.ts';
 import { record } from './lab/report.ts';
 import { waitFor } from './lab/wait-for.ts';
 import { nodesOf, robonetRefused } from './stage/documents.ts';

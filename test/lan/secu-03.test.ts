@@ -8,7 +8,7 @@ import { decodeBoot } from '#mesh/hcth/boot-event.ts';
 import { packStatement, unpackStatement } from '#mesh/hcth/own-statements.ts';
 import { decodeStatement } from '#mesh/hcth/statement-log.ts';
 import { LEVEL_PERMISSIONS } from '#mesh/trust/permissions.ts';
-import type { EventRecord, NodeView } from '#mesh/swarm/views.ts';
+import type { EventRecord, NodeView } from '#mesh/node/state/views.ts';
 import type { Host } from './lab/host/host.ts';
 import { record } from './lab/report.ts';
 import { waitFor } from './lab/wait-for.ts';

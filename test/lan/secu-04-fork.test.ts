@@ -6,7 +6,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { stageBoard } from '#test/kit/stage-facts.ts';
-import type { ContestView, NodeView } from '#mesh/swarm/views.ts';
+import type { ContestView, NodeView } from '#mesh/node/state/views.ts';
 import type { Host } from './lab/host/host.ts';
 import { record } from './lab/report.ts';
 import { waitFor } from './lab/wait-for.ts';

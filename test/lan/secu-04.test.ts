@@ -4,7 +4,7 @@
  * and are escalated as a clone: secu-04-fork.test.ts has that half.
  */
 import { expect, test } from 'vitest';
-import type { NodeView } from '#mesh/swarm/views.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 import { record } from './lab/report.ts';
 import { waitFor } from './lab/wait-for.ts';
 import { eventsOf, nodesOf, statusOf } from './stage/documents.ts';

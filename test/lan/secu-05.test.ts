@@ -5,7 +5,7 @@
 import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { EventRecord, NodeView } from '#mesh/swarm/views.ts';
+import type { EventRecord, NodeView } from '#mesh/node/state/views.ts';
 import type { Host } from './lab/host/host.ts';
 import { record } from './lab/report.ts';
 import { waitFor } from './lab/wait-for.ts';

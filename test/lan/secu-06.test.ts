@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { EventRecord } from '#mesh/swarm/views.ts';
+import type { EventRecord } from '#mesh/node/state/views.ts';
 import { Capture } from './lab/capture.ts';
 import type { RunningCommand } from './lab/command.ts';
 import type { Host } from './lab/host/host.ts';

@@ -10,7 +10,7 @@ import type { MeshNodeOptions } from '#mesh/driver/mesh-node-options.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import { NodeState } from '#mesh/driver/node-state.ts';
 import { parseNextKey } from '#mesh/hcth/next-key.ts';
-import type { JoinOptions } from '#mesh/swarm/views.ts';
+import type { JoinOptions } from '#mesh/node/state/views.ts';
 import { createTcpTransport } from '#mesh/transport/tcp.ts';
 import type { Connection, Transport } from '#mesh/transport/transport.ts';
 import { Recording } from '#test/power-cut/recording.ts';

@@ -6,7 +6,7 @@
 import type { Rng } from '#core/random/random.ts';
 import type { Identity } from '#mesh/hcth/identity-file.ts';
 import type { StoredIncarnation } from '#mesh/hcth/incarnation.ts';
-import type { CachedAddress, DocumentName, Persist } from '#mesh/swarm/step.ts';
+import type { CachedAddress, DocumentName, Persist } from '#mesh/node/state/step.ts';
 
 /** Everything on a disk at one instant. Records are never changed once written, so images share them. */
 export interface DiskImage {

@@ -2,7 +2,7 @@
  * How the mesh of a trace comes about: founded and joined by invitation, as people do it.
  */
 import { assert } from '#core/errors/assert.ts';
-import type { Invitation } from '#mesh/swarm/views.ts';
+import type { Invitation } from '#mesh/node/state/views.ts';
 import { identityFrom, type Machine } from './machine.ts';
 import { Owner } from './owner.ts';
 import type { World } from './world.ts';

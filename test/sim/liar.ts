@@ -18,7 +18,7 @@ import { packStatement } from '#mesh/hcth/own-statements.ts';
 import { encodeProof, makeProof } from '#mesh/hcth/proof.ts';
 import { type SignedObject, signObject } from '#mesh/hcth/signed-object.ts';
 import { makeStatement, statementTipAtBoot } from '#mesh/hcth/statement-log.ts';
-import { encodeAddresses } from '#mesh/swarm/facts-codec.ts';
+import { encodeAddresses } from '#mesh/node/links/facts-codec.ts';
 import { Outlaw, type OutlawLine, type OutlawOptions, type OutlawStage } from '#test/kit/outlaw.ts';
 import { GOSSIP_TOPIC, type ResumeBlock, type SessionMessage } from '#mesh/wire/message.ts';
 import type { RefusalCode } from '#mesh/wire/refusal.ts';

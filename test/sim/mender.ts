@@ -4,8 +4,8 @@
  */
 import { type Millis, MINUTE } from '#core/time/time.ts';
 import { quorumOf } from '#mesh/consensus/config/configuration.ts';
-import type { RepairAdvice, RepairPlan } from '#mesh/swarm/repair-views.ts';
-import type { Command } from '#mesh/swarm/step.ts';
+import type { RepairAdvice, RepairPlan } from '#mesh/node/state/repair-views.ts';
+import type { Command } from '#mesh/node/state/step.ts';
 import { newestConfiguration } from './checkers/all-meet-again.ts';
 import type { Machine } from './machine.ts';
 import type { World } from './world.ts';

@@ -7,7 +7,7 @@
 import type { Rng } from '#core/random/random.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { type Address, addressText } from '#mesh/membership/address-policy.ts';
-import type { SwarmInput } from '#mesh/swarm/step.ts';
+import type { SwarmInput } from '#mesh/node/state/step.ts';
 import type { EventQueue } from './event-queue.ts';
 import type { Arrival, End, Machine, Run } from './machine.ts';
 

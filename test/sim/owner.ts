@@ -5,8 +5,8 @@
  */
 import type { Millis } from '#core/time/time.ts';
 import { bootName } from '#mesh/hcth/contest.ts';
-import type { Command } from '#mesh/swarm/step.ts';
-import type { ContestView, NodeView, StatusView } from '#mesh/swarm/views.ts';
+import type { Command } from '#mesh/node/state/step.ts';
+import type { ContestView, NodeView, StatusView } from '#mesh/node/state/views.ts';
 import type { Lineage, Machine } from './machine.ts';
 import { Mender } from './mender.ts';
 import type { World } from './world.ts';

@@ -4,7 +4,7 @@
  */
 import { crc32 } from 'node:zlib';
 import type { Millis } from '#core/time/time.ts';
-import type { SwarmEffects } from '#mesh/swarm/step.ts';
+import type { SwarmEffects } from '#mesh/node/state/step.ts';
 
 export class TraceHash {
   #a = 0x811c9dc5;

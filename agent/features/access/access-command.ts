@@ -8,7 +8,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { printable } from '#core/terminal/table.ts';
 import { versionRefusal } from '#mesh/ledger/entry-versions.ts';
-import type { StatusView } from '#mesh/swarm/views.ts';
+import type { StatusView } from '#mesh/node/state/views.ts';
 import { GRANTS, RIGHTS_POLICIES } from '#mesh/trust/rights.ts';
 
 /** `robonet node verify NODE`. */

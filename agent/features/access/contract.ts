@@ -2,7 +2,7 @@ import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
 import { nodeReference } from '#agent/platform/inputs.ts';
 import type { NamedIdentity } from '#mesh/driver/mesh-node.ts';
-import type { Ordered } from '#mesh/swarm/views.ts';
+import type { Ordered } from '#mesh/node/state/views.ts';
 import { GRANTS, RIGHTS_POLICIES } from '#mesh/trust/rights.ts';
 
 export const contract = {

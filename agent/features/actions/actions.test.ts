@@ -7,7 +7,7 @@ import { Transfers } from '#agent/features/files/transfers.ts';
 import { textOf } from '#core/bytes/bytes.ts';
 import { writeWords } from '#mesh/approvals/word-args.ts';
 import { OPERATIONS } from '#mesh/approvals/catalogue.ts';
-import type { StatusView } from '#mesh/swarm/views.ts';
+import type { StatusView } from '#mesh/node/state/views.ts';
 import { NO_STREAMS } from '#test/kit/streams.ts';
 import { Actions } from './actions.ts';
 import type { Machine, Ran } from './machine.ts';

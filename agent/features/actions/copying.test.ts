@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { StagingArea } from '#agent/features/files/staging-area.ts';
 import { Transfers } from '#agent/features/files/transfers.ts';
 import { Fault } from '#core/errors/fault.ts';
-import type { StatusView } from '#mesh/swarm/views.ts';
+import type { StatusView } from '#mesh/node/state/views.ts';
 import { NO_STREAMS } from '#test/kit/streams.ts';
 import { copyFolder } from './copying.ts';
 import { thisMachine } from './machine.ts';

@@ -5,7 +5,7 @@ import { nearest } from '#core/terminal/suggest.ts';
 import { operationOf } from '#mesh/approvals/catalogue.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
-import type { NodeView } from '#mesh/swarm/views.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 import { type Actions, LOOK_VERB, lookMessage } from './actions.ts';
 import { ACTION_LIMITS as LIMITS } from './limits.ts';
 import { wordsFault } from './orderable.ts';

@@ -8,7 +8,7 @@ import { formatDuration, formatRelative } from '#core/terminal/duration.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { isPending } from '#mesh/approvals/state.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
-import type { Ordered } from '#mesh/swarm/views.ts';
+import type { Ordered } from '#mesh/node/state/views.ts';
 import { failureWords, nextOf } from './command-words.ts';
 import { type Admin, currentAdmin, predatesOperators, sign } from './signing.ts';
 

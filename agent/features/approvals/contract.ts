@@ -9,7 +9,7 @@ import { OPERATOR_NAME, OPERATOR_ROLES } from '#mesh/approvals/operators.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { PolicyView } from '#mesh/ledger/policy-view.ts';
 import type { Preview } from '#mesh/ledger/request-progress.ts';
-import type { Ordered } from '#mesh/swarm/views.ts';
+import type { Ordered } from '#mesh/node/state/views.ts';
 
 const targets = z.array(nodeReference).max(APPROVAL_LIMITS.targetsMax);
 const operator = z.strictObject({ name: z.string().regex(OPERATOR_NAME), role: z.enum(OPERATOR_ROLES), key: z.string().max(64) });

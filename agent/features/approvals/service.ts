@@ -2,7 +2,7 @@
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { encodeOperator } from '#mesh/approvals/operators.ts';
 import { formatPublicKey, parsePublicKey } from '#mesh/driver/operator-key.ts';
-import type { HighRiskCommand } from '#mesh/swarm/step.ts';
+import type { HighRiskCommand } from '#mesh/node/state/step.ts';
 import type { OperatorView } from './contract.ts';
 
 export function start({ node, approvals }: Platform): Service<'approvals'> {

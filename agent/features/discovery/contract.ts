@@ -1,6 +1,6 @@
 /** What the discovery feature offers to clients and other features. */
 import type { Contract } from '#agent/platform/contract.ts';
-import type { AdmissionRequest } from '#mesh/swarm/views.ts';
+import type { AdmissionRequest } from '#mesh/node/state/views.ts';
 import type { PendingProperties } from '#provisioner/discover/mdns/txt.ts';
 import type { Presence } from './presence.ts';
 

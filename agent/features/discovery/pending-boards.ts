@@ -1,5 +1,5 @@
 /** Boards that advertise themselves but have not joined. */
-import type { AdmissionRequest } from '#mesh/swarm/views.ts';
+import type { AdmissionRequest } from '#mesh/node/state/views.ts';
 import type { PendingBoard } from './contract.ts';
 import type { AgentSighting } from './discovery.ts';
 

@@ -10,7 +10,7 @@ import { buildIdentity } from '#core/node/build-identity.ts';
 import { parseHostPort } from '#core/terminal/address.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
-import type { StatusView } from '#mesh/swarm/views.ts';
+import type { StatusView } from '#mesh/node/state/views.ts';
 import type { InterfaceVerdict } from '#provisioner/network/interfaces.ts';
 import type { AdvertisedState, PendingProperties } from '#provisioner/discover/mdns/txt.ts';
 

@@ -6,7 +6,7 @@ import { address, nothing, requestNumber } from '#agent/platform/inputs.ts';
 import type { AskedView, FederationView, SiteView } from '#mesh/driver/federation.ts';
 import { JOB_NAME } from '#mesh/federation/letter.ts';
 import { FEDERATION_LIMITS } from '#mesh/federation/limits.ts';
-import type { Ordered } from '#mesh/swarm/views.ts';
+import type { Ordered } from '#mesh/node/state/views.ts';
 
 /** A request to another mesh; its result as text. */
 export type AskedAnswer = Omit<AskedView, 'result'> & {

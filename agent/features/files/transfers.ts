@@ -7,7 +7,7 @@ import type { StreamClient } from '#agent/platform/streams.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
-import type { NodeView } from '#mesh/swarm/views.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 import type { StagingArea, Piece } from './staging-area.ts';
 import { FILE_LIMITS as LIMITS } from './limits.ts';
 import { LISTED_NAME, type ListedFile, listFolder } from './named-folder.ts';

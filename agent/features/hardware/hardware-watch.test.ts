@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { openFacts } from '#agent/features/hardware/facts/facts-root.ts';
 import { stageBoard, stageFacts, stagings } from '#test/kit/stage-facts.ts';
 import { HardwareWatch, type OwnEvent } from '#agent/features/hardware/hardware-watch.ts';
-import type { Condition } from '#mesh/swarm/views.ts';
+import type { Condition } from '#mesh/node/state/views.ts';
 
 let folder = '';
 let events: OwnEvent[] = [];

@@ -15,7 +15,7 @@ import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { readWholeFile, replaceFile } from '#core/node/disk.ts';
 import { DAY, HOUR, SECOND, type Millis } from '#core/time/time.ts';
-import type { Capabilities, Condition, EventRecord } from '#mesh/swarm/views.ts';
+import type { Capabilities, Condition, EventRecord } from '#mesh/node/state/views.ts';
 
 /** Short of the 10 s within which the whole mesh is to know (PHYS-09); one look costs a fraction of a millisecond. */
 const CONDITIONS_MS: Millis = 2 * SECOND;

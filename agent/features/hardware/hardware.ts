@@ -3,7 +3,7 @@
  * Nothing here decides anything; nothing here writes.
  */
 import type { Millis } from '#core/time/time.ts';
-import type { Capabilities, Condition } from '#mesh/swarm/views.ts';
+import type { Capabilities, Condition } from '#mesh/node/state/views.ts';
 import { readAllowance } from './facts/allowance.ts';
 import type { HardwareRecord } from './facts/facts.ts';
 import type { FactsRoot } from './facts/facts-root.ts';

@@ -6,7 +6,7 @@ import type { NextKeyWhere } from '#mesh/driver/identity-keeper.ts';
 import type { NamedIdentity } from '#mesh/driver/mesh-node.ts';
 import { IDENTITY_DOCUMENT_CHARACTERS_MAX, type IdentityDocument } from '#mesh/hcth/identity-document.ts';
 import { NEXT_KEY_CHARACTERS_MAX } from '#mesh/hcth/next-key.ts';
-import type { ClosedView, Ordered } from '#mesh/swarm/views.ts';
+import type { ClosedView, Ordered } from '#mesh/node/state/views.ts';
 
 /** This node's own identity, safe to print. */
 export interface IdentityView {

@@ -8,7 +8,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import type { ContestView, NodeView, StatusView } from '#mesh/swarm/views.ts';
+import type { ContestView, NodeView, StatusView } from '#mesh/node/state/views.ts';
 
 /** `robonet node bar NAME`. */
 export async function barNode(invocation: Invocation, context: VerbContext): Promise<undefined> {

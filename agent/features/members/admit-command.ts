@@ -14,7 +14,7 @@ import { formatRelative } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
-import type { InviteOptions } from '#mesh/swarm/views.ts';
+import type { InviteOptions } from '#mesh/node/state/views.ts';
 import { namesHeard, silentCards } from '#provisioner/seed/silent-cards.ts';
 import { closeForGood } from './node-command.ts';
 

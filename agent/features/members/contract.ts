@@ -6,7 +6,7 @@ import { address, nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { ADMISSION_LIMITS } from '#mesh/admission/limits.ts';
 import { ADMISSION_MODES } from '#mesh/admission/roles.ts';
 import type { TrustExplanation } from '#mesh/driver/mesh-node.ts';
-import type { AdmissionRequest, ClosedView, Invitation, InvitationShown, NodeView, Ordered } from '#mesh/swarm/views.ts';
+import type { AdmissionRequest, ClosedView, Invitation, InvitationShown, NodeView, Ordered } from '#mesh/node/state/views.ts';
 
 const fingerprint = z.string().min(16).max(40);
 const meshName = z.string().min(1).max(64);

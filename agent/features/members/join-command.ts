@@ -18,7 +18,7 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { printable } from '#core/terminal/table.ts';
 import { meshNameFault } from '#mesh/admission/names.ts';
 import { ADMISSION_MODES, TIMINGS, TRUST_PROFILES, defaultTiming } from '#mesh/admission/roles.ts';
-import type { FoundOptions, JoinOptions } from '#mesh/swarm/views.ts';
+import type { FoundOptions, JoinOptions } from '#mesh/node/state/views.ts';
 
 const TOKEN_BYTES_MAX = 4_096;
 /** An invitation may stand in a mail; more than that is another file. */

@@ -18,7 +18,7 @@ import type { Palette } from '#core/terminal/palette.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
 import type { TrustExplanation } from '#mesh/driver/mesh-node.ts';
-import type { ClosedView, Condition, NodeView } from '#mesh/swarm/views.ts';
+import type { ClosedView, Condition, NodeView } from '#mesh/node/state/views.ts';
 import { spanText } from '#mesh/trust/span-text.ts';
 
 /** The closed identity meant, where no present node is: its successor may bear its name. */

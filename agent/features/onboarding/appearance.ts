@@ -3,7 +3,7 @@ import type { HardwareWatch } from '#agent/features/hardware/hardware-watch.ts';
 import type { Mood } from '#agent/features/onboarding/face/light.ts';
 import { isSelfGiven, type ScreenFacts } from '#agent/features/onboarding/face/screen.ts';
 import type { Newcomer } from '#agent/features/onboarding/seed/newcomer.ts';
-import type { StatusView } from '#mesh/swarm/views.ts';
+import type { StatusView } from '#mesh/node/state/views.ts';
 import type { InterfaceVerdict } from '#provisioner/network/interfaces.ts';
 import type { PendingProperties } from '#provisioner/discover/mdns/txt.ts';
 

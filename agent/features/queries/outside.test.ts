@@ -4,7 +4,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { openFacts } from '#agent/features/hardware/facts/facts-root.ts';
 import { encodeMessage } from '#agent/platform/peers/messages.ts';
 import { Fault } from '#core/errors/fault.ts';
-import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
+import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { WELL_KNOWN_PORTS } from './answers/well-known-ports.ts';
 import { QUESTION_LIMITS as LIMITS } from './declarations/limits.ts';
 import { compareWith, KNOCK_VERB } from './outside.ts';

@@ -8,7 +8,7 @@ import { openFacts } from '#agent/features/hardware/facts/facts-root.ts';
 import { encodeMessage } from '#agent/platform/peers/messages.ts';
 import { type FactChanges, stageFacts } from '#test/kit/stage-facts.ts';
 import { Fault } from '#core/errors/fault.ts';
-import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
+import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { packAnswer, unpackAnswer } from './answer-codec.ts';
 import { processes } from './answers/others.ts';
 import { failedLogins, openPorts, riskyFiles, sshSettings } from './answers/security.ts';

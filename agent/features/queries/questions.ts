@@ -8,7 +8,7 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
-import type { NodeView } from '#mesh/swarm/views.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 import { type AnswerRows, packAnswer, unpackAnswer } from './answer-codec.ts';
 import type { Answerer } from './answers/answer.ts';
 import { disk, health, inventory, load, memory, temperature } from './answers/machine.ts';

@@ -6,8 +6,8 @@ import type { DoctorReport } from '#agent/features/status/doctor/report.ts';
 import type { Contract } from '#agent/platform/contract.ts';
 import type { Problem } from '#agent/platform/feature.ts';
 import { address, nothing } from '#agent/platform/inputs.ts';
-import type { HealReport } from '#mesh/swarm/heal-report.ts';
-import type { EventRecord, StatusView } from '#mesh/swarm/views.ts';
+import type { HealReport } from '#mesh/node/log/heal-report.ts';
+import type { EventRecord, StatusView } from '#mesh/node/state/views.ts';
 import type { RaftView, SandboxView } from './self-report.ts';
 
 /** What is true of the agent process itself. */

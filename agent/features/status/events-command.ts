@@ -5,7 +5,7 @@ import type { Output } from '#core/node/command-line/output.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { pad, printable } from '#core/terminal/table.ts';
-import type { EventRecord } from '#mesh/swarm/views.ts';
+import type { EventRecord } from '#mesh/node/state/views.ts';
 
 export async function showEvents(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);

@@ -6,8 +6,8 @@ import type { Output } from '#core/node/command-line/output.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { printable } from '#core/terminal/table.ts';
-import type { HealedSide, HealReport } from '#mesh/swarm/heal-report.ts';
-import type { Deed } from '#mesh/swarm/split-account.ts';
+import type { HealedSide, HealReport } from '#mesh/node/log/heal-report.ts';
+import type { Deed } from '#mesh/node/log/split-account.ts';
 
 /** Kinds of ledger entries, as people say them; what is not here is shown by its kind. */
 const DECISIONS: ReadonlyMap<string, string> = new Map([

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { problemsOf, quorumMargin } from '#agent/features/status/problems.ts';
-import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
+import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { SOME_CAPABILITIES } from '#test/kit/small-world.ts';
 
 const node: NodeView = {

@@ -5,8 +5,8 @@
 import type { Problem } from '#agent/platform/feature.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
 import type { Millis } from '#core/time/time.ts';
-import { skillsTold } from '#mesh/swarm/facts-codec.ts';
-import type { DrainStage, NodeView, StatusView } from '#mesh/swarm/views.ts';
+import { skillsTold } from '#mesh/node/links/facts-codec.ts';
+import type { DrainStage, NodeView, StatusView } from '#mesh/node/state/views.ts';
 
 const ORDER = ['critical', 'warning', 'notice'] as const;
 

@@ -1,6 +1,6 @@
 /** What this node is in the mesh's consensus, and what it could run a plugin in (protocol.md §2.16). Pure. */
 import { type Millis, NEVER } from '#core/time/time.ts';
-import type { StatusView } from '#mesh/swarm/views.ts';
+import type { StatusView } from '#mesh/node/state/views.ts';
 
 /** The part of this node in the mesh's log. */
 export interface RaftView {

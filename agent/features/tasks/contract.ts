@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
 import { nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { PRIORITIES } from '#mesh/queue/job.ts';
-import type { DrainStage, Ordered } from '#mesh/swarm/views.ts';
+import type { DrainStage, Ordered } from '#mesh/node/state/views.ts';
 import type { TaskOutput } from './attach.ts';
 import type { DrainAccount } from './drain-account.ts';
 import { TASK_LIMITS } from './limits.ts';

@@ -1,6 +1,6 @@
 /** What a node that is taken out of service still holds alone, as it tells the others. */
 import * as z from 'zod';
-import type { DrainStage } from '#mesh/swarm/views.ts';
+import type { DrainStage } from '#mesh/node/state/views.ts';
 import { DRAIN_LIMITS as LIMITS } from './limits.ts';
 import type { TaskView } from './task.ts';
 

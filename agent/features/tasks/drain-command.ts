@@ -11,7 +11,7 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
-import type { NodeView } from '#mesh/swarm/views.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 import type { DrainView } from './contract.ts';
 
 const POLL_MS = 300;

@@ -1,6 +1,6 @@
 /**
  * Taking this node out of service: nothing new begins here, what runs comes to its end, results that nobody else has are copied, and the mesh gives its vote to
- * another one (mesh/swarm/desks/growth-server.ts). Until then the others are told what it still holds, so that they can say what was lost if it is
+ * another one (mesh/node/desks/growth-server.ts). Until then the others are told what it still holds, so that they can say what was lost if it is
  * unplugged too early. It may be unplugged as long as `stage` says `done`, and not a moment longer.
  */
 import { encodeMessage } from '#agent/platform/peers/messages.ts';
@@ -9,7 +9,7 @@ import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
-import type { DrainStage, StatusView } from '#mesh/swarm/views.ts';
+import type { DrainStage, StatusView } from '#mesh/node/state/views.ts';
 import { accountOf, type DrainAccount, stageOf } from './drain-account.ts';
 import type { HandOver } from './hand-over.ts';
 import { DRAIN_LIMITS as LIMITS } from './limits.ts';

@@ -12,7 +12,7 @@ import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { readWholeFile, removeFile, replaceFile } from '#core/node/disk.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
-import type { DrainStage, EventRecord, NodeView } from '#mesh/swarm/views.ts';
+import type { DrainStage, EventRecord, NodeView } from '#mesh/node/state/views.ts';
 import type { DrainView } from './contract.ts';
 import type { DrainAccount } from './drain-account.ts';
 import type { Drain } from './drain-progress.ts';

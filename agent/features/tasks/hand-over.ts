@@ -1,5 +1,5 @@
 /** What this node alone has of tasks, for the time when it is taken out of service: what runs or waits here, and results that no other node has. Those are copied to one that stays. */
-import type { NodeView } from '#mesh/swarm/views.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 import { DRAIN_LIMITS, TASK_LIMITS as LIMITS } from './limits.ts';
 import { mostTrusted, notAnswered, type Peers } from './peers.ts';
 import type { ResultStore } from './result-store.ts';

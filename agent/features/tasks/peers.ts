@@ -4,7 +4,7 @@ import type { StreamClient } from '#agent/platform/streams.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
-import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
+import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { type ResponseOf, MESSAGES, type RequestOf, type TaskMethod } from './messages.ts';
 import type { Party } from './task.ts';

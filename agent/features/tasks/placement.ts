@@ -3,7 +3,7 @@ import { factsOf, findMember, membersOf, nobodyFits, termsOf } from '#agent/plat
 import { Fault } from '#core/errors/fault.ts';
 import { type Choice, choose, chooseSet, missesOf, type Request } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
-import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
+import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { atLeastOne, type Share } from './waves.ts';
 

@@ -16,7 +16,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
-import type { NodeView } from '#mesh/swarm/views.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 import { type SharedInput, spoolInput, teeInput } from './shared-input.ts';
 
 const START_MS_MAX = 60 * SECOND;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
-import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
+import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { TASK_LIMITS } from './limits.ts';
 import { place } from './placement.ts';
 import type { TaskMethod } from './messages.ts';

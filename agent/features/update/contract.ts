@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
 import { nodeReference } from '#agent/platform/inputs.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
-import type { Ordered } from '#mesh/swarm/views.ts';
+import type { Ordered } from '#mesh/node/state/views.ts';
 import type { OfferBy } from './offer.ts';
 
 const range = { digest: z.string().regex(/^[0-9a-f]{128}$/), offset: z.int().min(0) };

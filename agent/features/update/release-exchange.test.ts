@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Fault } from '#core/errors/fault.ts';
 import type { ReleaseKey } from '#core/node/minisign.ts';
-import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
+import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { NO_STREAMS } from '#test/kit/streams.ts';
 import { fetchFirst, fetchRelease } from './fetch.ts';
 import { bringRelease, keepRelease, keptRelease } from './kept.ts';

@@ -13,7 +13,7 @@ import { utf8 } from '#core/bytes/bytes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { appendToFile } from '#core/node/disk.ts';
-import type { StatusView } from '#mesh/swarm/views.ts';
+import type { StatusView } from '#mesh/node/state/views.ts';
 import { gateScript, TRIAL_NAME } from '#provisioner/plan/gate.ts';
 import { TURN_MS_MAX, UPDATE_MS_MAX } from './limits.ts';
 import { placeRelease } from './place.ts';

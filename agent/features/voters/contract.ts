@@ -4,8 +4,8 @@ import type { Contract } from '#agent/platform/contract.ts';
 import { nodeReference } from '#agent/platform/inputs.ts';
 import { REPAIR_REASON_CHARACTERS_MAX } from '#mesh/admission/repair-record.ts';
 import type { NamedIdentity } from '#mesh/driver/mesh-node.ts';
-import type { FollowPlan, RepairPlan } from '#mesh/swarm/repair-views.ts';
-import type { Ordered } from '#mesh/swarm/views.ts';
+import type { FollowPlan, RepairPlan } from '#mesh/node/state/repair-views.ts';
+import type { Ordered } from '#mesh/node/state/views.ts';
 
 export const contract = {
   api: {

@@ -5,7 +5,7 @@ import { approved } from '#agent/features/approvals/approval.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
+import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 
 const POLL_MS = 200;
 const STEP_MS_MAX = 45_000;

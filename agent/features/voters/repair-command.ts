@@ -7,7 +7,7 @@ import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderPairs } from '#core/terminal/table.ts';
 import { MINUTE } from '#core/time/time.ts';
-import type { FollowPlan, RepairPlan } from '#mesh/swarm/repair-views.ts';
+import type { FollowPlan, RepairPlan } from '#mesh/node/state/repair-views.ts';
 
 /** Members are asked, and a whole log may be fetched. */
 const ANSWER_MS = 5 * MINUTE;

@@ -4,7 +4,7 @@
  */
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
 import { type Graph, stepOf } from '#agent/features/plans/graph.ts';
-import type { StatusView } from '#mesh/swarm/views.ts';
+import type { StatusView } from '#mesh/node/state/views.ts';
 
 type Surroundings = Pick<StatusView, 'mesh' | 'nodes' | 'self' | 'closed'>;
 

@@ -11,7 +11,7 @@ import { readSentence } from '#agent/features/language/read-sentence.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
-import type { StatusView } from '#mesh/swarm/views.ts';
+import type { StatusView } from '#mesh/node/state/views.ts';
 import { SCHEDULE_LIMITS } from '#agent/features/plans/limits.ts';
 import { Schedules } from './schedules.ts';
 

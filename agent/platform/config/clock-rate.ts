@@ -1,6 +1,6 @@
 /** An accelerated clock would earn trust faster, so only a lab mesh permits it. */
 import { Fault } from '#core/errors/fault.ts';
-import type { StatusView } from '#mesh/swarm/views.ts';
+import type { StatusView } from '#mesh/node/state/views.ts';
 import type { Settings } from './settings.ts';
 
 export function checkClockRate(settings: Settings, { mesh }: StatusView): void {

@@ -1,5 +1,5 @@
 /** How the mesh knows of the role: as a skill among the capabilities that every node announces. Pure. */
-import type { NodeView } from '#mesh/swarm/views.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 
 export const COLONIZE = 'colonize';
 

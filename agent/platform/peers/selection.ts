@@ -4,7 +4,7 @@ import { nearest } from '#core/terminal/suggest.ts';
 import { type Choice, choose, missesOf } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
 import { parseTerms, RESOURCES, type Term } from '#mesh/routing/terms.ts';
-import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
+import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 
 /** All members; a node without a mesh has itself. */
 export function membersOf({ nodes, self }: Pick<StatusView, 'nodes' | 'self'>): readonly NodeView[] {

@@ -7,7 +7,7 @@ import { isFault } from '#core/errors/fault.ts';
 import type { Millis } from '#core/time/time.ts';
 import { TOPIC_LIMITS as LIMITS } from '#mesh/pubsub/limits.ts';
 import { TopicLog, type TopicStats } from '#mesh/pubsub/topic-log.ts';
-import type { StatusView } from '#mesh/swarm/views.ts';
+import type { StatusView } from '#mesh/node/state/views.ts';
 import { Notifier } from './notifier.ts';
 import { checkMessageSize } from './stream-handle.ts';
 import type { ClientStream } from './stream.ts';

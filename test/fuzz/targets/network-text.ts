@@ -13,7 +13,7 @@ import {
   encodeCapabilities,
   encodeConditions,
   encodeRequests,
-} from '#mesh/swarm/facts-codec.ts';
+} from '#mesh/node/links/facts-codec.ts';
 import { SOME_CAPABILITIES } from '#test/kit/small-world.ts';
 import { HOSTS_MAX, SERVICES_MAX } from '#provisioner/discover/mdns/limits.ts';
 import { isPlausiblePacket } from '#provisioner/discover/mdns/packet-guard.ts';

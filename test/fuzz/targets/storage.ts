@@ -9,7 +9,7 @@ import { openIdentity, identityFileBinding, sealIdentity } from '#mesh/hcth/iden
 import { decodeIncarnation, encodeIncarnation } from '#mesh/hcth/incarnation.ts';
 import { decodePeerRecord, encodePeerRecord } from '#mesh/hcth/peer-record.ts';
 import { createIdentity } from '#mesh/hcth/create-identity.ts';
-import { decodeIntent, encodeIntent } from '#mesh/swarm/joiner.ts';
+import { decodeIntent, encodeIntent } from '#mesh/node/state/joiner.ts';
 import type { FuzzTarget } from '#scripts/fuzz/target.ts';
 import { binding, bootOf, bytesFor, crypto, identityOf } from '#test/kit/identities.ts';
 import { promise, sameBytes } from '../promises.ts';

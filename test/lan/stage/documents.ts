@@ -2,7 +2,7 @@
  * Reads what the programs print with `--json`. Only shapes that the catalogue promises are looked at, and a document of
  * another type, or none, is a failure that shows the whole command.
  */
-import type { EventRecord, NodeView, StatusView } from '#mesh/swarm/views.ts';
+import type { EventRecord, NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { documentFault } from '#scripts/documents/document-schemas.ts';
 import { type CommandResult, describeResult } from '#test/lan/lab/command.ts';
 import type { Host, HostCommandOptions } from '#test/lan/lab/host/host.ts';

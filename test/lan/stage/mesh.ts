@@ -3,7 +3,7 @@
  * done with the programs' own commands, as a person would.
  */
 import type { CommandView } from '#mesh/ledger/command-view.ts';
-import type { NodeView } from '#mesh/swarm/views.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Host } from '../lab/host/host.ts';
 import { type Waited, waitFor } from '../lab/wait-for.ts';
 import { nodesOf, robonetOk, statusOf } from './documents.ts';

@@ -9,7 +9,7 @@ import type { KeyRegistry as Keys } from '../crypto/sim-crypto.ts';
 import { loadBroken, type SourceChange } from '../broken-source.ts';
 
 const ENTRY = `export { KeyRegistry } from '../crypto/sim-crypto.ts'; export { World } from '../../kit/small-world.ts'; export { meshOfNodes, valueOf } from '../../kit/worlds.ts';`;
-const LIAR = `this.#core.facts.name === 'node-1'`;
+const LIAR = `this.#node.facts.name === 'node-1'`;
 
 async function meshWith(changes: readonly SourceChange[]) {
   const { KeyRegistry, World, meshOfNodes, valueOf } = (await loadBroken(ENTRY, import.meta.dirname, changes)) as typeof worlds & {
@@ -27,7 +27,7 @@ const drill = { kind: 'drill', targets: ['node-3'], reason: '' } as const;
 test('§3.6: a leader that keeps approvals out of the log is not followed any more; the next one brings them', async () => {
   const { world, nodes, phase, valueOf } = await meshWith([
     {
-      file: 'mesh/swarm/desks/approval-desk.ts',
+      file: 'mesh/node/approvals/approver.ts',
       from: 'if (this.#proposed.has(number)) continue;',
       to: `if (this.#proposed.has(number) || (${LIAR} && state.order.operation === 'drill')) continue;`,
     },
@@ -45,7 +45,7 @@ test('§3.6: a leader that keeps approvals out of the log is not followed any mo
 test('§3.6: nor one that keeps requests out of it', async () => {
   const from = '  #enter(entry: RequestEntry, mesh: MeshState, done: (failed: Refusal | undefined) => void): void {\n';
   const { world, nodes, phase } = await meshWith([
-    { file: 'mesh/swarm/desks/order-desk.ts', from, to: `${from}    if (${LIAR} && entry.order.operation === 'drill') return;\n` },
+    { file: 'mesh/node/approvals/approval-requests.ts', from, to: `${from}    if (${LIAR} && entry.order.operation === 'drill') return;\n` },
   ]);
   const [, two, three] = nodes;
   const id = world.command(two!, drill);

@@ -4,7 +4,7 @@
  */
 import { hex } from '#core/bytes/bytes.ts';
 import { unpackHardState } from '#mesh/consensus/node/stored-log.ts';
-import type { StatusView } from '#mesh/swarm/views.ts';
+import type { StatusView } from '#mesh/node/state/views.ts';
 import type { Machine } from '../machine.ts';
 import type { Truth } from '../truth.ts';
 import type { World } from '../world.ts';

@@ -1,6 +1,6 @@
 /** Between a world and its checkers: shows them every change, and keeps what they find. */
 import type { Millis } from '#core/time/time.ts';
-import type { SwarmEffects } from '#mesh/swarm/step.ts';
+import type { SwarmEffects } from '#mesh/node/state/step.ts';
 import type { Machine } from '../machine.ts';
 import type { World } from '../world.ts';
 import type { Checker } from './checker.ts';

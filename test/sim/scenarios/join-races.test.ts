@@ -1,7 +1,7 @@
 /** A newcomer reaches several voters at once, over connections that overtake each other. */
 import { expect, it } from 'vitest';
 import { createRng } from '#core/random/random.ts';
-import type { Invitation } from '#mesh/swarm/views.ts';
+import type { Invitation } from '#mesh/node/state/views.ts';
 import { KeyRegistry } from '../crypto/sim-crypto.ts';
 import { found } from '../founding.ts';
 import { identityFrom, type Machine } from '../machine.ts';

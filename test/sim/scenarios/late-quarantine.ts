@@ -1,7 +1,7 @@
 /** While a vote for a newcomer waits for approval, its invitation is shown a second time; then a person approves. */
 import { assert } from '#core/errors/assert.ts';
 import { HOUR } from '#core/time/time.ts';
-import type { Invitation } from '#mesh/swarm/views.ts';
+import type { Invitation } from '#mesh/node/state/views.ts';
 import { capsHold } from '../checkers/caps-hold.ts';
 import { type Violation, Watch } from '../checkers/watch.ts';
 import { KeyRegistry } from '../crypto/sim-crypto.ts';

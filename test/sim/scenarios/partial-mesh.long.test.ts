@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { HOUR, MINUTE } from '#core/time/time.ts';
 import { MEMBERSHIP_LIMITS } from '#mesh/membership/limits.ts';
 import { SWIM_LIMITS } from '#mesh/membership/swim/limits.ts';
-import type { Invitation, TrustProfile } from '#mesh/swarm/views.ts';
+import type { Invitation, TrustProfile } from '#mesh/node/state/views.ts';
 import { bytesVerb } from '#mesh/wire/verb.ts';
 import { KeyRegistry } from '../crypto/sim-crypto.ts';
 import { identityFrom, type Machine } from '../machine.ts';

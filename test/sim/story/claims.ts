@@ -1,5 +1,5 @@
 /** What a story can expect. Like a checker, a claim answers with what is so instead, and with nothing where it holds. */
-import type { Reply } from '#mesh/swarm/step.ts';
+import type { Reply } from '#mesh/node/state/step.ts';
 import { ledgerEnd } from '../checkers/checker.ts';
 import type { Machine, Run } from '../machine.ts';
 import type { Stage } from './stage.ts';

@@ -1,6 +1,6 @@
 /** Where a story plays: a world of whole nodes with all checkers watching, its machines by name, and what one sentence leaves for the next. */
 import { assert } from '#core/errors/assert.ts';
-import type { Command, Reply } from '#mesh/swarm/step.ts';
+import type { Command, Reply } from '#mesh/node/state/step.ts';
 import { unknownWord } from '#scripts/words.ts';
 import { CHECKERS } from '../checkers/all.ts';
 import { unsettled } from '../checkers/all-is-settled.ts';

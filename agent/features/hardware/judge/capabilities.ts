@@ -1,5 +1,5 @@
 /** From facts to what a node can do. Pure. Unknown stays null; a skill is claimed only for a device or a size that was seen. */
-import type { Capabilities } from '#mesh/swarm/views.ts';
+import type { Capabilities } from '#mesh/node/state/views.ts';
 import type { HardwareRecord } from '#agent/features/hardware/facts/facts.ts';
 import type { Allowance } from '#agent/features/hardware/facts/allowance.ts';
 import type { Space } from '#agent/features/hardware/facts/facts-root.ts';

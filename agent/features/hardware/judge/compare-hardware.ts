@@ -3,7 +3,7 @@
  * anchor concerns the identity; everything else is a change of what the node can do.
  */
 import type { Millis } from '#core/time/time.ts';
-import type { Condition } from '#mesh/swarm/views.ts';
+import type { Condition } from '#mesh/node/state/views.ts';
 import { bindingFacts } from '#agent/features/hardware/binding/binding-facts.ts';
 import type { Disk, HardwareRecord } from '#agent/features/hardware/facts/facts.ts';
 import { limits } from '#agent/features/hardware/facts/limits.ts';

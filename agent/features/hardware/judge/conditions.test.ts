@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import type { Condition, ConditionKind } from '#mesh/swarm/views.ts';
+import type { Condition, ConditionKind } from '#mesh/node/state/views.ts';
 import { openFacts, type FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
 import { readConditions, readHardware } from '#agent/features/hardware/hardware.ts';
 import { limits } from '#agent/features/hardware/facts/limits.ts';

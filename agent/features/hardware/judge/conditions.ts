@@ -4,7 +4,7 @@
  * within a minute continues the same episode. A fact that is absent raises nothing and keeps nothing raised.
  */
 import type { Millis } from '#core/time/time.ts';
-import type { Condition, ConditionKind } from '#mesh/swarm/views.ts';
+import type { Condition, ConditionKind } from '#mesh/node/state/views.ts';
 import type { LiveFacts } from '#agent/features/hardware/facts/facts.ts';
 import { limits } from '#agent/features/hardware/facts/limits.ts';
 import type { HardwareProfile } from '#agent/features/hardware/profiles/profile.ts';

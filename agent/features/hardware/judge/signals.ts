@@ -2,7 +2,7 @@
  * One judgement per kind of condition: is it there now, how bad is it, and what should a person do. Pure; the thresholds come from
  * the hardware profile, the fixed ones stand here and in docs/HARDWARE.md.
  */
-import type { Condition, ConditionKind } from '#mesh/swarm/views.ts';
+import type { Condition, ConditionKind } from '#mesh/node/state/views.ts';
 import type { LiveFacts } from '#agent/features/hardware/facts/facts.ts';
 import { limits } from '#agent/features/hardware/facts/limits.ts';
 import type { HardwareProfile } from '#agent/features/hardware/profiles/profile.ts';

@@ -1,6 +1,6 @@
 /** All that the running agent has of the role: it sees the folder that systemd keeps beside its own while the appliance runs. */
 import { existsSync } from 'node:fs';
-import type { EventRecord } from '#mesh/swarm/views.ts';
+import type { EventRecord } from '#mesh/node/state/views.ts';
 import { COLONIZE } from '#agent/platform/peers/colonize-skill.ts';
 
 export class ColonizeRole {

@@ -4,7 +4,7 @@
  */
 import { stringify } from 'yaml';
 import { CONFIG_DIRECTORY } from '#agent/platform/paths.ts';
-import type { JoinOptions } from '#mesh/swarm/views.ts';
+import type { JoinOptions } from '#mesh/node/state/views.ts';
 import type { Reachability, Seed } from '#provisioner/seed/seed.ts';
 import { wpaSupplicantConfig } from '#provisioner/seed/wifi.ts';
 

@@ -6,7 +6,7 @@ import { hex } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { decodeText } from '#core/node/text-encoding.ts';
 import { encodeToken } from '#mesh/admission/token.ts';
-import type { JoinOptions, NodeState, StatusView } from '#mesh/swarm/views.ts';
+import type { JoinOptions, NodeState, StatusView } from '#mesh/node/state/views.ts';
 import { withoutInvitation } from '#provisioner/seed/erase-invitation.ts';
 import { readSeed } from '#provisioner/seed/seed.ts';
 import { followSeed, seedOrder } from './apply.ts';

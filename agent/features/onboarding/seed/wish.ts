@@ -7,8 +7,8 @@ import { openSync, closeSync, fsyncSync } from 'node:fs';
 import { hex } from '#core/bytes/bytes.ts';
 import { ensureDirectory, readWholeFile, removeFile, replaceFile, writeAll } from '#core/node/disk.ts';
 import { parseToken } from '#mesh/admission/token.ts';
-import type { JoinOptions } from '#mesh/swarm/views.ts';
-import { decodeIntent, encodeIntent } from '#mesh/swarm/joiner.ts';
+import type { JoinOptions } from '#mesh/node/state/views.ts';
+import { decodeIntent, encodeIntent } from '#mesh/node/state/joiner.ts';
 
 const WISH_BYTES_MAX = 32 * 1024;
 

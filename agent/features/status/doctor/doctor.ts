@@ -13,7 +13,7 @@ import type { DoctorReport } from '#agent/features/status/doctor/report.ts';
 import { confinementHere } from '#agent/platform/sandbox/this-machine.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { parseHostPort } from '#core/terminal/address.ts';
-import type { StatusView } from '#mesh/swarm/views.ts';
+import type { StatusView } from '#mesh/node/state/views.ts';
 
 const PROBE_MS = 2_500;
 const REACH_MS = 3_000;

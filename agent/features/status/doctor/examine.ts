@@ -10,7 +10,7 @@ import { formatHostPort } from '#core/terminal/address.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { TIMING_PROFILES, timingFaults } from '#mesh/consensus/config/timing.ts';
-import type { NodeView, StatusView } from '#mesh/swarm/views.ts';
+import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import type { InterfaceVerdict } from '#provisioner/network/interfaces.ts';
 
 /** One TCP attempt at a place somebody should listen. */

@@ -1,0 +1,461 @@
+/** Admits applicants at a voter, by invitation or by a person's approval. An admission takes effect when it is committed. */
+import { bytesEqual, hex } from '#core/bytes/bytes.ts';
+import { type Millis, MINUTE, NEVER } from '#core/time/time.ts';
+import { admissionGivenBy, admissionOf, verifiedMember } from '#mesh/admission/admission-kind.ts';
+import type { LedgerChange } from '#mesh/admission/entries.ts';
+import { INVITATION_RANDOM_BYTES, makeInvitation } from '#mesh/admission/invitation.ts';
+import { ADMISSION_LIMITS } from '#mesh/admission/limits.ts';
+import { Lobby, type LobbyEntry } from '#mesh/admission/lobby.ts';
+import { decideClosing, decidePromotion, findSuspended, promotion } from '#mesh/admission/membership-changes.ts';
+import { isNodeName, nodeNameOf } from '#mesh/admission/names.ts';
+import { admission, decideAdmission } from '#mesh/admission/policy.ts';
+import { type Member, predecessorOf } from '#mesh/admission/registry.ts';
+import type { StrangerGroup } from '#mesh/admission/stranger-watch.ts';
+import type { Established } from '#mesh/hcth/establishment.ts';
+import { type Aid, type AidText, aidText, parseFingerprint } from '#mesh/hcth/identity-text.ts';
+import { versionRefusal } from '#mesh/ledger/entry-versions.ts';
+import { governedAs, orderOf } from '#mesh/ledger/governed.ts';
+import { addressText } from '#mesh/membership/address-policy.ts';
+import type { ApprovalRequests } from '#mesh/node/approvals/approval-requests.ts';
+import type { LinkHistory } from '#mesh/node/history/link-history.ts';
+import type { Connections } from '#mesh/node/links/connections.ts';
+import { decodeRequests, encodeRequests } from '#mesh/node/links/facts-codec.ts';
+import type { GossipRouter } from '#mesh/node/links/gossip-router.ts';
+import type { Links } from '#mesh/node/links/links.ts';
+import type { PeerAccess } from '#mesh/node/links/peer-access.ts';
+import type { LogReplica } from '#mesh/node/log/log-replica.ts';
+import type { MembershipChanges } from '#mesh/node/log/membership-changes.ts';
+import type { Proposals } from '#mesh/node/log/proposals.ts';
+import type { Context } from '#mesh/node/state/connection.ts';
+import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
+import type { MeshState } from '#mesh/node/state/mesh-state.ts';
+import { LOBBY_RATE, type NodeContext, turned } from '#mesh/node/state/node-context.ts';
+import type { Command, Refusal } from '#mesh/node/state/step.ts';
+import type { AdmissionRequest, InviteOptions } from '#mesh/node/state/views.ts';
+import type { PeerIdentity, PeerVerdict } from '#mesh/session/host.ts';
+import type { Session } from '#mesh/session/session.ts';
+import { decodeMessage } from '#mesh/wire/codec.ts';
+import { payloadBytesMaxAt } from '#mesh/wire/limits.ts';
+import { MESSAGE_TYPE } from '#mesh/wire/message-type.ts';
+import { type Accept, GOSSIP_TOPIC, type HandshakePayload } from '#mesh/wire/message.ts';
+import type { InvitationSecrets } from './invitation-secrets.ts';
+import { lobbyLink } from './lobby-link.ts';
+import { invitationView, requestView } from './request-views.ts';
+
+interface Dependencies {
+  readonly access: PeerAccess;
+  readonly links: Links;
+  readonly gossip: GossipRouter;
+  readonly connections: Connections;
+  readonly replica: LogReplica;
+  readonly membership: MembershipChanges;
+  readonly proposals: Proposals;
+  readonly history: LinkHistory;
+  readonly requests: ApprovalRequests;
+  readonly secrets: InvitationSecrets;
+}
+
+export class Admissions {
+  readonly lobby = new Lobby();
+  /** Connections of machines that wait here. */
+  readonly lobbySessions = new Map<AidText, Session>();
+  readonly #node: NodeContext;
+  readonly #deps: Dependencies;
+  /** Machines that wait at other voters, by voter. */
+  readonly #remoteRequests = new Map<AidText, readonly AdmissionRequest[]>();
+  #promoteAt: Millis = NEVER;
+  /** Second users of invitations that were reported; each once. */
+  readonly #alarms = new Set<string>();
+
+  constructor(node: NodeContext, deps: Dependencies) {
+    this.#node = node;
+    this.#deps = deps;
+    deps.links.ended.on((context) => {
+      const { session } = context;
+      if (context.lobby === 'host' && session.peer !== null && this.lobbySessions.get(session.peer.text) === session)
+        this.lobbySessions.delete(session.peer.text);
+    });
+    deps.gossip.handleFirstHand(GOSSIP_TOPIC.MEMBERSHIP, (peer, body) => {
+      if (this.#node.mesh?.isVoter(peer.text) === true) this.#remoteRequests.set(peer.text, decodeRequests(body) ?? []);
+    });
+    deps.gossip.announcing.on((session) => this.#sendRequests(session));
+    deps.membership.admitted.on((member) => this.welcomeIfWaiting(member));
+    deps.replica.joined.on(() => {
+      this.#promoteAt = this.#node.now.mono + MINUTE;
+    });
+  }
+
+  judgeApplicant(context: Context, peer: PeerIdentity, payload: HandshakePayload): PeerVerdict {
+    const mesh = this.#node.mesh;
+    const { session } = context;
+    if (mesh === null) return turned('MESH_MISMATCH', 'this node is in no mesh');
+    if (!this.mayAdmit) return turned('QUORUM_UNREACHABLE', 'only a voter that knows the leader can admit');
+    const tokenId = session.tokenId;
+    const waiting = this.lobby.entries.find((entry) => bytesEqual(entry.aid, peer.aid));
+    const decision = decideAdmission(
+      {
+        established: peer.established,
+        approach: session.mode === 1 && tokenId !== null ? { kind: 'token', tokenId } : { kind: 'request' },
+        meshTag: null,
+        name: waiting?.name ?? nodeNameOf(payload.name ?? ''),
+        role: 'member',
+        hardware: null,
+      },
+      {
+        registry: mesh.registry,
+        lobby: this.lobby,
+        now: this.#node.now,
+        // Who has been given a vote is not suspended any more (C-62).
+        levelOf: (aid) => (mesh.ledger.voices.granted.has(aidText(aid)) ? 2 : this.#deps.access.levelOf(this.#node.peerOf(aid))),
+      },
+    );
+    switch (decision.kind) {
+      case 'refuse': {
+        const alarmKey = decision.alarm === null ? '' : `${hex(decision.alarm.tokenId)}/${peer.text}`;
+        if (decision.alarm !== null && !this.#alarms.has(alarmKey)) {
+          if (this.#alarms.size >= LIMITS.alarmsMax) this.#alarms.clear();
+          this.#alarms.add(alarmKey);
+          this.#node.event('TOKEN_REUSED', 'critical', decision.alarm.text, peer.text, session.source, {
+            token: hex(decision.alarm.tokenId),
+            first: aidText(decision.alarm.first),
+            second: aidText(decision.alarm.second),
+          });
+          if (decision.alarm.suspend !== null) this.#deps.proposals.commit(decision.alarm.suspend);
+        }
+        const turnedAway = turned(decision.code, decision.why);
+        return decision.retryAfterMs === null ? turnedAway : { ...turnedAway, retryAfterMs: decision.retryAfterMs };
+      }
+      case 'admit': {
+        const change = admission(
+          this.#node.crypto,
+          this.#node.self.signKey,
+          mesh.registry,
+          decision.draft,
+          this.#node.self.aid,
+          Math.floor(this.#node.now.wall),
+        );
+        return this.#admit(context, peer, payload, change);
+      }
+      case 'member':
+        return this.#deps.history.resume(context, peer, payload.resume, mesh.welcomeFor(peer.text), null);
+      case 'lobby':
+        return this.#enterLobbyAsHost(context, peer);
+    }
+  }
+
+  /** The applicant waits in its handshake until the mesh has decided; where this node decides alone, that is at once. */
+  #admit(context: Context, peer: PeerIdentity, payload: HandshakePayload, change: LedgerChange): PeerVerdict {
+    const { session } = context;
+    let verdict: PeerVerdict = { kind: 'wait' };
+    let isLate = false;
+    this.#deps.proposals.commit(change, (failed) => {
+      const { mesh } = this.#node;
+      // To judge a connection that is gone would take the place of the one over which it has come since.
+      if (session.state === 'closed') return;
+      // Another voter may have been faster: it is in all the same (A-47).
+      if (mesh?.registry.members.has(peer.text) !== true)
+        verdict = turned(failed === undefined || failed.code === 'RN-MESH-030' ? 'NOT_PERMITTED' : 'QUORUM_UNREACHABLE', failed?.text ?? 'this node has left');
+      else verdict = this.#deps.history.resume(context, peer, payload.resume, mesh.welcomeFor(peer.text), null);
+      if (!isLate) return;
+      session.decide(verdict, this.#node.now.mono);
+      this.#node.touched.add(session);
+    });
+    isLate = true;
+    return verdict;
+  }
+
+  #enterLobbyAsHost(context: Context, peer: PeerIdentity): PeerVerdict {
+    const mesh = this.#node.mesh;
+    const { session } = context;
+    if (mesh === null) return turned('MESH_MISMATCH', 'this node is in no mesh');
+    const known = this.lobby.entries.find((entry) => bytesEqual(entry.aid, peer.aid));
+    const told = context.payload?.name ?? '';
+    const sameMachine = known === undefined ? this.lobby.entries.filter(({ machine }) => machine === context.machine).length : 0;
+    if (sameMachine >= ADMISSION_LIMITS.lobbyPerMachineMax)
+      return turned('LOBBY_FULL', `${sameMachine} identities of the machine ${context.machine} already wait`);
+    const request = {
+      aid: peer.aid,
+      name: known?.name ?? (isNodeName(told) ? told : nodeNameOf(told)),
+      role: 'member' as const,
+      address: addressText(session.remote),
+      machine: context.machine,
+      capabilities: known?.capabilities ?? new Uint8Array(0),
+    };
+    const standing = this.lobby.enter(request, this.#node.now);
+    if (standing.kind === 'full') return { ...turned('LOBBY_FULL', 'too many machines already wait'), retryAfterMs: standing.retryAfterMs };
+    context.lobby = 'host';
+    // One connection per identity, here too: the newest counts, the one before may be dead without our knowing.
+    const former = this.lobbySessions.get(peer.text);
+    this.lobbySessions.set(peer.text, session);
+    if (former !== undefined) {
+      former.refuse(turned('DUP_CONN', 'it waits over a newer connection'));
+      this.#node.touched.add(former);
+    }
+    const accept: Accept = {
+      kind: 'accept',
+      meshId: mesh.id,
+      level: 0,
+      role: 'lobby',
+      verdict: 'first-contact',
+      resume: null,
+      limits: { payloadBytesMax: payloadBytesMaxAt(0), ...LOBBY_RATE },
+      proof: mesh.mesh.bytes,
+    };
+    return { kind: 'accept', accept, link: lobbyLink(this.#node, peer) };
+  }
+
+  /** The machine that waits has become a member: tell it, if it is there. */
+  welcomeIfWaiting(member: Member): void {
+    const session = this.lobbySessions.get(member.text);
+    this.lobby.remove(member.aid);
+    this.lobbySessions.delete(member.text);
+    const bytes = this.#node.mesh?.welcomeFor(member.text) ?? null;
+    this.gossipRequests();
+    if (session === undefined || bytes === null) return;
+    const decoded = decodeMessage(MESSAGE_TYPE.WELCOME, bytes);
+    if (decoded.kind === 'ok' && decoded.message.kind === 'welcome') session.send(decoded.message);
+    this.#node.touched.add(session);
+  }
+
+  /** Nobody else lists who waits at a node without a vote, and that one can let nobody in: sent away, they ask at a voter. */
+  #maybeCloseLobby(): void {
+    const { mesh, self } = this.#node;
+    const remoteRequests = this.#remoteRequests;
+    const lobbySessions = this.lobbySessions;
+    const lobby = this.lobby;
+    if (mesh === null) return;
+    for (const host of remoteRequests.keys()) if (!mesh.isVoter(host)) remoteRequests.delete(host);
+    if (mesh.log.isVoter(self.text) || lobby.entries.length === 0) return;
+    for (const { aid } of [...lobby.entries]) lobby.remove(aid);
+    for (const session of [...lobbySessions.values()]) {
+      session.refuse(turned('QUORUM_UNREACHABLE', 'this node is no voter any more'));
+      this.#node.touched.add(session);
+    }
+  }
+
+  /** In an open mesh the best of the quarantined rises, at most one per hour (§2.14). */
+  #maybePromote(): void {
+    const mesh = this.#node.mesh;
+    this.#promoteAt = NEVER;
+    if (mesh === null) return;
+    this.#promoteAt = this.#node.now.mono + MINUTE;
+    this.#deps.secrets.dropExpired();
+    if (!mesh.log.decides) return;
+    if (mesh.registry.admission !== 'open') return;
+    const candidates = [...mesh.registry.members.values()].flatMap((member) => {
+      const peer = this.#node.peers.get(member.text);
+      return member.role === 'quarantine' && peer !== undefined ? [{ aid: member.aid, score: peer.trust.score }] : [];
+    });
+    const decision = decidePromotion(mesh.registry, candidates, Math.floor(this.#node.now.wall));
+    if (decision.kind === 'promote')
+      this.#deps.proposals.commit(
+        promotion(this.#node.crypto, this.#node.self.signKey, mesh.registry, decision.member, this.#node.self.aid, Math.floor(this.#node.now.wall)),
+      );
+  }
+
+  verify(id: number, who: string, by: Aid, mesh: MeshState): void {
+    const member = mesh.find(who);
+    if (member === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
+    const value = { aid: member.text, name: member.name, fingerprint: member.fingerprint };
+    if (admissionOf(member) === 'verified') return this.#node.fx.reply({ id, kind: 'done', value });
+    const outcome = verifiedMember(mesh.registry, member, by);
+    if (typeof outcome === 'string') return this.#node.refuse(id, 'RN-MESH-030', outcome);
+    this.#deps.proposals.decide(id, { kind: 'verify', aid: member.aid, by }, value);
+  }
+
+  invite(id: number, options: InviteOptions, by: Aid, mesh: MeshState): void {
+    const tooOld = versionRefusal(mesh.version, 2, 'an unattended invitation');
+    if (options.unattended === true && tooOld !== undefined) return this.#node.refuse(id, tooOld.code, tooOld.text);
+    const unattended = tooOld === undefined && (options.unattended === true || admissionGivenBy(mesh.registry, by) === 'unattended');
+    const [own, ...ownOthers] = this.#node.addresses;
+    // Any voter answers: one address of each is better than all of this one.
+    const voters = mesh.log.config.voters.flatMap((voter) => this.#node.dials.addressesOf(voter).slice(0, 1));
+    const peers = [...(own === undefined ? [] : [own]), ...voters, ...ownOthers].map(addressText);
+    const order = { role: options.role, uses: options.uses, expiresInMs: options.expiresInMs, label: options.label, hardware: null, peers, unattended };
+    const outcome = makeInvitation(
+      this.#node.crypto,
+      mesh.registry,
+      order,
+      this.#node.self.aid,
+      this.#node.now.wall,
+      this.#node.entropy(INVITATION_RANDOM_BYTES),
+    );
+    if (outcome.kind === 'refuse') return this.#node.refuse(id, 'RN-MESH-028', outcome.why);
+    const { psk, text, change } = outcome;
+    const tokenId = hex(change.tokenId);
+    // First, so that whoever decides next has it, too.
+    this.#deps.secrets.keep(tokenId, psk);
+    const answer = (failed: Refusal | undefined, request: string | null): void => {
+      if (failed !== undefined) return this.#node.refuse(id, failed.code, failed.text);
+      // One that waits for approval is not in the ledger yet.
+      const token = mesh.registry.tokens.get(tokenId) ?? { ...change, text: tokenId, madeAt: this.#node.now.wall, revokedAt: null, usedBy: [], unattended };
+      this.#node.fx.reply({ id, kind: 'done', value: { token: text, ...invitationView(token, mesh, this.#node.now.wall), request } });
+    };
+    if (governedAs(change) === null) return this.#deps.proposals.commit(change, (failed) => answer(failed, null));
+    // Whoever asks for a voter signs for it.
+    if (id < 0 && mesh.electorate.voters.length > 1)
+      return this.#node.refuse(id, 'RN-MESH-030', `an invitation for a voter is made at a voter: run it at ${this.#node.nameOf(this.#node.self.text)}`);
+    // A person at another node is none at this one (ADR 0020).
+    this.#deps.requests.wish(orderOf(change, 'token-voter'), '', { person: id >= 0, done: answer });
+  }
+
+  approve(id: number, typed: string, replaces: string | null, by: Aid, mesh: MeshState): void {
+    const old = replaces === null ? null : mesh.find(replaces);
+    if (old === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${replaces}"`);
+    if (old !== null && mesh.electorate.voters.length > 1)
+      return this.#node.refuse(
+        id,
+        'RN-MESH-027',
+        `closing ${old.name} takes the approval of other voters: first \`robonet node close ${old.name} --replaced-by\` with the identity of the machine that waits`,
+      );
+    if (old !== null && id < 0)
+      return this.#node.refuse(id, 'RN-MESH-027', `closing ${old.name} is decided at ${this.#node.nameOf(this.#node.self.text)}: approve the machine there`);
+    const closable = old === null ? null : decideClosing(mesh.registry, old.aid, null, this.#node.self.aid);
+    if (closable?.kind === 'refuse') return this.#node.refuse(id, 'RN-MESH-027', closable.why);
+    const suspended = findSuspended(mesh.registry, typed);
+    if (suspended !== undefined && old !== null)
+      return this.#node.refuse(id, 'RN-MESH-027', `${suspended.name} is a member already; close the other one with \`robonet node close\``);
+    if (suspended !== undefined) {
+      const request = {
+        fingerprint: suspended.fingerprint,
+        aid: suspended.text,
+        name: suspended.name,
+        address: '',
+        since: suspended.suspended?.since ?? 0,
+        expiresAt: 0,
+        capabilities: null,
+      };
+      return this.#deps.proposals.decide(id, { kind: 'confirm', aid: suspended.aid, by: this.#node.self.aid }, request);
+    }
+    // The approver caps the new member's rights, which a version 1 ledger cannot record.
+    const decision = this.lobby.approve(typed, mesh.version >= 2 ? by : this.#node.self.aid, this.#node.now);
+    if (decision.kind === 'incomplete') return this.#node.refuse(id, 'RN-MESH-026', decision.why);
+    if (decision.kind === 'mismatch') {
+      this.#node.event('APPROVAL_MISMATCH', 'warning', `somebody approved ${decision.fingerprint}, but no waiting machine has this fingerprint`, null, null, {
+        fingerprint: decision.fingerprint,
+        waiting: decision.waiting,
+      });
+      return this.#node.refuse(id, 'RN-MESH-018', decision.why);
+    }
+    const { entry } = decision;
+    const established = this.lobbySessions.get(aidText(entry.aid))?.peer?.established;
+    if (old === null) return this.#letIn(id, entry, established);
+    // First, so that the newcomer may have its name.
+    this.#deps.proposals.commit({ kind: 'close', aid: old.aid, successor: entry.aid, by: this.#node.self.aid }, (failed) => {
+      if (failed !== undefined) return this.#node.refuse(id, failed.code, failed.text);
+      this.#letIn(id, entry, established);
+    });
+  }
+
+  #letIn(id: number, entry: LobbyEntry, established: Established | undefined): void {
+    const { mesh } = this.#node;
+    if (mesh === null) return;
+    const view = requestView(entry);
+    this.#node.event('ADMIT_APPROVED', 'notice', `${entry.name} (${entry.fingerprint}) was approved`, aidText(entry.aid), entry.address);
+    // A machine that has gone meanwhile is admitted when it comes back: the lobby remembers the approval.
+    if (established === undefined) return this.#node.fx.reply({ id, kind: 'done', value: view });
+    const draft = {
+      aid: entry.aid,
+      establishment: established.head,
+      // Who takes the place of an observer observes; a vote is earned anew.
+      role: predecessorOf(mesh.registry, entry.aid)?.role === 'observer' ? ('observer' as const) : entry.role,
+      name: entry.name,
+      way: { kind: 'approval' as const, by: entry.approvedBy ?? this.#node.self.aid },
+    };
+    const change = admission(this.#node.crypto, this.#node.self.signKey, mesh.registry, draft, this.#node.self.aid, Math.floor(this.#node.now.wall));
+    this.#deps.proposals.commit(change, (failed) => {
+      if (failed === undefined) return this.#node.fx.reply({ id, kind: 'done', value: view });
+      this.lobby.reopen(entry.aid);
+      this.#node.refuse(id, failed.code, failed.text);
+    });
+  }
+
+  deny(id: number, typed: string, reason: string): void {
+    const decision = this.lobby.deny(typed, reason, this.#node.now);
+    if (decision.kind === 'incomplete') return this.#node.refuse(id, 'RN-MESH-026', decision.why);
+    if (decision.kind === 'mismatch') return this.#node.refuse(id, 'RN-MESH-018', decision.why);
+    const { entry } = decision;
+    const text = aidText(entry.aid);
+    this.#node.event('APPROVAL_DENIED', 'notice', `${entry.name} (${entry.fingerprint}) was denied: ${reason}`, text, entry.address);
+    const session = this.lobbySessions.get(text);
+    this.lobbySessions.delete(text);
+    if (session !== undefined) {
+      session.send({ kind: 'admit-status', state: 'denied', remainingMs: null, reason: reason.slice(0, 256) });
+      session.flush(this.#node.now.mono);
+      session.refuse(turned('APPROVAL_DENIED', reason));
+      this.#node.touched.add(session);
+    }
+    this.gossipRequests();
+    this.#node.fx.reply({ id, kind: 'done', value: requestView(entry) });
+  }
+
+  /** Whether machines may ask here to be let in: at voters that can get something decided. */
+  get mayAdmit(): boolean {
+    const { mesh, self } = this.#node;
+    return mesh !== null && mesh.log.isVoter(self.text) && mesh.log.proposes;
+  }
+
+  /** Machines that wait here, and with those at other voters. */
+  #waitingHere(): readonly AdmissionRequest[] {
+    return this.lobby.entries.filter((entry) => entry.approvedBy === null).map(requestView);
+  }
+
+  requests(): readonly AdmissionRequest[] {
+    const known = new Map(this.#waitingHere().map((request) => [request.aid, request]));
+    for (const [voter, requests] of this.#remoteRequests)
+      if (this.#node.mesh?.isVoter(voter) === true) for (const request of requests) if (!known.has(request.aid)) known.set(request.aid, request);
+    return [...known.values()];
+  }
+
+  /** The voter at which the machine waits that a command is about; null where it is about none, or about one that waits nowhere. */
+  hostOf(command: Command): AidText | null {
+    // Who asks for another voter signs for it, and every voter can keep the secret.
+    if (command.kind === 'invite' && command.options.role === 'voter') return this.#node.mesh?.log.proposes === true ? this.#node.self.text : null;
+    if (command.kind !== 'approve' && command.kind !== 'deny') return null;
+    const wanted = parseFingerprint(command.fingerprint);
+    const isMeant = ({ fingerprint }: AdmissionRequest): boolean => fingerprint === wanted;
+    if (this.#waitingHere().some(isMeant)) return this.#node.self.text;
+    for (const [voter, requests] of this.#remoteRequests) if (this.#node.mesh?.isVoter(voter) === true && requests.some(isMeant)) return voter;
+    return null;
+  }
+
+  /** Tells all peers which machines wait here. */
+  gossipRequests(): void {
+    for (const { session } of this.#node.peers.values()) if (session !== null) this.#sendRequests(session);
+  }
+
+  #sendRequests(session: Session): void {
+    if (this.#node.mesh?.isVoter(this.#node.self.text) === true) this.#deps.gossip.send(session, GOSSIP_TOPIC.MEMBERSHIP, encodeRequests(this.#waitingHere()));
+  }
+
+  /** One alert for all that one machine tries (§6, A11). */
+  #onStrangers(group: StrangerGroup): void {
+    const { mac, addresses, identities, turnedAway, firstAt, lastAt } = group;
+    const from = mac === null ? `the address ${addresses.join(', ')}` : `one machine (${mac}; ${addresses.join(', ')})`;
+    this.#node.event(
+      'SYBIL_SUSPECTED',
+      'critical',
+      `${identities} strange identities asked to join from ${from}; ${turnedAway} attempts were turned away. None has any right here; approve none whose fingerprint you have not read from its own screen`,
+      null,
+      addresses[0] ?? null,
+      { mac, identities, turnedAway, firstAt: Math.floor(firstAt), lastAt: Math.floor(lastAt), addresses: addresses.join(' ') },
+    );
+  }
+
+  get wakeAt(): Millis {
+    const lobbyAt = this.lobby.entries.length === 0 ? NEVER : Math.min(this.lobby.wakeAt, this.#node.now.mono + MINUTE);
+    return Math.min(lobbyAt, this.#promoteAt, this.#deps.connections.strangers.wakeAt);
+  }
+
+  tick(): void {
+    for (const context of this.#node.contexts.values())
+      if (context.lobby === 'host' && context.session.peer !== null) this.lobby.renew(context.session.peer.aid, this.#node.now);
+    this.#maybeCloseLobby();
+    for (const entry of this.lobby.expire(this.#node.now)) {
+      this.#node.event('ADMIT_EXPIRED', 'notice', `${entry.name} (${entry.fingerprint}) no longer waits`, aidText(entry.aid), entry.address);
+      this.gossipRequests();
+    }
+    for (const group of this.#deps.connections.strangers.tick(this.#node.now)) this.#onStrangers(group);
+    if (this.#node.now.mono >= this.#promoteAt) this.#maybePromote();
+  }
+}

@@ -1,0 +1,215 @@
+/** Leaving, removing and banning members. An identity that has left is never admitted again. */
+import { bytesEqual } from '#core/bytes/bytes.ts';
+import { decideClosing, decideRemoval } from '#mesh/admission/membership-changes.ts';
+import { nameKey } from '#mesh/admission/names.ts';
+import type { Member } from '#mesh/admission/registry.ts';
+import { cutReason, decodeRequestEntry, encodeRequestEntry } from '#mesh/approvals/request.ts';
+import { aidText, fingerprintOf, parseAid, parseFingerprint } from '#mesh/hcth/identity-text.ts';
+import { orderOf } from '#mesh/ledger/governed.ts';
+import type { ApprovalRequests } from '#mesh/node/approvals/approval-requests.ts';
+import type { EvidenceRegistry } from '#mesh/node/history/evidence-registry.ts';
+import type { IdentityConflicts } from '#mesh/node/history/identity-conflicts.ts';
+import type { Presence } from '#mesh/node/links/presence.ts';
+import type { Rpc } from '#mesh/node/links/rpc.ts';
+import type { Proposals } from '#mesh/node/log/proposals.ts';
+import type { MeshState } from '#mesh/node/state/mesh-state.ts';
+import type { NodeContext } from '#mesh/node/state/node-context.ts';
+import type { Peer } from '#mesh/node/state/peer.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import type { Session } from '#mesh/session/session.ts';
+
+/** A machine that is to be let in after this is named in full. */
+function waiting(text: string): Pick<Member, 'aid' | 'text' | 'fingerprint' | 'name'> | undefined {
+  const aid = parseAid(text.trim());
+  return aid === undefined ? undefined : { aid, text: aidText(aid), fingerprint: fingerprintOf(aid), name: fingerprintOf(aid) };
+}
+
+const LEAVE_VERB = 'mesh.leave';
+
+interface Dependencies {
+  readonly presence: Presence;
+  readonly rpc: Rpc;
+  readonly proposals: Proposals;
+  readonly evidence: EvidenceRegistry;
+  readonly conflicts: IdentityConflicts;
+  readonly requests: ApprovalRequests;
+}
+
+interface Hooks {
+  /** The view of a member that a removal replies with. */
+  readonly describe: (peer: Peer) => NodeView;
+}
+
+export class Departures {
+  readonly #node: NodeContext;
+  readonly #deps: Dependencies;
+  readonly #hooks: Hooks;
+  /** The command `leave` while the voter's answer is awaited. */
+  #leaving: number | null = null;
+
+  constructor(node: NodeContext, deps: Dependencies, hooks: Hooks) {
+    this.#node = node;
+    this.#deps = deps;
+    this.#hooks = hooks;
+    deps.rpc.handle(LEAVE_VERB, (session, peer, wireId, body) => this.#onLeaveCall(session, peer, wireId, body));
+    deps.rpc.addCaller({ onResponse: (id) => this.#onLeaveConfirmed(id), onFailure: (id, code) => this.#onLeaveFailed(id, code) });
+  }
+
+  forget(id: number, who: string, mesh: MeshState): void {
+    const member = mesh.find(who);
+    if (member === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
+    const decision = decideRemoval(mesh.registry, member.aid, this.#node.self.aid);
+    if (decision.kind === 'refuse' || member.text === this.#node.self.text)
+      return this.#node.refuse(id, 'RN-MESH-027', decision.kind === 'refuse' ? decision.why : 'use `robonet leave` for this node itself');
+    const peer = this.#node.peers.get(member.text);
+    const view = peer === undefined ? null : this.#hooks.describe(peer);
+    this.#deps.requests.decide(id, decision.change, view);
+  }
+
+  /** An identity whose keys are gone: closed for ever, everywhere; `replacedBy` names the member that has taken its place. */
+  close(id: number, who: string, replacedBy: string | null, mesh: MeshState): void {
+    const member = mesh.find(who);
+    const successor = replacedBy === null ? null : (mesh.find(replacedBy) ?? waiting(replacedBy));
+    if (member === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
+    if (successor === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${replacedBy}"`);
+    const decision = decideClosing(mesh.registry, member.aid, successor?.aid ?? null, this.#node.self.aid);
+    if (decision.kind === 'refuse') return this.#node.refuse(id, 'RN-MESH-027', decision.why);
+    const { text, fingerprint, name } = member;
+    const by = successor === null ? null : { aid: successor.text, fingerprint: successor.fingerprint, name: successor.name };
+    this.#deps.requests.decide(id, decision.change, { aid: text, fingerprint, name, closedAt: Math.floor(this.#node.now.wall), successor: by });
+  }
+
+  /** The owner bars an identity, and lifts a bar. */
+  bar(id: number, who: string, reason: string, mesh: MeshState): void {
+    const member = mesh.find(who);
+    const aid = member?.aid ?? parseAid(who.trim());
+    if (aid === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"; an identity that is none is named in full, rn1…`);
+    const text = aidText(aid);
+    const binding = this.#node.peers.get(text)?.established?.binding;
+    this.#deps.requests.decide(
+      id,
+      {
+        kind: 'bar',
+        aid,
+        cause: 'owner',
+        evidence: this.#deps.evidence.proofOf(text) ?? null,
+        binding: binding?.kind === 'otp' || binding?.kind === 'tpm' ? { kind: binding.kind, digest: binding.digest } : null,
+        reason: cutReason(reason),
+        by: this.#node.self.aid,
+        certificate: null,
+      },
+      { aid: text, name: member?.name ?? fingerprintOf(aid), fingerprint: fingerprintOf(aid) },
+    );
+  }
+
+  unbar(id: number, who: string, mesh: MeshState): void {
+    const wanted = who.trim();
+    const found = [...mesh.registry.removed.values()].filter(
+      ({ aid, name, fingerprint, bar }) =>
+        bar !== null && (nameKey(name) === nameKey(wanted) || fingerprint === parseFingerprint(wanted) || aidText(aid) === wanted),
+    );
+    const [barred] = found;
+    if (barred === undefined || found.length > 1)
+      return this.#node.refuse(
+        id,
+        'RN-MESH-020',
+        barred === undefined ? `nobody called "${who}" is barred` : `${found.length} barred identities are called "${who}"; give a fingerprint`,
+      );
+    const value = { aid: aidText(barred.aid), name: barred.name, fingerprint: barred.fingerprint };
+    this.#deps.requests.decide(id, { kind: 'unbar', aid: barred.aid, by: this.#node.self.aid, certificate: null }, value);
+  }
+
+  leave(id: number, votersLost: boolean, mesh: MeshState): void {
+    // Whoever is refused by all others has nobody to ask, and nothing to decide.
+    if (this.#node.health.refused !== null) return this.#leftUnrecorded(id, 'its members refuse this node');
+    if (votersLost) return this.#abandon(id, mesh);
+    const others = mesh.registry.members.size - 1;
+    if (mesh.log.isVoter(this.#node.self.text) && mesh.log.config.voters.length > 1)
+      return this.#node.refuse(id, 'RN-MESH-027', 'this node has a vote; `robonet node drain` hands it on, `robonet voters remove` takes it');
+    if (mesh.log.decides) {
+      if (others > 0) return this.#node.refuse(id, 'RN-MESH-027', `this node is the only voter, and ${others} other members remain`);
+      return this.#left(id);
+    }
+    const voter = this.#node.mesh?.log.leader ?? null;
+    const session = voter === null ? null : (this.#node.peers.get(voter)?.session ?? null);
+    if (session === null || session.state !== 'open') {
+      return this.#leftUnrecorded(id, 'its voter was not reachable');
+    }
+    this.#leaving = id;
+    const wireId = this.#deps.rpc.table.open(id, session.peer?.text ?? '', this.#node.now.mono, 10_000);
+    const change = { kind: 'remove', aid: this.#node.self.aid, how: 'leave', by: this.#node.self.aid } as const;
+    const body = encodeRequestEntry(this.#deps.requests.sign(orderOf(change, 'member-leave'), '', mesh));
+    session.send({ kind: 'req', id: wireId, key: this.#node.entropy(16), method: LEAVE_VERB, timeoutMs: 10_000, body });
+    this.#node.touched.add(session);
+  }
+
+  /** Nobody there to write it down: we go, and the mesh may see us as down until somebody forgets us. */
+  /** A mesh that has lost most of its voters for good can decide nothing, not even who leaves it. */
+  #abandon(id: number, mesh: MeshState): void {
+    if (this.#deps.proposals.hasQuorum(mesh))
+      return this.#node.refuse(id, 'RN-MESH-027', 'enough voters can be reached: nothing is lost, leave without `--voters-lost`');
+    this.#leftUnrecorded(id, `the owner says that its voters will not come back (${this.#deps.proposals.noLeaderWords(mesh)})`);
+  }
+
+  /** Nobody there to write it down: we go, and the mesh may see us as down until somebody forgets us. */
+  #leftUnrecorded(id: number, why: string): void {
+    this.#node.event(
+      'LEFT_UNRECORDED',
+      'warning',
+      `left the mesh, but ${why}; the others may list this node until it is forgotten there`,
+      this.#node.self.text,
+      null,
+    );
+    this.#left(id);
+  }
+
+  /** The leader's side of an orderly departure: the member's own signature stands in the log. */
+  #onLeaveCall(session: Session, peer: Peer, wireId: number, body: Uint8Array): void {
+    const mesh = this.#node.mesh;
+    const entry = decodeRequestEntry(this.#node.crypto, body);
+    const refuse = (code: string, text: string): void => void session.send({ kind: 'err', id: wireId, code, text });
+    if (mesh === null || !mesh.log.decides) return refuse('QUORUM_UNREACHABLE', 'no leader is ready to record the departure; try again in a few seconds');
+    if (entry?.order.operation !== 'member-leave' || !bytesEqual(entry.request.initiator, peer.aid))
+      return refuse('NOT_PERMITTED', 'a departure is signed by who leaves');
+    session.send({ kind: 'res', id: wireId, body: new Uint8Array(0) });
+    session.flush(this.#node.now.mono);
+    this.#deps.requests.take(entry, mesh);
+    this.#node.touched.add(session);
+  }
+
+  /** Everything of the mesh goes; the identity is used up, an identity is never admitted twice. */
+  #left(id: number): void {
+    this.#deps.presence.farewell(true);
+    for (const { session } of [...this.#node.contexts.values()]) {
+      if (session.state === 'open') session.close('LEAVE');
+      else session.disconnected('this node leaves the mesh');
+      this.#node.touched.add(session);
+    }
+    this.#deps.conflicts.forget();
+    this.#node.setMesh(null);
+    this.#node.peers.clear();
+    this.#node.health.markStopping();
+    this.#node.event('LEFT', 'notice', 'left the mesh; this machine goes on with a new identity', this.#node.self.text, null);
+    this.#node.fx.persist({ kind: 'forget-mesh' });
+    this.#node.fx.reply({ id, kind: 'done', value: null });
+  }
+
+  #onLeaveConfirmed(id: number): boolean {
+    if (id !== this.#leaving) return false;
+    this.#left(id);
+    return true;
+  }
+
+  #onLeaveFailed(id: number, code: string): boolean {
+    if (id !== this.#leaving) return false;
+    this.#leaving = null;
+    if (code !== 'RN-MESH-023') return false;
+    this.#leftUnrecorded(id, 'the link to the voter broke before it confirmed');
+    return true;
+  }
+
+  /** False while this node stops or leaves. */
+  get mayDial(): boolean {
+    return !this.#node.health.stopping && this.#leaving === null;
+  }
+}

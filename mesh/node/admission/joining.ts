@@ -1,0 +1,270 @@
+/** Joins a mesh: finds members, verifies the welcome, and reports failures. */
+import { hex } from '#core/bytes/bytes.ts';
+import type { FaultCode } from '#core/errors/fault.ts';
+import { type Millis, NEVER } from '#core/time/time.ts';
+import { verifyGenesis } from '#mesh/admission/genesis.ts';
+import { verifyMembership } from '#mesh/admission/welcome.ts';
+import { EMPTY_LOG } from '#mesh/consensus/node/stored-log.ts';
+import { fingerprintOf } from '#mesh/hcth/identity-text.ts';
+import { type Address, addressText, isLocalAddress, parseAddress } from '#mesh/membership/address-policy.ts';
+import type { DialTarget } from '#mesh/membership/dial-plan.ts';
+import type { Connections } from '#mesh/node/links/connections.ts';
+import type { Links } from '#mesh/node/links/links.ts';
+import type { LogReplica } from '#mesh/node/log/log-replica.ts';
+import type { Context } from '#mesh/node/state/connection.ts';
+import { decodeIntent, encodeIntent, Joiner, readIntent } from '#mesh/node/state/joiner.ts';
+import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
+import { LOBBY_RATE, type NodeContext, turned } from '#mesh/node/state/node-context.ts';
+import type { Refusal } from '#mesh/node/state/step.ts';
+import type { JoinOptions } from '#mesh/node/state/views.ts';
+import type { Ending, PeerIdentity, PeerVerdict, Turned } from '#mesh/session/host.ts';
+import { decodeMessage, encodeMessage } from '#mesh/wire/codec.ts';
+import { payloadBytesMaxAt } from '#mesh/wire/limits.ts';
+import { MESSAGE_TYPE } from '#mesh/wire/message-type.ts';
+import type { Accept } from '#mesh/wire/message.ts';
+import { type RefusalCode, refusalText } from '#mesh/wire/refusal.ts';
+import { lobbyLink } from './lobby-link.ts';
+
+interface Dependencies {
+  readonly links: Links;
+  readonly connections: Connections;
+  readonly replica: LogReplica;
+}
+
+export class Joining {
+  readonly #node: NodeContext;
+  readonly #deps: Dependencies;
+  #joiner: Joiner | null = null;
+  /** Hints that came before anybody asked to join. */
+  readonly #tagsInSight = new Map<string, { readonly address: Address; readonly at: Millis }>();
+  #lobbyMesh: { readonly name: string; readonly member: string; readonly firstUse: boolean } | null = null;
+  #awaitsLedger: { readonly command: number; readonly until: Millis } | null = null;
+
+  constructor(node: NodeContext, deps: Dependencies) {
+    this.#node = node;
+    this.#deps = deps;
+    deps.links.handshakeFailed.on((context, ending, code) => {
+      const { session, target } = context;
+      if (context.lobby === 'guest' && this.#joiner !== null) this.#joiner.lobby = null;
+      if (session.initiator && target !== null) this.#joinAttemptEnded(context, target, ending, code);
+    });
+    deps.connections.dialFailed.on((target, refusal) => this.#joinFailed(target, refusal, false));
+    deps.connections.hinted.on((address, meshTag) => this.#onHint(address, meshTag));
+    deps.replica.idle.on(() => this.#maybeAnswerJoin());
+    deps.links.peerBusy.on((address) => this.#joiner?.onBusy(addressText(address), this.#node.now.mono));
+  }
+
+  enterLobbyAsGuest(context: Context, peer: PeerIdentity, accept: Accept, joiner: Joiner): PeerVerdict {
+    const verdict = verifyGenesis(this.#node.crypto, accept.proof ?? new Uint8Array(0), accept.meshId ?? undefined);
+    if (verdict.kind === 'bad') return turned('HS_FAIL', verdict.why);
+    const { meshName } = joiner.intent;
+    if (meshName !== null && verdict.mesh.genesis.name !== meshName)
+      return turned('MESH_MISMATCH', `the mesh there is called "${verdict.mesh.genesis.name}", not "${meshName}"`);
+    context.lobby = 'guest';
+    this.#lobbyMesh = { name: verdict.mesh.genesis.name, member: fingerprintOf(peer.aid), firstUse: joiner.intent.expect === null };
+    const own: Accept = {
+      kind: 'accept',
+      meshId: null,
+      level: 0,
+      role: 'lobby',
+      verdict: 'first-contact',
+      resume: null,
+      limits: { payloadBytesMax: payloadBytesMaxAt(0), ...LOBBY_RATE },
+      proof: null,
+    };
+    return { kind: 'accept', accept: own, link: lobbyLink(this.#node, peer) };
+  }
+
+  /** Believe that we have been admitted: genesis of the mesh we were told, our own record, signed by a voter (§2.4). */
+  believeWelcome(bytes: Uint8Array | null, peer: PeerIdentity): Turned | undefined {
+    const joiner = this.#joiner;
+    const decoded = bytes === null ? undefined : decodeMessage(MESSAGE_TYPE.WELCOME, bytes);
+    if (joiner === null || decoded === undefined || decoded.kind === 'refused' || decoded.message.kind !== 'welcome')
+      return turned('HS_FAIL', 'accepted without a proof of admission');
+    const { message } = decoded;
+    const { token, meshTag, meshName } = joiner.intent;
+    const verdict = verifyMembership(this.#node.crypto, message.genesis, message.record, {
+      self: this.#node.self.established,
+      meshId: token?.meshId ?? null,
+      meshTag,
+      pins: token?.pins ?? [],
+      host: peer.established,
+      // An invitation or a person vouches for it, or nobody does: then it is trusted on first use, and is no voter here before the ledger says so.
+      hostVotes: true,
+    });
+    if (verdict.kind === 'refuse') return turned(verdict.code, verdict.why);
+    const { genesis } = verdict.mesh;
+    if (meshName !== null && genesis.name !== meshName) return turned('MESH_MISMATCH', `the mesh there is called "${genesis.name}", not "${meshName}"`);
+    this.#deps.replica.becomeMember(verdict.mesh, verdict.recordBytes, { ...EMPTY_LOG, intact: true });
+    this.#node.mesh?.believeHost(peer.aid, peer.established.head, Math.floor(this.#node.now.wall));
+    this.#node.fx.persist({ kind: 'document', name: 'membership', record: encodeMessage({ ...message }) });
+    this.#node.fx.persist({ kind: 'document', name: 'intent', record: null });
+    this.#node.event('JOINED', 'notice', `joined the mesh "${genesis.name}" through ${fingerprintOf(peer.aid)}`, this.#node.self.text, null, {
+      mesh: hex(verdict.mesh.id),
+    });
+    // Who asked wants to see itself in the list: answered when the ledger has arrived.
+    if (joiner.command !== null) this.#awaitsLedger = { command: joiner.command, until: this.#node.now.mono + LIMITS.firstLedgerMsMax };
+    this.#joiner = null;
+    this.#lobbyMesh = null;
+    return undefined;
+  }
+
+  #maybeAnswerJoin(): void {
+    const waiting = this.#awaitsLedger;
+    if (waiting === null) return;
+    if (this.#node.mesh?.registry.members.has(this.#node.self.text) !== true && this.#node.now.mono < waiting.until) return;
+    this.#awaitsLedger = null;
+    this.#node.fx.reply({ id: waiting.command, kind: 'done', value: null });
+  }
+
+  startJoin(command: number | null, options: JoinOptions): void {
+    const understood = readIntent(this.#node.crypto, options);
+    if (understood.kind === 'refused') {
+      if (command !== null) this.#node.refuse(command, understood.refusal.code, understood.refusal.text);
+      return;
+    }
+    const { intent } = understood;
+    const { mono } = this.#node.now;
+    if (this.#joiner !== null) this.endJoin({ code: 'RN-MESH-032', text: 'replaced by a newer wish to join' });
+    this.#node.health.clearRefusal();
+    this.#joiner = new Joiner(intent, command, mono + LIMITS.joinMsMax);
+    this.#node.fx.persist({ kind: 'document', name: 'intent', record: encodeIntent(options) });
+    for (const text of [...options.peers, ...(intent.token?.peers ?? [])]) {
+      const address = parseAddress(text, this.#node.options.port);
+      if (address === undefined) continue;
+      if (options.peers.includes(text) || isLocalAddress(address.host)) this.#node.dials.addHint(address, mono);
+    }
+    for (const [tag, { address }] of this.#tagsInSight)
+      if (this.#joiner.wants(/^[0-9a-f]{16}$/.test(tag) ? tag : null)) this.#node.dials.addHint(address, mono);
+    if (this.#joiner.isAmbiguous) this.#joinAmbiguous();
+  }
+
+  #joinAmbiguous(): void {
+    const tags = [...(this.#joiner?.tags ?? [])].sort().join(', ');
+    this.#node.dials.clearHints();
+    this.endJoin({ code: 'RN-MESH-012', text: `${this.#joiner?.tags.size ?? 0} meshes are in sight (${tags})` });
+  }
+
+  #joinerTick(): void {
+    const joiner = this.#joiner;
+    if (joiner === null || joiner.command === null || this.#node.now.mono < joiner.until) return;
+    const { command } = joiner;
+    joiner.command = null;
+    const refusal = joiner.refusal ?? { code: 'RN-MESH-011' as const, text: `no member of the mesh answered within ${LIMITS.joinMsMax / 1_000} s` };
+    this.#node.refuse(command, refusal.code, refusal.text);
+  }
+
+  /** Some attempt of the joiner failed; remember the most telling reason, give up where trying again is pointless. */
+  #joinFailed(target: DialTarget, refusal: Refusal, final: boolean): void {
+    const joiner = this.#joiner;
+    if (joiner === null || target.kind !== 'hint') return;
+    if (joiner.refusal === null || (refusal.code !== 'RN-MESH-011' && !joiner.isRefusalFinal)) joiner.refusal = refusal;
+    if (final) this.endJoin(refusal);
+  }
+
+  #joinAttemptEnded(context: Context, target: DialTarget, ending: Ending, code: RefusalCode | null): void {
+    const joiner = this.#joiner;
+    if (joiner === null) return;
+    const typed = target.kind === 'hint' && joiner.intent.options.peers.some((text) => addressTextOf(text, this.#node.options.port) === target.key);
+    const where = addressText(context.session.remote);
+    if (code === null) return this.#joinFailed(target, { code: 'RN-MESH-035', text: `${where} closed the connection: ${ending.why}` }, false);
+    const known = JOIN_REFUSALS[code] ?? { code: 'RN-MESH-035' as const, final: false };
+    // Before both ends have keys anybody who answers may say anything: such a word counts only where a person typed the
+    // address and waits, and never erases what is stored.
+    const proven = ending.by === 'us' || ending.reject?.sealed === true || (typed && joiner.command !== null);
+    const refusal = { code: known.code, final: known.final && proven };
+    const why = ending.by === 'us' ? ending.why : refusalText(code);
+    const code2 = code === 'IDENTITY_BAD' && ending.by === 'us' && joiner.intent.expect !== null ? ('RN-MESH-017' as const) : refusal.code;
+    // Not the one, or not now: while a person waits it is not asked again, and when nobody else is left to ask, that is
+    // the answer. A machine that joins by itself goes on asking: a lie on the LAN must not end that.
+    const person = joiner.command !== null;
+    if (target.kind === 'hint' && (code === 'MESH_MISMATCH' || code2 === 'RN-MESH-017' || (known.final && person))) {
+      this.#node.dials.removeHint(target.key);
+      joiner.rejected.add(target.key);
+      if (person && code !== 'MESH_MISMATCH' && !joiner.isRefusalFinal) {
+        joiner.refusal = { code: code2, text: `${where}: ${why}` };
+        joiner.isRefusalFinal = true;
+      }
+    }
+    if (target.kind === 'hint' && code === 'QUORUM_UNREACHABLE') joiner.undecided.add(target.key);
+    if (joiner.refusal !== null && joiner.isRefusalFinal && this.#node.dials.hints.every((key) => joiner.undecided.has(key)))
+      return this.endJoin(joiner.refusal);
+    this.#joinFailed(target, { code: code2, text: `${where}: ${why}` }, refusal.final || (typed && (code === 'MESH_MISMATCH' || code2 === 'RN-MESH-017')));
+  }
+
+  /** The wish came true: member, or standing in the lobby. */
+  joined(value: null): void {
+    const joiner = this.#joiner;
+    if (joiner === null || joiner.command === null) return;
+    const { command } = joiner;
+    joiner.command = null;
+    this.#node.fx.reply({ id: command, kind: 'done', value });
+  }
+
+  endJoin(refusal: Refusal): void {
+    const joiner = this.#joiner;
+    if (joiner === null) return;
+    this.#joiner = null;
+    this.#lobbyMesh = null;
+    this.#node.dials.clearHints();
+    this.#node.fx.persist({ kind: 'document', name: 'intent', record: null });
+    if (joiner.command !== null) this.#node.refuse(joiner.command, refusal.code, refusal.text);
+  }
+
+  /** Resumes a join that a restart interrupted. */
+  load(): void {
+    const { documents } = this.#node.options;
+    const intent = documents.intent === null || this.#node.mesh !== null ? undefined : decodeIntent(documents.intent);
+    if (intent !== undefined) this.startJoin(null, intent);
+  }
+
+  #onHint(address: Address, meshTag: string | null): void {
+    const { mono } = this.#node.now;
+    if (this.#joiner?.wants(meshTag) === true) {
+      if (this.#joiner.isAmbiguous) return this.#joinAmbiguous();
+      if (this.#joiner.rejected.has(addressText(address))) return;
+      this.#node.dials.addHint(address, mono);
+    } else if (meshTag !== null) this.#tagsInSight.set(meshTag, { address, at: mono });
+    if (meshTag === null && this.#joiner === null) this.#tagsInSight.set(addressText(address), { address, at: mono });
+    if (this.#tagsInSight.size > 512) this.#tagsInSight.clear();
+  }
+
+  get wakeAt(): Millis {
+    return Math.min(this.#joiner?.command == null ? NEVER : this.#joiner.until, this.#awaitsLedger?.until ?? NEVER);
+  }
+
+  tick(): void {
+    this.#joinerTick();
+    this.#maybeAnswerJoin();
+  }
+
+  get joiner(): Joiner | null {
+    return this.#joiner;
+  }
+
+  get lobbyMesh(): { readonly name: string; readonly member: string; readonly firstUse: boolean } | null {
+    return this.#lobbyMesh;
+  }
+}
+
+/** What a joiner's person is told, and whether trying on is pointless. */
+const JOIN_REFUSALS: Readonly<Partial<Record<RefusalCode, { readonly code: FaultCode; readonly final: boolean }>>> = {
+  TOKEN_BAD: { code: 'RN-MESH-007', final: true },
+  TOKEN_EXPIRED: { code: 'RN-MESH-008', final: true },
+  TOKEN_USED: { code: 'RN-MESH-009', final: true },
+  MESH_MISMATCH: { code: 'RN-MESH-010', final: false },
+  APPROVAL_DENIED: { code: 'RN-MESH-013', final: true },
+  LOBBY_FULL: { code: 'RN-MESH-014', final: true },
+  VERSION_FLOOR: { code: 'RN-MESH-015', final: true },
+  FRAME_VERSION: { code: 'RN-MESH-015', final: true },
+  NOT_PERMITTED: { code: 'RN-MESH-016', final: true },
+  IDENTITY_BARRED: { code: 'RN-MESH-034', final: true },
+  IDENTITY_CONTESTED: { code: 'RN-MESH-024', final: true },
+  QUORUM_UNREACHABLE: { code: 'RN-MESH-019', final: false },
+  IDENTITY_BAD: { code: 'RN-MESH-035', final: false },
+};
+
+function addressTextOf(text: string, portDefault: number): string | undefined {
+  const address = parseAddress(text, portDefault);
+  return address === undefined ? undefined : addressText(address);
+}

@@ -1,0 +1,270 @@
+/** Signs requests for operations that need approval, and submits them to the log through the leader. */
+import { bytesEqual, hex } from '#core/bytes/bytes.ts';
+import type { FaultCode } from '#core/errors/fault.ts';
+import { type Millis, NEVER } from '#core/time/time.ts';
+import { applyDecision, type EntryEffect } from '#mesh/admission/apply-entry.ts';
+import type { LedgerChange } from '#mesh/admission/entries.ts';
+import { APPROVAL_ENTRIES, type ApprovalEffect, neededForRequest, requestFault, validityEntries } from '#mesh/approvals/apply.ts';
+import { operationOf } from '#mesh/approvals/catalogue.ts';
+import { hasSay } from '#mesh/approvals/certificate.ts';
+import type { Electorate } from '#mesh/approvals/electorate.ts';
+import { quorumLoss } from '#mesh/approvals/judge.ts';
+import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
+import { argsBytesMax, decodeRequestEntry, encodeRequestEntry, makeRequest, type Order, REQUEST_ID_BYTES, type RequestEntry } from '#mesh/approvals/request.ts';
+import { isPending, type RequestState } from '#mesh/approvals/state.ts';
+import { LOG_LIMITS } from '#mesh/consensus/limits.ts';
+import { type Aid, aidText } from '#mesh/hcth/identity-text.ts';
+import { versionRefusal } from '#mesh/ledger/entry-versions.ts';
+import { governedAs, orderOf } from '#mesh/ledger/governed.ts';
+import { previewOrder } from '#mesh/ledger/request-progress.ts';
+import type { Presence } from '#mesh/node/links/presence.ts';
+import type { CommandForwarder } from '#mesh/node/log/command-forwarder.ts';
+import type { LogReplica } from '#mesh/node/log/log-replica.ts';
+import type { Proposals } from '#mesh/node/log/proposals.ts';
+import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
+import type { MeshState } from '#mesh/node/state/mesh-state.ts';
+import type { NodeContext } from '#mesh/node/state/node-context.ts';
+import { Signal } from '#mesh/node/state/signal.ts';
+import type { Refusal } from '#mesh/node/state/step.ts';
+
+/** Codes of commands that may have been carried out, or have. */
+const UNKNOWN: ReadonlySet<FaultCode> = new Set(['RN-MESH-037', 'RN-MESH-038']);
+
+interface Asked extends Wish {
+  /** Nobody waits for it longer. */
+  readonly until: Millis;
+  /** It stands in the log; its answer is due when everything that follows from that at once has happened. */
+  stands: boolean;
+  /** Why it changed nothing although it was approved. */
+  void: string | null;
+}
+
+/** Something that takes approval, and who hears of it. */
+export interface Wish {
+  /** A person at this node asks, which is also its approval. */
+  readonly person: boolean;
+  /** Tell when it is settled, not already when it stands in the log. */
+  readonly untilSettled?: true;
+  readonly done: (failed: Refusal | undefined, request: string) => void;
+}
+
+interface Dependencies {
+  readonly presence: Presence;
+  readonly replica: LogReplica;
+  readonly proposals: Proposals;
+  readonly forwarder: CommandForwarder;
+}
+
+export class ApprovalRequests {
+  /** A request is on its way to the leader. */
+  readonly forwarding = new Signal<[entry: RequestEntry, mesh: MeshState]>();
+  readonly #node: NodeContext;
+  readonly #deps: Dependencies;
+  /** Asked for here in this run, by number. */
+  readonly #asked = new Map<string, Asked>();
+  /** On their way into the log, by number. */
+  readonly #entering = new Set<string>();
+  /** Numbers of those that a person asked for. */
+  readonly #personal = new Set<string>();
+  /** The command that is only being checked. */
+  #dryRunId: number | null = null;
+
+  constructor(node: NodeContext, deps: Dependencies) {
+    this.#node = node;
+    this.#deps = deps;
+    deps.replica.approvalsChanged.on((approvals, decided) => this.#onApproved(approvals, decided));
+    deps.replica.idle.on(() => this.#answer());
+  }
+
+  /** A decision that may take approval: get it, and answer with the value once the request stands in the log. */
+  decide(id: number, change: LedgerChange, value: unknown, reason = ''): void {
+    const operation = governedAs(change);
+    const { mesh } = this.#node;
+    if (operation === null || mesh === null) return this.#deps.proposals.decide(id, change, value);
+    // Nobody is asked to approve what would change nothing.
+    const trial = { index: mesh.registry.index, kind: change.kind, body: new Uint8Array(0), at: Math.floor(this.#node.now.wall) };
+    const { effect } = applyDecision(this.#node.crypto, mesh.registry, change, trial);
+    if (effect.kind === 'void') return this.#node.refuse(id, 'RN-MESH-030', effect.why);
+    this.order(id, orderOf(change, operation), value, reason);
+  }
+
+  order(id: number, order: Order, value: unknown, reason = ''): void {
+    const { mesh } = this.#node;
+    if (id === this.#dryRunId && mesh !== null) {
+      const entry = this.#prepare(order, reason, mesh);
+      if ('code' in entry) return this.#node.refuse(id, entry.code, entry.text);
+      return this.#node.fx.reply({ id, kind: 'done', value: previewOrder(mesh.ledger, entry, this.#node.now.wall, (aid) => this.isUp(aid)) });
+    }
+    this.wish(order, reason, {
+      person: true,
+      done: (failed, request) => {
+        if (failed !== undefined) this.#node.refuse(id, failed.code, failed.text);
+        else this.#node.fx.reply({ id, kind: 'done', value: { request, value } });
+      },
+    });
+  }
+
+  wish(order: Order, reason: string, wish: Wish): void {
+    const { mesh } = this.#node;
+    if (mesh === null) return wish.done({ code: 'RN-MESH-005', text: 'this node belongs to no mesh' }, '');
+    const entry = this.#prepare(order, reason, mesh);
+    if ('code' in entry) return wish.done(entry, '');
+    const number = hex(entry.request.id);
+    this.#asked.set(number, { ...wish, until: this.#node.now.mono + LIMITS.decisionMsMax + 2_000, stands: false, void: null });
+    if (wish.person) this.#personal.add(number);
+    if (mesh.log.decides)
+      return this.#enter(entry, mesh, (failed) => {
+        if (failed !== undefined) this.#fail(number, failed.code, failed.text);
+      });
+    this.forwarding.emit(entry, mesh);
+    this.#deps.forwarder.ask({ kind: 'submit', entry: encodeRequestEntry(entry) }, mesh, (reply) => {
+      // Where only the answer was lost, the log tells.
+      if (reply.kind === 'refused' && !UNKNOWN.has(reply.refusal.code)) this.#fail(number, reply.refusal.code, reply.refusal.text);
+    });
+  }
+
+  /** Runs a command's checks and replies with a preview; nothing is requested. */
+  dryRun(id: number, run: () => void): void {
+    this.#dryRunId = id;
+    try {
+      run();
+    } finally {
+      this.#dryRunId = null;
+    }
+  }
+
+  isUp(aid: Aid): boolean {
+    return bytesEqual(aid, this.#node.self.aid) || this.#deps.presence.livenessOf(aidText(aid)) === 'up';
+  }
+
+  /** Signs a request and runs every check that this node can make before sending it. */
+  #prepare(order: Order, reason: string, mesh: MeshState): RequestEntry | Refusal {
+    const { self, crypto } = this.#node;
+    const invalid = (text: string): Refusal => ({ code: 'RN-MESH-070', text });
+    const tooOld = versionRefusal(mesh.ledger.version, operationOf(order.operation)?.since ?? 1, 'this command');
+    if (tooOld !== undefined) return tooOld;
+    const bytesMax = argsBytesMax(order.operation);
+    if (order.args.length > bytesMax) return invalid(`the arguments have ${order.args.length} bytes; the limit is ${bytesMax}`);
+    if (order.targets.length > APPROVAL_LIMITS.targetsMax) return invalid(`one request takes at most ${APPROVAL_LIMITS.targetsMax} nodes`);
+    const entry = this.sign(order, reason, mesh);
+    if (encodeRequestEntry(entry).length > LOG_LIMITS.bodyBytesMax) return invalid('the request is too large for one log entry; name fewer nodes at a time');
+    // Our own key may not stand in the log yet; the leader sees to that.
+    const { keyOf, ...rest } = mesh.electorate;
+    const electorate: Electorate = { ...rest, keyOf: (aid) => (bytesEqual(aid, self.aid) ? self.signKey.publicKey : keyOf(aid)) };
+    const fault = requestFault(crypto, mesh.approvals, electorate, entry, mesh.log.commitIndex + 1);
+    if (fault !== undefined) return invalid(fault);
+    const missing = this.#shortfall(mesh, electorate, entry);
+    if (missing !== undefined) return { code: 'RN-MESH-071', text: missing };
+    const lost = order.operation === 'member-convict' ? undefined : quorumLoss(electorate, entry);
+    return lost?.says === 'refuse' ? { code: 'RN-MESH-072', text: `the mesh would lose quorum: ${lost.why.join('; ')}` } : entry;
+  }
+
+  /** A request of this node, signed. */
+  sign(order: Order, reason: string, mesh: MeshState): RequestEntry {
+    const { crypto, entropy, self } = this.#node;
+    // Our log may be behind: what others have told of theirs counts, too.
+    let basis = mesh.log.commitIndex;
+    for (const { session, payload } of this.#node.contexts.values()) if (session.state === 'open') basis = Math.max(basis, payload?.ledger.commit ?? 0);
+    const terms = { meshId: mesh.id, id: entropy(REQUEST_ID_BYTES), initiator: self.aid, host: self.aid, reason, basis };
+    return makeRequest(crypto, self.signKey, { ...terms, notAfterIndex: basis + validityEntries(mesh.electorate) }, order);
+  }
+
+  /** Whether a person asked for it here, in this run. */
+  isPersonal(request: Uint8Array): boolean {
+    return this.#personal.has(hex(request));
+  }
+
+  /** Said at once, so that nobody waits ten minutes for voters that are not there. */
+  #shortfall(mesh: MeshState, electorate: Electorate, { order }: RequestEntry): string | undefined {
+    const { length: voters } = electorate.voters;
+    const needed = neededForRequest(mesh.approvals, order, voters) ?? 0;
+    const able = electorate.voters.filter(({ aid }) => hasSay(order, aid, electorate));
+    const up = able.filter(({ aid }) => this.isUp(aid));
+    if (operationOf(order.operation)?.own === true || up.length >= needed) return undefined;
+    const without = able.length < voters ? `, ${voters - able.length} of them has no say in it` : '';
+    return `${order.operation} takes ${needed} of ${voters} voters${without}; ${up.length} can be reached now`;
+  }
+
+  // ---- at the leader ---------------------------------------------------------------------------------------------------
+
+  /** A member's signed request, at the leader. */
+  submit(id: number, body: Uint8Array, mesh: MeshState): void {
+    const entry = decodeRequestEntry(this.#node.crypto, body);
+    if (entry === undefined) return this.#node.refuse(id, 'RN-MESH-070', 'the request does not decode; are both of one version?');
+    this.#enter(entry, mesh, (failed) => {
+      if (failed !== undefined) this.#node.refuse(id, failed.code, failed.text);
+      else this.#node.fx.reply({ id, kind: 'done', value: null });
+    });
+  }
+
+  /** The same without an answer. */
+  take(entry: RequestEntry, mesh: MeshState): void {
+    const number = hex(entry.request.id);
+    if (this.#entering.has(number)) return;
+    this.#entering.add(number);
+    this.#enter(entry, mesh, () => this.#entering.delete(number));
+  }
+
+  /** First the log learns the key of whoever asks, so that everybody can verify the request. */
+  #enter(entry: RequestEntry, mesh: MeshState, done: (failed: Refusal | undefined) => void): void {
+    this.#deps.proposals.introduce(entry.request.initiator, mesh, (failed) => {
+      if (failed !== undefined) return done(failed);
+      const fault = requestFault(this.#node.crypto, mesh.approvals, mesh.electorate, entry, mesh.log.commitIndex + 1);
+      if (fault !== undefined) return done({ code: 'RN-MESH-070', text: fault });
+      this.#deps.proposals.enter({ kind: APPROVAL_ENTRIES.request, body: encodeRequestEntry(entry) }, done);
+    });
+  }
+
+  // ---- what became of it -----------------------------------------------------------------------------------------------
+
+  #onApproved(effects: readonly ApprovalEffect[], decided: readonly EntryEffect[]): void {
+    for (const effect of effects) {
+      if (effect.kind === 'void') continue;
+      const asked = this.#asked.get(hex(effect.state.request.id));
+      if (asked === undefined) continue;
+      asked.stands = true;
+      const failure = effect.kind === 'stopped' ? decided.find(({ kind }) => kind === 'void') : undefined;
+      if (failure?.kind === 'void') asked.void = failure.why;
+    }
+  }
+
+  /** Everything that followed at once has happened. */
+  #answer(): void {
+    const { mesh } = this.#node;
+    if (mesh === null) return;
+    for (const [number, asked] of [...this.#asked]) {
+      const state = asked.stands ? mesh.approvals.requests.get(number) : undefined;
+      if (state === undefined || (asked.untilSettled === true && isPending(state))) continue;
+      this.#asked.delete(number);
+      const failed = failureOf(state, asked.void);
+      asked.done(failed === undefined ? undefined : { code: 'RN-MESH-072', text: failed }, number);
+    }
+  }
+
+  #fail(number: string, code: FaultCode, text: string): void {
+    const asked = this.#asked.get(number);
+    // What the leader could not tell in time may stand in the log all the same.
+    if (asked === undefined || asked.stands) return;
+    this.#asked.delete(number);
+    asked.done({ code, text }, number);
+  }
+
+  get wakeAt(): Millis {
+    let earliest = NEVER;
+    for (const { until, stands } of this.#asked.values()) if (!stands) earliest = Math.min(earliest, until);
+    return earliest;
+  }
+
+  tick(): void {
+    for (const [number, { until, stands }] of [...this.#asked])
+      if (!stands && this.#node.now.mono >= until)
+        this.#fail(number, 'RN-MESH-037', 'whether the request stands in the log is not known; look with `robonet requests` before you try again');
+  }
+}
+
+/** Why nothing has come of it; undefined for what may yet come to something, or has. */
+function failureOf({ phase }: RequestState, why: string | null): string | undefined {
+  if (phase === 'vetoed') return 'it was denied';
+  if (phase === 'expired') return 'too few approved it in time';
+  return phase === 'stopped' ? `it was approved, but changed nothing: ${why ?? 'a machine did not carry it out'}` : undefined;
+}

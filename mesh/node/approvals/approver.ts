@@ -1,0 +1,347 @@
+/** A voter's part in approvals: it approves, denies or asks a person. The leader commits the collected decisions. */
+import { bytesEqual, hex } from '#core/bytes/bytes.ts';
+import { type Millis, NEVER } from '#core/time/time.ts';
+import { APPROVAL_ENTRIES, type ApprovalEffect } from '#mesh/approvals/apply.ts';
+import { operationOf } from '#mesh/approvals/catalogue.ts';
+import { hasSay } from '#mesh/approvals/certificate.ts';
+import { DecisionCollector } from '#mesh/approvals/collector.ts';
+import { type Decision, encodeDecisions, makeDecision, packDecision, unpackDecision } from '#mesh/approvals/decision.ts';
+import { voterOf } from '#mesh/approvals/electorate.ts';
+import { confirmedBy } from '#mesh/approvals/endorsement.ts';
+import { judgeRequest, type VoterJudgement } from '#mesh/approvals/judge.ts';
+import { hasAdmin } from '#mesh/approvals/operators.ts';
+import { requestText } from '#mesh/approvals/request.ts';
+import { findRequest, openRequests, type Phase, type RequestState } from '#mesh/approvals/state.ts';
+import { type Aid, aidText, type AidText } from '#mesh/hcth/identity-text.ts';
+import { type CommandView, commandView, orderWords, phaseAt } from '#mesh/ledger/command-view.ts';
+import { waitingFor } from '#mesh/ledger/request-progress.ts';
+import type { EvidenceRegistry } from '#mesh/node/history/evidence-registry.ts';
+import type { IdentityConflicts } from '#mesh/node/history/identity-conflicts.ts';
+import type { GossipRouter } from '#mesh/node/links/gossip-router.ts';
+import type { Links } from '#mesh/node/links/links.ts';
+import type { PeerAccess } from '#mesh/node/links/peer-access.ts';
+import type { Presence } from '#mesh/node/links/presence.ts';
+import type { LogReplica } from '#mesh/node/log/log-replica.ts';
+import type { Proposals } from '#mesh/node/log/proposals.ts';
+import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
+import type { MeshState } from '#mesh/node/state/mesh-state.ts';
+import type { NodeContext } from '#mesh/node/state/node-context.ts';
+import type { Refusal } from '#mesh/node/state/step.ts';
+import type { Session } from '#mesh/session/session.ts';
+import { permits } from '#mesh/trust/permissions.ts';
+import { GOSSIP_TOPIC } from '#mesh/wire/message.ts';
+import type { ApprovalRequests } from './approval-requests.ts';
+import type { Endorsements } from './endorsements.ts';
+
+/** How long a voter waits for an operator's signature, which follows its request, before it refuses or asks a person. */
+const SIGNATURE_WAIT_MS = 3_000;
+
+interface Dependencies {
+  readonly access: PeerAccess;
+  readonly presence: Presence;
+  readonly links: Links;
+  readonly gossip: GossipRouter;
+  readonly replica: LogReplica;
+  readonly proposals: Proposals;
+  readonly evidence: EvidenceRegistry;
+  readonly conflicts: IdentityConflicts;
+  readonly requests: ApprovalRequests;
+  readonly endorsements: Endorsements;
+}
+
+interface Hooks {
+  /** Whether a member is fit to become a voter. */
+  readonly mayVote: (member: AidText) => boolean;
+}
+
+export class Approver {
+  readonly #node: NodeContext;
+  readonly #deps: Dependencies;
+  readonly #hooks: Hooks;
+  readonly #collector: DecisionCollector;
+  /** What this voter's own check could not decide, by number of the request, and why. */
+  readonly #waiting = new Map<string, readonly string[]>();
+  /** Requests whose certificate or veto is on its way into the log, by number. */
+  readonly #proposed = new Set<string>();
+  /** When this node learnt of each request that waits (monotonic). */
+  readonly #heardAt = new Map<string, Millis>();
+  #wakeAt: Millis = NEVER;
+
+  constructor(node: NodeContext, deps: Dependencies, hooks: Hooks) {
+    this.#node = node;
+    this.#deps = deps;
+    this.#hooks = hooks;
+    this.#collector = new DecisionCollector(node.crypto);
+    deps.links.opened.on((_peer, session) => this.tell(session));
+    deps.gossip.handle(GOSSIP_TOPIC.DECISION, (peer, body) => this.#onDecision(peer.text, body));
+    deps.replica.approvalsChanged.on((approvals) => this.#onApproved(approvals));
+  }
+
+  #onApproved(effects: readonly ApprovalEffect[]): void {
+    const { mesh } = this.#node;
+    if (mesh === null || effects.length === 0) return;
+    for (const effect of effects) {
+      if (effect.kind === 'requested') this.#heardAt.set(hex(effect.state.request.id), this.#node.now.mono);
+      else if (effect.kind !== 'void' && effect.kind !== 'confirmed') this.#heardAt.delete(hex(effect.state.request.id));
+      this.#tell(effect, mesh);
+    }
+    this.#consider(mesh);
+  }
+
+  /** Since this node has known of a request that waits, by its own clock; 0 for others. */
+  #openFor(request: Uint8Array): Millis {
+    return this.#node.now.mono - (this.#heardAt.get(hex(request)) ?? this.#node.now.mono);
+  }
+
+  get wakeAt(): Millis {
+    return this.#wakeAt;
+  }
+
+  /** What a voter's check says may change, links may have been down, and a proposal may have been lost with its leader. */
+  tick(): void {
+    const { mesh, now } = this.#node;
+    if (now.mono < this.#wakeAt) return;
+    this.#wakeAt = NEVER;
+    this.#proposed.clear();
+    if (mesh === null) return;
+    for (const decision of this.#collector.all()) if (bytesEqual(decision.voter, this.#node.self.aid)) this.#spread(decision, mesh, null);
+    this.#consider(mesh);
+  }
+
+  #consider(mesh: MeshState): void {
+    const open = openRequests(mesh.approvals);
+    for (const number of this.#waiting.keys()) if (mesh.approvals.requests.get(number)?.phase !== 'open') this.#waiting.delete(number);
+    if (open.length === 0) return;
+    this.#wakeAt = Math.min(this.#wakeAt, this.#node.now.mono + LIMITS.approvalRepeatMs);
+    for (const state of open) this.#speak(state, mesh);
+    this.#propose(mesh);
+  }
+
+  // ---- this voter's word -----------------------------------------------------------------------------------------------
+
+  #speak(state: RequestState, mesh: MeshState): void {
+    const { self } = this.#node;
+    const { electorate } = mesh;
+    const { request, order } = state;
+    if (voterOf(electorate, self.aid) === undefined || !hasSay(order, self.aid, electorate) || this.#ownWord(state, mesh) !== undefined) return;
+    const isOwn = bytesEqual(request.host, self.aid);
+    if (isOwn && this.#deps.requests.isPersonal(request.id)) return this.#say(state, true, true, 'asked here', mesh);
+    const { says, why }: VoterJudgement = judgeRequest(mesh.approvals, electorate, state, {
+      self: self.aid,
+      // Whoever asks writes down the host, too: only this node itself needs no trust.
+      initiatorLevel: bytesEqual(request.initiator, self.aid) ? null : this.#initiatorLevel(request.initiator),
+      initiatorHeld: this.#isDoubted(request.initiator),
+      verdictOpen: mesh.log.leader !== null && this.#isDoubtedText(mesh.log.leader),
+      personElsewhere: this.#collector.of(state, electorate).some(({ approves, person, voter }) => approves && person && !this.#isAsking(state, voter)),
+      isUp: (target) => !bytesEqual(target, self.aid) && this.#deps.presence.livenessOf(aidText(target)) === 'up',
+      mayVote: (target) => bytesEqual(target, self.aid) || permits(this.#levelOf(target), 'voter') || this.#hooks.mayVote(aidText(target)),
+      isProven: (target) => this.#deps.evidence.proofOf(aidText(target)) !== undefined,
+      wall: this.#node.now.wall,
+    });
+    const number = hex(request.id);
+    const operator = confirmedBy(mesh.approvals, state);
+    if (says === 'approve' && operator !== undefined) return this.#say(state, true, true, `signed by ${operator}`, mesh);
+    const signatureDueAt =
+      operator === undefined && hasAdmin(mesh.approvals.operators) ? (this.#heardAt.get(number) ?? -Infinity) + SIGNATURE_WAIT_MS : -Infinity;
+    if (says !== 'approve' && this.#node.now.mono < signatureDueAt) {
+      this.#wakeAt = Math.min(this.#wakeAt, signatureDueAt);
+      return;
+    }
+    if (says !== 'ask') return this.#say(state, says === 'approve', false, why.join('; '), mesh);
+    if (!this.#waiting.has(number))
+      this.#node.event(
+        'APPROVAL_WANTED',
+        'warning',
+        `${this.#node.nameOf(aidText(request.initiator))} wants to ${orderWords(mesh.ledger, order)}; a person decides (${why.join('; ')}): \`robonet approve ${requestText(request.id)}\` or \`robonet deny ${requestText(request.id)}\``,
+        aidText(request.initiator),
+        null,
+        { request: number, operation: order.operation },
+      );
+    this.#waiting.set(number, why);
+  }
+
+  #isAsking({ request }: RequestState, voter: Aid): boolean {
+    return bytesEqual(voter, request.initiator) || bytesEqual(voter, request.host);
+  }
+
+  /** A member that may start work counts as T2. */
+  #initiatorLevel(aid: Aid): number {
+    const peer = this.#node.peers.get(aidText(aid));
+    return Math.max(this.#levelOf(aid), peer !== undefined && this.#deps.access.rightsOf(peer).work ? 2 : 0);
+  }
+
+  #levelOf(aid: Aid): 0 | 1 | 2 | 3 | 4 {
+    const peer = this.#node.peers.get(aidText(aid));
+    return peer === undefined ? 0 : this.#deps.access.levelOf(peer);
+  }
+
+  #isDoubted(aid: Aid): boolean {
+    return this.#isDoubtedText(aidText(aid));
+  }
+
+  #isDoubtedText(text: string): boolean {
+    return this.#deps.conflicts.view(text) !== null || this.#deps.evidence.proofOf(text) !== undefined;
+  }
+
+  #ownWord(state: RequestState, mesh: MeshState): Decision | undefined {
+    return this.#decisionsOn(state, mesh).find(({ voter }) => bytesEqual(voter, this.#node.self.aid));
+  }
+
+  #say({ request }: RequestState, approves: boolean, person: boolean, why: string, mesh: MeshState): void {
+    const { crypto, self } = this.#node;
+    const decision = makeDecision(crypto, self.signKey, { id: request.id, digest: request.digest, voter: self.aid, approves, person, why });
+    if (!this.#collector.add(decision, mesh.electorate)) return;
+    this.#waiting.delete(hex(request.id));
+    this.#spread(decision, mesh, null);
+  }
+
+  /** A person says yes or no. */
+  answer(id: number, typed: string, approves: boolean, reason: string, mesh: MeshState): void {
+    const found = this.#answerable(typed, approves, mesh);
+    if ('code' in found) return this.#node.refuse(id, found.code, found.text);
+    this.#say(found, approves, true, reason, mesh);
+    this.#consider(mesh);
+    this.#node.fx.reply({ id, kind: 'done', value: hex(found.request.id) });
+  }
+
+  // ---- all voters' words -----------------------------------------------------------------------------------------------
+
+  #decisionsOn(state: RequestState, mesh: MeshState): readonly Decision[] {
+    return this.#collector.of(state, mesh.electorate);
+  }
+
+  /** Numbers of open requests on which there are enough decisions. */
+  ripe(mesh: MeshState): readonly string[] {
+    return this.#collector.ripe(mesh.approvals, mesh.electorate).map(({ state }) => hex(state.request.id));
+  }
+
+  /** Why a person has to decide here; null where none is waited for. */
+  #waitsHere(request: Uint8Array): readonly string[] | null {
+    return this.#waiting.get(hex(request)) ?? null;
+  }
+
+  #onDecision(from: string, body: Uint8Array): void {
+    const { mesh } = this.#node;
+    const decision = mesh === null ? undefined : unpackDecision(body.slice());
+    if (mesh === null || decision === undefined || !this.#collector.add(decision, mesh.electorate)) return;
+    this.#spread(decision, mesh, from);
+    this.#consider(mesh);
+  }
+
+  tell(session: Session): void {
+    for (const decision of this.#collector.all()) this.#send(session, decision);
+  }
+
+  /** To everybody who collects; each passes news on once, because two voters may not reach each other. */
+  #spread(decision: Decision, mesh: MeshState, except: string | null): void {
+    for (const { aid } of mesh.electorate.voters) {
+      const text = aidText(aid);
+      const session = text === except ? null : this.#node.peers.get(text)?.session;
+      if (session != null) this.#send(session, decision);
+    }
+  }
+
+  #send(session: Session, decision: Decision): void {
+    session.send({ kind: 'gossip', topic: GOSSIP_TOPIC.DECISION, origin: decision.voter, serial: 0, body: packDecision(decision) });
+    this.#node.touched.add(session);
+  }
+
+  #propose(mesh: MeshState): void {
+    if (!mesh.log.decides) return;
+    for (const { kind, state, set } of this.#collector.ripe(mesh.approvals, mesh.electorate)) {
+      const number = hex(state.request.id);
+      // One that is refused is not repeated before the next tick, nor is one more approval worth another entry.
+      if (this.#proposed.has(number) || this.#deps.endorsements.isCancelled(state)) continue;
+      this.#proposed.add(number);
+      const body = encodeDecisions(set);
+      this.#deps.proposals.enter({ kind: APPROVAL_ENTRIES[kind], body }, () => undefined);
+    }
+  }
+
+  #reasons({ decided }: RequestState): string {
+    return (decided?.set.decisions ?? []).map(({ voter, why }) => `${this.#node.nameOf(aidText(voter))}${why === '' ? '' : ` (${why})`}`).join(', ');
+  }
+
+  // ---- telling people --------------------------------------------------------------------------------------------------
+
+  #tell(effect: ApprovalEffect, mesh: MeshState): void {
+    if (effect.kind === 'void')
+      return this.#node.event('LEDGER_IGNORED', 'warning', `an entry of the ledger (${effect.entry}) changes nothing: ${effect.why}`, null, null);
+    const { request, order, decided } = effect.state;
+    const by = aidText(request.initiator);
+    // What one voter decides by its own word, or a member of itself, its effect tells.
+    if (mesh.electorate.voters.length === 1 || operationOf(order.operation)?.own === true) return;
+    const data = { request: hex(request.id), operation: order.operation };
+    const what = `${orderWords(mesh.ledger, order)} (${requestText(request.id)}, asked by ${this.#node.nameOf(by)})`;
+    const names = (decided?.set.decisions ?? []).map(({ voter }) => this.#node.nameOf(aidText(voter))).join(', ');
+    const { cancellation } = effect.state;
+    if (cancellation !== null && effect.kind !== 'confirmed') {
+      const text = `cancelled by ${cancellation.operator ?? this.#node.nameOf(by)}: ${what}`;
+      return this.#node.event(effect.kind === 'vetoed' ? 'COMMAND_VETOED' : 'COMMAND_STOPPED', 'notice', text, by, null, data);
+    }
+    switch (effect.kind) {
+      case 'confirmed':
+        return;
+      case 'requested':
+        return this.#node.event('COMMAND_REQUESTED', 'notice', `approval is asked for: ${what}`, by, null, data);
+      case 'certified':
+        return this.#node.event('COMMAND_APPROVED', 'notice', `approved by ${names}: ${what}`, by, null, data);
+      case 'vetoed':
+        return this.#node.event('COMMAND_VETOED', 'notice', `denied by ${this.#reasons(effect.state)}, nothing runs: ${what}`, by, null, data);
+      case 'expired':
+        return this.#node.event('COMMAND_EXPIRED', 'notice', `not approved in time, nothing runs: ${what}`, by, null, data);
+      case 'done':
+        return this.#node.event('COMMAND_DONE', 'notice', `done: ${what}`, by, null, data);
+      case 'stopped':
+        return this.#node.event('COMMAND_STOPPED', 'warning', `stopped: ${what}`, by, null, data);
+      case 'outcome': {
+        const { executor, result, why } = effect.outcome;
+        const text = `${this.#node.nameOf(aidText(executor))}: ${result}${why === '' ? '' : ` (${why})`}: ${what}`;
+        return this.#node.event('COMMAND_OUTCOME', result === 'done' ? 'info' : 'warning', text, aidText(executor), null, data);
+      }
+    }
+  }
+
+  /** A request with what is known of it here. */
+  liveView(mesh: MeshState, state: RequestState): CommandView {
+    const said = this.#decisionsOn(state, mesh);
+    return commandView(mesh.ledger, state, {
+      said,
+      waitingFor: waitingFor(mesh.ledger, state, (aid) => this.#deps.requests.isUp(aid)),
+      asksHere: this.#waitsHere(state.request.id),
+      openMs: this.#openFor(state.request.id),
+    });
+  }
+
+  /** The request that a person means and can answer so at this node, or why not. */
+  #answerable(typed: string, approves: boolean, mesh: MeshState): RequestState | Refusal {
+    const state = findRequest(mesh.approvals, typed);
+    if (state === undefined) return { code: 'RN-MESH-073', text: `no request begins with "${typed}"` };
+    if (state === 'several') return { code: 'RN-MESH-073', text: `several requests begin with "${typed}": type more of it` };
+    const { electorate } = mesh;
+    const phase = phaseAt(state, this.#openFor(state.request.id));
+    const number = requestText(state.request.id);
+    const no = (text: string): Refusal => ({ code: 'RN-MESH-074', text });
+    if (phase !== 'open') return no(`request ${number} is settled: ${PHASE_WORDS[phase]}`);
+    if (voterOf(electorate, this.#node.self.aid) === undefined)
+      return no(`this node has no vote; answer at ${electorate.voters.map(({ aid }) => this.#node.nameOf(aidText(aid))).join(', ')}`);
+    if (!hasSay(state.order, this.#node.self.aid, electorate)) return no(`request ${number} is against this node, which has no say in it`);
+    const own = this.#decisionsOn(state, mesh).find(({ voter }) => bytesEqual(voter, this.#node.self.aid));
+    if (own === undefined || (own.approves && !approves)) return state;
+    if (!own.approves) return no(`request ${number} was denied here already`);
+    return no(
+      bytesEqual(state.request.host, this.#node.self.aid)
+        ? `request ${number} was asked here, which counts as this node's approval; the others have to come from other voters`
+        : `request ${number} was approved here already`,
+    );
+  }
+}
+
+const PHASE_WORDS: Readonly<Record<Phase, string>> = {
+  open: 'it waits',
+  certified: 'it was approved and is being carried out',
+  vetoed: 'it was denied',
+  expired: 'it was not approved in time',
+  done: 'it was approved and is done',
+  stopped: 'it was approved and ended without being done everywhere',
+};

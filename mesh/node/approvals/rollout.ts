@@ -1,0 +1,236 @@
+/** Runs this node's step of an approved operation and reports the outcome. The step is persisted first, so a crash never repeats it. */
+import { bytesEqual, hex } from '#core/bytes/bytes.ts';
+import { RmpReader } from '#core/msgpack/reader.ts';
+import { RmpWriter } from '#core/msgpack/writer.ts';
+import { type Millis, NEVER } from '#core/time/time.ts';
+import { APPROVAL_ENTRIES, type ApprovalEffect } from '#mesh/approvals/apply.ts';
+import { makeOutcome, type OutcomeResult, packOutcome, unpackOutcome } from '#mesh/approvals/outcome.ts';
+import { remainingTargets, runningRequests, runsConcurrently } from '#mesh/approvals/rollout.ts';
+import { outcomeOf, requestByDigest, type RequestState } from '#mesh/approvals/state.ts';
+import { type Fence, turnOf } from '#mesh/approvals/turn.ts';
+import { aidText } from '#mesh/hcth/identity-text.ts';
+import type { EvidenceRegistry } from '#mesh/node/history/evidence-registry.ts';
+import type { IdentityConflicts } from '#mesh/node/history/identity-conflicts.ts';
+import type { Statements } from '#mesh/node/history/statements.ts';
+import type { GossipRouter } from '#mesh/node/links/gossip-router.ts';
+import { type Rpc, TURN_VERB } from '#mesh/node/links/rpc.ts';
+import type { LogReplica } from '#mesh/node/log/log-replica.ts';
+import type { Proposals } from '#mesh/node/log/proposals.ts';
+import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
+import type { MeshState } from '#mesh/node/state/mesh-state.ts';
+import type { NodeContext } from '#mesh/node/state/node-context.ts';
+import type { CallRefusal } from '#mesh/node/state/step.ts';
+import { GOSSIP_TOPIC } from '#mesh/wire/message.ts';
+import type { ApprovalRequests } from './approval-requests.ts';
+import type { Endorsements } from './endorsements.ts';
+
+/** The newest turn of this machine, as the disk has it. */
+interface Taken extends Fence {
+  /** Null while it acts. */
+  readonly result: OutcomeResult | null;
+  readonly why: string;
+}
+
+const NONE: Taken = { term: 0, index: 0, result: 'done', why: '' };
+/** Commands over which the machine, or its agent, starts again: the new run has to find out what became of them. */
+const TOLD_AFTER: ReadonlySet<string> = new Set(['agent-restart', 'agent-push', 'reboot', 'package-update']);
+/** It is asked by the same verb with this behind it. */
+const AFTER = '.after';
+const RESULTS = ['done', 'failed', 'refused'] as const;
+/** How often a step that waits checks whether it can start. */
+const RECHECK_MS = 500;
+const BUSY = 'too many calls are under way here';
+
+interface Dependencies {
+  readonly gossip: GossipRouter;
+  readonly rpc: Rpc;
+  readonly replica: LogReplica;
+  readonly proposals: Proposals;
+  readonly evidence: EvidenceRegistry;
+  readonly statements: Statements;
+  readonly conflicts: IdentityConflicts;
+  readonly requests: ApprovalRequests;
+  readonly endorsements: Endorsements;
+}
+
+export class Rollout {
+  readonly #node: NodeContext;
+  readonly #deps: Dependencies;
+  #taken: Taken;
+  /** The call by which this run acts now. */
+  #acting: number | null = null;
+  /** When this run applied a certificate, by its index. */
+  readonly #certifiedAt = new Map<number, Millis>();
+  /** At once after a start: it may have been this machine's turn when the last run ended. */
+  #wakeAt: Millis;
+
+  constructor(node: NodeContext, deps: Dependencies) {
+    this.#node = node;
+    this.#deps = deps;
+    this.#wakeAt = node.now.mono;
+    const stored = node.options.documents.turn;
+    this.#taken = (stored == null ? undefined : readTaken(stored)) ?? NONE;
+    deps.gossip.handle(GOSSIP_TOPIC.OUTCOME, (_peer, body) => this.#onOutcome(body));
+    deps.rpc.localCallEnded.on((refusal, text) => this.#onActed(refusal, text));
+    deps.replica.restored.on(() => this.#onRestored());
+    deps.replica.approvalsChanged.on((approvals) => this.#onApproved(approvals));
+  }
+
+  #onApproved(effects: readonly ApprovalEffect[]): void {
+    for (const effect of effects)
+      if (effect.kind === 'certified' && effect.state.decided !== null) this.#certifiedAt.set(effect.state.decided.index, this.#node.now.mono);
+    if (effects.length > 0) this.#act();
+  }
+
+  /** A snapshot may contain a command for this node. */
+  #onRestored(): void {
+    this.#wakeAt = this.#node.now.mono;
+  }
+
+  get wakeAt(): Millis {
+    return this.#wakeAt;
+  }
+
+  tick(): void {
+    if (this.#node.now.mono < this.#wakeAt) return;
+    this.#wakeAt = NEVER;
+    this.#act();
+  }
+
+  #act(): void {
+    const { mesh, self, crypto } = this.#node;
+    if (mesh === null || this.#acting !== null) return;
+    if (this.#deps.statements.listening) {
+      this.#wakeAt = this.#node.now.mono + LIMITS.approvalRepeatMs;
+      return;
+    }
+    const isNext = runningRequests(mesh.approvals).some((state) =>
+      remainingTargets(state)
+        .slice(0, 1)
+        .some((target) => bytesEqual(target, self.aid)),
+    );
+    if (!isNext) return;
+    this.#wakeAt = this.#node.now.mono + RECHECK_MS;
+    const isClockGood = !this.#node.facts.conditions.some(({ kind, until }) => kind === 'clock-unsynchronised' && until === null);
+    const turn = turnOf(mesh.approvals, {
+      crypto,
+      electorate: mesh.electorate,
+      self: self.aid,
+      wall: isClockGood ? this.#node.now.wall : null,
+      sinceCertifiedMs: (index) => this.#sinceCertified(index),
+      isUp: (aid) => this.#deps.requests.isUp(aid),
+      isCancelled: (state) => this.#deps.endorsements.isCancelled(state),
+      isDoubted: (aid) => this.#deps.conflicts.view(aidText(aid)) !== null || this.#deps.evidence.proofOf(aidText(aid)) !== undefined,
+      fence: this.#taken,
+    });
+    switch (turn.kind) {
+      case 'none':
+        return;
+      case 'acted':
+        if (this.#taken.result !== null) return this.#tell(turn.state, this.#taken.result, this.#taken.why);
+        // This run did not begin it: the command was to end the last one, or something else did. The machine itself can tell.
+        return TOLD_AFTER.has(turn.state.order.operation)
+          ? this.#call(turn.state, AFTER)
+          : this.#tell(turn.state, 'failed', 'the node stopped before it was done');
+      case 'refuse':
+        this.#node.event('COMMAND_REFUSED', 'warning', `this node does not carry out ${turn.state.order.operation}: ${turn.why}`, self.text, null);
+        return this.#tell(turn.state, 'refused', turn.why);
+      case 'execute':
+        if (runsConcurrently(mesh.electorate) && !this.#isCaughtUp(mesh)) return;
+        this.#keep({ ...turn.fence, result: null, why: '' });
+        return this.#call(turn.state);
+    }
+  }
+
+  /** A node that was offline must not run a command whose cancellation it has yet to read. */
+  #isCaughtUp(mesh: MeshState): boolean {
+    const { log, approvals } = mesh;
+    if (approvals.index < log.commitIndex) return false;
+    if (log.decides) return true;
+    const commits = log.config.voters.flatMap((voter) => {
+      const session = this.#node.peers.get(voter)?.session;
+      return session?.state === 'open' ? [this.#node.contextOf(session).payload?.ledger.commit ?? 0] : [];
+    });
+    return commits.length > 0 && approvals.index >= Math.max(...commits);
+  }
+
+  #sinceCertified(index: number): Millis | null {
+    const at = this.#certifiedAt.get(index);
+    return at === undefined ? null : this.#node.now.mono - at;
+  }
+
+  #call({ order, request }: RequestState, part = ''): void {
+    const call = this.#deps.rpc.table.serve({ connection: null, peer: '', caller: { served: 0 }, wireId: 0, key: null });
+    if (call === undefined) return this.#onActed({ code: 'BUSY', text: BUSY }, BUSY);
+    this.#acting = call;
+    if (part === '')
+      this.#node.event('COMMAND_TURN', 'notice', `it is this node's turn: ${order.operation}`, this.#node.self.text, null, { request: hex(request.id) });
+    this.#node.fx.call({
+      call,
+      from: aidText(request.initiator),
+      verb: `${TURN_VERB}${order.operation}${part}`,
+      record: order.args,
+      start: 0,
+      end: order.args.length,
+    });
+  }
+
+  /** It has acted, or could not; `told` is what it says of that. */
+  #onActed(refusal: CallRefusal | null, told: string): void {
+    this.#acting = null;
+    const how = refusal === null ? ('done' as const) : refusal.code === 'UNKNOWN_VERB' ? ('refused' as const) : ('failed' as const);
+    this.#keep({ ...this.#taken, result: how, why: told });
+    this.#act();
+  }
+
+  #keep(taken: Taken): void {
+    this.#taken = taken;
+    const writer = new RmpWriter(256);
+    const { current = taken.index, deferred = [] } = taken;
+    // Agents of mesh version 1 read exactly four fields; steps run out of order only from version 2 on.
+    const extra = current === taken.index && deferred.length === 0 ? [] : [current, ...deferred];
+    writer.arrayHead(4 + extra.length);
+    writer.int(taken.term);
+    writer.int(taken.index);
+    writer.int(taken.result === null ? 0 : RESULTS.indexOf(taken.result) + 1);
+    writer.str(taken.why.slice(0, 160));
+    for (const index of extra) writer.int(index);
+    this.#node.fx.persist({ kind: 'document', name: 'turn', record: writer.copy() });
+  }
+
+  /** To everybody who may lead, again and again until the log has it. */
+  #tell(state: RequestState, result: OutcomeResult, why: string): void {
+    const { crypto, self, now } = this.#node;
+    if (state.decided === null) return;
+    this.#wakeAt = now.mono + LIMITS.approvalRepeatMs;
+    const { term, index } = state.decided;
+    const body = packOutcome(makeOutcome(crypto, self.signKey, { digest: state.request.digest, executor: self.aid, result, why, term, index }));
+    if (this.#node.mesh?.log.decides === true) return this.#onOutcome(body);
+    for (const peer of this.#node.peers.values()) {
+      if (peer.session === null || this.#node.mesh?.isVoter(peer.text) !== true) continue;
+      peer.session.send({ kind: 'gossip', topic: GOSSIP_TOPIC.OUTCOME, origin: self.aid, serial: 0, body });
+      this.#node.touched.add(peer.session);
+    }
+  }
+
+  /** At the leader: a machine tells what became of its turn. */
+  #onOutcome(body: Uint8Array): void {
+    const { mesh } = this.#node;
+    const outcome = mesh?.log.decides === true ? unpackOutcome(body.slice()) : undefined;
+    const state = mesh === null || outcome === undefined ? undefined : requestByDigest(mesh.approvals, outcome.digest);
+    if (mesh === null || outcome === undefined || state?.phase !== 'certified' || outcomeOf(state, outcome.executor) !== undefined) return;
+    this.#deps.proposals.introduce(outcome.executor, mesh, (failed) => {
+      if (failed === undefined) this.#deps.proposals.enter({ kind: APPROVAL_ENTRIES.outcome, body: packOutcome(outcome) }, () => undefined);
+    });
+  }
+}
+
+function readTaken(record: Uint8Array): Taken | undefined {
+  const reader = new RmpReader(record);
+  const count = reader.arrayHead() ?? 0;
+  if (count < 4 || count > record.length) return undefined;
+  const [term, index, result, why] = [reader.uint(), reader.uint(), reader.uint(RESULTS.length), reader.str(640)];
+  const [current, ...deferred] = Array.from({ length: count - 4 }, () => reader.uint() ?? 0);
+  if (term === undefined || index === undefined || result === undefined || why === undefined || !reader.atEnd) return undefined;
+  return { term, index, current: current ?? index, deferred, result: result === 0 ? null : (RESULTS[result - 1] ?? null), why };
+}

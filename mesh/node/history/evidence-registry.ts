@@ -1,0 +1,231 @@
+/** Verifies, stores and spreads proofs of equivocation. Anyone may bring one; only the work it causes is limited. */
+import { bytesEqual, hex } from '#core/bytes/bytes.ts';
+import type { BreakClass } from '#mesh/hcth/breaks.ts';
+import type { Established } from '#mesh/hcth/establishment.ts';
+import { type Aid, aidText, type AidText } from '#mesh/hcth/identity-text.ts';
+import { decodeKept, encodeKept } from '#mesh/hcth/kept-evidence.ts';
+import { decodeProof, encodeProof, type EquivocationProof, proofDigest, type ProofKind, proveContradiction, verifyProof } from '#mesh/hcth/proof.ts';
+import type { SignedObject } from '#mesh/hcth/signed-object.ts';
+import type { GossipRouter } from '#mesh/node/links/gossip-router.ts';
+import type { Links } from '#mesh/node/links/links.ts';
+import type { LogReplica } from '#mesh/node/log/log-replica.ts';
+import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
+import { type NodeContext, turned } from '#mesh/node/state/node-context.ts';
+import type { Peer } from '#mesh/node/state/peer.ts';
+import { Signal } from '#mesh/node/state/signal.ts';
+import type { KeptEvidence } from '#mesh/node/state/views.ts';
+import type { Session } from '#mesh/session/session.ts';
+import { GOSSIP_TOPIC } from '#mesh/wire/message.ts';
+import { NewsIntake } from './news-intake.ts';
+import type { Penalties } from './penalties.ts';
+
+/** Names of evidence files; convictions are evicted last. */
+export const PROOF_PREFIX = 'proof-';
+
+interface Conviction {
+  readonly proof: EquivocationProof;
+  readonly digest: Uint8Array;
+  readonly bytes: Uint8Array;
+  readonly place: string;
+}
+
+interface Dependencies {
+  readonly links: Links;
+  readonly gossip: GossipRouter;
+  readonly replica: LogReplica;
+  readonly penalties: Penalties;
+}
+
+export class EvidenceRegistry {
+  readonly convicted = new Signal<[]>();
+  readonly #node: NodeContext;
+  readonly #deps: Dependencies;
+  /** One proof per identity: a second one could not make it worse. */
+  readonly #convictions = new Map<AidText, Conviction>();
+  readonly #intake = new NewsIntake();
+  readonly #kept = new Map<AidText, readonly KeptEvidence[]>();
+
+  constructor(node: NodeContext, deps: Dependencies) {
+    this.#node = node;
+    this.#deps = deps;
+    deps.links.opened.on((_peer, session) => this.#tell(session));
+    deps.gossip.handle(GOSSIP_TOPIC.PROOF, (peer, body) => this.#onProof(peer, body.slice()));
+  }
+
+  /** Proofs of earlier runs, verified again: a file is not a verdict. */
+  load(): void {
+    for (const { name, record } of this.#node.options.evidence) {
+      if (name.startsWith(PROOF_PREFIX)) this.#judge(record, null, false);
+      else this.#note(name, record);
+    }
+  }
+
+  /** Digest of the proof that convicts an identity. */
+  proofOf(text: AidText): Uint8Array | undefined {
+    return this.#convictions.get(text)?.digest;
+  }
+
+  /** That proof, encoded. */
+  bytesOf(text: AidText): Uint8Array | undefined {
+    return this.#convictions.get(text)?.bytes;
+  }
+
+  /** The two signatures that convict an identity: shown to it when it comes. */
+  shown(text: AidText): readonly SignedObject[] {
+    const proof = this.#convictions.get(text)?.proof;
+    return proof === undefined ? [] : [proof.first, proof.second];
+  }
+
+  /** We found a contradiction ourselves; whether it convicts. */
+  found(kind: ProofKind, established: Established, objects: readonly SignedObject[], why: string): boolean {
+    const [a, b] = objects;
+    const proof = a === undefined || b === undefined ? undefined : proveContradiction(this.#node.crypto, kind, established, a, b);
+    if (proof !== undefined) return this.#judge(encodeProof(proof), null, true);
+    this.keep('B5', established.aid, objects, why);
+    return false;
+  }
+
+  /** Somebody brings a proof. */
+  #onProof(from: Peer, bytes: Uint8Array): void {
+    if (!this.#intake.admits(from.text, hex(this.#node.crypto.sha256(bytes)), this.#node.now.mono)) return;
+    this.#judge(bytes, from, true);
+  }
+
+  /** Everything we hold against members, told on every new link: whoever was away learns of it. */
+  #tell(session: Session): void {
+    let told = 0;
+    for (const [text, { bytes }] of this.#convictions) {
+      // A bar stands in the ledger, which everybody gets; the proof behind it need not be told for ever.
+      if (this.#node.mesh?.removal(text)?.how === 'bar' || told >= LIMITS.proofsToldMax) continue;
+      told += 1;
+      this.#send(session, bytes);
+    }
+  }
+
+  /** What cannot convict but must not be lost: kept on this disk, told to nobody. */
+  keep(breakClass: BreakClass, aid: Aid, objects: readonly SignedObject[], why: string, name?: string): void {
+    const record = encodeKept({ class: breakClass, aid, objects, why });
+    const file = name ?? `break-${hex(this.#node.crypto.sha256(record))}`;
+    this.#node.fx.persist({ kind: 'evidence', name: file, record });
+    this.#note(file, record);
+  }
+
+  /** Pieces kept about an identity that convict nobody. */
+  kept(text: AidText): readonly KeptEvidence[] {
+    return this.#kept.get(text) ?? [];
+  }
+
+  #note(name: string, record: Uint8Array): void {
+    const piece = decodeKept(record);
+    if (piece === undefined) return;
+    const text = aidText(piece.aid);
+    const entry = { name, class: piece.class, why: piece.why, objects: piece.objects.map(({ body, sig }) => ({ body: hex(body), sig: hex(sig) })) };
+    this.#kept.set(text, [...this.kept(text).filter((other) => other.name !== name), entry].slice(-LIMITS.evidenceShownMax));
+  }
+
+  #judge(bytes: Uint8Array, from: Peer | null, news: boolean): boolean {
+    const { mesh } = this.#node;
+    const decoded = decodeProof(bytes);
+    if (decoded === undefined) return false;
+    const text = aidText(decoded.aid);
+    const own = text === this.#node.self.text;
+    // Anybody can make identities that contradict themselves; only ours matter.
+    const concerns = own || mesh?.member(text) !== undefined || mesh?.removal(text) !== undefined;
+    if (!concerns || this.#convictions.has(text)) return false;
+    const verdict = verifyProof(this.#node.crypto, decoded);
+    if (verdict.kind === 'refused') {
+      if (from !== null)
+        this.#node.incident(
+          'EVIDENCE_REFUSED',
+          'notice',
+          `${this.#node.nameOf(from.text)} brought a proof that proves nothing: ${verdict.why}`,
+          from.text,
+          from.text,
+        );
+      return false;
+    }
+    const known = own ? this.#node.self.established : this.#node.peers.get(text)?.established;
+    if (decoded.kind !== 'rotation' && known != null && known.rotations > verdict.epoch) {
+      // A rotation supersedes what the key before it signs later, and nobody can tell when this was signed (§2.2).
+      this.keep('B5', decoded.aid, [decoded.first, decoded.second], `signed by the key before rotation ${verdict.epoch + 1}`);
+      return false;
+    }
+    const digest = proofDigest(this.#node.crypto, decoded);
+    const kept = encodeProof(decoded);
+    this.#convictions.set(text, { proof: decoded, digest, bytes: kept, place: verdict.place });
+    if (news) this.#node.fx.persist({ kind: 'evidence', name: `${PROOF_PREFIX}${hex(digest)}`, record: kept });
+    this.#convict(decoded.aid, verdict.place, digest, from, news);
+    if (news) for (const peer of this.#node.peers.values()) if (peer !== from && peer.session !== null && peer.text !== text) this.#send(peer.session, kept);
+    return true;
+  }
+
+  #convict(aid: Aid, place: string, digest: Uint8Array, from: Peer | null, news: boolean): void {
+    const text = aidText(aid);
+    const why = `it signed two different things for ${place}`;
+    const told = from === null ? 'found here' : `proof from ${this.#node.nameOf(from.text)}, verified here`;
+    if (news)
+      this.#node.event(
+        'EQUIVOCATION',
+        'critical',
+        `${this.#node.nameOf(text)}: ${why} (${told}); its identity is worth nothing any more, and every member refuses it. \`robonet leave\` on that machine makes it a new one`,
+        text,
+        null,
+        {
+          class: 'B5',
+          proof: hex(digest),
+          place,
+        },
+      );
+    if (text === this.#node.self.text) {
+      this.#node.health.markRefused(
+        `this identity is convicted: ${why}. A running copy of this machine was restored, or its key is in other hands; \`robonet leave\` makes it a new one`,
+      );
+      return;
+    }
+    if (this.#node.mesh?.member(text) === undefined) return;
+    const peer = this.#node.peerOf(aid);
+    if (peer.trust.standing !== 'convicted') this.#deps.penalties.break(peer, 'B5', why);
+    this.#node.dials.removeMember(text);
+    if (peer.session !== null) {
+      const { session } = peer;
+      // It is told what it is convicted by: its owner has to see it there, too.
+      const bytes = this.#convictions.get(text)?.bytes;
+      if (bytes !== undefined) this.#send(session, bytes);
+      session.refuse(turned('EQUIVOCATION', why));
+      this.#node.touched.add(session);
+    }
+    // Who decided alone decides no more, nor which of two histories counts.
+    const { mesh, now } = this.#node;
+    if (mesh?.log.isVoter(text) === true) this.#deps.replica.onLog(mesh.log.reconsider(now));
+    if (news) this.convicted.emit();
+  }
+
+  #send(session: Session, body: Uint8Array): void {
+    session.send({ kind: 'gossip', topic: GOSSIP_TOPIC.PROOF, origin: this.#node.self.aid, serial: 0, body });
+    this.#node.touched.add(session);
+  }
+
+  /** Two of our own signatures, shown to us with the code EQUIVOCATION: judge them as anybody would. */
+  onOwnContradiction(objects: readonly SignedObject[]): void {
+    const [a, b] = objects;
+    if (a === undefined || b === undefined || bytesEqual(a.body, b.body)) return;
+    for (const kind of ['checkpoint', 'statement', 'rotation'] as const) {
+      const proof = proveContradiction(this.#node.crypto, kind, this.#node.self.established, a, b);
+      if (proof !== undefined) {
+        this.#judge(encodeProof(proof), null, true);
+        return;
+      }
+    }
+  }
+
+  get convictions(): ReadonlyMap<AidText, Conviction> {
+    return this.#convictions;
+  }
+
+  onEquivocation(session: Session, aid: Aid, proof: readonly SignedObject[], why: string): void {
+    const established = this.#node.peerOf(aid).established;
+    // The rotation that differs is the newest of ours that it contradicts; the log before it is common to both.
+    if (established !== null) this.found('rotation', established, proof, why);
+    void session;
+  }
+}

@@ -1,0 +1,316 @@
+/** Detects and reports one identity on two machines. Until the owner resolves it, the first keeps its links and neither decides. */
+import { bytesEqual, hex } from '#core/bytes/bytes.ts';
+import { type Boot, bootDigest } from '#mesh/hcth/boot-event.ts';
+import { bootName, encodeNotice, type KnownHolder, provesTwoHolders, type VerifiedNotice, verifyNotice } from '#mesh/hcth/contest.ts';
+import { aidText, type AidText } from '#mesh/hcth/identity-text.ts';
+import type { SignedObject } from '#mesh/hcth/signed-object.ts';
+import type { GossipRouter } from '#mesh/node/links/gossip-router.ts';
+import type { Links } from '#mesh/node/links/links.ts';
+import type { PeerAccess } from '#mesh/node/links/peer-access.ts';
+import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
+import type { NodeContext } from '#mesh/node/state/node-context.ts';
+import type { Peer } from '#mesh/node/state/peer.ts';
+import type { ContestView } from '#mesh/node/state/views.ts';
+import type { PeerIdentity } from '#mesh/session/host.ts';
+import type { Session } from '#mesh/session/session.ts';
+import { permits } from '#mesh/trust/permissions.ts';
+import { GOSSIP_TOPIC } from '#mesh/wire/message.ts';
+import { type Contest, contestView, contestWords, settleAdvice } from './contest.ts';
+import type { KeyRotations } from './key-rotations.ts';
+import type { KnownCopies } from './known-copies.ts';
+import { NewsIntake } from './news-intake.ts';
+import type { Penalties } from './penalties.ts';
+
+const CONTEST_PREFIX = 'contest-';
+
+interface Dependencies {
+  readonly access: PeerAccess;
+  readonly links: Links;
+  readonly gossip: GossipRouter;
+  readonly penalties: Penalties;
+  readonly rotations: KeyRotations;
+  readonly copies: KnownCopies;
+}
+
+export class IdentityConflicts {
+  readonly #node: NodeContext;
+  readonly #deps: Dependencies;
+  readonly #contests = new Map<AidText, Contest>();
+  readonly #intake = new NewsIntake();
+  /** Asked whether it lives: whose link may prove what somebody says. */
+  readonly #questions = new Map<number, { readonly notice: VerifiedNotice; readonly from: string; readonly session: Session }>();
+
+  constructor(node: NodeContext, deps: Dependencies) {
+    this.#node = node;
+    this.#deps = deps;
+    deps.links.opened.on((_peer, session) => this.#tell(session));
+    deps.links.pong.on((peer, id) => this.#onAnswer(peer, id));
+    deps.gossip.handle(GOSSIP_TOPIC.CONTEST, (peer, body) => this.#onNotice(peer, body.slice()));
+    deps.rotations.rotated.on((peer) => this.over(peer.text));
+  }
+
+  /** What earlier runs knew; a settlement in the ledger since then ends it. */
+  load(): void {
+    for (const { name, record } of this.#node.options.evidence) {
+      if (!name.startsWith(CONTEST_PREFIX)) continue;
+      const notice = verifyNotice(this.#node.crypto, record);
+      if (notice !== undefined && !this.#isSettled(notice)) this.#note(notice, this.#node.self.text, true, false);
+    }
+  }
+
+  view(text: AidText): ContestView | null {
+    const contest = this.#contests.get(text);
+    return contest === undefined ? null : contestView(this.#node.nameOf(text), text, contest, (aid) => this.#node.nameOf(aid));
+  }
+
+  /** We have just seen both: the earlier session answered, and this one proved the same key. */
+  seen(incumbent: PeerIdentity, incumbentAt: string, newcomer: PeerIdentity, newcomerAt: string): void {
+    const holder = (of: PeerIdentity, address: string): KnownHolder => ({
+      boot: of.bootObject,
+      meaning: of.boot,
+      digest: bootDigest(this.#node.crypto, of.bootObject),
+      address,
+      macs: [],
+    });
+    const told = this.#node.peers.get(incumbent.text)?.capabilities?.macs ?? [];
+    const first = { ...holder(incumbent, incumbentAt), macs: told.slice(0, 4) };
+    const notice: VerifiedNotice = {
+      aid: incumbent.aid,
+      established: incumbent.established,
+      holders: [first, holder(newcomer, newcomerAt)],
+      at: Math.floor(this.#node.now.wall),
+    };
+    const known = this.#contests.get(incumbent.text);
+    if (known !== undefined && known.observers.has(this.#node.self.text) && pairOf(known) === pairOf(notice)) return;
+    this.#note(notice, this.#node.self.text, true, true);
+    this.#node.fx.neighbour(incumbentAt);
+    this.#node.fx.neighbour(newcomerAt);
+  }
+
+  /**
+   * We are the newcomer, as a member says that shows the incumbent's signature. We believe it where we have not made that ourselves, where
+   * a voter says it, or two members do (H-41); not where the owner has settled meanwhile that the incumbent is the copy.
+   */
+  refused(by: PeerIdentity, incumbent: SignedObject, meaning: Boot): boolean {
+    if (this.#deps.copies.isCopy(meaning, incumbent)) return false;
+    const digest = bootDigest(this.#node.crypto, incumbent);
+    const { self, facts, addresses } = this.#node;
+    const notice: VerifiedNotice = {
+      aid: self.aid,
+      established: self.established,
+      holders: [
+        { boot: incumbent, meaning, digest, address: null, macs: [] },
+        {
+          boot: self.bootObject,
+          meaning: self.boot,
+          digest: bootDigest(this.#node.crypto, self.bootObject),
+          address: addresses[0]?.host ?? null,
+          macs: facts.capabilities.macs.slice(0, 4),
+        },
+      ],
+      at: Math.floor(this.#node.now.wall),
+    };
+    this.#note(notice, by.text, !this.#isOwnBoot(digest) || this.#node.mesh?.isVoter(by.text) === true, false);
+    return this.#contests.get(self.text)?.believed ?? false;
+  }
+
+  /** Whether which of two machines speaks is in doubt, and not only by one member's word. */
+  isDisputed(text: AidText): boolean {
+    return this.#contests.get(text)?.believed ?? false;
+  }
+
+  /** The kernel's neighbour table knows the hardware behind an address. */
+  onNeighbour(host: string, mac: string): void {
+    for (const contest of this.#contests.values()) {
+      if (!contest.observers.has(this.#node.self.text)) continue;
+      const [first, second] = contest.holders;
+      const learn = (holder: KnownHolder): KnownHolder =>
+        holder.address === host && !holder.macs.includes(mac) ? { ...holder, macs: [...holder.macs, mac].slice(0, 4) } : holder;
+      const holders = [learn(first), learn(second)] as const;
+      if (holders[0] === first && holders[1] === second) continue;
+      contest.holders = holders;
+      this.#keep(contest);
+      this.#announce(contest, null);
+      this.#node.event('CONTEST_DETAIL', 'notice', contestWords(this.#node.nameOf(aidText(contest.aid)), contest), aidText(contest.aid), null);
+    }
+  }
+
+  #onNotice(from: Peer, bytes: Uint8Array): void {
+    // Each bringer counts: whether a notice is believed depends on how many say it.
+    if (!this.#intake.admits(from.text, `${from.text}/${hex(this.#node.crypto.sha256(bytes))}`, this.#node.now.mono)) return;
+    const notice = verifyNotice(this.#node.crypto, bytes);
+    if (notice === undefined) return;
+    if (this.#isSettled(notice)) return this.#tellNewerKey(from, notice);
+    const text = aidText(notice.aid);
+    if (text === from.text && !this.#node.mesh?.isVoter(from.text)) return; // nobody bears witness in his own cause
+    if (text === this.#node.self.text) return this.#aboutSelf(notice, from);
+    if (this.#node.mesh?.member(text) === undefined) return;
+    this.#note(notice, from.text, this.#node.mesh.isVoter(from.text), true);
+    if (this.isDisputed(text)) return;
+    // A link to the older of the two that still answers, and the younger one's signature: two holders at once, whoever says so.
+    const session = this.#node.peers.get(text)?.session ?? null;
+    if (session === null || !provesBoth(session, notice)) return;
+    for (const [asked, { session: on }] of this.#questions) if (on.state !== 'open') this.#questions.delete(asked);
+    const question = this.#deps.links.ping(session, null);
+    if (question !== null && this.#questions.size < LIMITS.contestsMax) this.#questions.set(question, { notice, from: from.text, session });
+  }
+
+  /** A peer has answered a question of ours. */
+  #onAnswer({ text, session }: Peer, question: number): void {
+    const asked = this.#questions.get(question);
+    if (asked === undefined || text !== aidText(asked.notice.aid)) return;
+    this.#questions.delete(question);
+    if (session === asked.session && provesBoth(session, asked.notice)) this.#note(asked.notice, asked.from, true, true);
+  }
+
+  /** Somebody met another holder of our own key. What we have not signed ourselves is not ours (self-report rule). */
+  #aboutSelf(notice: VerifiedNotice, from: Peer): void {
+    const strange = notice.holders.find((holder) => !this.#isOwnBoot(holder.digest));
+    if (strange === undefined) return;
+    this.#note(notice, from.text, true, false);
+    this.becomeContested(
+      `${this.#node.nameOf(from.text)} met another machine with this identity: ${bootName(strange.meaning)}${strange.address === null ? '' : ` at ${strange.address}`}`,
+    );
+  }
+
+  #note(notice: VerifiedNotice, observer: string, believed: boolean, tell: boolean): void {
+    const text = aidText(notice.aid);
+    const known = this.#contests.get(text);
+    const contest: Contest = known ?? {
+      aid: notice.aid,
+      establishment: notice.established.events,
+      holders: notice.holders,
+      since: notice.at,
+      observers: new Set(),
+      pairs: new Set(),
+      believed: false,
+      kept: null,
+    };
+    if (known === undefined && this.#contests.size >= LIMITS.contestsMax) return;
+    // A machine that is refused again and again brings no news each time, whichever of several pairs of runs it is about.
+    const pair = pairOf(notice);
+    const isNews = !contest.pairs.has(pair);
+    const fresh = !contest.observers.has(observer) || isNews;
+    contest.observers.add(observer);
+    if (contest.pairs.size >= LIMITS.contestsMax) contest.pairs.clear();
+    contest.pairs.add(pair);
+    // Of another pair than before the newest word counts; of the same one what our own eyes saw, or who knows more of it.
+    const ownEyes = contest.observers.has(this.#node.self.text);
+    if (isNews || observer === this.#node.self.text || (!ownEyes && pairOf(contest) === pair)) contest.holders = notice.holders;
+    this.#contests.set(text, contest);
+    const members = [...contest.observers].filter((one) => one !== text && this.#mayBearWitness(one));
+    const before = known?.believed ?? false;
+    contest.believed ||= believed || members.length >= 2;
+    if (contest.believed && !before) this.#believe(contest);
+    // One member's word is not worth the wear of a card.
+    if (contest.believed) this.#keep(contest);
+    if (fresh) {
+      this.#node.event(
+        'IDENTITY_CONTESTED',
+        'critical',
+        `${contestWords(this.#node.nameOf(text), contest)}; the owner says which is the copy: ${settleAdvice(
+          this.#node.nameOf(text),
+          contest.holders.map(({ meaning }) => bootName(meaning)),
+        )}`,
+        text,
+        null,
+        {
+          class: 'B4',
+          believed: contest.believed,
+          observer: this.#node.nameOf(observer),
+          first: bootName(contest.holders[0].meaning),
+          second: bootName(contest.holders[1].meaning),
+        },
+      );
+    }
+    // What we verified ourselves we bear witness to; another's word is not passed on as ours.
+    if (tell && fresh && (observer === this.#node.self.text || believed)) this.#announce(contest, observer);
+  }
+
+  #mayBearWitness(text: string): boolean {
+    if (text === this.#node.self.text) return true;
+    const peer = this.#node.peers.get(text);
+    return peer !== undefined && permits(this.#deps.access.levelOf(peer), 'gossip');
+  }
+
+  #believe(contest: Contest): void {
+    if (aidText(contest.aid) === this.#node.self.text) return;
+    const peer = this.#node.peerOf(contest.aid);
+    if (peer.trust.standing !== 'contested' && peer.trust.standing !== 'convicted')
+      this.#deps.penalties.break(peer, 'B4', 'two machines hold this identity at the same time');
+    this.#deps.access.applyLevel(peer);
+  }
+
+  #keep(contest: Contest): void {
+    const record = encodeNotice({ aid: contest.aid, establishment: contest.establishment, holders: contest.holders, at: contest.since });
+    if (contest.kept !== null && bytesEqual(contest.kept, record)) return;
+    contest.kept = record;
+    this.#node.fx.persist({ kind: 'evidence', name: `${CONTEST_PREFIX}${aidText(contest.aid)}`, record });
+  }
+
+  #announce(contest: Contest, except: string | null): void {
+    for (const peer of this.#node.peers.values()) if (peer.session !== null && peer.text !== except) this.#send(peer.session, contest);
+  }
+
+  #tell(session: Session): void {
+    for (const contest of this.#contests.values()) if (contest.believed) this.#send(session, contest);
+  }
+
+  #send(session: Session, contest: Contest): void {
+    const body = encodeNotice({ aid: contest.aid, establishment: contest.establishment, holders: contest.holders, at: contest.since });
+    session.send({ kind: 'gossip', topic: GOSSIP_TOPIC.CONTEST, origin: this.#node.self.aid, serial: 0, body });
+    this.#node.touched.add(session);
+  }
+
+  contestOf(text: AidText): Contest | undefined {
+    return this.#contests.get(text);
+  }
+
+  /** This machine is somebody new from now on: who was on two machines in the mesh that it leaves, it will hear again if it comes back. */
+  forget(): void {
+    for (const text of [...this.#contests.keys()]) this.over(text);
+  }
+
+  /** Settled, or the identity has a new key: what two machines held was the former one. */
+  over(text: AidText): void {
+    if (!this.#contests.delete(text)) return;
+    this.#node.fx.persist({ kind: 'evidence', name: `${CONTEST_PREFIX}${text}`, record: null });
+  }
+
+  /** Whether this machine, in this run or one before, signed that boot event. */
+  #isOwnBoot(digest: Uint8Array): boolean {
+    return bytesEqual(digest, bootDigest(this.#node.crypto, this.#node.self.bootObject)) || this.#node.options.ownBoots.some((own) => bytesEqual(own, digest));
+  }
+
+  /** Settled by the ledger, or by a rotation: a notice about an older key is over. */
+  #isSettled(notice: VerifiedNotice): boolean {
+    const text = aidText(notice.aid);
+    const known = text === this.#node.self.text ? this.#node.self.established : this.#node.peers.get(text)?.established;
+    if (known != null && known.rotations > notice.established.rotations) return true;
+    return notice.holders.some(({ meaning, boot }) => this.#deps.copies.isCopy(meaning, boot));
+  }
+
+  /** Whoever still sees a contest under a key that has been replaced has not heard of that; the rotation proves itself (H-62, H-63). */
+  #tellNewerKey({ session }: Peer, { aid, established }: VerifiedNotice): void {
+    if (session !== null) this.#deps.rotations.onEstFetch(session, { kind: 'est-fetch', aid, from: established.rotations + 1 });
+  }
+
+  becomeContested(why: string): void {
+    if (this.#node.health.contested !== null) return;
+    this.#node.health.markConflict(why);
+    this.#node.event('IDENTITY_CONTESTED', 'critical', `${why}; an operator has to say which machine is the copy`, this.#node.self.text, null);
+  }
+}
+
+/** Whether an answer on this link, to a question asked now, shows that two machines live. */
+function provesBoth({ state, peer }: Session, { holders }: VerifiedNotice): boolean {
+  return state === 'open' && peer !== null && holders.some(({ meaning }) => provesTwoHolders(peer.boot, meaning));
+}
+
+/** Names two runs, in either order. */
+function pairOf({ holders }: Pick<Contest, 'holders'>): string {
+  return holders
+    .map(({ digest }) => hex(digest))
+    .sort()
+    .join();
+}

@@ -1,0 +1,45 @@
+/** Recognizes machines that the owner has declared copies, also after they restart. */
+import { bytesEqual, hex } from '#core/bytes/bytes.ts';
+import type { SettledMachines } from '#mesh/admission/entries.ts';
+import { type Boot, bootDigest } from '#mesh/hcth/boot-event.ts';
+import type { SignedObject } from '#mesh/hcth/signed-object.ts';
+import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
+import type { NodeContext } from '#mesh/node/state/node-context.ts';
+
+export class KnownCopies {
+  readonly #node: NodeContext;
+  /** Later runs of copies, by the digest of their boot event: what continues a run that the ledger names. */
+  readonly #copies = new Map<string, number>();
+
+  constructor(node: NodeContext) {
+    this.#node = node;
+  }
+
+  /** A machine that was settled to be a copy, or what it has become since: a run that names such a one as the one before. */
+  isCopy(boot: Boot, object: SignedObject): boolean {
+    return this.settlementOf(boot, object) !== undefined;
+  }
+
+  /** Ledger index of the settlement by which this run is a copy's. */
+  settlementOf(boot: Boot, object: SignedObject): number | undefined {
+    const digest = hex(bootDigest(this.#node.crypto, object));
+    const settled = this.#node.mesh?.registry.settled;
+    const named = settled?.get(digest);
+    if (named !== undefined) return named.is === 'copy' ? named.index : undefined;
+    const before = hex(boot.previousBoot);
+    const former = settled?.get(before);
+    const index = this.#copies.get(digest) ?? (former?.is === 'copy' ? former.index : this.#copies.get(before));
+    if (index !== undefined && this.#copies.size < LIMITS.proofsSeenMax) this.#copies.set(digest, index);
+    return index;
+  }
+
+  /** Which of the two we are: the past of both may be the same up to the copying, so the later one in ours decides. */
+  weAre(machines: SettledMachines): 'copy' | 'original' | 'neither' {
+    const past = [...this.#node.options.ownBoots, bootDigest(this.#node.crypto, this.#node.self.bootObject)].reverse();
+    for (const own of past) {
+      if (bytesEqual(own, machines.copy)) return 'copy';
+      if (bytesEqual(own, machines.original)) return 'original';
+    }
+    return 'neither';
+  }
+}

@@ -1,0 +1,86 @@
+/** Rereads this node's stored record of a peer before blaming the peer for a mismatch (R6). */
+import { decodePeerRecord } from '#mesh/hcth/peer-record.ts';
+import { openSealedRecord } from '#mesh/hcth/sealed-record.ts';
+import { findStoreFault, type StoredReading } from '#mesh/hcth/store-check.ts';
+import type { Context, Recheck } from '#mesh/node/state/connection.ts';
+import type { NodeContext } from '#mesh/node/state/node-context.ts';
+import type { Peer } from '#mesh/node/state/peer.ts';
+import { Signal } from '#mesh/node/state/signal.ts';
+import type { PeerIdentity } from '#mesh/session/host.ts';
+import type { ResumeBlock } from '#mesh/wire/message.ts';
+
+export class RecordRecheck {
+  readonly finished = new Signal<[context: Context, asked: Recheck]>();
+  readonly #node: NodeContext;
+  /** What to do with the verdict where no connection waits for it. */
+  readonly #waiting = new Map<string, () => void>();
+
+  constructor(node: NodeContext) {
+    this.#node = node;
+  }
+
+  /** R6: the peer of this connection waits for the outcome. */
+  begin(context: Context, identity: PeerIdentity, block: ResumeBlock | null, probed: 'silent' | 'answers' | null): void {
+    context.recheck = { peer: identity, block, probed };
+    this.#node.fx.recheck(identity.text);
+  }
+
+  /** A peer refuses our account: only if it is sound is anything done about it. */
+  beginFor(peer: Peer, ifSound: () => void): void {
+    this.#waiting.set(peer.text, ifSound);
+    this.#node.fx.recheck(peer.text);
+  }
+
+  onRead(key: string, record: Uint8Array | null): void {
+    const peer = this.#node.peers.get(key);
+    if (peer === undefined) return;
+    const contexts = [...this.#node.contexts.values()].filter((context) => context.recheck?.peer.text === key);
+    const fault = this.#judge(peer, record, contexts[0]?.recheck?.block ?? null);
+    if (fault !== undefined) this.#blameOurselves(peer, fault);
+    const ifSound = this.#waiting.get(key);
+    this.#waiting.delete(key);
+    if (fault === undefined) ifSound?.();
+    for (const context of contexts) {
+      const asked = context.recheck;
+      context.recheck = null;
+      if (asked !== null) this.finished.emit(context, asked);
+    }
+  }
+
+  #judge(peer: Peer, record: Uint8Array | null, block: ResumeBlock | null): string | undefined {
+    const { crypto, self } = this.#node;
+    const { established, received, link } = peer;
+    if (established === null || received === null) return undefined;
+    return findStoreFault(crypto, {
+      self: self.established,
+      peer: established,
+      received,
+      ofThisRun: link !== null,
+      headAt: (sequence) => link?.receiving.headAt(sequence) ?? { kind: 'too-old' },
+      stored: this.#reading(record),
+      ownCheckpoints: peer.ownCheckpoints,
+      peerCheckpoints: peer.peerCheckpoints,
+      block,
+    });
+  }
+
+  #reading(record: Uint8Array | null): StoredReading {
+    if (record === null) return { kind: 'absent' };
+    const body = openSealedRecord(this.#node.crypto, this.#node.self.established.signKeys, record);
+    const read = body === undefined ? undefined : decodePeerRecord(body);
+    return read === undefined ? { kind: 'unreadable' } : { kind: 'record', record: read };
+  }
+
+  /** The peer's account counts, as if we had never had one (R7). */
+  #blameOurselves(peer: Peer, fault: string): void {
+    peer.forgetPlace();
+    this.#node.event(
+      'RECORD_UNSOUND',
+      'warning',
+      `the own record of ${this.#node.nameOf(peer.text)} does not hold: ${fault}; the common history goes on where ${this.#node.nameOf(peer.text)} says, and nothing is held against it. Look at this node's card and memory`,
+      peer.text,
+      null,
+      { fault },
+    );
+  }
+}

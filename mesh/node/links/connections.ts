@@ -1,0 +1,276 @@
+/** Accepts and dials connections, within rate and memory limits. */
+import { hex } from '#core/bytes/bytes.ts';
+import { type Millis, NEVER } from '#core/time/time.ts';
+import { StrangerWatch } from '#mesh/admission/stranger-watch.ts';
+import { type Address, addressText, isLocalAddress, sourceKey } from '#mesh/membership/address-policy.ts';
+import type { DialTarget } from '#mesh/membership/dial-plan.ts';
+import type { Context, Ends } from '#mesh/node/state/connection.ts';
+import type { Joiner } from '#mesh/node/state/joiner.ts';
+import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
+import { type NodeContext, turned } from '#mesh/node/state/node-context.ts';
+import { Signal } from '#mesh/node/state/signal.ts';
+import type { ConnectionId, Refusal } from '#mesh/node/state/step.ts';
+import type { SessionHost } from '#mesh/session/host.ts';
+import { SESSION_LIMITS } from '#mesh/session/limits.ts';
+import { Session } from '#mesh/session/session.ts';
+import type { HelloMode } from '#mesh/wire/message.ts';
+import type { Links } from './links.ts';
+import type { Presence } from './presence.ts';
+import type { Rpc } from './rpc.ts';
+import { chooseToShed, type Holder } from './shed.ts';
+
+/** How the runner says that the host is there and nobody listens. */
+const REFUSED = 'ECONNREFUSED';
+
+interface Dependencies {
+  readonly presence: Presence;
+  readonly links: Links;
+  readonly rpc: Rpc;
+}
+
+interface Hooks {
+  /** How to dial while this node is joining. */
+  readonly joinAttempt: () => Readonly<Pick<Joiner, 'mode' | 'intent' | 'lobby'>> | null;
+  /** Answers the checks of a handshake. */
+  readonly sessionHost: () => SessionHost;
+}
+
+export class Connections {
+  readonly dialFailed = new Signal<[target: DialTarget, refusal: Refusal]>();
+  /** An address was discovered while this node has no mesh. */
+  readonly hinted = new Signal<[address: Address, meshTag: string | null]>();
+  /** Machines that come with one strange identity after another. */
+  readonly strangers = new StrangerWatch();
+  readonly #node: NodeContext;
+  readonly #deps: Dependencies;
+  readonly #hooks: Hooks;
+  /** Bytes of unfinished frames, over all connections. */
+  #inboundBytes = 0;
+  #nextDial = -1;
+  readonly #pendingDials = new Map<ConnectionId, { readonly target: DialTarget; readonly address: Address; readonly mode: HelloMode }>();
+
+  constructor(node: NodeContext, deps: Dependencies, hooks: Hooks) {
+    this.#node = node;
+    this.#deps = deps;
+    this.#hooks = hooks;
+    deps.links.ended.on((context) => {
+      this.#inboundBytes -= context.bytesHeld;
+    });
+  }
+
+  /** An interface came or went: every link is asked at once, everybody else is dialled anew. */
+  onNetworkChanged(): void {
+    const { mono } = this.#node.now;
+    this.#node.dials.retryAll(mono);
+    for (const context of this.#node.contexts.values()) {
+      if (context.session.state !== 'open' || context.lobby !== null) continue;
+      context.aliveBy = mono + LIMITS.contestMs;
+      this.#deps.links.ping(context.session, null);
+    }
+  }
+
+  onReceived(id: ConnectionId, bytes: Uint8Array): void {
+    const context = this.#node.contexts.get(id);
+    if (context === undefined) return;
+    const { session } = context;
+    session.receive(bytes, this.#node.now.mono);
+    this.#node.touched.add(session);
+    this.#count(context);
+    const wait = session.pauseMs(this.#node.now.mono);
+    if (wait > 0 && !context.paused) {
+      context.paused = true;
+      context.aliveBy = NEVER;
+      context.pausedUntil = this.#node.now.mono + wait;
+      this.#node.fx.pause(id, true);
+    }
+  }
+
+  /** Unfinished frames altogether have a limit; beyond it the least trusted connections go (§2.15). */
+  #count(context: Context): void {
+    const node = this.#node;
+    const held = context.session.state === 'closed' ? 0 : context.session.bytesHeld;
+    this.#inboundBytes += held - context.bytesHeld;
+    context.bytesHeld = held;
+    const max = node.options.inboundBytesMax ?? SESSION_LIMITS.inboundBytesMax;
+    if (this.#inboundBytes <= max) return;
+    const holders = [...node.contexts.values()].map(({ session, lobby, bytesHeld }): Holder => {
+      const peer = session.peer === null ? undefined : node.peers.get(session.peer.text);
+      const isMember = session.state === 'open' && lobby === null && peer !== undefined;
+      return {
+        connection: session.id,
+        bytesHeld,
+        standing: isMember ? 'member' : lobby === null ? 'stranger' : 'lobby',
+        score: isMember ? peer.trust.score : 0,
+      };
+    });
+    for (const id of chooseToShed(holders, this.#inboundBytes - max)) {
+      const session = node.contexts.get(id)?.session;
+      session?.refuse(turned('RATE_LIMIT', `unfinished frames of all connections together hold more than ${max} bytes; the least trusted go first`));
+      if (session !== undefined) node.touched.add(session);
+    }
+  }
+
+  onConnection(id: ConnectionId, ends: Ends, initiate: { readonly target: DialTarget; readonly mode: HelloMode } | null): void {
+    if (this.#node.health.stopping) {
+      this.#node.fx.close(id);
+      return;
+    }
+    const { remote, local, mac } = ends;
+    const machine = mac ?? sourceKey(remote.host);
+    if (initiate === null && !this.#mayEnter(id, ends, machine)) return;
+    const token = initiate?.mode === 1 ? (this.#hooks.joinAttempt()?.intent ?? null) : null;
+    const session = new Session(
+      this.#hooks.sessionHost(),
+      {
+        id,
+        initiator: initiate !== null,
+        remote,
+        mode: initiate?.mode ?? 0,
+        tokenId: token?.token?.tokenId ?? null,
+        psk: token?.psk ?? null,
+        rates: this.#node.rates,
+      },
+      this.#node.now.mono,
+    );
+    const context: Context = {
+      session,
+      target: initiate?.target ?? null,
+      openedAt: this.#node.now.mono,
+      source: session.source,
+      payload: null,
+      ourBlock: null,
+      lobby: null,
+      counted: initiate === null ? 'half-open' : 'no',
+      probe: null,
+      recheck: null,
+      bytesHeld: 0,
+      machine,
+      mac,
+      local,
+      relayed: null,
+      pings: new Map(),
+      paused: false,
+      pausedUntil: NEVER,
+      aliveBy: NEVER,
+      renewWanted: false,
+      payloadBytesMaxTold: 0,
+    };
+    this.#node.contexts.set(id, context);
+    this.#node.touched.add(session);
+  }
+
+  /** The gate comes before anything is allocated for a connection. */
+  #mayEnter(id: ConnectionId, { remote, mac }: Ends, machine: string): boolean {
+    const source = sourceKey(remote.host);
+    const refusal = this.#node.gate.arrive({ source, machine, known: this.#node.isKnownHost(remote.host) }, this.#node.now.mono);
+    if (refusal === undefined) return true;
+    this.strangers.turnedAway({ key: machine, mac, address: remote.host }, this.#node.now);
+    this.#node.incident('RATE_LIMIT', 'warning', `a connection from ${addressText(remote)} was turned away: ${refusal}`, source, null);
+    this.#node.fx.abort(id);
+    return false;
+  }
+
+  onConnected(id: ConnectionId, remote: Address, local: Address | null): void {
+    const dial = this.#pendingDials.get(id);
+    this.#pendingDials.delete(id);
+    if (dial === undefined || dial.mode !== this.#mode) {
+      this.#node.fx.close(id);
+      return;
+    }
+    this.onConnection(id, { remote: { host: remote.host, port: dial.address.port }, local, mac: null }, { target: dial.target, mode: dial.mode });
+  }
+
+  /** As what this node dials now; null where it has no reason to. */
+  get #mode(): HelloMode | null {
+    return this.#node.mesh !== null ? 0 : (this.#hooks.joinAttempt()?.mode ?? null);
+  }
+
+  dial(target: DialTarget, address: Address): void {
+    const mode = this.#mode;
+    const lobbied = this.#hooks.joinAttempt()?.lobby ?? null;
+    if (mode === null || (lobbied !== null && target.kind === 'hint')) {
+      this.#node.dials.failed(target, this.#node.now.mono);
+      return;
+    }
+    const id = this.#nextDial;
+    this.#nextDial -= 1;
+    this.#pendingDials.set(id, { target, address, mode });
+    this.#node.fx.dial(id, address);
+  }
+
+  onDialFailed(id: ConnectionId, why: string): void {
+    const dial = this.#pendingDials.get(id);
+    this.#pendingDials.delete(id);
+    if (dial === undefined) return;
+    this.#deps.links.attemptFailed(dial.target, false);
+    if (dial.target.kind === 'member') this.#deps.presence.onDialFailed(dial.target.id, why === REFUSED && this.#wasLinkedAt(dial.target.id, dial.address));
+    this.dialFailed.emit(dial.target, { code: 'RN-MESH-011', text: `nothing answers at ${addressText(dial.address)} (${why})` });
+  }
+
+  /** A refusal says something about a member only where its last link was: another address may be another machine's. */
+  #wasLinkedAt(id: string, address: Address): boolean {
+    return this.#node.peers.get(id)?.linkedHost === address.host;
+  }
+
+  onBacklog(id: ConnectionId, bytes: number): void {
+    const session = this.#node.contexts.get(id)?.session;
+    if (session === undefined) return;
+    session.backlog(bytes);
+    this.#node.touched.add(session);
+  }
+
+  onHint(address: Address, meshTag: string | null, origin: 'mdns' | 'typed' | 'cache' | 'gossip'): void {
+    if (origin !== 'typed' && !isLocalAddress(address.host)) return;
+    const { mono } = this.#node.now;
+    // A machine that announces no tag belongs to no mesh: there is nothing to be had from it.
+    if (meshTag === null && origin === 'mdns') return;
+    if (this.#node.mesh !== null) {
+      if (meshTag !== null && meshTag !== hex(this.#node.mesh.tag)) return;
+      if (this.#isKnownAddress(address)) return;
+      // Voters pass on every member's address, so dialling each announcement would only rebuild the full mesh.
+      const { isPartial, log } = this.#node.mesh;
+      if (origin === 'mdns' && isPartial && log.config.voters.every((voter) => this.#node.peers.get(voter)?.session != null)) return;
+      this.#node.dials.addHint(address, mono);
+    } else this.hinted.emit(address, meshTag);
+  }
+
+  /** Ours, or a member's: members are dialled as such, with their back-off, and not again for every sighting. */
+  #isKnownAddress(address: Address): boolean {
+    const own = this.#node.addresses.some((mine) => mine.host === address.host && mine.port === address.port);
+    if (own) return true;
+    for (const peer of this.#node.peers.values()) {
+      if (this.#node.dials.addressesOf(peer.text).some((known) => known.host === address.host && known.port === address.port)) return true;
+    }
+    return false;
+  }
+
+  get wakeAt(): Millis {
+    let earliest = NEVER;
+    for (const context of this.#node.contexts.values()) {
+      earliest = Math.min(earliest, context.session.wakeAt());
+      earliest = Math.min(earliest, context.aliveBy);
+      if (context.paused) earliest = Math.min(earliest, context.pausedUntil);
+    }
+    return earliest;
+  }
+
+  tick(): void {
+    for (const context of [...this.#node.contexts.values()]) {
+      const { session } = context;
+      session.tick(this.#node.now.mono);
+      this.#node.touched.add(session);
+      if (context.renewWanted && session.peer !== null && this.#deps.rpc.table.isIdle(session.peer.text)) {
+        context.renewWanted = false;
+        session.close('RENEW');
+      }
+      if (this.#node.now.mono >= context.aliveBy) this.#node.giveUp(session, 'what was asked over it was not answered');
+      // What we do not read, the peer may well have said.
+      const unread = context.paused && session.peer !== null ? this.#node.peers.get(session.peer.text) : undefined;
+      if (unread?.session === session) this.#deps.presence.onHeard(unread);
+      if (context.paused && this.#node.now.mono >= context.pausedUntil) {
+        context.paused = false;
+        this.#node.fx.pause(session.id, false);
+      }
+    }
+  }
+}

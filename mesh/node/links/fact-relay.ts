@@ -1,0 +1,73 @@
+/** In a partial mesh, voters pass each member's capabilities and conditions on to the members that have no link to it. */
+import { bytesEqual } from '#core/bytes/bytes.ts';
+import type { Millis } from '#core/time/time.ts';
+import { MEMBERSHIP_LIMITS as LIMITS } from '#mesh/membership/limits.ts';
+import type { Session } from '#mesh/session/session.ts';
+import { GOSSIP_TOPIC } from '#mesh/wire/message.ts';
+import type { NodeContext } from '#mesh/node/state/node-context.ts';
+import { encodeAddresses } from './facts-codec.ts';
+import { SWARM_LIMITS } from '#mesh/node/state/limits.ts';
+import type { Peer } from '#mesh/node/state/peer.ts';
+
+export class FactRelay {
+  readonly #node: NodeContext;
+  /** What each member last said about itself, by topic, as it encoded it: a newer agent's fields pass through. */
+  readonly #facts = new WeakMap<Peer, Map<number, Uint8Array>>();
+  #requestAt: Millis = 0;
+  #requests = 0;
+
+  constructor(node: NodeContext) {
+    this.#node = node;
+  }
+
+  /** A member stated facts about itself. */
+  onFacts(from: Peer, topic: number, body: Uint8Array): void {
+    const facts = this.#facts.get(from) ?? new Map<number, Uint8Array>();
+    const known = facts.get(topic);
+    if (body.length > SWARM_LIMITS.factsBytesMax || (known !== undefined && bytesEqual(known, body))) return;
+    this.#facts.set(from, facts.set(topic, body.slice()));
+    if (!this.#relays) return;
+    for (const peer of this.#node.peers.values()) if (peer !== from && peer.session !== null) this.#send(peer.session, from, topic, body);
+  }
+
+  /** A member that links again may have missed changes. */
+  onLinked(session: Session): void {
+    if (this.#relays) for (const about of this.#node.peers.values()) this.#sendFacts(session, about);
+  }
+
+  onRequest(session: Session, about: Peer): void {
+    if (!this.#relays) return;
+    this.#sendFacts(session, about);
+    this.#send(session, about, GOSSIP_TOPIC.ADDRESSES, encodeAddresses(this.#node.dials.addressesOf(about.text)));
+  }
+
+  /** Asks the voters in turn for facts that arrived before the log named their member. Without a voter, dials the member. */
+  requestMissing(isUp: (peer: Peer) => boolean): void {
+    const { mesh, peers, dials, now } = this.#node;
+    if (mesh?.isPartial !== true || now.mono < this.#requestAt) return;
+    this.#requestAt = now.mono + LIMITS.factsRequestMs;
+    this.#requests += 1;
+    const voters = mesh.log.config.voters.flatMap((voter) => peers.get(voter)?.session ?? []);
+    const voter = voters[this.#requests % voters.length];
+    for (const peer of peers.values()) {
+      if (peer.session !== null || (peer.capabilities !== null && dials.addressesOf(peer.text).length > 0) || !isUp(peer)) continue;
+      if (voter !== undefined) this.#send(voter, peer, GOSSIP_TOPIC.FACTS_REQUEST, new Uint8Array(0));
+      else if (now.mono >= this.#node.startedAt + LIMITS.demandMsMax) dials.demand(peer.text, now.mono);
+    }
+  }
+
+  get #relays(): boolean {
+    const { mesh, self } = this.#node;
+    return mesh !== null && mesh.isPartial && mesh.isVoter(self.text);
+  }
+
+  #sendFacts(session: Session, about: Peer): void {
+    if (about.session === null || about.session === session) return;
+    for (const [topic, body] of this.#facts.get(about) ?? []) this.#send(session, about, topic, body);
+  }
+
+  #send(session: Session, about: Peer, topic: number, body: Uint8Array): void {
+    session.send({ kind: 'gossip', topic, origin: about.aid, serial: 0, body });
+    this.#node.touched.add(session);
+  }
+}

@@ -1,0 +1,327 @@
+/** Opens and closes authenticated links, and routes their messages to registered handlers. */
+import { NEVER } from '#core/time/time.ts';
+import type { SignedObject } from '#mesh/hcth/signed-object.ts';
+import { type Address, addressText } from '#mesh/membership/address-policy.ts';
+import type { DialTarget } from '#mesh/membership/dial-plan.ts';
+import type { Context } from '#mesh/node/state/connection.ts';
+import { type NodeContext, turned } from '#mesh/node/state/node-context.ts';
+import type { Peer } from '#mesh/node/state/peer.ts';
+import { Signal } from '#mesh/node/state/signal.ts';
+import type { Ending, PeerIdentity } from '#mesh/session/host.ts';
+import { slotOf } from '#mesh/session/link.ts';
+import type { Session } from '#mesh/session/session.ts';
+import { GOSSIP_TOPIC, type LinkMessage } from '#mesh/wire/message.ts';
+import { isFarewellCode, type RefusalCode } from '#mesh/wire/refusal.ts';
+import type { MemberTracker } from './member-tracker.ts';
+import { MessageRouter } from './message-router.ts';
+import type { PeerAccess } from './peer-access.ts';
+import type { Presence } from './presence.ts';
+
+/** Refusals of a handshake that say "not here" or "not yet"; every join has some (M-24). */
+const HARMLESS: ReadonlySet<RefusalCode> = new Set(['DUP_CONN', 'QUORUM_UNREACHABLE']);
+
+/** Violations that a newer agent's valid message could cause. They cost such a peer no trust. */
+const UNREADABLE: ReadonlySet<RefusalCode> = new Set(['RMP_INVALID', 'FRAME_TYPE', 'FRAME_FLAGS']);
+
+interface Dependencies {
+  readonly access: PeerAccess;
+  readonly presence: Presence;
+  readonly members: MemberTracker;
+}
+
+export class Links {
+  readonly lobbyOpened = new Signal<[context: Context, identity: PeerIdentity]>();
+  readonly lobbyMessage = new Signal<[context: Context, identity: PeerIdentity, message: LinkMessage]>();
+  /** A link has opened and nothing was sent on it yet. */
+  readonly opening = new Signal<[peer: Peer, session: Session]>();
+  /** Time to tell the peer what it may have missed. */
+  readonly opened = new Signal<[peer: Peer, session: Session]>();
+  /** Follows `opened`, with the commit index that the peer reported. */
+  readonly ready = new Signal<[peer: Peer, commit: number]>();
+  /** The peer has missed its chance to explain a gap in its history. */
+  readonly explanationDue = new Signal<[peer: Peer]>();
+  readonly violated = new Signal<[peer: Peer, why: string]>();
+  /** An authenticated peer refused our handshake. */
+  readonly rejected = new Signal<[peer: PeerIdentity, code: RefusalCode, evidence: readonly SignedObject[]]>();
+  /** Any connection has ended, whether or not it became a link. */
+  readonly ended = new Signal<[context: Context]>();
+  /** A link has ended; the failure detector does not know yet. */
+  readonly closing = new Signal<[peer: Peer]>();
+  /** Follows `closing`. */
+  readonly closed = new Signal<[peer: Peer]>();
+  readonly pong = new Signal<[peer: Peer, id: number]>();
+  readonly handshakeFailed = new Signal<[context: Context, ending: Ending, code: RefusalCode | null]>();
+  readonly messages = new MessageRouter();
+  /** A dialled peer asked this node to retry later. */
+  readonly peerBusy = new Signal<[address: Address]>();
+  readonly #node: NodeContext;
+  readonly #deps: Dependencies;
+  #spoken = false;
+  #nextPing = 1;
+  /** Whose frame is being read, as long as it says nothing but calls and answers: these need no looking up each time. */
+  #speaker: { readonly session: Session; readonly peer: Peer } | null = null;
+
+  constructor(node: NodeContext, deps: Dependencies) {
+    this.#node = node;
+    this.#deps = deps;
+    this.messages.handle('ping', (message, _peer, session) => {
+      if (session.link !== null) session.link.echo = message.challenge.slice();
+      session.send({ kind: 'pong', id: message.id, challenge: message.challenge });
+    });
+    this.messages.handle('pong', (message, peer, session) => this.#onPong(this.#node.contextOf(session), peer, message.id));
+    this.messages.handle('bulk-offer', (message, _peer, session) => {
+      session.send({ kind: 'bulk-ack', id: message.id, state: 'refused', next: 0 });
+    });
+  }
+
+  onOpen(session: Session): void {
+    const context = this.#node.contextOf(session);
+    // Our own dials never stood at the gate; only what came in is counted there.
+    if (context.counted === 'half-open') {
+      this.#node.gate.opened(context);
+      context.counted = 'open';
+    }
+    const identity = session.peer;
+    const link = session.link;
+    if (identity === null || link === null) return;
+    if (context.lobby !== null) return this.lobbyOpened.emit(context, identity);
+    // It may have been removed while the two acceptances crossed.
+    if (this.#node.mesh?.member(identity.text) === undefined) {
+      session.refuse(turned('IDENTITY_BARRED', 'it is not a member any more'));
+      return;
+    }
+    const peer = this.#node.peerOf(identity.aid);
+    // Two connections may have been judged before either opened (an acceptance can arrive late). The positions of the
+    // older judgement are out of date: to go on from them would sign a second thing in a place already used.
+    if (peer.judged !== session) {
+      session.disconnected('a newer connection of the same peer was judged meanwhile');
+      this.#node.fx.close(session.id);
+      return;
+    }
+    const former = peer.session;
+    peer.session = session;
+    peer.opened(link);
+    if (peer.version !== session.peerVersion) peer.versionSince = this.#node.now.mono;
+    peer.version = session.peerVersion;
+    peer.linkedAt = this.#node.now.mono;
+    if (former !== null && former !== session && former.state !== 'closed') {
+      former.disconnected('replaced by a newer connection');
+      this.#node.fx.close(former.id);
+      this.#node.touched.add(former);
+    }
+    peer.advanceTrust(this.#node.now.mono);
+    peer.meter.setLinked(true);
+    this.#spoken = true;
+    this.#deps.access.applyLevel(peer);
+    this.#node.dials.linked(peer.text);
+    if (session.initiator) this.#node.dials.addressOf(peer.text, session.remote, this.#node.now.mono);
+    this.#node.dials.linked(peer.text);
+    this.#clearTarget(context);
+    this.#deps.members.storePeerCache();
+    peer.linkedHost = session.remote.host;
+    this.#deps.presence.onLinked(peer);
+    peer.heardWall = this.#node.now.wall;
+    peer.changed = true;
+    this.#deps.members.firstRecord(peer);
+    this.#deps.members.wakeFlush();
+    this.opening.emit(peer, session);
+    this.ping(session, null);
+    this.opened.emit(peer, session);
+    const commit = context.payload?.ledger.commit ?? 0;
+    this.ready.emit(peer, commit);
+  }
+
+  onFrame(session: Session): void {
+    this.#speaker = null;
+    const peer = session.peer === null ? undefined : this.#node.peers.get(session.peer.text);
+    if (peer === undefined || peer.session !== session) return;
+    if (peer.unexplained === null) this.#speaker = { session, peer };
+    peer.heardWall = this.#node.now.wall;
+    peer.meter.onFrames(1);
+    const context = this.#node.contexts.get(session.id);
+    if (context !== undefined) context.aliveBy = NEVER;
+    this.#deps.presence.onHeard(peer);
+  }
+
+  /** Who says this; undefined in the lobby, where nobody is called. */
+  speakerOf(session: Session): Peer | undefined {
+    if (this.#speaker?.session === session) return this.#speaker.peer;
+    const identity = session.peer;
+    if (identity === null || this.#node.contexts.get(session.id)?.lobby !== null) return undefined;
+    const peer = this.#node.peers.get(identity.text);
+    if (peer?.unexplained != null) this.explanationDue.emit(peer);
+    return peer;
+  }
+
+  onMessage(session: Session, message: LinkMessage): void {
+    this.#speaker = null;
+    const context = this.#node.contexts.get(session.id);
+    const identity = session.peer;
+    if (context === undefined || identity === null) return;
+    if (context.lobby !== null) return this.lobbyMessage.emit(context, identity, message);
+    const peer = this.#node.peers.get(identity.text);
+    if (peer === undefined) return;
+    const explains = message.kind === 'gossip' && message.topic === GOSSIP_TOPIC.STATEMENT;
+    if (peer.unexplained !== null && !explains) this.explanationDue.emit(peer);
+    this.messages.route(message, peer, session, identity);
+  }
+
+  onViolation(session: Session, code: RefusalCode, why: string): void {
+    const peer = session.peer === null ? undefined : this.#node.peers.get(session.peer.text);
+    if (peer === undefined || !session.recorded) return;
+    if (this.isNewer(session) && UNREADABLE.has(code)) return;
+    this.violated.emit(peer, why);
+    this.#node.event(code, 'warning', `${this.#node.nameOf(peer.text)} broke the protocol: ${why}`, peer.text, session.source, { class: 'PV' });
+  }
+
+  isNewer(session: Session): boolean {
+    return session.peerVersion > this.#node.supportedVersion;
+  }
+
+  onTooLarge(session: Session, bytes: number, bytesMax: number): void {
+    const who = session.peer === null ? 'a peer' : this.#node.nameOf(session.peer.text);
+    this.#node.incident(
+      'FRAME_SIZE',
+      'notice',
+      `a message of ${bytes} bytes to ${who} was not sent; it accepts ${bytesMax}`,
+      session.source,
+      session.peer?.text ?? null,
+    );
+  }
+
+  onEnded(session: Session, ending: Ending): void {
+    const context = this.#node.contexts.get(session.id);
+    if (context === undefined) return;
+    this.#node.contexts.delete(session.id);
+    this.#node.touched.add(session);
+    this.ended.emit(context);
+    if (context.counted === 'half-open') this.#node.gate.abandoned(context);
+    if (context.counted === 'open') this.#node.gate.closed();
+    for (const { command } of context.pings.values()) if (command !== null) this.#node.refuse(command, 'RN-MESH-023', 'the link broke before the answer came');
+    const peer = session.peer === null ? undefined : this.#node.peers.get(session.peer.text);
+    if (peer?.session === session) return this.#onLinkEnded(peer, session, ending);
+    this.#onOpeningEnded(context, ending);
+  }
+
+  #onLinkEnded(peer: Peer, session: Session, ending: Ending): void {
+    const { mono } = this.#node.now;
+    this.explanationDue.emit(peer);
+    peer.session = null;
+    peer.advanceTrust(mono);
+    peer.meter.setLinked(false);
+    peer.changed = true;
+    const own = session.recorded ? session.link?.ownCheckpoint : null;
+    if (own != null && peer.ownCheckpoints.at(-1) !== own) peer.keepOwnCheckpoint(own);
+    this.closing.emit(peer);
+    // A handler may have taken this node out of the mesh.
+    if (this.#node.mesh === null) return;
+    const farewell = ending.by === 'peer' && ending.code !== null && isFarewellCode(ending.code) ? ending.code : null;
+    if (farewell === 'SHUTDOWN' || farewell === 'LEAVE') {
+      this.#deps.presence.onUnlinked(peer, farewell === 'LEAVE' ? 'left' : 'stopped');
+      this.#node.dials.resting(peer.text, mono);
+    } else if (ending.by === 'network' || ending.code === 'RENEW') {
+      this.#node.dials.broken(peer.text, mono);
+      this.#deps.presence.onUnlinked(peer, ending.by === 'network' ? 'broken' : 'closed');
+    } else {
+      this.#deps.presence.onUnlinked(peer, 'closed');
+      this.#node.dials.resting(peer.text, mono);
+      if (ending.code !== null && !isFarewellCode(ending.code))
+        this.#node.incident(
+          ending.code,
+          ending.code === 'DUP_CONN' ? 'info' : 'warning',
+          `the link to ${this.#node.nameOf(peer.text)} was closed ${ending.by === 'us' ? 'here' : 'there'}: ${ending.why}`,
+          session.source,
+          peer.text,
+        );
+    }
+    this.#deps.members.wakeFlush();
+    this.closed.emit(peer);
+  }
+
+  #onOpeningEnded(context: Context, ending: Ending): void {
+    const { session, target } = context;
+    const code = ending.code !== null && !isFarewellCode(ending.code) ? ending.code : null;
+    if (ending.reject?.code === 'RATE_LIMIT' && !ending.reject.sealed && ending.reject.retryAfterMs !== null && target !== null) {
+      this.peerBusy.emit(session.remote);
+      return this.#node.dials.retryAfter(target, ending.reject.retryAfterMs, this.#node.now.mono);
+    }
+    // A contest is told once, with all that is known of it, where it is seen.
+    if (code !== null && !(code === 'IDENTITY_CONTESTED' && ending.by === 'us'))
+      this.#node.incident(
+        code,
+        HARMLESS.has(code) ? 'info' : 'warning',
+        `${session.initiator ? 'the dial to' : 'a connection from'} ${addressText(session.remote)} was refused ${ending.by === 'us' ? 'here' : 'there'}: ${ending.why}`,
+        session.source,
+        session.peer?.text ?? null,
+      );
+    if (ending.reject !== undefined && session.peer !== null && ending.reject.sealed)
+      this.rejected.emit(session.peer, ending.reject.code, ending.reject.evidence);
+    if (code === 'DUP_CONN') {
+      // Who is not in yet may need this address, should the other connection come to nothing.
+      if (this.#node.mesh === null && session.mode === 1) this.attemptFailed(target, false);
+      else this.#clearTarget(context, false);
+      return;
+    }
+    this.attemptFailed(target, code !== null);
+    this.handshakeFailed.emit(context, ending, code);
+  }
+
+  /** Ask every peer that has not been asked in this slot: trust needs fresh answers. */
+  tick(): void {
+    const slot = slotOf(this.#node.now.mono);
+    for (const { session } of this.#node.peers.values()) if (session?.link?.challenges.isDue(slot) === true) this.ping(session, null);
+  }
+
+  /** Ask a peer whether it lives; the number of the question, null where it cannot be asked. */
+  ping(session: Session, command: number | null): number | null {
+    const { link } = session;
+    const context = this.#node.contexts.get(session.id);
+    if (link === null || context === undefined) return null;
+    const slot = slotOf(this.#node.now.mono);
+    if (link.challenges.isDue(slot)) link.challenges.issue(slot, this.#node.entropy(16));
+    const id = this.#nextPing;
+    this.#nextPing += 1;
+    if (context.pings.size > 64) {
+      for (const { command: asked } of context.pings.values())
+        if (asked !== null) this.#node.refuse(asked, 'RN-MESH-021', `${this.#node.nameOf(session.peer?.text ?? '')} answers no ping`);
+      context.pings.clear();
+    }
+    context.pings.set(id, { at: this.#node.now.mono, command });
+    session.send({ kind: 'ping', id, challenge: link.challenges.newest ?? new Uint8Array(16) });
+    this.#node.touched.add(session);
+    return id;
+  }
+
+  #onPong(context: Context, peer: Peer, id: number): void {
+    const ping = context.pings.get(id);
+    if (ping === undefined) return;
+    context.pings.delete(id);
+    const rttMs = this.#node.now.mono - ping.at;
+    peer.rttMs = rttMs;
+    if (ping.command !== null) this.#node.fx.reply({ id: ping.command, kind: 'done', value: { rttMs } });
+    this.pong.emit(peer, id);
+  }
+
+  misbehaved(session: Session, code: RefusalCode, why: string): void {
+    this.onViolation(session, code, why);
+    session.refuse(turned(code, why));
+    this.#node.touched.add(session);
+  }
+
+  /** A dial or a handshake to a target came to nothing. */
+  attemptFailed(target: DialTarget | null, refused: boolean): void {
+    if (target !== null) this.#node.dials.failed(target, this.#node.now.mono, refused);
+  }
+
+  /** What was dialled has been reached, or is being reached over another connection. */
+  #clearTarget(context: Context, reached = true): void {
+    const { target } = context;
+    if (target === null) return;
+    if (target.kind === 'hint') this.#node.dials.removeHint(target.key);
+    else if (!reached) this.#node.dials.failed(target, this.#node.now.mono);
+  }
+
+  get spoken(): boolean {
+    return this.#spoken;
+  }
+}

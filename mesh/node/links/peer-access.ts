@@ -1,0 +1,134 @@
+/** What each peer may do and send here: its trust level, rights, rate and frame size. */
+import { type Millis, NEVER } from '#core/time/time.ts';
+import { admissionOf } from '#mesh/admission/admission-kind.ts';
+import { meshScoreOf } from '#mesh/admission/mesh-scores.ts';
+import { effectiveRole } from '#mesh/admission/registry.ts';
+import { roleLevelMax } from '#mesh/admission/roles.ts';
+import { LOBBY_RATE, type NodeContext } from '#mesh/node/state/node-context.ts';
+import type { Peer } from '#mesh/node/state/peer.ts';
+import { Signal } from '#mesh/node/state/signal.ts';
+import type { TrustLevel } from '#mesh/node/state/views.ts';
+import { FULL_SPEED, type LevelRate } from '#mesh/session/limits.ts';
+import { bareLevel } from '#mesh/trust/levels.ts';
+import { type Access, hasAccess, remedyFor, type Rights, type RightsBasis, rightsFrom } from '#mesh/trust/rights.ts';
+import { type Score, scoreNumber } from '#mesh/trust/score.ts';
+import { PAYLOAD_BYTES_MAX_MEMBER, payloadBytesMaxAt } from '#mesh/wire/limits.ts';
+
+export class PeerAccess {
+  readonly trustChanged = new Signal<[]>();
+  readonly #node: NodeContext;
+
+  constructor(node: NodeContext) {
+    this.#node = node;
+  }
+
+  /**
+   * In a partial mesh a member shares little history with most others, so it uses the voters' median score where that is
+   * higher. Null where its own score counts, as it always does once it has seen the peer misbehave.
+   */
+  votersScoreOf(peer: Peer): Score | null {
+    const { mesh } = this.#node;
+    if (mesh?.isPartial !== true || !peer.trust.isClean) return null;
+    const score = meshScoreOf(mesh.registry, peer.text);
+    return score !== null && score > peer.trust.score ? score : null;
+  }
+
+  earnedLevelOf(peer: Peer): TrustLevel {
+    const score = this.votersScoreOf(peer);
+    return score === null ? peer.trust.level : levelOf(Math.max(peer.trust.level, bareLevel(score)));
+  }
+
+  levelOf(peer: Peer): TrustLevel {
+    const member = this.#node.mesh?.member(peer.text);
+    if (member === undefined) return 0;
+    // Voters are not throttled by those they admit, nor who gets the log sent: else nobody could receive the ledger (§2.13, young meshes).
+    const floor = Math.max(
+      this.#node.options.levelFloor ?? 0,
+      (member.voter || this.#node.mesh?.log.isServer(peer.text) === true) && peer.trust.suspension === null ? 2 : 0,
+    );
+    const ceiling = roleLevelMax(effectiveRole(member));
+    return levelOf(Math.min(ceiling, Math.max(floor, this.earnedLevelOf(peer))));
+  }
+
+  /** What decides a member's rights here. `peer` is null for this node, which cannot know how far others trust it. */
+  rightsBasis(peer: Peer | null): RightsBasis {
+    const member = this.#node.mesh?.member((peer ?? this.#node.self).text);
+    const evidence = peer === null ? (this.#node.health.contested === null ? null : 'identity-conflict') : peer.trust.suspension;
+    return {
+      admission: member === undefined ? 'unattended' : admissionOf(member),
+      grants: member?.grants ?? [],
+      policy: this.#node.mesh?.registry.strict === true ? 'strict' : 'admission',
+      suspended: member?.suspended == null ? evidence : 'token-reused',
+      level: peer === null ? (member?.voter === true ? 2 : 0) : this.levelOf(peer),
+      earnedLevel: peer === null ? 0 : this.earnedLevelOf(peer),
+      levelMax: member === undefined ? 0 : roleLevelMax(effectiveRole(member)),
+    };
+  }
+
+  rightsOf(peer: Peer): Rights {
+    return rightsFrom(this.rightsBasis(peer));
+  }
+
+  isSuspended(peer: Peer): boolean {
+    return this.rightsBasis(peer).suspended !== null;
+  }
+
+  /** Why a peer lacks this access here, with the command that resolves it; null where it has it. */
+  accessRefusal(peer: Peer, access: Access): string | null {
+    const member = this.#node.mesh?.member(peer.text);
+    if (member === undefined) return `${this.#node.nameOf(peer.text)} is not a member of this mesh`;
+    const basis = this.rightsBasis(peer);
+    if (hasAccess(rightsFrom(basis), access, member.voter)) return null;
+    return `${member.name} may not ${access === 'read' ? 'query' : 'start work on'} other members: ${remedyFor(basis, member)}`;
+  }
+
+  /** The largest frame that a peer may send. */
+  payloadBytesMaxOf(peer: Peer): number {
+    return this.rightsOf(peer).fullSpeed ? PAYLOAD_BYTES_MAX_MEMBER : payloadBytesMaxAt(this.levelOf(peer));
+  }
+
+  applyLevel(peer: Peer): void {
+    const { session } = peer;
+    if (session === null) return;
+    // The size that it was told holds as long as the link does: it cannot know that it has fallen in our eyes.
+    const context = this.#node.contexts.get(session.id);
+    const told = context?.payloadBytesMaxTold ?? 0;
+    // Only a handshake tells the peer that it may send larger frames.
+    if (context !== undefined && told < PAYLOAD_BYTES_MAX_MEMBER && this.rightsOf(peer).fullSpeed) context.renewWanted = true;
+    session.setLevel(this.rateOf(peer), Math.max(told, this.payloadBytesMaxOf(peer)), this.#node.now.mono);
+  }
+
+  /** What a peer may send. A quorum may need a server that is trusted no more until the owner has settled it, which takes a quorum. */
+  rateOf(peer: Peer): LevelRate {
+    if (this.rightsOf(peer).fullSpeed || (this.#node.mesh?.log.isServer(peer.text) === true && !this.isSuspended(peer))) return FULL_SPEED;
+    const level = this.levelOf(peer);
+    const isNeeded = this.#node.mesh?.log.isServer(peer.text) === true && peer.trust.standing !== 'convicted';
+    return this.#node.rates[isNeeded ? Math.max(level, 2) : level] ?? LOBBY_RATE;
+  }
+
+  levelChanged(peer: Peer): void {
+    this.trustChanged.emit();
+    this.applyLevel(peer);
+    const context = peer.session === null ? undefined : this.#node.contexts.get(peer.session.id);
+    if (context !== undefined && this.payloadBytesMaxOf(peer) !== context.payloadBytesMaxTold) context.renewWanted = true;
+    this.#node.event('TRUST_LEVEL', 'info', `${this.#node.nameOf(peer.text)} is at level T${peer.trust.level} now`, peer.text, null, {
+      level: peer.trust.level,
+      score: scoreNumber(peer.trust.score),
+    });
+  }
+
+  get wakeAt(): Millis {
+    let earliest = NEVER;
+    for (const peer of this.#node.peers.values()) earliest = Math.min(earliest, peer.meter.wakeAt);
+    return earliest;
+  }
+
+  tick(): void {
+    for (const peer of this.#node.peers.values())
+      if (this.#node.now.mono >= peer.meter.wakeAt && peer.advanceTrust(this.#node.now.mono)) this.levelChanged(peer);
+  }
+}
+
+function levelOf(value: number): TrustLevel {
+  return value <= 0 ? 0 : value === 1 ? 1 : value === 2 ? 2 : value === 3 ? 3 : 4;
+}

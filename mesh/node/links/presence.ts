@@ -1,0 +1,172 @@
+/** Runs the failure detector (docs/protocols/membership.md). It uses real time even when a test speeds up the node's clock. */
+import { type Millis, NEVER } from '#core/time/time.ts';
+import type { AidText } from '#mesh/hcth/identity-text.ts';
+import { decodeSwimMessage, encodeSwimMessage } from '#mesh/membership/swim/codec.ts';
+import { Directory } from '#mesh/membership/swim/directory.ts';
+import type { MemberChange } from '#mesh/membership/swim/judge.ts';
+import { Swim, type SwimInput, type SwimOutput } from '#mesh/membership/swim/machine.ts';
+import type { SwimMessage } from '#mesh/membership/swim/messages.ts';
+import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
+import type { NodeContext } from '#mesh/node/state/node-context.ts';
+import type { Peer } from '#mesh/node/state/peer.ts';
+import { Signal } from '#mesh/node/state/signal.ts';
+import type { EventRecord, Liveness } from '#mesh/node/state/views.ts';
+import { GOSSIP_TOPIC } from '#mesh/wire/message.ts';
+
+export class Presence {
+  readonly memberDown = new Signal<[id: AidText, incarnation: number]>();
+  readonly memberUp = new Signal<[id: AidText, incarnation: number]>();
+  readonly #node: NodeContext;
+  readonly #rate: number;
+  #swim: Swim | null = null;
+  /** Members came or went since the machine was told. */
+  #isStale = false;
+
+  constructor(node: NodeContext) {
+    this.#node = node;
+    this.#rate = node.options.clockRate ?? 1;
+  }
+
+  get #now(): Millis {
+    return this.#node.now.mono / this.#rate;
+  }
+
+  /** This node has become a member. */
+  begin(): void {
+    const { self, options } = this.#node;
+    this.#isStale = false;
+    const isHub = (id: string): boolean => this.#node.mesh?.isVoter(id) === true;
+    this.#swim = new Swim(
+      { self: self.text, isHub, incarnation: self.boot.incarnation, rng: options.rng.fork('presence'), directory: this.#directory() },
+      this.#now,
+    );
+  }
+
+  /** Members came or went. */
+  membersChanged(): void {
+    this.#isStale = true;
+  }
+
+  /** The members that this node probes. */
+  get neighbours(): readonly string[] {
+    return this.#swim?.view ?? [];
+  }
+
+  livenessOf(text: AidText): Liveness {
+    const state = this.#swim?.state(text) ?? 'down';
+    // Of who comes and goes all the time, each silence is no news.
+    return state === 'suspect' && this.isUnstable(text) ? 'up' : state;
+  }
+
+  /** It has had to contradict its death too often lately. */
+  isUnstable(text: AidText): boolean {
+    return this.#swim?.isUnstable(text, this.#now) === true;
+  }
+
+  onLinked(peer: Peer): void {
+    this.#feed({ kind: 'linked', id: peer.text, incarnation: peer.boot?.incarnation ?? 0 });
+  }
+
+  onUnlinked(peer: Peer, how: 'broken' | 'closed' | 'stopped' | 'left'): void {
+    this.#feed({ kind: 'unlinked', id: peer.text, how });
+  }
+
+  /** A frame came from it. */
+  onHeard(peer: Peer): void {
+    const { mono } = this.#node.now;
+    // Many frames come within a moment, and the first says it all.
+    if (mono < peer.heardAt + LIMITS.heardMs) return;
+    peer.heardAt = mono;
+    peer.heardCommit = this.#node.mesh?.log.commitIndex ?? 0;
+    this.#feed({ kind: 'heard', from: peer.text });
+  }
+
+  /** `refused`: its host is there, and nobody listens. */
+  onDialFailed(id: string, refused: boolean): void {
+    this.#feed({ kind: 'dial-failed', id, refused });
+  }
+
+  onMessage(peer: Peer, body: Uint8Array): void {
+    const message = decodeSwimMessage(body);
+    if (message !== undefined) this.#feed({ kind: 'receive', from: peer.text, message });
+  }
+
+  /** Our own event loop stood still. */
+  onStalled(lagMs: Millis): void {
+    this.#feed({ kind: 'stalled', lagMs: lagMs / this.#rate });
+  }
+
+  /** This node stops, or leaves the mesh; before the links are closed. */
+  farewell(forGood: boolean): void {
+    this.#feed({ kind: 'leave', forGood });
+  }
+
+  get wakeAt(): Millis {
+    if (this.#swim === null) return NEVER;
+    return this.#isStale ? this.#node.now.mono : this.#swim.wakeAt * this.#rate;
+  }
+
+  tick(): void {
+    if (this.#node.now.mono >= this.wakeAt) this.#feed({ kind: 'tick' });
+  }
+
+  #directory(): Directory {
+    return Directory.of(this.#node.mesh?.members().map(({ text }) => text) ?? []);
+  }
+
+  #feed(input: SwimInput): void {
+    const swim = this.#swim;
+    if (swim === null || this.#node.mesh === null) return;
+    if (this.#isStale) {
+      this.#isStale = false;
+      this.#perform(swim.step({ kind: 'members', directory: this.#directory() }, this.#now));
+    }
+    this.#perform(swim.step(input, this.#now));
+  }
+
+  #perform({ send, changes, unstable, dial }: SwimOutput): void {
+    for (const { to, message } of send) this.#say(to, message);
+    for (const change of changes) this.#onChange(change);
+    for (const flip of unstable) this.#onStability(flip.id, flip.unstable);
+    for (const id of dial) this.#node.dials.wish(id, this.#node.now.mono);
+  }
+
+  #say(to: string, message: SwimMessage): void {
+    const session = this.#node.peers.get(to)?.session;
+    if (session == null) return;
+    const body = encodeSwimMessage(message, this.#node.messageBytesMax(session));
+    session.send({ kind: 'gossip', topic: GOSSIP_TOPIC.PRESENCE, origin: this.#node.self.aid, serial: 0, body });
+    this.#node.touched.add(session);
+    if (message.kind !== 'probe') return;
+    // A connection can be dead though its ends live: it does not outlast a question for long.
+    const context = this.#node.contextOf(session);
+    if (context.aliveBy === NEVER && !context.paused) context.aliveBy = this.#node.now.mono + LIMITS.silentLinkMs * this.#rate;
+  }
+
+  #onChange({ id, from, to, why }: MemberChange): void {
+    const peer = this.#node.peers.get(id);
+    const incarnation = this.#swim?.version(id).incarnation ?? 0;
+    if (to === 'down') this.memberDown.emit(id, incarnation);
+    else if (to === 'up') this.memberUp.emit(id, incarnation);
+    if (to === 'up' && peer !== undefined && peer.session === null) this.#node.dials.returned(id, this.#node.now.mono);
+    // Only neighbours are probed, so another link to a dead member would stay open.
+    if (to === 'down' && !this.neighbours.includes(id)) this.#say(id, { kind: 'probe', number: 0, updates: [] });
+    // A departure is one event, and the ledger tells it (MEMBER_LEFT); a warning beside it would cry wolf.
+    if (to === 'left' || this.#node.mesh?.member(id) === undefined) return;
+    const [code, severity] = EVENTS[to];
+    this.#node.event(code, severity, `${this.#node.nameOf(id)} is ${to}: ${why}`, id, null, { from });
+  }
+
+  #onStability(id: string, unstable: boolean): void {
+    const name = this.#node.nameOf(id);
+    if (unstable) this.#node.event('MEMBER_UNSTABLE', 'warning', `${name} comes and goes; this is told once, until it has been steady for a minute`, id, null);
+    else this.#node.event('MEMBER_STEADY', 'info', `${name} has been steady for a minute`, id, null);
+  }
+}
+
+const EVENTS: Readonly<Record<Exclude<Liveness, 'left'>, readonly [string, EventRecord['severity']]>> = {
+  up: ['MEMBER_UP', 'info'],
+  suspect: ['MEMBER_SUSPECT', 'notice'],
+  down: ['MEMBER_DOWN', 'warning'],
+  stopped: ['MEMBER_STOPPED', 'notice'],
+};

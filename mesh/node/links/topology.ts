@@ -1,0 +1,148 @@
+/**
+ * Decides which links this node keeps. In a small mesh that is all of them. In a large one it keeps standing links to the
+ * log's servers and its ring neighbours, dials other members on demand, and releases those links when both ends are idle.
+ */
+import { type Millis, NEVER } from '#core/time/time.ts';
+import type { AidText } from '#mesh/hcth/identity-text.ts';
+import { MEMBERSHIP_LIMITS as LIMITS } from '#mesh/membership/limits.ts';
+import type { NodeContext } from '#mesh/node/state/node-context.ts';
+import type { Peer } from '#mesh/node/state/peer.ts';
+import type { Session } from '#mesh/session/session.ts';
+import { GOSSIP_TOPIC } from '#mesh/wire/message.ts';
+import type { GossipRouter } from './gossip-router.ts';
+import type { Links } from './links.ts';
+import type { Presence } from './presence.ts';
+
+/** Bodies of the RELEASE topic. A peer agrees to a release by closing the link. */
+const RELEASE = 0;
+const KEEP = 1;
+
+interface Waiter {
+  readonly until: Millis;
+  readonly done: (session: Session | null) => void;
+}
+
+interface Dependencies {
+  readonly presence: Presence;
+  readonly links: Links;
+  readonly gossip: GossipRouter;
+}
+
+interface Hooks {
+  /** False while this node stops or leaves. */
+  readonly mayDial: () => boolean;
+  /** Whether no call to or from the member is under way. */
+  readonly isIdle: (member: AidText) => boolean;
+}
+
+export class Topology {
+  readonly #node: NodeContext;
+  readonly #deps: Dependencies;
+  readonly #hooks: Hooks;
+  readonly #waiters = new Map<Peer, Waiter[]>();
+  /** Links this node has asked to release. New calls wait for the answer, so that none is lost to the close. */
+  readonly #releasing = new WeakSet<Session>();
+  /** Null while every link is a standing one. */
+  #standing: ReadonlySet<string> | null = null;
+  #sweepAt: Millis = NEVER;
+
+  constructor(node: NodeContext, deps: Dependencies, hooks: Hooks) {
+    this.#node = node;
+    this.#deps = deps;
+    this.#hooks = hooks;
+    deps.links.ready.on((peer) => this.#onLinked(peer));
+    deps.gossip.handleFirstHand(GOSSIP_TOPIC.RELEASE, (peer, body) => this.#onRelease(peer, body));
+  }
+
+  /** The open link to a peer, marked as in use; null where a caller has to wait with {@link withLink}. */
+  usableLink(peer: Peer): Session | null {
+    const { session } = peer;
+    peer.usedAt = this.#node.now.mono;
+    return session?.state === 'open' && !this.#releasing.has(session) ? session : null;
+  }
+
+  /** Calls back once: with a link, dialled if necessary, or with null if there is none in time. */
+  withLink(peer: Peer, timeoutMs: Millis, done: Waiter['done']): void {
+    const session = this.usableLink(peer);
+    if (session !== null) return done(session);
+    const { mono } = this.#node.now;
+    const until = mono + Math.min(timeoutMs, LIMITS.demandMsMax);
+    const waiters = this.#waiters.get(peer) ?? [];
+    this.#node.dials.demand(peer.text, mono);
+    if (this.#isUnreachable(peer) || waiters.length >= LIMITS.demandCallsMax) return done(null);
+    waiters.push({ until, done });
+    this.#waiters.set(peer, waiters);
+    this.#sweepAt = Math.min(this.#sweepAt, mono);
+  }
+
+  #onLinked(peer: Peer): void {
+    const session = this.usableLink(peer);
+    const waiters = this.#waiters.get(peer) ?? [];
+    this.#waiters.delete(peer);
+    for (const { done } of waiters) done(session);
+  }
+
+  #onRelease(peer: Peer, body: Uint8Array): void {
+    const { session } = peer;
+    if (session === null) return;
+    if (body[0] === KEEP) {
+      if (this.#releasing.delete(session)) this.#onLinked(peer);
+    } else if (this.#isSpare(peer)) {
+      session.close('RENEW');
+      this.#node.touched.add(session);
+    } else this.#send(session, KEEP);
+  }
+
+  get wakeAt(): Millis {
+    return this.#sweepAt;
+  }
+
+  tick(): void {
+    const { mono } = this.#node.now;
+    this.#standing = this.#standingLinks();
+    this.#node.dials.keepOnly(this.#standing, mono);
+    if (mono >= this.#sweepAt) this.#sweepWaiters();
+    if (this.#standing === null) return;
+    for (const peer of this.#node.peers.values()) {
+      const { session } = peer;
+      if (session === null || mono < peer.usedAt + LIMITS.idleLinkMs || this.#releasing.has(session) || !this.#isSpare(peer)) continue;
+      this.#releasing.add(session);
+      this.#send(session, RELEASE);
+      const context = this.#node.contextOf(session);
+      context.aliveBy = Math.min(context.aliveBy, mono + LIMITS.demandMsMax);
+    }
+  }
+
+  #standingLinks(): ReadonlySet<string> | null {
+    const { mesh, self } = this.#node;
+    if (mesh === null || !mesh.isPartial || mesh.log.isServer(self.text)) return null;
+    const { voters, learners } = mesh.log.config;
+    return new Set([...voters, ...learners.map(({ id }) => id), ...this.#deps.presence.neighbours]);
+  }
+
+  #isSpare({ text }: Peer): boolean {
+    return this.#standing?.has(text) === false && this.#hooks.isIdle(text);
+  }
+
+  #isUnreachable(peer: Peer): boolean {
+    const { dials, peers } = this.#node;
+    return !this.#hooks.mayDial() || peers.get(peer.text) !== peer || this.#deps.presence.livenessOf(peer.text) !== 'up' || dials.isAbsent(peer.text);
+  }
+
+  #sweepWaiters(): void {
+    const { mono } = this.#node.now;
+    for (const [peer, waiters] of [...this.#waiters]) {
+      const deadline = this.#isUnreachable(peer) ? NEVER : mono;
+      const left = waiters.filter(({ until }) => until > deadline);
+      if (left.length === 0) this.#waiters.delete(peer);
+      else this.#waiters.set(peer, left);
+      for (const { until, done } of waiters) if (until <= deadline) done(null);
+    }
+    this.#sweepAt = this.#waiters.size === 0 ? NEVER : mono + LIMITS.demandSweepMs;
+  }
+
+  #send(session: Session, word: number): void {
+    session.send({ kind: 'gossip', topic: GOSSIP_TOPIC.RELEASE, origin: this.#node.self.aid, serial: 0, body: Uint8Array.of(word) });
+    this.#node.touched.add(session);
+  }
+}

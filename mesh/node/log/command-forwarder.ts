@@ -1,0 +1,269 @@
+/** Forwards commands to the voter that runs them. If a response is lost, the log shows whether to retry (C-37). */
+import { isFaultCode } from '#core/errors/fault.ts';
+import { type Millis, NEVER } from '#core/time/time.ts';
+import type { ProposalKey } from '#mesh/consensus/log.ts';
+import type { Aid, AidText } from '#mesh/hcth/identity-text.ts';
+import type { PeerAccess } from '#mesh/node/links/peer-access.ts';
+import type { Rpc } from '#mesh/node/links/rpc.ts';
+import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
+import type { MeshState } from '#mesh/node/state/mesh-state.ts';
+import type { NodeContext } from '#mesh/node/state/node-context.ts';
+import type { Peer } from '#mesh/node/state/peer.ts';
+import type { Command, Refusal, Reply } from '#mesh/node/state/step.ts';
+import type { Session } from '#mesh/session/session.ts';
+import { TokenBucket } from '#mesh/session/token-bucket.ts';
+import { encodeAnswer, encodeForwarded, type GovernedCommand, readAnswer, readForwarded } from './forwarded-command.ts';
+import type { LogReplica } from './log-replica.ts';
+import type { PartitionRecorder } from './partition-recorder.ts';
+import type { Proposals } from './proposals.ts';
+
+/** The verb under which a member asks a voter to carry out a command of its operator. */
+const COMMAND_VERB = 'mesh.command';
+
+/** A command of this node's operator. */
+interface Asked {
+  readonly command: GovernedCommand;
+  readonly until: Millis;
+  readonly key: ProposalKey;
+  readonly term: number;
+  /** Whom, our number of the call, and whether one before it under this key is unanswered; null while nobody is asked. */
+  readonly call: { readonly to: string; readonly wireId: number; readonly isRepeat: boolean } | null;
+  /** Somebody was asked, and no answer will come: what the log says counts. */
+  readonly lost: boolean;
+}
+
+interface Dependencies {
+  readonly access: PeerAccess;
+  readonly rpc: Rpc;
+  readonly replica: LogReplica;
+  readonly partitions: PartitionRecorder;
+  readonly proposals: Proposals;
+}
+
+interface Hooks {
+  /** The voter that must run a command; null for the leader. */
+  readonly hostOf: (command: Command) => AidText | null;
+  /** Runs a command here. */
+  readonly execute: (id: number, command: Command, by?: Aid) => void;
+}
+
+export class CommandForwarder {
+  readonly #node: NodeContext;
+  readonly #deps: Dependencies;
+  readonly #hooks: Hooks;
+  readonly #asked = new Map<number, Asked>();
+  /** Who hears what became of a command that no runner has given: by its number, which is negative. */
+  readonly #inner = new Map<number, (reply: Reply) => void>();
+  #innerCount = 0;
+  #retryAt: Millis = NEVER;
+  #lookedAt: Millis = Number.NEGATIVE_INFINITY;
+
+  constructor(node: NodeContext, deps: Dependencies, hooks: Hooks) {
+    this.#node = node;
+    this.#deps = deps;
+    this.#hooks = hooks;
+    deps.rpc.handle(COMMAND_VERB, (session, peer, wireId, body) => this.#onCall(session, peer, wireId, body));
+    deps.rpc.addCaller({ onResponse: (id, body) => this.#onAnswer(id, body), onFailure: (id, code, text) => this.#onRefusal(id, code, text) });
+    deps.replica.committed.on(() => this.#onCommitted());
+    deps.replica.advanced.on((mesh) => this.#onLeaderHeard(mesh));
+  }
+
+  // ---- at the node that is asked by its operator -----------------------------------------------------------------------
+
+  /** Have a voter carry a command out. */
+  forward(id: number, command: GovernedCommand, mesh: MeshState): void {
+    if (!this.#deps.proposals.hasQuorum(mesh)) {
+      this.#deps.partitions.onRefused(command.kind);
+      return this.#node.refuse(id, 'RN-MESH-019', this.#deps.proposals.noLeaderWords(mesh));
+    }
+    if (this.#asked.size >= LIMITS.decisionsMax) return this.#node.refuse(id, 'RN-MESH-019', `${this.#asked.size} commands wait for an answer already`);
+    const until = this.#node.now.mono + LIMITS.decisionMsMax;
+    this.#asked.set(id, { command, until, key: this.#deps.proposals.nextKey(), term: mesh.log.term, call: null, lost: false });
+    this.#ask(id, mesh);
+  }
+
+  /** The same for a command that no operator has given. */
+  ask(command: GovernedCommand, mesh: MeshState, done: (reply: Reply) => void): void {
+    this.forward(this.#hear(done), command, mesh);
+  }
+
+  #hear(done: (reply: Reply) => void): number {
+    this.#innerCount += 1;
+    this.#inner.set(-this.#innerCount, done);
+    return -this.#innerCount;
+  }
+
+  /** Ask whoever leads; later, where nobody can be asked now. */
+  #ask(id: number, mesh: MeshState): void {
+    const asked = this.#asked.get(id);
+    if (asked === undefined || asked.call !== null) return;
+    const to = this.#hooks.hostOf(asked.command) ?? mesh.log.leader;
+    const session = to === null ? undefined : this.#node.peers.get(to)?.session;
+    const { term } = mesh.log;
+    // What was asked in an earlier term is known to be not applied when the log has come to the present one.
+    const isOpen = asked.lost && asked.term !== term;
+    if (to === this.#node.self.text && mesh.log.proposes && !isOpen) {
+      // It is this node's turn by now.
+      this.#asked.delete(id);
+      return this.#deps.proposals.under(asked.key, () => this.#hooks.execute(id, asked.command));
+    }
+    if (to === null || session == null || session.state !== 'open' || isOpen) return this.#retrySoon();
+    const left = asked.until - this.#node.now.mono;
+    const wireId = this.#deps.rpc.table.open(id, to, this.#node.now.mono, left);
+    this.#asked.set(id, { ...asked, term, call: { to, wireId, isRepeat: asked.lost }, lost: false });
+    const body = encodeForwarded({ command: asked.command, key: asked.key, term });
+    session.send({ kind: 'req', id: wireId, key: this.#node.entropy(16), method: COMMAND_VERB, timeoutMs: Math.ceil(left), body });
+    this.#node.touched.add(session);
+  }
+
+  #retrySoon(): void {
+    this.#retryAt = Math.min(this.#retryAt, this.#node.now.mono + LIMITS.forwardRetryMs);
+  }
+
+  /** Who asked a leader that leads no longer need not wait for it: it may be without power. */
+  #onLeaderHeard(mesh: MeshState): void {
+    if (this.#asked.size === 0) return;
+    const { term } = mesh.log;
+    for (const [id, asked] of [...this.#asked]) {
+      if (asked.call !== null && asked.term < term && this.#deps.rpc.table.settle(asked.call.wireId, asked.call.to) !== undefined) this.#lose(id, asked);
+      this.#ask(id, mesh);
+    }
+  }
+
+  #lose(id: number, asked: Asked): void {
+    this.#asked.set(id, { ...asked, call: null, lost: true });
+    this.#consult(id);
+    this.#retrySoon();
+  }
+
+  #onCommitted(): void {
+    for (const id of [...this.#asked.keys()]) this.#consult(id);
+  }
+
+  /** The log tells what became of one whose answer is lost; it may have known before the loss (C-63). */
+  #consult(id: number): void {
+    const [asked, log] = [this.#asked.get(id), this.#node.mesh?.log];
+    if (asked?.lost !== true || log === undefined) return;
+    const [index, term] = [log.indexOf(asked.key), log.committedTerm];
+    if (index !== undefined) this.#answer(id, decidedAs(asked.command, index));
+    else if (term > asked.term) this.#asked.set(id, { ...asked, key: this.#deps.proposals.nextKey(), term, lost: false });
+  }
+
+  #answer(id: number, refusal: Refusal): void {
+    this.#asked.delete(id);
+    this.#node.refuse(id, refusal.code, refusal.text);
+  }
+
+  get wakeAt(): Millis {
+    if (this.#asked.size === 0) return NEVER;
+    const isLeaderless = this.#node.mesh?.log.leader === null;
+    let earliest = isLeaderless ? Math.min(this.#retryAt, this.#lookedAt + LIMITS.forwardRetryMs) : this.#retryAt;
+    // A call has a deadline of its own.
+    for (const { until, call } of this.#asked.values()) if (call === null) earliest = Math.min(earliest, until);
+    return earliest;
+  }
+
+  tick(): void {
+    const { mesh, now } = this.#node;
+    if (mesh === null || now.mono < this.wakeAt) return;
+    this.#retryAt = NEVER;
+    this.#lookedAt = now.mono;
+    const isOver = mesh.log.isStranded(now) && !this.#deps.proposals.hasQuorum(mesh);
+    // Whoever was asked cannot say any more what became of it, nor will the log.
+    if (isOver)
+      for (const [id, asked] of [...this.#asked])
+        if (asked.call !== null && this.#deps.rpc.table.settle(asked.call.wireId, asked.call.to) !== undefined) this.#lose(id, asked);
+    for (const [id, { command, until, lost, call }] of [...this.#asked]) {
+      // Without a quorum there is nothing to wait for.
+      const isHopeless = call === null && (isOver || (!lost && !this.#deps.proposals.hasQuorum(mesh)));
+      if (now.mono < until && !isHopeless) this.#ask(id, mesh);
+      // The call has a deadline of its own, and says so with its number.
+      else if (call === null) {
+        if (!lost) this.#deps.partitions.onRefused(command.kind);
+        this.#answer(id, {
+          code: lost ? 'RN-MESH-037' : 'RN-MESH-019',
+          text: lost ? `whether it was decided is not known (${this.#words(mesh)}); look before you try again` : this.#words(mesh),
+        });
+      }
+    }
+  }
+
+  #words(mesh: MeshState): string {
+    const words = this.#deps.proposals.noLeaderWords(mesh);
+    const { leader } = mesh.log;
+    return leader !== null && !words.startsWith('read-only') ? `${this.#node.nameOf(leader)} leads, and is not reachable from here` : words;
+  }
+
+  /** An answer to a call of ours: whether it was to a command, and then it is passed on. */
+  #onAnswer(id: number, body: Uint8Array): boolean {
+    if (!this.#asked.delete(id)) return false;
+    const answer = readAnswer(body);
+    if (answer === undefined) this.#node.refuse(id, 'RN-MESH-022', 'the voter answered something that is not understood; look before you try again');
+    else this.#node.fx.reply({ id, kind: 'done', value: answer.value });
+    return true;
+  }
+
+  /** The voter refused, with its own code; or the link broke, or the time is over. */
+  #onRefusal(id: number, code: string, text: string): boolean {
+    const asked = this.#asked.get(id);
+    if (asked === undefined) return false;
+    // That a second call was turned away says nothing of the first one.
+    const isOpen = asked.call?.isRepeat === true && (code === 'RN-MESH-036' || code === 'RN-MESH-019');
+    if (code === 'RN-MESH-023' || isOpen) this.#lose(id, asked);
+    else if (code === 'RN-MESH-036') {
+      // Known to be not applied: the next leader is asked.
+      this.#asked.set(id, { ...asked, key: this.#deps.proposals.nextKey(), call: null, lost: false });
+      this.#retrySoon();
+    } else this.#answer(id, { code: isFaultCode(code) ? code : 'RN-MESH-030', text });
+    return true;
+  }
+
+  // ---- at the voter ----------------------------------------------------------------------------------------------------
+
+  /** A member asks for a decision here. */
+  #onCall(session: Session, peer: Peer, wireId: number, body: Uint8Array): void {
+    const refuse = (code: string, text: string): void => {
+      session.send({ kind: 'err', id: wireId, code, text: text.slice(0, 500) });
+      this.#node.touched.add(session);
+    };
+    const { mesh } = this.#node;
+    if (mesh === null) return refuse('RN-MESH-005', 'this node belongs to no mesh');
+    const refusal = this.#deps.access.accessRefusal(peer, 'work');
+    if (refusal !== null) return refuse('RN-MESH-030', refusal);
+    peer.commands ??= new TokenBucket(LIMITS.commandsPerMinute / 60, LIMITS.commandsBurst, this.#node.now.mono);
+    if (!peer.commands.take(1, this.#node.now.mono))
+      return refuse('RN-MESH-019', `${this.#node.nameOf(peer.text)} asks for too much at a time; try again in a minute`);
+    const forwarded = readForwarded(body, peer.aid);
+    if (forwarded === undefined) return refuse('RN-MESH-030', 'the command is not understood here; are both of one version?');
+    const { command, key, term } = forwarded;
+    // Carried out again it would be answered with what the log does not have: another invitation, for one (C-63).
+    const index = mesh.log.indexOf(key);
+    if (index !== undefined) return refuse('RN-MESH-038', decidedAs(command, index).text);
+    if (this.#deps.proposals.isWaiting(key)) return refuse('RN-MESH-019', 'it was asked for before, and waits for a quorum');
+    if (term !== mesh.log.term) return refuse('RN-MESH-036', 'another leader was elected meanwhile');
+    // During an election the caller tries again.
+    if (!mesh.log.proposes) return refuse(this.#deps.proposals.hasQuorum(mesh) ? 'RN-MESH-036' : 'RN-MESH-019', this.#deps.proposals.noLeaderWords(mesh));
+    const id = this.#hear((reply) => {
+      if (session.state !== 'open') return;
+      if (reply.kind === 'done') session.send({ kind: 'res', id: wireId, body: encodeAnswer(reply.value) });
+      else session.send({ kind: 'err', id: wireId, code: reply.refusal.code, text: reply.refusal.text.slice(0, 500) });
+      this.#node.touched.add(session);
+    });
+    if (command.kind !== 'submit')
+      this.#node.event('COMMAND_FORWARDED', 'notice', `${this.#node.nameOf(peer.text)} asks for: ${command.kind}`, peer.text, session.source, {
+        command: command.kind,
+      });
+    this.#deps.proposals.under(key, () => this.#hooks.execute(id, command, peer.aid));
+  }
+
+  /** A command with a number of ours is answered. */
+  onServed(reply: Reply): void {
+    const done = this.#inner.get(reply.id);
+    this.#inner.delete(reply.id);
+    done?.(reply);
+  }
+}
+
+function decidedAs({ kind }: GovernedCommand, index: number): Refusal {
+  return { code: 'RN-MESH-038', text: `${kind} was decided as entry ${index}` };
+}

@@ -1,0 +1,124 @@
+/** Handles a forked log, caused by copying or restoring the only voter's disk (C-40). Each node keeps its branch until the owner picks one. */
+import { hex } from '#core/bytes/bytes.ts';
+import { registryDifference } from '#mesh/admission/registry-difference.ts';
+import type { Registry } from '#mesh/admission/registry.ts';
+import type { LogFault, Parting, Replaced } from '#mesh/consensus/node/log-effects.ts';
+import type { AidText } from '#mesh/hcth/identity-text.ts';
+import type { Links } from '#mesh/node/links/links.ts';
+import type { MemberTracker } from '#mesh/node/links/member-tracker.ts';
+import type { MeshState } from '#mesh/node/state/mesh-state.ts';
+import type { NodeContext } from '#mesh/node/state/node-context.ts';
+import { Signal } from '#mesh/node/state/signal.ts';
+import type { PartingView } from '#mesh/node/state/views.ts';
+import type { LogReplica } from './log-replica.ts';
+
+interface Dependencies {
+  readonly members: MemberTracker;
+  readonly links: Links;
+  readonly replica: LogReplica;
+}
+
+interface Hooks {
+  /** Whether two machines claim this identity. */
+  readonly isDisputed: (member: AidText) => boolean;
+}
+
+export class ForkHandler {
+  /** This node was admitted only in the branch that lost. */
+  readonly admissionDropped = new Signal<[]>();
+  readonly #node: NodeContext;
+  readonly #deps: Dependencies;
+  readonly #hooks: Hooks;
+  /** Ends of other histories that were told of. */
+  readonly #told = new Set<string>();
+
+  constructor(node: NodeContext, deps: Dependencies, hooks: Hooks) {
+    this.#node = node;
+    this.#deps = deps;
+    this.#hooks = hooks;
+    deps.replica.faulted.on((fault) => this.#onFault(fault));
+    deps.replica.replaced.on((replaced, before, mesh) => this.#onReplaced(replaced, before, mesh));
+    deps.replica.forked.on((parting, mesh) => this.#onParted(parting, mesh));
+  }
+
+  #onFault({ from, why }: LogFault): void {
+    const session = this.#node.peers.get(from)?.session;
+    if (session != null) this.#deps.links.misbehaved(session, 'CHAIN_MISMATCH', why);
+  }
+
+  #onParted(parting: Parting, mesh: MeshState): void {
+    const end = hex(parting.theirs.at(-1)?.digest ?? mesh.log.head);
+    if (this.#told.has(end)) return;
+    this.#told.add(end);
+    const view = this.#viewOf(parting, mesh);
+    this.#node.event('LEDGER_FORKED', 'critical', `${view.text}. ${view.next}`, parting.from, null, {
+      entry: view.entry,
+      theirs: view.theirs,
+      ours: view.ours,
+    });
+  }
+
+  /** What the owner has to decide; null for nearly everybody. */
+  view(mesh: MeshState): PartingView | null {
+    const { parting } = mesh.log;
+    return parting === null ? null : this.#viewOf(parting, mesh);
+  }
+
+  #viewOf({ from, common, theirs }: Parting, mesh: MeshState): PartingView {
+    const name = this.#node.nameOf(from);
+    const ours = mesh.log.commitIndex - common;
+    const differences = registryDifference(mesh.registry, mesh.folded(common, theirs), this.#node.now.wall);
+    const what = differences.length === 0 ? 'nothing that people would notice differs' : `by that one ${differences.join(', ')}`;
+    const { why, next } = this.#wayOut(mesh, from);
+    return {
+      with: name,
+      entry: common + 1,
+      theirs: theirs.length,
+      ours,
+      differences,
+      text: `${name} holds another history of the mesh than this node, from entry ${common + 1} on (${theirs.length} entries there, ${ours} here); ${why}; ${what}`,
+      next: `${next} The other one is then dropped everywhere.`,
+    };
+  }
+
+  #wayOut({ log }: MeshState, from: string): { readonly why: string; readonly next: string } {
+    const { voters } = log.config;
+    if (voters.length < 2) {
+      const machine = this.#node.nameOf(voters[0] ?? from);
+      return {
+        why: `both are signed by ${machine}, whose disk was copied or put back`,
+        next: `Say on ${machine} that its own history counts: \`robonet identity settle ${machine} --restored\`, or \`--copy BOOT\` where it is on two machines.`,
+      };
+    }
+    const doubtful = voters.filter((voter) => this.#hooks.isDisputed(voter)).map((voter) => this.#node.nameOf(voter));
+    const away = voters
+      .filter((voter) => voter !== this.#node.self.text && this.#node.peers.get(voter)?.session == null)
+      .map((voter) => this.#node.nameOf(voter));
+    return {
+      why: `enough of the ${voters.length} voters speak for neither`,
+      next:
+        doubtful.length > 0
+          ? `Where ${doubtful.join(' and ')} is on two machines, run \`robonet identity rotate\` on the one that is to stay: its history counts.`
+          : `Bring back the voters that are away (${away.join(', ')}): what most of them hold counts.`,
+    };
+  }
+
+  /** Called before what replaces it is believed. */
+  #onReplaced({ common, dropped }: Replaced, before: Registry, mesh: MeshState): void {
+    const differences = registryDifference(before, mesh.registry, this.#node.now.wall);
+    const what = differences.length === 0 ? 'nobody notices anything of it' : differences.join(', ');
+    this.#node.event(
+      'LEDGER_REPLACED',
+      'warning',
+      `${mesh.log.config.voters.length > 1 ? 'enough voters hold the other' : 'the owner has said which'} of two histories of the mesh: ${dropped.length} entries that this node held from ${common + 1} on are gone (${what})`,
+      null,
+      null,
+      { entry: common + 1, dropped: dropped.length },
+    );
+    for (const text of before.members.keys()) {
+      if (mesh.registry.members.has(text)) continue;
+      if (text !== this.#node.self.text) this.#deps.members.unwatch(text, 'forget');
+      else if (mesh.removal(text) === undefined) this.admissionDropped.emit();
+    }
+  }
+}

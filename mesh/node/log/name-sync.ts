@@ -1,0 +1,50 @@
+/** Keeps member names in the log equal to their host names. */
+import type { Millis } from '#core/time/time.ts';
+import { isNodeName, nameKey, nodeNameOf } from '#mesh/admission/names.ts';
+import { isNameTaken, type RemovedIdentity } from '#mesh/admission/registry.ts';
+import { type Aid, aidText } from '#mesh/hcth/identity-text.ts';
+import type { GossipRouter } from '#mesh/node/links/gossip-router.ts';
+import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
+import type { NodeContext } from '#mesh/node/state/node-context.ts';
+import type { LogReplica } from './log-replica.ts';
+import type { Proposals } from './proposals.ts';
+
+interface Dependencies {
+  readonly gossip: GossipRouter;
+  readonly replica: LogReplica;
+  readonly proposals: Proposals;
+}
+
+export class NameSync {
+  readonly #node: NodeContext;
+  readonly #deps: Dependencies;
+  readonly #renamedAt = new Map<string, Millis>();
+
+  constructor(node: NodeContext, deps: Dependencies) {
+    this.#node = node;
+    this.#deps = deps;
+    deps.gossip.nameHeard.on((aid, name) => this.maybeRename(aid, name));
+    deps.replica.changed.on((effect) => {
+      if (effect.kind === 'removed') this.#passNameOn(effect.removed);
+    });
+  }
+
+  /** The voter keeps the name that a machine's host has; one entry in the log per change, and not often. */
+  maybeRename(aid: Aid, wanted: string): void {
+    const mesh = this.#node.mesh;
+    const member = mesh?.registry.members.get(aidText(aid));
+    if (mesh === null || member === undefined || !mesh.log.decides) return;
+    const name = isNodeName(wanted) ? wanted : nodeNameOf(wanted);
+    if (member.name === name || (member.name.startsWith(`${name}-`) && isNameTaken(mesh.registry, nameKey(name), aid))) return;
+    const last = this.#renamedAt.get(member.text);
+    if (last !== undefined && this.#node.now.mono - last < LIMITS.renameMsMin) return;
+    this.#renamedAt.set(member.text, this.#node.now.mono);
+    this.#deps.proposals.commit({ kind: 'rename', aid, name });
+  }
+
+  /** Who came while the former one was still a member bears the name with a suffix until now. */
+  #passNameOn({ successor }: RemovedIdentity): void {
+    const peer = successor === null ? undefined : this.#node.peers.get(aidText(successor));
+    if (peer?.name != null) this.maybeRename(peer.aid, peer.name);
+  }
+}

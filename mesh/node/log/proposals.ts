@@ -1,0 +1,275 @@
+/** Proposes entries and reports their outcome. A proposal commits in the term in which it was made, or never (C-38). */
+import { bytesEqual } from '#core/bytes/bytes.ts';
+import { type Millis, NEVER } from '#core/time/time.ts';
+import { encodeChange, type LedgerChange } from '#mesh/admission/entries.ts';
+import { decideSeal } from '#mesh/admission/seal-rotations.ts';
+import type { ConfigChange } from '#mesh/consensus/config/change.ts';
+import { LOG_LIMITS } from '#mesh/consensus/limits.ts';
+import type { LogEntry, ProposalKey } from '#mesh/consensus/log.ts';
+import { proposalText } from '#mesh/consensus/proposal-table.ts';
+import type { Answer } from '#mesh/consensus/raft/inputs.ts';
+import { type Aid, aidText, type AidText } from '#mesh/hcth/identity-text.ts';
+import { entryVersion, versionRefusal } from '#mesh/ledger/entry-versions.ts';
+import type { Presence } from '#mesh/node/links/presence.ts';
+import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
+import type { MeshState } from '#mesh/node/state/mesh-state.ts';
+import type { NodeContext } from '#mesh/node/state/node-context.ts';
+import type { Refusal } from '#mesh/node/state/step.ts';
+import type { LogReplica } from './log-replica.ts';
+import type { RepairFence } from './repair-fence.ts';
+
+/** Hears why it was not decided; nothing where it was. */
+type Done = (failed: Refusal | undefined) => void;
+
+interface EntryText {
+  readonly kind: string;
+  readonly body: Uint8Array;
+}
+
+interface Waiting {
+  readonly done: Done;
+  readonly until: Millis;
+  readonly key: ProposalKey;
+  readonly term: number;
+}
+
+const undecided = (text: string): Refusal => ({ code: 'RN-MESH-019', text });
+const forbidden = (text: string): Refusal => ({ code: 'RN-MESH-030', text });
+
+/** Where no snapshot can be taken the log grows, and what others can make it grow by must never keep a node from starting. */
+function fullness(mesh: MeshState | null, kind: string): Refusal | undefined {
+  const { bytes } = mesh?.log ?? { bytes: 0 };
+  const isLetter = kind.startsWith('site-');
+  if (bytes < (isLetter ? LOG_LIMITS.logBytesMax / 2 : LOG_LIMITS.logBytesMax)) return undefined;
+  const mib = Math.round(bytes / 2 ** 20);
+  return {
+    code: 'RN-MESH-085',
+    text: `the log of this mesh has ${mib} MiB; ${isLetter ? 'nothing more of other meshes goes into it' : 'only who votes is still decided'}`,
+  };
+}
+
+interface Dependencies {
+  readonly presence: Presence;
+  readonly replica: LogReplica;
+  readonly fence: RepairFence;
+}
+
+interface Hooks {
+  /** Why this node's key may no longer sign; null normally. */
+  readonly keyRefusal: () => string | null;
+}
+
+export class Proposals {
+  readonly #node: NodeContext;
+  readonly #deps: Dependencies;
+  readonly #hooks: Hooks;
+  #request = 0;
+  readonly #waiting = new Map<string, Waiting>();
+  #lookedAt: Millis = Number.NEGATIVE_INFINITY;
+  /** The key that the next proposal goes under: that of the member for which a command is carried out. */
+  #borrowed: ProposalKey | null = null;
+
+  constructor(node: NodeContext, deps: Dependencies, hooks: Hooks) {
+    this.#node = node;
+    this.#deps = deps;
+    this.#hooks = hooks;
+    deps.replica.committed.on((entry, refusal) => this.#onCommitted(entry, refusal));
+    deps.replica.responded.on((responses) => {
+      for (const response of responses) this.#onAnswer(response);
+    });
+  }
+
+  nextKey(): ProposalKey {
+    const { mesh, self } = this.#node;
+    for (;;) {
+      this.#request += 1;
+      const key = { aid: self.aid, incarnation: self.boot.incarnation, request: this.#request };
+      // A copy of this card, or the card before it was put back, may have had the same incarnation (C-66).
+      if (mesh?.log.indexOf(key) === undefined) return key;
+    }
+  }
+
+  /** Propose a decision; `done` hears why it was not taken, or nothing, at once where this node is the only voter. */
+  commit(change: LedgerChange, done: Done = () => undefined): void {
+    // Which machine is the original is for the owner alone to say, and the owner says it at the one that is to stay (§2.11).
+    const isOwnCase = change.kind === 'settle' && bytesEqual(change.aid, this.#node.self.aid);
+    this.enter(encodeChange(change), done, change.kind === 'rotate' || isOwnCase);
+  }
+
+  /** The same for an entry that is none of admission; `evenContested`: also while this voter is on two machines. */
+  enter(entry: EntryText, done: Done, evenContested = false): void {
+    const { mesh } = this.#node;
+    const fault =
+      this.#fault(mesh, evenContested) ?? fullness(mesh, entry.kind) ?? versionRefusal(mesh?.version ?? 1, entryVersion(entry.kind) ?? 1, `"${entry.kind}"`);
+    if (mesh === null || fault !== undefined) return done(fault);
+    // Our own rotation first: others verify what we sign by the key that it brings in.
+    const seal = entry.kind === 'rotate' ? undefined : decideSeal(mesh.registry, this.#node.self.established);
+    if (seal !== undefined) this.#propose(mesh, encodeChange(seal), this.nextKey(), () => undefined);
+    this.#propose(mesh, entry, this.#takeKey(), done);
+  }
+
+  /** The same for who votes. */
+  change(change: ConfigChange, done: Done): void {
+    const { mesh } = this.#node;
+    const fault = this.#fault(mesh, false) ?? (mesh?.log.decides === true ? undefined : undecided(mesh === null ? '' : this.noLeaderWords(mesh)));
+    if (mesh === null || fault !== undefined) return done(fault);
+    const key = this.#takeKey();
+    this.#waitFor(mesh, key, done);
+    this.#deps.replica.onLog(mesh.log.change(key, change, this.#node.now));
+  }
+
+  /** The first decision that comes of the action goes under this key. */
+  under(key: ProposalKey, action: () => void): void {
+    this.#borrowed = key;
+    action();
+    this.#borrowed = null;
+  }
+
+  /** Whether something was proposed here under this key, and is not settled. */
+  isWaiting(key: ProposalKey): boolean {
+    return this.#waiting.has(proposalText(key));
+  }
+
+  #takeKey(): ProposalKey {
+    const key = this.#borrowed ?? this.nextKey();
+    this.#borrowed = null;
+    return key;
+  }
+
+  #propose(mesh: MeshState, { kind, body }: EntryText, key: ProposalKey, done: Done): void {
+    this.#waitFor(mesh, key, done);
+    this.#deps.replica.onLog(mesh.log.propose({ key, kind, body }, this.#node.now));
+  }
+
+  #waitFor(mesh: MeshState, key: ProposalKey, done: Done): void {
+    this.#waiting.set(proposalText(key), { done, key, until: this.#node.now.mono + LIMITS.decisionMsMax, term: mesh.log.term });
+  }
+
+  #fault(mesh: MeshState | null, evenContested: boolean): Refusal | undefined {
+    if (mesh === null) return forbidden('this node belongs to no mesh');
+    if (mesh.ledger.halted !== null) return { code: 'RN-MESH-111', text: mesh.ledger.halted };
+    if (!mesh.log.proposes) return undecided(this.noLeaderWords(mesh));
+    const superseded = this.#hooks.keyRefusal();
+    if (superseded !== null) return forbidden(superseded);
+    const behind = this.#behind(mesh);
+    if (behind !== undefined) return undecided(behind);
+    if (this.#node.health.contested !== null && !evenContested) return forbidden(`the identity of this voter is contested: ${this.#node.health.contested}`);
+    if (this.#waiting.size >= LIMITS.decisionsMax) return undecided(`${this.#waiting.size} decisions wait for a quorum already`);
+    return undefined;
+  }
+
+  /**
+   * An only voter whose ledger lost its end (a restored card) must not decide before those who hold the end had time to give
+   * it back: it would sign a second entry at one index. For a while only, so that a liar cannot keep it from deciding. Of
+   * several voters each asks the others by itself (C-20, C-22).
+   */
+  #behind(mesh: MeshState): string | undefined {
+    if (mesh.log.config.voters.length > 1) return undefined;
+    const { mono } = this.#node.now;
+    if (mesh.log.commitIndex === 0) return 'this voter has no ledger yet; the other members give it back when they are reached';
+    if (this.#node.health.degraded.length > 0 && mono < this.#node.startedAt + LIMITS.catchUpMs)
+      return 'this voter starts with damaged state and asks the others first; try again in some seconds';
+    for (const { session, payload } of this.#node.contexts.values()) {
+      const told = payload?.ledger.commit ?? 0;
+      const fresh = mono < session.openedAt + LIMITS.catchUpMs;
+      if (session.state === 'open' && fresh && told > mesh.log.commitIndex)
+        return `this voter fetches ${told - mesh.log.commitIndex} entries that others hold; try again in some seconds`;
+    }
+    return undefined;
+  }
+
+  /** Whether enough voters can be reached. */
+  hasQuorum(mesh: MeshState): boolean {
+    return this.#votersUp(mesh) >= mesh.log.quorum;
+  }
+
+  #votersUp(mesh: MeshState): number {
+    const { now, peers, self } = this.#node;
+    const isUp = (text: AidText): boolean =>
+      this.#deps.presence.livenessOf(text) === 'up' &&
+      !this.#deps.fence.isApart(text) &&
+      mesh.log.reaches(peers.get(text)?.heardAt ?? Number.NEGATIVE_INFINITY, now);
+    return mesh.log.config.voters.filter((text) => text === self.text || isUp(text)).length;
+  }
+
+  /** Why nothing can be decided here: how many voters can be reached, and how many it takes. */
+  noLeaderWords(mesh: MeshState): string {
+    if (!this.hasQuorum(mesh)) return `read-only: ${this.#votersUp(mesh)} of ${mesh.log.config.voters.length}, need ${mesh.log.quorum}`;
+    const { leader } = mesh.log;
+    return leader === null || leader === this.#node.self.text
+      ? 'no leader is elected at the moment; try again in some seconds'
+      : `only ${this.#node.nameOf(leader)} can decide`;
+  }
+
+  // ---- what became of it -----------------------------------------------------------------------------------------------
+
+  #onCommitted({ key, term }: LogEntry, refused: string | undefined): void {
+    if (this.#waiting.size === 0) return;
+    this.#settle(key, refused === undefined ? undefined : forbidden(refused));
+    for (const waiting of [...this.#waiting.values()])
+      if (waiting.term < term)
+        this.#settle(waiting.key, { code: 'RN-MESH-036', text: 'it was not applied: another leader was elected before it was decided; try again' });
+  }
+
+  #onAnswer(answer: Answer): void {
+    switch (answer.kind) {
+      case 'settled':
+        return this.#settle(answer.key, undefined);
+      case 'refused': {
+        const { mesh } = this.#node;
+        const { code, why } = answer.refusal;
+        return this.#settle(answer.key, undecided(code === 'not-leader' && mesh !== null ? this.noLeaderWords(mesh) : why));
+      }
+      // The log will tell.
+      case 'unknown':
+      case 'readable':
+      case 'unreadable':
+    }
+  }
+
+  #settle(key: ProposalKey, failed: Refusal | undefined): void {
+    const text = proposalText(key);
+    const waiting = this.#waiting.get(text);
+    this.#waiting.delete(text);
+    waiting?.done(failed);
+  }
+
+  get wakeAt(): Millis {
+    let earliest = NEVER;
+    for (const { until } of this.#waiting.values()) earliest = Math.min(earliest, until);
+    // Without a leader it may turn out at any moment that nobody is left to decide.
+    return earliest === NEVER || this.#node.mesh?.log.leader !== null ? earliest : Math.min(earliest, this.#lookedAt + LIMITS.forwardRetryMs);
+  }
+
+  tick(): void {
+    const { mesh, now } = this.#node;
+    // Learners get nothing from a voter that sleeps; it may wake when nobody gives it back what it has forgotten.
+    if (mesh?.log.isDormant === true && this.#fault(mesh, false) === undefined) this.#deps.replica.onLog(mesh.log.wake(now));
+    if (this.#waiting.size === 0) return;
+    this.#lookedAt = now.mono;
+    const words = mesh === null ? 'no mesh' : this.noLeaderWords(mesh);
+    const isHopeless = mesh !== null && mesh.log.isStranded(now) && !this.hasQuorum(mesh);
+    for (const { key, until } of [...this.#waiting.values()])
+      if (isHopeless || now.mono >= until)
+        this.#settle(key, { code: 'RN-MESH-037', text: `whether it was decided is not known (${words}); look before you try again` });
+  }
+
+  /** Commit and answer. */
+  decide(id: number, change: LedgerChange, value: unknown): void {
+    this.commit(change, (failed) => {
+      if (failed !== undefined) this.#node.refuse(id, failed.code, failed.text);
+      else this.#node.fx.reply({ id, kind: 'done', value });
+    });
+  }
+
+  /** The log learns the keys of a member, so that everybody can judge what it signs. */
+  introduce(aid: Aid, mesh: MeshState, done: (failed: Refusal | undefined) => void): void {
+    const text = aidText(aid);
+    const established = text === this.#node.self.text ? this.#node.self.established : this.#node.peers.get(text)?.established;
+    const known = mesh.registry.voterLogs.get(text);
+    const unknown: Refusal = { code: 'RN-MESH-027', text: `the keys of ${this.#node.nameOf(text)} are not known here; is it linked?` };
+    if (established == null) return done(known === undefined ? unknown : undefined);
+    if (known !== undefined && bytesEqual(known.head, established.head)) return done(undefined);
+    this.commit({ kind: 'voter', aid, events: established.events }, done);
+  }
+}

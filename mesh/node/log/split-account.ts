@@ -1,0 +1,109 @@
+/**
+ * What a node did while it was apart from others: its own account, as it is kept, told to members that ask, and put together
+ * with theirs into a report (`heal-report`).
+ */
+import { decodeRmp } from '#core/msgpack/decode.ts';
+import { encodeRmp } from '#core/msgpack/encode.ts';
+import { intField, intOf, listField, listOf, mapField, mapOf, strOf } from '#core/msgpack/fields.ts';
+import type { RmpMap } from '#core/msgpack/value.ts';
+import type { Millis } from '#core/time/time.ts';
+import { type AidText, aidText, parseAid } from '#mesh/hcth/identity-text.ts';
+import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
+
+/** The verb under which a member asks another one for its account of the last split; an empty answer where there was none. */
+export const SPLIT_VERB = 'mesh.split';
+
+/** Something that was decided, refused or dropped. */
+export interface Deed {
+  /** The kind of a decision (`token`, `admit`, …) or of a command (`invite`, …). */
+  readonly what: string;
+  /** By the clock of whoever did it. */
+  readonly at: Millis;
+  /** Its place in the log; null for what never got one. */
+  readonly index: number | null;
+}
+
+/** Deeds of one kind: how many, and the newest of them. */
+export interface Deeds {
+  readonly count: number;
+  readonly newest: readonly Deed[];
+}
+
+/** Times are those of the node's own wall clock. */
+export interface SplitAccount {
+  readonly from: Millis;
+  readonly until: Millis;
+  /** Those it could reach meanwhile, itself included, and those that it could not and that lived on. */
+  readonly together: readonly AidText[];
+  readonly apart: readonly AidText[];
+  readonly term: number;
+  readonly leader: AidText | null;
+  /** Voters within reach, all of them, and how many must agree. */
+  readonly voters: { readonly reached: number; readonly all: number; readonly quorum: number };
+  readonly decided: Deeds;
+  /** Commands that were refused because nothing could be decided. */
+  readonly refused: Deeds;
+  /** Entries that were written here, never committed, and gave way to those of the other side. */
+  readonly dropped: Deeds;
+}
+
+/** One deed more; the oldest goes where there are too many. */
+export function withDeed({ count, newest }: Deeds, deed: Deed): Deeds {
+  return { count: count + 1, newest: [...newest, deed].slice(-LIMITS.deedsMax) };
+}
+
+/** The form on the disk and on the wire. */
+export function encodeSplitAccount(account: SplitAccount): Uint8Array {
+  const { from, until, together, apart, term, leader, voters, decided, refused, dropped } = account;
+  const ids = (texts: readonly AidText[]): Uint8Array[] => texts.slice(0, LIMITS.splitNamesMax).flatMap((text) => parseAid(text) ?? []);
+  const deeds = ({ count, newest }: Deeds) => ({ n: count, l: newest.map(({ what, at, index }) => [what, Math.floor(at), index]) });
+  return encodeRmp({
+    f: Math.floor(from),
+    u: Math.floor(until),
+    w: ids(together),
+    a: ids(apart),
+    t: term,
+    l: leader === null ? null : (parseAid(leader) ?? null),
+    v: [voters.reached, voters.all, voters.quorum],
+    d: deeds(decided),
+    r: deeds(refused),
+    x: deeds(dropped),
+  });
+}
+
+/** The counterpart of {@link encodeSplitAccount}; undefined for anything else. */
+export function decodeSplitAccount(bytes: Uint8Array): SplitAccount | undefined {
+  const decoded = decodeRmp(bytes);
+  const map = decoded.kind === 'ok' ? mapOf(decoded.value) : undefined;
+  if (map === undefined) return undefined;
+  const [from, until, term] = [intField(map, 'f'), intField(map, 'u'), intField(map, 't')];
+  const [together, apart] = [readIds(map, 'w'), readIds(map, 'a')];
+  const [reached, all, quorum] = (listField(map, 'v', 3) ?? []).map((value) => intOf(value));
+  const [decided, refused, dropped] = ['d', 'r', 'x'].map((key) => readDeeds(mapField(map, key)));
+  const leader = map.get('l');
+  const leads = leader === null ? null : leader instanceof Uint8Array && leader.length === 32 ? aidText(leader) : undefined;
+  if (from === undefined || until === undefined || term === undefined || together === undefined || apart === undefined || leads === undefined) return undefined;
+  if (reached === undefined || all === undefined || quorum === undefined) return undefined;
+  if (decided === undefined || refused === undefined || dropped === undefined) return undefined;
+  return { from, until, together, apart, term, leader: leads, voters: { reached, all, quorum }, decided, refused, dropped };
+}
+
+function readIds(map: RmpMap, key: string): readonly AidText[] | undefined {
+  const list = listField(map, key, LIMITS.splitNamesMax);
+  const ids = list?.flatMap((value) => (value instanceof Uint8Array && value.length === 32 ? [aidText(value)] : []));
+  return ids?.length === list?.length ? ids : undefined;
+}
+
+function readDeeds(map: RmpMap | undefined): Deeds | undefined {
+  const count = map === undefined ? undefined : intField(map, 'n');
+  const list = map === undefined ? undefined : listField(map, 'l', LIMITS.deedsMax);
+  if (count === undefined || list === undefined) return undefined;
+  const newest: Deed[] = [];
+  for (const value of list) {
+    const [what, at, index] = listOf(value, 3) ?? [];
+    const deed = { what: strOf(what, 32), at: intOf(at), index: index === null ? null : intOf(index) };
+    if (deed.what === undefined || deed.at === undefined || deed.index === undefined) return undefined;
+    newest.push({ what: deed.what, at: deed.at, index: deed.index });
+  }
+  return { count, newest };
+}

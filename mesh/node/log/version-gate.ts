@@ -1,0 +1,70 @@
+/** Raises the mesh version once the members support a newer one, and reports when this agent is too old for its mesh. */
+import { HOUR, type Millis, MINUTE } from '#core/time/time.ts';
+import type { Member } from '#mesh/admission/registry.ts';
+import { encodeVersionEntry } from '#mesh/ledger/entry-versions.ts';
+import type { MeshState } from '#mesh/node/state/mesh-state.ts';
+import type { NodeContext } from '#mesh/node/state/node-context.ts';
+import type { LogReplica } from './log-replica.ts';
+import type { Proposals } from './proposals.ts';
+
+/** How long every required member must have run the newer agent before the leader raises the version by itself. */
+const ROLLBACK_WINDOW_MS: Millis = 24 * HOUR;
+
+interface Dependencies {
+  readonly replica: LogReplica;
+  readonly proposals: Proposals;
+}
+
+export class VersionGate {
+  readonly #node: NodeContext;
+  readonly #deps: Dependencies;
+  #checkAt: Millis = 0;
+  #haltReported = false;
+
+  constructor(node: NodeContext, deps: Dependencies) {
+    this.#node = node;
+    this.#deps = deps;
+  }
+
+  /** Ends the rollback window now. Runs at the leader. */
+  finalize(id: number, dryRun: boolean, mesh: MeshState): void {
+    const value = { from: mesh.version, to: Math.max(mesh.version, this.#node.supportedVersion) };
+    const blockers = value.from === value.to ? [] : this.#blockers(mesh);
+    if (blockers.length > 0) return this.#node.refuse(id, 'RN-MESH-112', `cannot raise the mesh to version ${value.to}: ${blockers.join(', ')}`);
+    if (dryRun || value.from === value.to) return this.#node.fx.reply({ id, kind: 'done', value });
+    this.#deps.proposals.enter(encodeVersionEntry(value.to), (failed) => {
+      if (failed === undefined) this.#node.fx.reply({ id, kind: 'done', value });
+      else this.#node.refuse(id, failed.code, failed.text);
+    });
+  }
+
+  /** Needs no timer of its own: a member ticks at least once a minute. */
+  tick(): void {
+    const { mesh, now, peers, startedAt, supportedVersion } = this.#node;
+    if (mesh === null) return;
+    if (mesh.ledger.halted !== null && !this.#haltReported) {
+      this.#haltReported = true;
+      this.#node.event('UPGRADE_REQUIRED', 'critical', `upgrade required: ${mesh.ledger.halted}`, this.#node.self.text, null);
+    }
+    if (now.mono < this.#checkAt || !mesh.log.decides) return;
+    this.#checkAt = now.mono + MINUTE;
+    if (mesh.ledger.halted !== null) return this.#deps.replica.onLog(mesh.log.giveWay(now));
+    if (mesh.version >= supportedVersion || this.#blockers(mesh).length > 0) return;
+    const upgradedAt = Math.max(startedAt, ...this.#required(mesh).map(({ text }) => peers.get(text)?.versionSince ?? now.mono));
+    if (now.mono >= upgradedAt + ROLLBACK_WINDOW_MS) this.#deps.proposals.enter(encodeVersionEntry(supportedVersion), () => undefined);
+  }
+
+  /** Version 1 agents skip entries they cannot read, so the first raise needs every member. Later ones need the voters and learners. */
+  #required(mesh: MeshState): readonly Member[] {
+    return mesh.members().filter(({ text }) => text !== this.#node.self.text && (mesh.version === 1 || mesh.log.isServer(text)));
+  }
+
+  /** An offline member blocks the raise because it may have been rolled back since it was last seen. */
+  #blockers(mesh: MeshState): readonly string[] {
+    return this.#required(mesh).flatMap(({ text, name }) => {
+      const session = this.#node.peers.get(text)?.session;
+      if (session == null) return `${name} is offline`;
+      return session.peerVersion < this.#node.supportedVersion ? `${name} runs an older agent` : [];
+    });
+  }
+}

@@ -1,0 +1,237 @@
+/** What every layer may use: this node's identity, clock and mesh, its peer and connection tables, and the effects of the current step. */
+import type { CryptoPort } from '#core/crypto/crypto.ts';
+import { assert } from '#core/errors/assert.ts';
+import type { FaultCode } from '#core/errors/fault.ts';
+import type { Entropy, Rng } from '#core/random/random.ts';
+import type { Instant, Millis } from '#core/time/time.ts';
+import type { TimingProfile } from '#mesh/consensus/config/timing.ts';
+import type { SnapshotPace } from '#mesh/consensus/node/log-options.ts';
+import { type Aid, aidText, type AidText } from '#mesh/hcth/identity-text.ts';
+import type { LinkChain } from '#mesh/hcth/link-chain.ts';
+import { sealRecord } from '#mesh/hcth/sealed-record.ts';
+import type { Address } from '#mesh/membership/address-policy.ts';
+import { DialPlan } from '#mesh/membership/dial-plan.ts';
+import { ConnectionGate } from '#mesh/session/connection-gate.ts';
+import type { LocalIdentity, Turned } from '#mesh/session/host.ts';
+import { LEVEL_RATES, type LevelRate, SESSION_LIMITS } from '#mesh/session/limits.ts';
+import { slotOf } from '#mesh/session/link.ts';
+import type { Session } from '#mesh/session/session.ts';
+import { PeerTrust } from '#mesh/trust/peer-trust.ts';
+import { TRUST_PROFILES } from '#mesh/trust/profiles.ts';
+import type { Access } from '#mesh/trust/rights.ts';
+import { SlotMeter } from '#mesh/trust/slot-meter.ts';
+import { MESH_VERSION } from '#mesh/wire/mesh-version.ts';
+import type { RefusalCode } from '#mesh/wire/refusal.ts';
+import type { Context } from './connection.ts';
+import { EffectCollector } from './effects.ts';
+import type { MeshState } from './mesh-state.ts';
+import { NodeHealth } from './node-health.ts';
+import { Peer } from './peer.ts';
+import type { CachedAddress, ConnectionId, SelfFacts, StoredEvidence } from './step.ts';
+import type { EventRecord, TrustLevel } from './views.ts';
+
+/** What a node is started with; everything from disk has been read, nothing has been sent yet. */
+export interface SwarmOptions {
+  readonly crypto: CryptoPort;
+  readonly entropy: Entropy;
+  readonly rng: Rng;
+  readonly identity: LocalIdentity;
+  /** Identities shown in `status`. */
+  readonly startReason: string;
+  readonly degraded: readonly string[];
+  readonly facts: SelfFacts;
+  readonly port: number;
+  /** Records of `ledger.journal`, of `peers.journal` (newest last), and the small documents. */
+  readonly ledger: readonly Uint8Array[];
+  readonly peers: readonly Uint8Array[];
+  /** Records of `statements.journal`: own boot events and statements, oldest first. */
+  readonly statements?: readonly Uint8Array[];
+  /** How many of them precede bytes of the file whose checksum does not hold; absent for a file that reads well. */
+  readonly statementsUnreadableAt?: number;
+  readonly documents: {
+    readonly membership: Uint8Array | null;
+    readonly intent: Uint8Array | null;
+    readonly tokenSecrets: Uint8Array | null;
+    readonly peerCache: readonly CachedAddress[];
+    /** The newest turn that this machine took in a high-risk command. */
+    readonly turn?: Uint8Array | null;
+    /** What this node did in the last split of the network. */
+    readonly split?: Uint8Array | null;
+  };
+  /** The evidence store. */
+  readonly evidence: readonly StoredEvidence[];
+  /** Digests of the boot events that this machine signed before this run, as far as it remembers. */
+  readonly ownBoots: readonly Uint8Array[];
+  readonly rates?: readonly LevelRate[];
+  /** Rights of every member are at least those of this level: for laboratories and benchmarks. */
+  readonly levelFloor?: TrustLevel;
+  /** Who may call a method that this node serves; `work` where absent. */
+  readonly accessOf?: (method: string) => Access;
+  readonly handshakesPerSecond: number;
+  /** How much faster than the world this node's clock runs: for laboratories; 1 where absent. */
+  readonly clockRate?: number;
+  /** Times that consensus goes by: for laboratories; the trust profile says which where absent. */
+  readonly timing?: TimingProfile;
+  /** False where the mesh neither puts scores into its log nor gives votes by itself: for laboratories. */
+  readonly choosesVoters?: boolean;
+  /** When snapshots of the log are taken: for laboratories; every 1 000 entries where absent. */
+  readonly snapshots?: SnapshotPace;
+  /** The mesh version that this node advertises and founds meshes at: for simulating other releases. */
+  readonly supportedVersion?: number;
+  /** The runner syncs store entries in the background and answers with `persisted`. */
+  readonly groupCommit?: boolean;
+  /** Unfinished frames of all connections together: for laboratories; 64 MiB where absent. */
+  readonly inboundBytesMax?: number;
+}
+
+/** Whatever a peer put into a text, the screen that shows it is not commanded by it. */
+function printable(text: string): string {
+  return text.replace(/[\u0000-\u001f\u007f-\u009f]/g, '\ufffd');
+}
+
+/** What a waiting machine may send. */
+export const LOBBY_RATE: LevelRate = { framesPerSecond: 2, bytesPerSecond: 8_192 };
+
+export class NodeContext {
+  readonly crypto: CryptoPort;
+  readonly entropy: Entropy;
+  readonly self: LocalIdentity;
+  readonly options: SwarmOptions;
+  readonly rates: readonly LevelRate[];
+  readonly fx = new EffectCollector();
+  readonly health: NodeHealth;
+  readonly gate: ConnectionGate;
+  readonly dials: DialPlan;
+  readonly contexts = new Map<ConnectionId, Context>();
+  readonly peers = new Map<AidText, Peer>();
+  /** Our directions towards those who were members in this run and may be again. */
+  readonly formerSending = new Map<AidText, LinkChain>();
+  readonly touched = new Set<Session>();
+  #mesh: MeshState | null = null;
+  #now: Instant = { mono: 0, wall: 0 };
+  #facts: SelfFacts;
+  #addresses: readonly Address[] = [];
+  readonly startedAt: Millis;
+
+  constructor(options: SwarmOptions, now: Instant) {
+    this.options = options;
+    this.health = new NodeHealth(options.degraded);
+    this.startedAt = now.mono;
+    this.#now = now;
+    this.crypto = options.crypto;
+    this.entropy = options.entropy;
+    this.self = options.identity;
+    this.rates = options.rates ?? LEVEL_RATES;
+    this.#facts = options.facts;
+    this.gate = new ConnectionGate(options.handshakesPerSecond, now.mono);
+    this.dials = new DialPlan(this.self.text, options.rng.fork('dial'));
+  }
+
+  /** The highest mesh version this agent supports. */
+  get supportedVersion(): number {
+    return this.options.supportedVersion ?? MESH_VERSION;
+  }
+
+  /** Whether members were last seen at this very address; its network would take in every stranger on the LAN. */
+  isKnownHost(host: string): boolean {
+    for (const peer of this.peers.values()) {
+      for (const address of this.dials.addressesOf(peer.text)) if (address.host === host) return true;
+    }
+    return false;
+  }
+
+  giveUp(session: Session, why: string): void {
+    session.disconnected(why);
+    this.fx.close(session.id);
+    this.touched.add(session);
+  }
+
+  messageBytesMax(session: Session): number {
+    return Math.max(0, (session.accepted?.limits.payloadBytesMax ?? 4_096) - 160);
+  }
+
+  peerOf(aid: Aid): Peer {
+    const text = aidText(aid);
+    const known = this.peers.get(text);
+    if (known !== undefined) return known;
+    const profile = TRUST_PROFILES[this.mesh?.mesh.genesis.trustProfile ?? 'home'];
+    const peer = new Peer(aid.slice(), new PeerTrust(profile), new SlotMeter(slotOf(this.now.mono) * SESSION_LIMITS.slotMs));
+    peer.formerSending = this.formerSending.get(text) ?? null;
+    this.peers.set(text, peer);
+    return peer;
+  }
+
+  /** What is remembered of a peer goes to the disk, under our signature. */
+  storePeer(peer: Peer, urgent: boolean): void {
+    peer.changed = false;
+    this.fx.persist({ kind: 'peer', key: peer.text, record: sealRecord(this.crypto, this.self.signKey, peer.record()), urgent });
+  }
+
+  findPeer(who: string): Peer | undefined {
+    const member = this.mesh?.find(who);
+    return member === undefined ? undefined : this.peers.get(member.text);
+  }
+
+  nameOf(text: string): string {
+    return this.mesh?.member(text)?.name ?? this.peers.get(text)?.name ?? text.slice(0, 15);
+  }
+
+  contextOf(session: Session): Context {
+    const context = this.contexts.get(session.id);
+    assert(context !== undefined, 'a session that talks has a context');
+    return context;
+  }
+
+  event(code: string, severity: EventRecord['severity'], text: string, aid: string | null, source: string | null, data: EventRecord['data'] = {}): void {
+    this.fx.event({ at: Math.floor(this.now.wall), code, severity, text: printable(text), aid, source, data });
+  }
+
+  /** An event that remote input can cause at will: limited per source, the rest is counted (§2.15). */
+  incident(code: string, severity: EventRecord['severity'], text: string, source: string, aid: string | null, data: EventRecord['data'] = {}): void {
+    const swallowed = this.gate.mayLog(source, this.now.mono);
+    if (swallowed === undefined) return;
+    this.event(code, severity, text, aid, source, swallowed > 0 ? { ...data, swallowed } : data);
+  }
+
+  refuse(id: number, code: FaultCode, text: string): void {
+    this.fx.reply({ id, kind: 'refused', refusal: { code, text } });
+  }
+
+  get mesh(): MeshState | null {
+    return this.#mesh;
+  }
+
+  /** Called when this node loads, founds, joins or leaves a mesh. */
+  setMesh(mesh: MeshState | null): void {
+    this.#mesh = mesh;
+  }
+
+  get now(): Instant {
+    return this.#now;
+  }
+
+  beginStep(now: Instant): void {
+    this.#now = now;
+  }
+
+  get facts(): SelfFacts {
+    return this.#facts;
+  }
+
+  setFacts(facts: SelfFacts): void {
+    this.#facts = facts;
+  }
+
+  get addresses(): readonly Address[] {
+    return this.#addresses;
+  }
+
+  setAddresses(addresses: readonly Address[]): void {
+    this.#addresses = addresses;
+  }
+}
+
+/** A refusal with its reason, for our own events. */
+export function turned(code: RefusalCode, why: string): Turned {
+  return { kind: 'refuse', code, why };
+}

@@ -1,0 +1,308 @@
+/** Builds the status views from all layers. */
+import { hex } from '#core/bytes/bytes.ts';
+import { effectiveRole, type Member, type RemovedIdentity } from '#mesh/admission/registry.ts';
+import { findRequest } from '#mesh/approvals/state.ts';
+import { isWitness } from '#mesh/consensus/config/configuration.ts';
+import type { BreakClass } from '#mesh/hcth/breaks.ts';
+import { aidText, fingerprintOf } from '#mesh/hcth/identity-text.ts';
+import type { CommandView } from '#mesh/ledger/command-view.ts';
+import { type Address, addressText } from '#mesh/membership/address-policy.ts';
+import type { Admissions } from '#mesh/node/admission/admissions.ts';
+import type { Joining } from '#mesh/node/admission/joining.ts';
+import type { Approver } from '#mesh/node/approvals/approver.ts';
+import type { EvidenceRegistry } from '#mesh/node/history/evidence-registry.ts';
+import type { IdentityConflicts } from '#mesh/node/history/identity-conflicts.ts';
+import type { Statements } from '#mesh/node/history/statements.ts';
+import type { Connections } from '#mesh/node/links/connections.ts';
+import type { PeerAccess } from '#mesh/node/links/peer-access.ts';
+import type { Presence } from '#mesh/node/links/presence.ts';
+import type { ForkHandler } from '#mesh/node/log/fork-handler.ts';
+import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
+import type { MeshState } from '#mesh/node/state/mesh-state.ts';
+import type { NodeContext } from '#mesh/node/state/node-context.ts';
+import type { Peer } from '#mesh/node/state/peer.ts';
+import type { TrustAccount } from '#mesh/node/state/trust-explanation.ts';
+import type { AccessView, BarredView, ClosedView, MeshView, NodeState, NodeView, StatusView, TrustView } from '#mesh/node/state/views.ts';
+import type { QuorumRepair } from '#mesh/node/voters/quorum-repair.ts';
+import { explainBeginning, explainResult, explainTrust, trustSteps } from '#mesh/trust/explain.ts';
+import { exportTrust } from '#mesh/trust/export/export-trust.ts';
+import type { JsonDocument } from '#mesh/trust/export/plain-document.ts';
+import { permittedActions, remedyFor, rightsFrom } from '#mesh/trust/rights.ts';
+import { scoreNumber } from '#mesh/trust/score.ts';
+
+interface Dependencies {
+  readonly access: PeerAccess;
+  readonly presence: Presence;
+  readonly connections: Connections;
+  readonly forks: ForkHandler;
+  readonly evidence: EvidenceRegistry;
+  readonly statements: Statements;
+  readonly conflicts: IdentityConflicts;
+  readonly approver: Approver;
+  readonly repairs: QuorumRepair;
+  readonly joining: Joining;
+  readonly admission: Admissions;
+}
+
+export class StatusViews {
+  readonly #node: NodeContext;
+  readonly #deps: Dependencies;
+
+  constructor(node: NodeContext, deps: Dependencies) {
+    this.#node = node;
+    this.#deps = deps;
+  }
+
+  /** Everything `robonet status` needs. */
+  status(): StatusView {
+    const mesh = this.#node.mesh;
+    const self = this.#selfView();
+    const nodes = mesh === null ? [self] : mesh.members().map((member) => (member.text === this.#node.self.text ? self : this.#memberView(member)));
+    const { state, reason } = this.#state();
+    return {
+      state,
+      stateReason: reason,
+      self,
+      startReason: this.#node.options.startReason,
+      degraded: this.#node.health.degraded,
+      mesh: mesh === null ? null : { ...meshView(mesh), parting: this.#deps.forks.view(mesh), repairs: this.#deps.repairs.advice(mesh) },
+      nodes,
+      requests: this.#deps.admission.requests(),
+      approvals: mesh === null ? [] : this.#approvals(mesh),
+      closed: mesh === null ? [] : closedViews(mesh),
+      strangers: this.#deps.connections.strangers.alerts,
+      barred: mesh === null ? [] : [...mesh.registry.removed.values()].flatMap((removed) => barredView(removed) ?? []),
+    };
+  }
+
+  #approvals(mesh: MeshState): readonly CommandView[] {
+    const states = [...mesh.approvals.requests.values()].filter(({ phase }) => phase === 'open' || phase === 'certified');
+    return states.map((state) => this.#deps.approver.liveView(mesh, state));
+  }
+
+  /** A high-risk command by the beginning of its number. */
+  request(typed: string): CommandView | undefined {
+    const { mesh } = this.#node;
+    const state = mesh === null ? undefined : findRequest(mesh.approvals, typed);
+    return mesh === null || state === undefined || state === 'several' ? undefined : this.#deps.approver.liveView(mesh, state);
+  }
+
+  #state(): { readonly state: NodeState; readonly reason: string | null } {
+    // A refusal is final; who is contested still waits for a word.
+    if (this.#node.mesh !== null && this.#node.health.refused !== null) return { state: 'refused', reason: this.#node.health.refused };
+    if (this.#node.health.contested !== null) return { state: 'contested', reason: this.#node.health.contested };
+    if (this.#node.mesh !== null) return { state: 'member', reason: null };
+    const joiner = this.#deps.joining.joiner;
+    if (joiner === null)
+      return this.#node.health.refused === null
+        ? { state: 'unjoined', reason: 'this node belongs to no mesh' }
+        : { state: 'refused', reason: this.#node.health.refused };
+    const lobby = this.#deps.joining.lobbyMesh;
+    if (joiner.lobby !== null && lobby !== null) {
+      const trust = lobby.firstUse ? `; trust on first use: compare ${lobby.member} with the member's own screen` : '';
+      return { state: 'lobby', reason: `waits for approval by the mesh "${lobby.name}" at the member ${lobby.member}${trust}` };
+    }
+    return { state: 'joining', reason: joiner.refusal?.text ?? 'looks for a member of the mesh' };
+  }
+
+  #selfView(): NodeView {
+    const member = this.#node.mesh?.member(this.#node.self.text);
+    return {
+      aid: this.#node.self.text,
+      fingerprint: fingerprintOf(this.#node.self.aid),
+      name: member?.name ?? this.#node.facts.name,
+      self: true,
+      role: member?.role ?? 'none',
+      voter: member?.voter ?? false,
+      witness: member !== undefined && this.#node.mesh !== null && isWitness(this.#node.mesh.log.config, member.text),
+      leader: this.#node.mesh?.log.leader === this.#node.self.text,
+      liveness: 'up',
+      unstable: false,
+      link: 'none',
+      lastSeen: this.#node.now.wall,
+      rttMs: null,
+      address: this.#node.addresses[0] === undefined ? null : addressText(this.#node.addresses[0]),
+      trust: null,
+      access: this.#accessView(member, null),
+      incarnation: this.#node.self.boot.incarnation,
+      rotation: this.#node.self.established.rotations,
+      capabilities: this.#node.facts.capabilities,
+      conditions: this.#node.facts.conditions,
+      joinedAt: member?.admittedAt ?? null,
+      contest: this.#deps.conflicts.view(this.#node.self.text),
+    };
+  }
+
+  #memberView(member: Member): NodeView {
+    const peer = this.#node.peers.get(member.text);
+    return peer === undefined ? this.nodeView(this.#node.peerOf(member.aid)) : this.nodeView(peer);
+  }
+
+  nodeView(peer: Peer): NodeView {
+    const member = this.#node.mesh?.member(peer.text);
+    const address = this.#addressOf(peer);
+    return {
+      aid: peer.text,
+      fingerprint: member?.fingerprint ?? fingerprintOf(peer.aid),
+      name: this.#node.nameOf(peer.text),
+      self: false,
+      role: member === undefined ? 'none' : effectiveRole(member),
+      voter: member?.voter ?? false,
+      witness: member !== undefined && this.#node.mesh !== null && isWitness(this.#node.mesh.log.config, member.text),
+      leader: this.#node.mesh?.log.leader === peer.text,
+      liveness: this.#deps.presence.livenessOf(peer.text),
+      unstable: this.#deps.presence.isUnstable(peer.text),
+      link: peer.session !== null ? 'open' : this.#node.dials.isFailing(peer.text) ? 'failing' : 'none',
+      lastSeen: peer.heardWall,
+      rttMs: peer.rttMs,
+      address: address === undefined ? null : addressText(address),
+      trust: this.#trustView(peer),
+      access: this.#accessView(member, peer),
+      incarnation: peer.boot?.incarnation ?? null,
+      rotation: peer.established?.rotations ?? null,
+      capabilities: peer.capabilities,
+      conditions: peer.conditions,
+      joinedAt: member?.admittedAt ?? null,
+      contest: this.#deps.conflicts.view(peer.text),
+    };
+  }
+
+  /** Where it can be reached: where its link leads, if it has one. Others may have told of another place since, such as that of a copy. */
+  #addressOf({ text, session }: Peer): Address | undefined {
+    const known = this.#node.dials.addressesOf(text);
+    if (session?.initiator === true) return session.remote;
+    return known.find(({ host }) => host === session?.remote.host) ?? known[0];
+  }
+
+  #accessView(member: Member | undefined, peer: Peer | null): AccessView | null {
+    if (member === undefined) return null;
+    const basis = this.#deps.access.rightsBasis(peer);
+    const { admission, grants, suspended } = basis;
+    const rights = rightsFrom(basis);
+    const remedy = rights.work && suspended === null ? null : remedyFor(basis, member);
+    return { admission, rights, grants, suspended, isNew: suspended === null && basis.earnedLevel < 2 && peer?.trust.isClean === true, remedy };
+  }
+
+  #trustView(peer: Peer): TrustView {
+    const reading = peer.trust.reading();
+    const votersScore = this.#deps.access.votersScoreOf(peer);
+    const received = peer.received;
+    const sent = peer.link?.sending;
+    return {
+      score: scoreNumber(votersScore ?? reading.score),
+      level: this.#deps.access.earnedLevelOf(peer),
+      ...(votersScore === null ? {} : { fromVoters: true }),
+      standing: reading.standing,
+      lengthCredit: reading.lengthCredit,
+      timeCreditMs: reading.timeCreditMs,
+      debt: reading.debt,
+      breaks: countsOf(reading.breaks),
+      sent: { incarnation: this.#node.self.boot.incarnation, sequence: sent?.sequence ?? 0 },
+      received: { incarnation: received?.incarnation ?? 0, sequence: received?.sequence ?? 0 },
+      lastCheckpointAt: peer.lastCheckpointAt,
+      may: permittedActions(this.#deps.access.rightsOf(peer), this.#deps.access.levelOf(peer)),
+    };
+  }
+
+  /** The account of one peer. */
+  accountFor(peer: Peer): TrustAccount {
+    const { history, profile } = peer.trust;
+    const votersScore = this.#deps.access.votersScoreOf(peer);
+    const voters =
+      votersScore === null ? [] : [`The voters share more history with it, so their median score of ${scoreNumber(votersScore).toFixed(2)} counts here.`];
+    return {
+      beginning: explainBeginning(history, profile),
+      steps: trustSteps(history, profile),
+      result: [...explainResult(history, profile), ...voters],
+      lines: [...explainTrust(history, profile), ...voters],
+      evidence: this.#deps.evidence.kept(peer.text),
+      exported: this.#exportOf(peer),
+    };
+  }
+
+  #exportOf(peer: Peer): JsonDocument | null {
+    const { self } = this.#node;
+    if (peer.established === null) return null;
+    const proof = this.#deps.evidence.bytesOf(peer.text);
+    return exportTrust(this.#node.crypto, {
+      observer: {
+        established: self.established,
+        signKey: self.signKey,
+        boot: self.bootObject,
+        statement: this.#deps.statements.newest,
+        checkpoints: peer.ownCheckpoints,
+        position: peer.link?.sending.position ?? null,
+      },
+      peer: {
+        established: peer.established,
+        name: this.#node.nameOf(peer.text),
+        boot: peer.bootObject,
+        statement: peer.statement,
+        checkpoints: peer.peerCheckpoints,
+        position: peer.received,
+      },
+      proofs: proof === undefined ? [] : [proof],
+      profile: peer.trust.profile,
+      history: peer.trust.history,
+      at: this.#node.now.wall,
+    });
+  }
+}
+
+function barredView({ aid, fingerprint, name, at, bar }: RemovedIdentity): BarredView | undefined {
+  if (bar === null) return undefined;
+  return {
+    aid: aidText(aid),
+    fingerprint,
+    name,
+    cause: bar.cause,
+    reason: bar.reason,
+    evidence: bar.evidence === null ? null : hex(bar.evidence),
+    hardware: bar.binding?.kind ?? null,
+    at,
+  };
+}
+
+function countsOf(breaks: Readonly<Partial<Record<BreakClass, number>>>): Readonly<Record<string, number>> {
+  const counts: Record<string, number> = {};
+  for (const [breakClass, count] of Object.entries(breaks)) if (count > 0) counts[breakClass] = count;
+  return counts;
+}
+
+function closedViews(mesh: MeshState): readonly ClosedView[] {
+  const closed = [...mesh.registry.removed.values()].filter((removed) => removed.how === 'close').slice(-LIMITS.closedShownMax);
+  return closed.reverse().map(({ aid, fingerprint, name, at, successor }) => ({
+    aid: aidText(aid),
+    fingerprint,
+    name,
+    closedAt: at,
+    successor:
+      successor === null
+        ? null
+        : {
+            aid: aidText(successor),
+            fingerprint: fingerprintOf(successor),
+            name: mesh.member(aidText(successor))?.name ?? mesh.removal(aidText(successor))?.name ?? null,
+          },
+  }));
+}
+
+function meshView(mesh: MeshState): Omit<MeshView, 'parting' | 'repairs'> {
+  const { genesis } = mesh.mesh;
+  return {
+    id: hex(mesh.id),
+    tag: hex(mesh.tag),
+    name: genesis.name,
+    admission: mesh.registry.admission,
+    trustProfile: genesis.trustProfile,
+    timing: genesis.timing,
+    quorum: mesh.log.quorum,
+    voters: [...mesh.registry.members.values()].filter((member) => member.voter).length,
+    leader: mesh.log.leader === null ? null : (mesh.member(mesh.log.leader)?.name ?? mesh.log.leader),
+    term: mesh.log.term,
+    commitIndex: mesh.log.commitIndex,
+    foundedAt: genesis.foundedAt,
+    version: mesh.version,
+    upgradeRequired: mesh.ledger.halted,
+  };
+}

@@ -1,0 +1,295 @@
+/**
+ * One node: the machines composed. Pure: inputs and the present go in, effects come out (step.ts); the driver or the
+ * simulator performs them in the one right order. This file routes inputs to the layers.
+ */
+import type { Shape } from '#core/msgpack/shape.ts';
+import { type Instant, type Millis, NEVER } from '#core/time/time.ts';
+import { packEntry } from '#mesh/consensus/entry-codec.ts';
+import type { MeshLog } from '#mesh/consensus/node/mesh-log.ts';
+import { packSnapshot } from '#mesh/consensus/snapshot/snapshot.ts';
+import type { Sites } from '#mesh/federation/sites.ts';
+import type { CommandView } from '#mesh/ledger/command-view.ts';
+import { policyView, type PolicyView } from '#mesh/ledger/policy-view.ts';
+import type { SplitAccount } from '#mesh/node/log/split-account.ts';
+import { NodeContext, type SwarmOptions } from '#mesh/node/state/node-context.ts';
+import type { SwarmEffects, SwarmInput } from '#mesh/node/state/step.ts';
+import type { StatusView } from '#mesh/node/state/views.ts';
+import type { LocalIdentity } from '#mesh/session/host.ts';
+import type { StoreState } from '#mesh/store/state.ts';
+import type { Access } from '#mesh/trust/rights.ts';
+import type { Verb } from '#mesh/wire/verb.ts';
+import { createLayers, type Layers } from './layers.ts';
+
+export class Swarm {
+  readonly #node: NodeContext;
+  readonly #layers: Layers;
+
+  constructor(options: SwarmOptions, now: Instant) {
+    const node = new NodeContext(options, now);
+    this.#node = node;
+    this.#layers = createLayers(node);
+    this.#layers.audit.load();
+    this.#layers.replica.load();
+    this.#layers.members.load(now);
+    this.#layers.rotations.sealKnown();
+    this.#layers.secrets.load();
+    this.#layers.evidence.load();
+    this.#layers.conflicts.load();
+    this.#layers.joining.load();
+    if (node.mesh !== null && !this.#layers.statements.listening) this.#layers.replica.onLog(node.mesh.log.start(now));
+  }
+
+  /** Who this node is, in this run. */
+  get self(): LocalIdentity {
+    return this.#node.self;
+  }
+
+  /** Everything `robonet status` needs. */
+  status(): StatusView {
+    return this.#layers.views.status();
+  }
+
+  /** Why a member lacks this access here; null where it has it, as this node always does. */
+  accessRefusal(aid: string, access: Access): string | null {
+    if (aid === this.#node.self.text) return null;
+    const peer = this.#node.peers.get(aid);
+    return peer === undefined ? `${aid} is not a member of this mesh` : this.#layers.access.accessRefusal(peer, access);
+  }
+
+  /** A member or this node, without the cost of a full status. `version` is the highest mesh version it is known to support. */
+  findMember(who: string): { readonly aid: string; readonly name: string; readonly self: boolean; readonly version: number } | undefined {
+    const { mesh, self, facts, peers } = this.#node;
+    const member = who === self.text ? { text: who, name: facts.name } : (mesh?.member(who) ?? mesh?.find(who));
+    if (member === undefined) return undefined;
+    const version = Math.max(mesh?.version ?? 1, peers.get(member.text)?.version ?? 1);
+    return { aid: member.text, name: member.name, self: member.text === self.text, version };
+  }
+
+  /** Where the link with a member leads, as seen here: no word of its own; null where there is none. */
+  linkedHost(aid: string): string | null {
+    return this.#node.peers.get(aid)?.session?.remote.host ?? null;
+  }
+
+  /** A high-risk command by the beginning of its number, settled or not; undefined where none, or several, are meant. */
+  request(typed: string): CommandView | undefined {
+    return this.#layers.views.request(typed);
+  }
+
+  /** What the mesh demands before it lets machines in and lets commands run; null without a mesh. */
+  policy(): PolicyView | null {
+    return this.#node.mesh === null ? null : policyView(this.#node.mesh.ledger);
+  }
+
+  /** This node's copy of the key-value store; null without a mesh. */
+  get store(): StoreState | null {
+    return this.#node.mesh?.store ?? null;
+  }
+
+  /** Other meshes, as the log knows them; null without a mesh. */
+  sites(): Sites | null {
+    return this.#node.mesh?.ledger.sites ?? null;
+  }
+
+  /** Whether this node can decide at present: the border is where that is so. */
+  get leads(): boolean {
+    return this.#node.mesh?.log.decides ?? false;
+  }
+
+  /** Who votes, by what is committed. */
+  get voters(): readonly string[] {
+    return this.#node.mesh?.log.config.voters ?? [];
+  }
+
+  /** Who leads, as far as this node knows. */
+  get leader(): string | null {
+    return this.#node.mesh?.log.leader ?? null;
+  }
+
+  /** For how long this node may act alone for its mesh (C-60); 0 for not at all. */
+  leaseMs(now: Instant): Millis {
+    return this.#node.mesh?.log.leaseMs(now) ?? 0;
+  }
+
+  /** What is committed here, to look at; null without a mesh. Nothing is copied for it. */
+  get decided(): Pick<MeshLog, 'commitIndex' | 'storedIndex' | 'config' | 'entryAt'> | null {
+    return this.#node.mesh?.log ?? null;
+  }
+
+  /** The mesh's log as far as it is committed here, packed, the genesis or a snapshot first: what `auditLog` reads. */
+  log(): readonly Uint8Array[] {
+    const { log } = this.#node.mesh ?? { log: null };
+    const snapshot = log?.snapshot?.stored;
+    const entries = log?.committed ?? [];
+    // Where a snapshot is its beginning, that stands in front, with the proof that leads to the entries behind it.
+    if (snapshot === undefined || snapshot.proof.length === 0) return entries.map(packEntry);
+    return [packSnapshot(snapshot), ...entries.filter(({ entry }) => entry.index > snapshot.base.index + snapshot.proof.length).map(packEntry)];
+  }
+
+  /** What this node did in the last split of the network; null where it has lived through none. */
+  get splitAccount(): SplitAccount | null {
+    return this.#layers.partitions.account;
+  }
+
+  /** Why this node must not rotate its key now; undefined when it may. */
+  rotationFault(): string | undefined {
+    return this.#layers.rotations.rotationFault();
+  }
+
+  /** Advance by one input. */
+  step(input: SwarmInput, now: Instant): SwarmEffects {
+    this.#node.beginStep(now);
+    switch (input.kind) {
+      case 'received':
+        this.#layers.connections.onReceived(input.connection, input.bytes);
+        break;
+      case 'ask':
+        this.#layers.rpc.ask(input.id, input.who, input.verb, input.question, input.timeoutMs);
+        break;
+      case 'answer':
+        this.#layers.rpc.answer(input.call, input.shape, input.answer);
+        break;
+      case 'refuse':
+        this.#layers.rpc.refuse(input.call, input.code, input.text);
+        break;
+      case 'flush':
+        for (const { session } of this.#node.contexts.values()) {
+          if (!session.hasUnflushed) continue;
+          session.flush(now.mono);
+          this.#node.touched.add(session);
+        }
+        break;
+      case 'tick':
+        this.#onTick();
+        break;
+      case 'accepted':
+        this.#layers.connections.onConnection(input.connection, { remote: input.remote, local: input.local ?? null, mac: input.mac ?? null }, null);
+        break;
+      case 'connected':
+        this.#layers.connections.onConnected(input.connection, input.remote, input.local ?? null);
+        break;
+      case 'dial-failed':
+        this.#layers.connections.onDialFailed(input.connection, input.why);
+        break;
+      case 'closed':
+        this.#node.contexts.get(input.connection)?.session.disconnected(input.why);
+        break;
+      case 'backlog':
+        this.#layers.connections.onBacklog(input.connection, input.bytes);
+        break;
+      case 'command':
+        this.#layers.commands.onCommand(input.id, input.command);
+        break;
+      case 'commands':
+        for (const { id, command } of input.commands) this.#layers.commands.onCommand(id, command);
+        break;
+      case 'announce-self':
+        this.#node.setFacts(input.facts);
+        this.#layers.names.maybeRename(this.#node.self.aid, input.facts.name);
+        this.#layers.gossip.gossipFacts();
+        break;
+      case 'hint':
+        this.#layers.connections.onHint(input.address, input.meshTag, input.origin);
+        break;
+      case 'listening':
+        this.#node.setAddresses(input.addresses);
+        this.#layers.gossip.gossipFacts();
+        break;
+      case 'network-changed':
+        this.#layers.connections.onNetworkChanged();
+        break;
+      case 'neighbour':
+        this.#layers.conflicts.onNeighbour(input.host, input.mac);
+        break;
+      case 'stored-record':
+        this.#layers.rechecks.onRead(input.key, input.record);
+        break;
+      case 'storage':
+        this.#layers.replica.onStorage(input.fullness);
+        break;
+      case 'persisted':
+        if (this.#node.mesh !== null) this.#layers.replica.onLog(this.#node.mesh.log.persisted(input.ticket, now));
+        break;
+      case 'stalled':
+        this.#layers.presence.onStalled(input.lagMs);
+        break;
+      case 'rotated':
+        this.#layers.rotations.announce(input.event, input.number);
+        break;
+      case 'give-way':
+        if (this.#node.mesh !== null) this.#layers.replica.onLog(this.#node.mesh.log.giveWay(now));
+        break;
+      case 'stop':
+        this.#node.health.markStopping();
+        this.#layers.presence.farewell(false);
+        this.#layers.statements.farewell();
+        for (const { session } of [...this.#node.contexts.values()]) {
+          if (session.state === 'open') session.close('SHUTDOWN');
+          else session.disconnected('this node stops');
+          this.#node.touched.add(session);
+        }
+        this.#layers.members.flushPeers(true);
+        break;
+    }
+    return this.#effects();
+  }
+
+  // Questions and answers are most of what ever happens: beside their inputs they have a way on which nothing is told apart.
+
+  /** The input `ask`. The question is written before this returns. */
+  ask<Question>(id: number, who: string, verb: Verb<Question, unknown>, question: Question, timeoutMs: Millis, now: Instant): SwarmEffects {
+    this.#node.beginStep(now);
+    this.#layers.rpc.ask(id, who, verb, question, timeoutMs);
+    return this.#effects();
+  }
+
+  /** The input `answer`. The answer is written before this returns. */
+  answer<Answer>(call: number, shape: Shape<Answer>, answer: Answer, now: Instant): SwarmEffects {
+    this.#node.beginStep(now);
+    this.#layers.rpc.answer(call, shape, answer);
+    return this.#effects();
+  }
+
+  #effects(): SwarmEffects {
+    const { fx } = this.#node;
+    this.#layers.store.endStep(this.#node.now.mono);
+    while (fx.served.length > 0) {
+      const reply = fx.served.shift();
+      if (reply !== undefined) this.#layers.forwarder.onServed(reply);
+    }
+    this.#layers.secrets.endStep();
+    if (this.#node.touched.size > 0) this.#collect();
+    return fx.take();
+  }
+
+  /** Move what the touched sessions produced into the effects. */
+  #collect(): void {
+    for (const session of this.#node.touched) {
+      const out = session.takeOutput();
+      for (const bytes of out.bytes) this.#node.fx.send(session.id, bytes);
+      if (out.close) this.#node.fx.close(session.id);
+      if (session.hasUnflushed) this.#node.fx.flushWanted = true;
+      const peer = session.peer === null ? undefined : this.#node.peers.get(session.peer.text);
+      const own = session.recorded ? session.link?.ownCheckpoint : null;
+      if (peer !== undefined && own != null && peer.ownCheckpoints.at(-1) !== own) peer.keepOwnCheckpoint(own);
+    }
+    this.#node.touched.clear();
+  }
+
+  /** When `tick` is next needed. */
+  get wakeAt(): Millis {
+    let earliest = Math.min(
+      this.#layers.store.wakeAt,
+      this.#node.mesh?.log.wakeAt ?? NEVER,
+      this.#layers.departures.mayDial ? this.#node.dials.wakeAt() : NEVER,
+    );
+    for (const timer of this.#layers.timers) earliest = Math.min(earliest, timer.wakeAt ?? NEVER);
+    return earliest;
+  }
+
+  #onTick(): void {
+    for (const timer of this.#layers.timers) timer.tick();
+    const { mesh, now } = this.#node;
+    if (mesh !== null && !this.#layers.statements.listening) this.#layers.replica.onLog(mesh.log.tick(now));
+    if (this.#layers.departures.mayDial) for (const { target, address } of this.#node.dials.due(now.mono)) this.#layers.connections.dial(target, address);
+  }
+}

@@ -1,0 +1,183 @@
+/** Replaces this node's log with another member's, on the owner's command (C-56) or when joining a repaired mesh (C-58). */
+import { bytesEqual, hex, utf8 } from '#core/bytes/bytes.ts';
+import { type Millis, NEVER } from '#core/time/time.ts';
+import { recordClaimed } from '#mesh/admission/membership-record.ts';
+import { registryDifference } from '#mesh/admission/registry-difference.ts';
+import { openRepair } from '#mesh/admission/repair-record.ts';
+import type { Fetched } from '#mesh/consensus/node/log-peer.ts';
+import { REPAIR_LIMITS as LIMITS } from '#mesh/consensus/repair/limits.ts';
+import { LogCopy } from '#mesh/consensus/repair/log-copy.ts';
+import type { Standing } from '#mesh/consensus/repair/standing.ts';
+import { encodeLogMessage } from '#mesh/consensus/wire/log-message-codec.ts';
+import { aidText, type AidText } from '#mesh/hcth/identity-text.ts';
+import type { IdentityConflicts } from '#mesh/node/history/identity-conflicts.ts';
+import type { LogReplica } from '#mesh/node/log/log-replica.ts';
+import type { Proposals } from '#mesh/node/log/proposals.ts';
+import type { RepairFence } from '#mesh/node/log/repair-fence.ts';
+import type { MeshState } from '#mesh/node/state/mesh-state.ts';
+import type { NodeContext } from '#mesh/node/state/node-context.ts';
+import type { FollowPlan } from '#mesh/node/state/repair-views.ts';
+
+interface Copying {
+  readonly from: AidText;
+  readonly standing: Standing;
+  readonly mesh: MeshState;
+  readonly copy: LogCopy;
+  /** Null at a newcomer. */
+  readonly command: { readonly id: number; readonly plan: string | null } | null;
+  tries: number;
+  until: Millis;
+}
+
+interface Dependencies {
+  readonly replica: LogReplica;
+  readonly fence: RepairFence;
+  readonly proposals: Proposals;
+  readonly conflicts: IdentityConflicts;
+}
+
+export class LogAdoption {
+  readonly #node: NodeContext;
+  readonly #deps: Dependencies;
+  #copying: Copying | null = null;
+  /** Members whose repair was told of: once each, however many it makes up. */
+  readonly #told = new Set<AidText>();
+
+  constructor(node: NodeContext, deps: Dependencies) {
+    this.#node = node;
+    this.#deps = deps;
+    deps.fence.diverged.on((peer, standing, mesh) => this.#onApart(peer, standing, mesh));
+  }
+
+  follow(id: number, who: string, plan: string | null, mesh: MeshState): void {
+    const peer = this.#node.findPeer(who);
+    if (mesh.find(who)?.text === this.#node.self.text)
+      return this.#node.refuse(id, 'RN-MESH-020', 'that is this node; say it on the machines that are to follow it');
+    if (peer === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no other member is called "${who}"`);
+    const from = peer.text;
+    const name = this.#node.nameOf(from);
+    const refuse = (why: string): void => this.#node.refuse(id, 'RN-MESH-055', why);
+    this.#deps.fence.survey([from], (answers) => {
+      const standing = answers.get(from);
+      if (standing === undefined) return this.#node.refuse(id, 'RN-MESH-023', `${name} does not answer`);
+      if (this.#deps.conflicts.isDisputed(from)) return refuse(`${name} is on two machines`);
+      if (!this.#deps.fence.isApart(from) && !mesh.log.covered.has(from))
+        return refuse(`${name} goes by the same log as this node: there is nothing to follow`);
+      if (this.#copying !== null) return refuse(`the log of ${this.#node.nameOf(this.#copying.from)} is being fetched`);
+      this.#begin({ from, standing, mesh, command: { id, plan } });
+    });
+  }
+
+  /** A member goes by another repair than this node. */
+  #onApart(from: AidText, standing: Standing, mesh: MeshState): void {
+    const { repair } = standing;
+    if (repair === null || mesh.log.repairs.some(({ digest }) => bytesEqual(digest, repair.digest))) return;
+    const host = this.#hostOf(mesh);
+    if (host === from && this.#copying === null) this.#begin({ from, standing, mesh, command: null });
+    if (host !== undefined || this.#told.has(from)) return;
+    this.#told.add(from);
+    const text = `${this.#node.nameOf(from)} says that the quorum was repaired at ${this.#node.nameOf(aidText(repair.heir))}; nothing changes here without the owner: see \`robonet status\``;
+    this.#node.event('REPAIR_OFFERED', 'warning', text, from, null);
+  }
+
+  /** The voter that has let this node in, as long as its log has not come as far as that. */
+  #hostOf({ ownRecord, registry }: MeshState): AidText | undefined {
+    const { text } = this.#node.self;
+    const record = ownRecord === null || registry.members.has(text) || registry.removed.has(text) ? undefined : recordClaimed(ownRecord);
+    return record === undefined ? undefined : aidText(record.voter);
+  }
+
+  #begin(what: Pick<Copying, 'from' | 'standing' | 'mesh' | 'command'>): void {
+    this.#copying = { ...what, copy: new LogCopy(this.#deps.replica.rulesOf(what.mesh.mesh), what.standing.commit), tries: 0, until: NEVER };
+    this.#ask(this.#copying, 1);
+  }
+
+  #ask(copying: Copying, tries: number): void {
+    copying.tries = tries;
+    copying.until = this.#node.now.mono + LIMITS.answerElections * this.#deps.replica.rulesOf(copying.mesh.mesh).timing.electionMsMax;
+    this.#deps.replica.send(copying.from, encodeLogMessage(copying.copy.wants));
+  }
+
+  /** False where no log is being copied from there. */
+  onPart(from: AidText, part: Fetched): boolean {
+    const copying = this.#copying;
+    if (copying?.from !== from) return false;
+    const copied = copying.copy.take(part);
+    if (copied === 'more') this.#ask(copying, 1);
+    else if (copied === 'whole') this.#finish(copying);
+    else if (copied !== 'stale') this.#fail(copying, copied.why);
+    return true;
+  }
+
+  get wakeAt(): Millis {
+    return this.#copying?.until ?? NEVER;
+  }
+
+  tick(): void {
+    const copying = this.#copying;
+    if (copying === null || this.#node.now.mono < copying.until) return;
+    if (copying.tries < LIMITS.fetchTriesMax) this.#ask(copying, copying.tries + 1);
+    else this.#fail(copying, 'it sends no more of it; try again in a minute');
+  }
+
+  #fail({ from, command }: Copying, why: string): void {
+    this.#copying = null;
+    const text = `the log of ${this.#node.nameOf(from)} was not taken over: ${why}`;
+    if (command !== null) this.#node.refuse(command.id, 'RN-MESH-055', text);
+    else this.#node.incident('CONSENSUS_REFUSED', 'warning', text, from, from);
+  }
+
+  #finish(copying: Copying): void {
+    const { from, mesh, copy, command } = copying;
+    const { fx } = this.#node;
+    const next = this.#deps.replica.preview(mesh, copy);
+    const fault = this.#faultOf(copying, next);
+    if (fault !== undefined) return this.#fail(copying, fault);
+    this.#copying = null;
+    if (command === null) return this.#deps.replica.exchange(mesh, copy);
+    const { id } = command;
+    const plan = this.#plan(copying, next);
+    if (command.plan === null) return fx.reply({ id, kind: 'done', value: plan });
+    if (command.plan !== plan.id) return this.#node.refuse(id, 'RN-MESH-056', `it is plan ${plan.id} now, not ${command.plan}`);
+    this.#deps.replica.exchange(mesh, copy);
+    this.#told.clear();
+    const text = `on its owner's word this node goes by the log of ${plan.from}: ${[`voters are ${plan.voters.join(', ')}`, ...plan.differences].join('; ')}`;
+    this.#node.event('LEDGER_FOLLOWED', 'warning', text, from, null, { repair: plan.repair?.id ?? null });
+    fx.reply({ id, kind: 'done', value: { ...plan, done: true } });
+  }
+
+  #faultOf({ from, standing: { repair }, mesh, command }: Copying, next: MeshState): string | undefined {
+    if (mesh !== this.#node.mesh || (command === null && this.#hostOf(mesh) !== from)) return 'this node has gone on meanwhile';
+    const newest = next.log.repairs.at(-1);
+    const isAsSaid =
+      repair === null ? newest === undefined : newest !== undefined && bytesEqual(newest.digest, repair.digest) && bytesEqual(newest.entry.voter, repair.heir);
+    if (!isAsSaid) return 'its newest repair is not the one that it has told of';
+    if (!next.log.config.voters.every((voter) => next.isVoter(voter))) return 'somebody votes by it who may not';
+    return next.registry.members.has(this.#node.self.text) ? undefined : 'this node is no member by it; `robonet leave`, and join again';
+  }
+
+  #plan({ from, mesh }: Copying, next: MeshState): FollowPlan {
+    const { crypto, now } = this.#node;
+    // By the names that the owner knows: that log could call anybody anything.
+    const name = (text: AidText): string => mesh.member(text)?.name ?? `${next.member(text)?.name ?? text} (not known here)`;
+    const newest = next.log.repairs.at(-1);
+    return {
+      id: hex(crypto.sha256(utf8(from), newest?.digest ?? mesh.id).subarray(0, 4)),
+      from: name(from),
+      repair:
+        newest === undefined
+          ? null
+          : {
+              id: hex(newest.digest.subarray(0, 16)),
+              heir: name(aidText(newest.entry.voter)),
+              at: newest.entry.at,
+              reason: openRepair(crypto, newest.entry.body)?.reason ?? '',
+            },
+      voters: next.log.config.voters.map(name),
+      entries: next.log.commitIndex,
+      differences: registryDifference(mesh.registry, next.registry, now.wall),
+      hasQuorum: this.#deps.proposals.hasQuorum(mesh),
+      done: false,
+    };
+  }
+}

@@ -1,0 +1,212 @@
+/** Recovers from a lost quorum by making this node the only voter, on its owner's command (C-53, C-54). */
+import { bytesEqual, hex, utf8 } from '#core/bytes/bytes.ts';
+import { encodeRepair } from '#mesh/admission/repair-record.ts';
+import { type Configuration, quorumOf } from '#mesh/consensus/config/configuration.ts';
+import { sealEntry } from '#mesh/consensus/entry-codec.ts';
+import { LOG_LIMITS } from '#mesh/consensus/limits.ts';
+import type { LogEntry } from '#mesh/consensus/log.ts';
+import { ENTRY_KINDS } from '#mesh/consensus/raft/config-history.ts';
+import { REPAIR_LIMITS as LIMITS } from '#mesh/consensus/repair/limits.ts';
+import type { Standing } from '#mesh/consensus/repair/standing.ts';
+import { endOf } from '#mesh/consensus/repair/whole-log.ts';
+import { type Aid, aidText, type AidText } from '#mesh/hcth/identity-text.ts';
+import { orderWords } from '#mesh/ledger/command-view.ts';
+import { applyToLedger, type Ledger } from '#mesh/ledger/ledger.ts';
+import type { ConvictionBans } from '#mesh/node/approvals/conviction-bans.ts';
+import type { KeyRotations } from '#mesh/node/history/key-rotations.ts';
+import type { Presence } from '#mesh/node/links/presence.ts';
+import type { LogReplica } from '#mesh/node/log/log-replica.ts';
+import type { Proposals } from '#mesh/node/log/proposals.ts';
+import type { RepairFence } from '#mesh/node/log/repair-fence.ts';
+import type { MeshState } from '#mesh/node/state/mesh-state.ts';
+import type { NodeContext } from '#mesh/node/state/node-context.ts';
+import type { RepairAdvice, RepairPlan } from '#mesh/node/state/repair-views.ts';
+
+type Answers = ReadonlyMap<AidText, Standing>;
+
+const STALLED = 'enough voters can be reached, and they have elected nobody for long: too few of them count, or agree about who votes';
+
+interface Dependencies {
+  readonly presence: Presence;
+  readonly replica: LogReplica;
+  readonly fence: RepairFence;
+  readonly proposals: Proposals;
+  readonly rotations: KeyRotations;
+  readonly bans: ConvictionBans;
+}
+
+export class QuorumRepair {
+  readonly #node: NodeContext;
+  readonly #deps: Dependencies;
+
+  constructor(node: NodeContext, deps: Dependencies) {
+    this.#node = node;
+    this.#deps = deps;
+  }
+
+  repair(id: number, reason: string, confirmed: string | null): void {
+    const node = this.#node;
+    this.#deps.fence.survey([...node.peers.keys()], (answers) => {
+      const { mesh } = node;
+      if (mesh === null) return node.refuse(id, 'RN-MESH-005', 'this node belongs to no mesh');
+      const lost = mesh.log.appended.voters.filter((voter) => this.#isLost(voter, answers));
+      const alive = this.#signOfLife(mesh, lost, answers);
+      if (alive !== undefined) return node.refuse(id, 'RN-MESH-053', alive);
+      // What is on the disk and not known to be decided may have been, by those who are lost: it stays.
+      const { stored } = mesh.log;
+      const { ledger } = this.#deps.replica.preview(mesh, stored);
+      const entry = this.#entry(mesh, lost, reason);
+      const unfit = node.health.refused ?? node.health.contested ?? this.#deps.rotations.superseded ?? this.#entryFault(ledger, entry);
+      if (unfit !== undefined) return node.refuse(id, 'RN-MESH-054', unfit);
+      const plan = this.#plan(mesh, ledger, lost, answers);
+      if (confirmed === null) return node.fx.reply({ id, kind: 'done', value: plan });
+      if (confirmed !== plan.id) return node.refuse(id, 'RN-MESH-056', `it is plan ${plan.id} now, not ${confirmed}`);
+      const sealed = sealEntry(node.crypto, node.self.signKey, entry);
+      const repair = hex(sealed.digest.subarray(0, 16));
+      this.#deps.replica.exchange(mesh, { ...stored, entries: [...stored.entries, sealed] });
+      const text = `on its owner's word this node is the only voter from entry ${entry.index} on (${plan.why}); repair ${repair.slice(0, 8)}`;
+      node.event('QUORUM_REPAIRED', 'critical', text, node.self.text, null, { repair, entry: entry.index });
+      this.#deps.rotations.sealKnown();
+      this.#deps.bans.barConvicted();
+      node.fx.reply({ id, kind: 'done', value: { ...plan, repair } });
+    });
+  }
+
+  /** Neither it nor anybody who reaches it is heard; or it is, and cannot count. */
+  #isLost(voter: AidText, answers: Answers): boolean {
+    const { self, peers } = this.#node;
+    if (voter === self.text) return false;
+    if (this.#deps.fence.isApart(voter) || peers.get(voter)?.trust.standing === 'convicted') return true;
+    return !answers.has(voter) && !['up', 'suspect'].includes(this.#deps.presence.livenessOf(voter));
+  }
+
+  /** Why the quorum is not taken for lost; undefined where it is. */
+  #signOfLife(mesh: MeshState, lost: readonly AidText[], answers: Answers): string | undefined {
+    const { now, startedAt } = this.#node;
+    const { appended, commitIndex } = mesh.log;
+    const reached = appended.voters.length - lost.length;
+    if (reached >= quorumOf(appended) && !this.#isStalled(mesh))
+      return `${reached} of ${appended.voters.length} voters can be reached, and ${quorumOf(appended)} are enough`;
+    const [led] = [...answers].find(([peer, { isLed, commit }]) => isLed && commit >= commitIndex && !this.#isLost(peer, answers)) ?? [];
+    if (led !== undefined) return `${this.#node.nameOf(led)} says that it has a leader: the mesh decides, out of this node's reach`;
+    const isFresh = now.mono - startedAt < LIMITS.startElections * this.#deps.replica.rulesOf(mesh.mesh).timing.electionMsMax;
+    return isFresh ? 'this node has just started, and is still looking for the voters' : undefined;
+  }
+
+  #isStalled({ log }: MeshState): boolean {
+    return (log.leaderlessFor(this.#node.now) ?? 0) >= LIMITS.stalledElections;
+  }
+
+  #entry(mesh: MeshState, lost: readonly AidText[], reason: string): LogEntry {
+    const { now, self } = this.#node;
+    const { stored, appended } = mesh.log;
+    const end = endOf(stored);
+    const aids = (texts: readonly AidText[]): readonly Aid[] => texts.flatMap((text) => mesh.member(text)?.aid ?? []);
+    return {
+      index: end.index + 1,
+      term: Math.max(end.term, stored.hard?.term ?? 0) + LIMITS.termsSkipped,
+      previous: end.digest,
+      kind: ENTRY_KINDS.repair,
+      body: encodeRepair({
+        heir: self.established,
+        membership: mesh.member(self.text)?.record ?? new Uint8Array(0),
+        voters: aids(appended.voters),
+        lost: aids(lost),
+        reason,
+      }),
+      key: this.#deps.proposals.nextKey(),
+      at: Math.floor(now.wall),
+      voter: self.aid,
+    };
+  }
+
+  #entryFault(ledger: Ledger, entry: LogEntry): string | undefined {
+    if (entry.index === 1) return "this node has nothing of the mesh's log";
+    if (entry.body.length > LOG_LIMITS.bodyBytesMax) return 'this node has had more keys than fit into an entry';
+    return applyToLedger(this.#node.crypto, ledger, entry).refused;
+  }
+
+  #plan(mesh: MeshState, ledger: Ledger, lost: readonly AidText[], answers: Answers): RepairPlan {
+    const { crypto, self } = this.#node;
+    const { appended, stored, commitIndex } = mesh.log;
+    const name = (text: AidText): string => this.#node.nameOf(text);
+    const own = endOf(stored);
+    const reached = appended.voters.length - lost.length;
+    const survivors = [[self.text, { end: own }] as const, ...answers].map(([text, { end }]) => ({
+      name: name(text),
+      voter: appended.voters.includes(text),
+      entries: end.index,
+      term: end.term,
+    }));
+    return {
+      id: hex(crypto.sha256(self.aid, own.digest, utf8(lost.join())).subarray(0, 4)),
+      why: reached < quorumOf(appended) ? `${reached} of ${appended.voters.length} voters can be reached, need ${quorumOf(appended)}` : STALLED,
+      heir: name(self.text),
+      lost: lost.map(name),
+      survivors: survivors.toSorted((a, b) => b.term - a.term || b.entries - a.entries),
+      silent: [...ledger.registry.members.keys()].filter((text) => text !== self.text && !answers.has(text) && !lost.includes(text)).map(name),
+      entries: own.index,
+      undecided: own.index - commitIndex,
+      stopped: [...ledger.approvals.requests.values()]
+        .filter(({ phase }) => phase === 'open' || phase === 'certified')
+        .map(({ order }) => orderWords(ledger, order)),
+      repair: null,
+    };
+  }
+
+  advice(mesh: MeshState): readonly RepairAdvice[] {
+    const { self } = this.#node;
+    const name = (text: AidText): string => this.#node.nameOf(text);
+    const offers = new Map<string, { readonly heir: string; readonly nodes: readonly string[] }>();
+    const behind: string[] = [];
+    for (const { peer, repair } of this.#deps.fence.apart()) {
+      if (repair === null || mesh.log.repairs.some(({ digest }) => bytesEqual(digest, repair.digest))) behind.push(name(peer));
+      else offers.set(hex(repair.digest), { heir: name(aidText(repair.heir)), nodes: [...(offers.get(hex(repair.digest))?.nodes ?? []), name(peer)] });
+    }
+    const advice = [...offers].map(([digest, { heir, nodes }]) => offered(digest.slice(0, 8), heir, nodes));
+    if (behind.length > 0) advice.push(unfollowed(name(self.text), behind));
+    if (mesh.log.covered.size > 0) advice.push(forked(name(self.text), [...mesh.log.covered].map(name)));
+    return [...advice, ...(this.#isStalled(mesh) ? this.#whyStalled(mesh) : [])];
+  }
+
+  /** Only what the margin of the quorum does not show, which counts the voters that are committed. */
+  #whyStalled({ log: { appended, config } }: MeshState): readonly RepairAdvice[] {
+    const lostOf = ({ voters }: Configuration): readonly AidText[] => voters.filter((voter) => this.#isLost(voter, new Map()));
+    const hasQuorum = (by: Configuration): boolean => by.voters.length - lostOf(by).length >= quorumOf(by);
+    if (hasQuorum(appended))
+      return [
+        { kind: 'stalled', nodes: [], text: STALLED, next: 'See to what else is said of the voters here. Where that does not help: `robonet voters repair`.' },
+      ];
+    if (!hasQuorum(config)) return [];
+    const nodes = lostOf(appended).map((voter) => this.#node.nameOf(voter));
+    const text = `the voters were being changed when ${nodes.join(', ')} fell silent: nothing can be decided until that change is`;
+    return [{ kind: 'stalled', nodes, text, next: 'Bring a voter back. Where they are gone for good: `robonet voters repair`.' }];
+  }
+}
+
+function offered(repair: string, heir: string, nodes: readonly string[]): RepairAdvice {
+  return {
+    kind: 'offered',
+    nodes,
+    text: `by the word of ${nodes.join(', ')} the quorum was repaired at ${heir} (${repair}); this node still goes by the voters of before, and nothing that those decide counts there`,
+    next: `If that was you: \`robonet voters follow ${nodes.includes(heir) ? heir : (nodes[0] ?? heir)}\`. If not, do not: whoever says so is in other hands (\`robonet node bar\`).`,
+  };
+}
+
+function unfollowed(self: string, nodes: readonly string[]): RepairAdvice {
+  return {
+    kind: 'unfollowed',
+    nodes,
+    text: `the repair of the quorum was not followed yet at ${nodes.join(', ')}: nothing that is decided gets there`,
+    next: `On each of them: \`robonet voters follow ${self}\`.`,
+  };
+}
+
+function forked(self: string, nodes: readonly string[]): RepairAdvice {
+  return {
+    kind: 'forked',
+    nodes,
+    text: `another history of the mesh is held at ${nodes.join(', ')}; the two part before what either has at hand`,
+    next: `Where this one is to count, there: \`robonet voters follow ${self}\`. Else here: \`robonet voters follow ${nodes[0] ?? ''}\`.`,
+  };
+}

@@ -1,0 +1,54 @@
+/** Commits this voter's trust scores for other members when they have changed enough. */
+import { type Millis, NEVER } from '#core/time/time.ts';
+import { ADMISSION_LIMITS } from '#mesh/admission/limits.ts';
+import { makeScoreReport } from '#mesh/admission/score-report.ts';
+import type { Proposals } from '#mesh/node/log/proposals.ts';
+import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
+import type { MeshState } from '#mesh/node/state/mesh-state.ts';
+import type { NodeContext } from '#mesh/node/state/node-context.ts';
+
+interface Dependencies {
+  readonly proposals: Proposals;
+}
+
+export class ScoreReporter {
+  readonly #node: NodeContext;
+  readonly #deps: Dependencies;
+  #serial = 0;
+  #nextAt: Millis;
+
+  constructor(node: NodeContext, deps: Dependencies) {
+    this.#node = node;
+    this.#deps = deps;
+    this.#nextAt = node.now.mono + LIMITS.scoreReportMs;
+  }
+
+  get wakeAt(): Millis {
+    return this.#node.mesh?.isVoter(this.#node.self.text) === true && this.#node.options.choosesVoters !== false ? this.#nextAt : NEVER;
+  }
+
+  tick(): void {
+    const { mesh, now, crypto, self } = this.#node;
+    if (now.mono < this.#nextAt || this.#node.options.choosesVoters === false) return;
+    this.#nextAt = now.mono + LIMITS.scoreReportMs;
+    if (mesh === null || !mesh.isVoter(self.text) || !mesh.log.proposes) return;
+    const scores = this.#news(mesh);
+    if (scores.length === 0) return;
+    this.#serial += 1;
+    const report = { meshId: mesh.id, by: self.aid, incarnation: self.boot.incarnation, serial: this.#serial, scores };
+    this.#deps.proposals.commit({ kind: 'scores', report: makeScoreReport(crypto, self.signKey, report) });
+  }
+
+  /** Those that the log has otherwise; the largest changes where there are too many for one entry. */
+  #news(mesh: MeshState): readonly { readonly aid: Uint8Array; readonly score: number }[] {
+    const logged = mesh.registry.scores.reports.get(this.#node.self.text)?.scores;
+    const moved = [...mesh.registry.members.values()].flatMap(({ aid, text }) => {
+      const peer = this.#node.peers.get(text);
+      if (peer === undefined) return [];
+      const { score } = peer.trust;
+      const by = Math.abs(score - (logged?.get(text) ?? 0));
+      return by >= ADMISSION_LIMITS.scoreStep ? [{ aid, score, by }] : [];
+    });
+    return moved.sort((a, b) => b.by - a.by).slice(0, ADMISSION_LIMITS.scoresPerEntryMax);
+  }
+}
