@@ -36,6 +36,7 @@ const self: NodeView = {
   rttMs: null,
   address: null,
   trust: null,
+  access: null,
   incarnation: 3,
   rotation: 0,
   capabilities: null,
@@ -123,7 +124,8 @@ const note = <Value>(method: ApiMethod, request: unknown, value: Value): Value =
   return value;
 };
 const waiting = { fingerprint: 'CCCC-CCCC-CCCC-CCCC', aid: 'rn1c', name: 'new', address: '10.0.0.9:1', since: 0, expiresAt: 1, capabilities: null };
-const command = commandOf({ phase: 'done' });
+let command = commandOf({ phase: 'done' });
+let invitations = [];
 const closed: ClosedView = {
   aid: 'rn1dddd',
   fingerprint: 'DDDD-DDDD-DDDD-DDDD',
@@ -185,7 +187,7 @@ const handlers: Partial<ApiHandlers> = {
       usedBy: [],
       request: null,
     }),
-  invitations: () => [],
+  invitations: () => invitations,
   report: (request) => note('report', request, { heard: 2 }),
   'revoke-invitation': (request) => note('revoke-invitation', request, {}),
   approve: (request) => note('approve', request, waiting),
@@ -221,7 +223,10 @@ const handlers: Partial<ApiHandlers> = {
       hasQuorum: true,
       done: request.plan !== null,
     }),
-  'remove-voter': (request) => note('remove-voter', request, { request: command.id, value: named }),
+  'remove-voter': (request) => {
+    view = { ...view, nodes: view.nodes.map((node) => (node.aid === request.node ? { ...node, voter: false } : node)) };
+    return note('remove-voter', request, { request: command.id, value: named });
+  },
   settle: (request) => note('settle', request, { request: command.id, value: null }),
   drill: (request) => note('drill', request, { request: command.id, value: null }),
   drain: (request) => {
@@ -358,6 +363,8 @@ afterAll(async () => {
 });
 beforeEach(() => {
   view = member;
+  command = commandOf({ phase: 'done' });
+  invitations = [];
   drained = [];
   calls.length = 0;
 });
@@ -423,7 +430,7 @@ describe('every verb', () => {
     ['join'],
     ['leave'],
     ['invite'],
-    ['invite', 'revoke', 'abc'],
+    ['invite', 'revoke', 'abcd'],
     ['approve', 'CCCC-CCCC-CCCC-CCCC'],
     ['deny', 'CCCC-CCCC-CCCC-CCCC'],
     ['node', 'forget', 'attic'],
@@ -440,15 +447,28 @@ describe('every verb', () => {
     ['blink', 'attic'],
     ['invite', 'failed', 'it broke'],
   ])('%s --dry-run asks the agent to change nothing', async (...words) => {
+    view = { ...member, nodes: [self], requests: [waiting] };
+    command = commandOf();
+    invitations = [{ tokenId: 'abcd0123' }];
     if (words[0] === 'init' || words[0] === 'join') view = { ...member, state: 'unjoined', mesh: null };
     const { code, out } = await robonet(...words, '--dry-run');
     expect([code, calls]).toEqual([0, []]);
-    expect(out).toMatch(/^would /);
+    expect(out).toMatch(/^[Ww]ould /);
     expect(JSON.parse((await robonet(...words, '--dry-run', '--json')).out)).toMatchObject({ v: 1, type: 'dry-run' });
   });
 });
 
 describe('a dry run', () => {
+  it.each([
+    ['leave', 'RN-MESH-027'],
+    ['invite revoke abcd', 'RN-MESH-033'],
+    ['approve CCCC-CCCC-CCCC-CCCC', 'RN-MESH-018'],
+    ['deny CCCC-CCCC-CCCC-CCCC', 'RN-MESH-018'],
+    ['approve 3fa9c2d1', 'RN-MESH-074'],
+  ])('of %s is refused with %s', async (line, code) => {
+    expect(JSON.parse((await robonet(...line.split(' '), '--dry-run', '--json')).out).error.code).toBe(code);
+  });
+
   it('of init and join is refused as the real run would be, on a node that has a mesh', async () => {
     for (const words of [['init', 'x'], ['join']]) {
       const { code, err } = await robonet(...words, '--dry-run');
@@ -617,11 +637,12 @@ describe('closed identities', () => {
 
   it('node close and approve --replaces say what they would do, and do it', async () => {
     const dry = await robonet('node', 'close', 'BBBB-BBBB-BBBB-BBBB', '--dry-run');
-    expect(dry.out).toContain('would close the identity of');
+    expect(dry.out).toContain('Would close the identity of');
     await robonet('node', 'close', 'BBBB-BBBB-BBBB-BBBB', '--replaced-by', 'attic');
     expect(calls.at(-1)).toEqual(['close', { node: 'rn1bbbb', replacedBy: 'rn1aaaa' }]);
     await robonet('approve', 'CCCC-CCCC-CCCC-CCCC', '--replaces', 'attic');
     expect(calls.at(-1)).toEqual(['approve', { fingerprint: 'CCCC-CCCC-CCCC-CCCC', replaces: 'attic' }]);
+    view = { ...member, requests: [waiting] };
     expect((await robonet('approve', 'CCCC-CCCC-CCCC-CCCC', '--replaces', 'attic', '--dry-run')).out).toContain('would close the identity of attic');
   });
 

@@ -84,7 +84,7 @@ describe('federation', () => {
     expect(agent.calls.at(-1)).toEqual(['federation-add', { aid: workshop.aid, name: 'workshop', doors: [], exports: ['capability', 'drill'] }]);
     expect(out).toBe(`the mesh "workshop" (${fingerprint}) may use here: capability, drill.\n`);
     const dry = await agent.robonet(['federation', 'add', 'rnsite1-abc', '--dry-run']);
-    expect(dry.out).toBe(`would ask for approval that the mesh "workshop" (${fingerprint}) may use nothing here\n`);
+    expect(dry.out).toBe(`Would let the mesh "workshop" (${fingerprint}) use nothing here. No further approval is needed.\n`);
   });
 
   it('refuses rights that do not exist, and meshes that nobody knows, with the nearest', async () => {

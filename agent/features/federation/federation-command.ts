@@ -105,7 +105,7 @@ async function change(
       client,
       { kind: 'act', operation: 'federation-create', targets: [] },
       context,
-      printable(`ask for approval that the mesh "${site.name}" (${fingerprint}) may ${may}`),
+      printable(`let the mesh "${site.name}" (${fingerprint}) ${may}`),
     );
   await approved(client, await client.call('federation-add', site), context);
   context.output.document('federation-set', { name: site.name, fingerprint, exports: site.exports });

@@ -5,6 +5,7 @@ import { findNode } from '#agent/cli/find-node.ts';
 import { answerRequest } from '#agent/features/approvals/answer-command.ts';
 import { approved, commandTable } from '#agent/features/approvals/approval.ts';
 import type { PendingBoard } from '#agent/features/discovery/contract.ts';
+import { checkInvitation, checkWaiting, checkWritable } from '#agent/features/members/admission-checks.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -31,11 +32,13 @@ export async function invite(invocation: Invocation, context: VerbContext): Prom
     label: invocation.text('label') ?? null,
     ...(invocation.flag('unattended') ? { unattended: true } : {}),
   };
-  if (invocation.flag('dryRun'))
+  if (invocation.flag('dryRun')) {
+    await checkWritable(clientFor(invocation), context);
     return sayWould(
       context,
       `make an invitation for ${String(options.uses)} ${role}${options.uses === 1 ? '' : 's'}, valid until ${formatTimestamp(Date.now() + options.expiresInMs)}`,
     );
+  }
   const client = clientFor(invocation);
   const { request, ...invitation } = await client.call('invite', options, { signal });
   if (request !== null) await approved(client, { request, value: null }, context);
@@ -74,7 +77,10 @@ export async function listInvitations(invocation: Invocation, { output, signal }
 /** `robonet invite revoke ID`. */
 export async function revokeInvitation(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const tokenId = invocation.argument(0) ?? '';
-  if (invocation.flag('dryRun')) return sayWould(context, `revoke the invitation ${tokenId}`);
+  if (invocation.flag('dryRun')) {
+    await checkInvitation(clientFor(invocation), tokenId, context);
+    return sayWould(context, `revoke the invitation ${tokenId}`);
+  }
   await clientFor(invocation).call('revoke-invitation', { tokenId }, { signal: context.signal });
   context.output.document('revoked', { tokenId });
   context.output.line(`invitation ${printable(tokenId)} is revoked: nobody can join with it any more.`);
@@ -133,12 +139,16 @@ export async function approve(invocation: Invocation, context: VerbContext): Pro
   const fingerprint = completeFingerprint(invocation.argument(0) ?? '');
   const client = clientFor(invocation);
   const replaces = invocation.text('replaces');
-  if (invocation.flag('dryRun'))
+  if (invocation.flag('dryRun')) {
+    const status = await checkWritable(client, context);
+    if (replaces !== undefined) findNode(status, replaces);
+    checkWaiting(status, fingerprint, true);
     return sayWould(
       context,
-      `approve the machine with fingerprint ${fingerprint} if it waits`,
+      `approve the machine with fingerprint ${fingerprint}`,
       ...(replaces === undefined ? [] : [`close the identity of ${printable(replaces)} for good, as replaced by it`]),
     );
+  }
   const isClosed = replaces !== undefined && (await closedByOthersToo(client, fingerprint, replaces, context));
   const request = await client.call('approve', { fingerprint, ...(replaces === undefined || isClosed ? {} : { replaces }) }, { signal: context.signal });
   context.output.document('approved', { request });
@@ -161,7 +171,10 @@ export async function deny(invocation: Invocation, context: VerbContext): Promis
   if (REQUEST.test(invocation.argument(0) ?? '')) return answerRequest(invocation, context, false);
   const fingerprint = completeFingerprint(invocation.argument(0) ?? '');
   const client = clientFor(invocation);
-  if (invocation.flag('dryRun')) return sayWould(context, `turn away the machine with fingerprint ${fingerprint} and record it`);
+  if (invocation.flag('dryRun')) {
+    checkWaiting(await client.call('status', {}, { signal: context.signal }), fingerprint, false);
+    return sayWould(context, `turn away the machine with fingerprint ${fingerprint} and record it`);
+  }
   const request = await client.call('deny', { fingerprint, reason: invocation.text('reason') ?? 'denied by a person' }, { signal: context.signal });
   context.output.document('denied', { request });
   context.output.line(`${printable(request.name)} (${request.fingerprint}) at ${printable(request.address)} is turned away; the attempt is recorded.`);

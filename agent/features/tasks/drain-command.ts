@@ -2,7 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { approved, shortId } from '#agent/features/approvals/approval.ts';
+import { approved, dryRun, shortId } from '#agent/features/approvals/approval.ts';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -25,11 +25,15 @@ export async function drainNode(invocation: Invocation, context: VerbContext): P
   const node = findNode(await client.call('status', {}, { signal }), invocation.argument(0) ?? '');
   const isOver = invocation.flag('undo');
   const name = printable(node.name);
-  if (invocation.flag('dryRun'))
-    return sayWould(
-      context,
-      isOver ? `take ${name} back into service` : `begin nothing new on ${name}, wait for what runs there, copy results that only it has, and hand on its vote`,
-    );
+  if (invocation.flag('dryRun')) {
+    const would = isOver
+      ? `take ${name} back into service`
+      : `begin nothing new on ${name}, wait for what runs there, copy results that only it has, and hand on its vote`;
+    const isInService = node.capabilities?.drain === undefined;
+    if (node.self || isInService === isOver) return sayWould(context, would);
+    if (!isOver) checkReachable(node);
+    return dryRun(client, { kind: 'act', operation: isOver ? 'undrain' : 'drain', targets: [node.aid] }, context, would);
+  }
   const before = await client.call('drain-view', { node: node.aid }, { signal });
   if (isOver) return undrain(client, node, before, context);
   if (before.stage === 'in-service') await begin(client, node, context);
@@ -51,12 +55,16 @@ export async function drainNode(invocation: Invocation, context: VerbContext): P
   return EXIT.failed;
 }
 
-async function begin(client: AgentClient, node: NodeView, context: VerbContext): Promise<void> {
+function checkReachable(node: NodeView): void {
   if (!node.self && node.liveness !== 'up')
     throw new Fault('RN-MESH-023', `${node.name} cannot be reached: only a node that answers can give away what it holds`, {
       next: `If it will not come back: \`robonet node forget ${node.name}\`.`,
     });
-  await approved(client, await client.call('drain', { node: node.aid, isOver: false }, { signal: context.signal }), context);
+}
+
+async function begin(client: AgentClient, node: NodeView, context: VerbContext): Promise<void> {
+  checkReachable(node);
+  await approved(client, await client.call('drain', { node: node.aid, isOver: false }), context);
   const deadline = performance.now() + BEGIN_MS_MAX;
   while ((await client.call('drain-view', { node: node.aid }, { signal: context.signal })).stage === 'in-service') {
     if (performance.now() > deadline) throw new Fault('RN-MESH-023', `${node.name} was told, and has not begun`);
@@ -66,7 +74,7 @@ async function begin(client: AgentClient, node: NodeView, context: VerbContext):
 
 async function undrain(client: AgentClient, node: NodeView, { stage }: DrainView, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
-  if (stage !== 'in-service') await approved(client, await client.call('drain', { node: node.aid, isOver: true }, { signal }), context);
+  if (stage !== 'in-service') await approved(client, await client.call('drain', { node: node.aid, isOver: true }), context);
   output.document('drain', { aid: node.aid, name: node.name, fingerprint: node.fingerprint, stage: 'in-service', account: null });
   output.line(stage === 'in-service' ? `nothing to do: ${printable(node.name)} is in service.` : `${printable(node.name)} is back in service.`);
   return undefined;
