@@ -568,3 +568,16 @@ test('Q-19: every command of the catalogue says what it can do and what it takes
     makeRequest(crypto, identityOf('ada').signKey, requestOf('ada', restartOf('bob')).request, { ...restartOf('bob'), operation: 'make-tea' as 'wipe' }),
   ).toThrow('does not read back');
 });
+
+test('Q-7, Q-11: at mesh version 2 a request outlasts a busy log, and a forgotten one cannot be replayed', () => {
+  const log = new ApprovalLog(electorateOf(['ada', 'bob', 'cy'], [], { version: 2 }));
+  const request = (order, id) => requestOf('ada', order, { notAfterIndex: log.approvals.index + 10_000_000 }, id);
+  const first = request(restartOf('bob'), 'first');
+  log.ask(first);
+  log.approvals = { ...log.approvals, index: 500_000 };
+  expect(log.commit(first, [decisionOf('ada', first), decisionOf('cy', first)])).toEqual(['certified']);
+  log.tell(first, 'bob');
+  for (let count = 0; count < 280; count += 1) expect(log.ask(request({ ...restartOf('ada'), operation: 'member-leave' }, `later ${count}`))).toContain('done');
+  expect(log.approvals.requests.size).toBe(272);
+  expect(log.ask(first)[0]).toContain('is too old');
+});

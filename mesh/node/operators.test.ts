@@ -202,3 +202,17 @@ test('a dry run is refused exactly as the command is', () => {
     expect(refusal(laptop, { kind: 'dry-run', command })).toBe(refusal(laptop, command));
   }
 });
+
+test('machines can be invited, join and be verified at any moment of the hand-over', () => {
+  const { world, laptop, run } = home(3, { sleeps: true });
+  world.runUntil(() => votersAt(laptop).length === 4, 60_000);
+  const invite = { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } };
+  const { token } = run(laptop, invite);
+  world.runUntil(() => !laptop.swarm.leads, 60_000);
+  const late = world.add('late');
+  const joined = world.command(late, { kind: 'join', options: { mode: 'token', token, peers: [laptop.address.host] } });
+  expect(run(laptop, invite).token).toMatch(/^rnj1/);
+  valueOf(late, joined, world);
+  run(laptop, { kind: 'verify', who: 'late' });
+  expect(votersAt(laptop)).toEqual(['a', 'b', 'c']);
+});

@@ -73,7 +73,7 @@ async function begin(client: AgentClient, node: NodeView, context: VerbContext):
 }
 
 async function undrain(client: AgentClient, node: NodeView, { stage }: DrainView, context: VerbContext): Promise<undefined> {
-  const { output, signal } = context;
+  const { output } = context;
   if (stage !== 'in-service') await approved(client, await client.call('drain', { node: node.aid, isOver: true }), context);
   output.document('drain', { aid: node.aid, name: node.name, fingerprint: node.fingerprint, stage: 'in-service', account: null });
   output.line(stage === 'in-service' ? `nothing to do: ${printable(node.name)} is in service.` : `${printable(node.name)} is back in service.`);
