@@ -7,7 +7,7 @@ import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { verifyGenesis } from '#mesh/admission/genesis.ts';
 import { recordOwner } from '#mesh/admission/membership-record.ts';
 import type { Aid } from '#mesh/hcth/identity-text.ts';
-import { decodeMessage } from '#mesh/wire/codec.ts';
+import { decodeMessage } from '#mesh/wire/codec/messages.ts';
 import { MESSAGE_TYPE } from '#mesh/wire/message-type.ts';
 
 /** The member that a stored membership speaks of, where that is somebody else than `self`. */

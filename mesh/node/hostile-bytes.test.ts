@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { concat, utf8 } from '#core/bytes/bytes.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { encodeRmp } from '#core/msgpack/encode.ts';
-import { decodeMessage } from '#mesh/wire/codec.ts';
+import { decodeMessage } from '#mesh/wire/codec/messages.ts';
 import { FrameReader } from '#mesh/wire/frame-reader.ts';
 import { writeChecksum } from '#mesh/wire/header.ts';
 import { FLAG, MESSAGE_TYPE } from '#mesh/wire/message-type.ts';

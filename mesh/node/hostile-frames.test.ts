@@ -8,7 +8,7 @@ import { encodeLogMessage } from '#mesh/consensus/wire/log-message-codec.ts';
 import { createIdentity, IDENTITY_RANDOM_BYTES } from '#mesh/hcth/create-identity.ts';
 import type { Identity } from '#mesh/hcth/identity-file.ts';
 import { makeCheckpoint } from '#mesh/hcth/checkpoint.ts';
-import { encodeMessage } from '#mesh/wire/codec.ts';
+import { encodeMessage } from '#mesh/wire/codec/messages.ts';
 import { FLAG, MESSAGE_TYPE, isPermittedType } from '#mesh/wire/message-type.ts';
 import type { SessionMessage } from '#mesh/wire/message.ts';
 import { encodeAddresses, encodeCapabilities, encodeConditions } from './links/facts-codec.ts';

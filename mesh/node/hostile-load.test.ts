@@ -4,7 +4,7 @@ import { createNodeCrypto } from '#core/node/crypto.ts';
 import { createIdentity, IDENTITY_RANDOM_BYTES } from '#mesh/hcth/create-identity.ts';
 import type { Identity } from '#mesh/hcth/identity-file.ts';
 import { SESSION_LIMITS } from '#mesh/session/limits.ts';
-import { decodeMessage, encodeMessage } from '#mesh/wire/codec.ts';
+import { decodeMessage, encodeMessage } from '#mesh/wire/codec/messages.ts';
 import { encodeFrame, writeChecksum } from '#mesh/wire/header.ts';
 import { FLAG, MESSAGE_TYPE } from '#mesh/wire/message-type.ts';
 import { ADMISSION_LIMITS } from '#mesh/admission/limits.ts';

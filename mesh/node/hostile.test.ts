@@ -4,7 +4,7 @@ import { JOURNAL_BYTES_MAX } from '#core/journal/limits.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { createIdentity, IDENTITY_RANDOM_BYTES } from '#mesh/hcth/create-identity.ts';
 import type { Identity } from '#mesh/hcth/identity-file.ts';
-import { decodeMessage } from '#mesh/wire/codec.ts';
+import { decodeMessage } from '#mesh/wire/codec/messages.ts';
 import { MESSAGE_TYPE } from '#mesh/wire/message-type.ts';
 import type { Condition, Invitation } from './state/views.ts';
 import { SWARM_LIMITS } from './state/limits.ts';

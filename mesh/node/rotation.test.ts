@@ -4,7 +4,7 @@ import { createNodeCrypto } from '#core/node/crypto.ts';
 import { makeRotation } from '#mesh/hcth/establishment-events.ts';
 import { extendEstablishment } from '#mesh/hcth/establishment.ts';
 import type { Identity } from '#mesh/hcth/identity-file.ts';
-import { decodeMessage } from '#mesh/wire/codec.ts';
+import { decodeMessage } from '#mesh/wire/codec/messages.ts';
 import { MESSAGE_TYPE } from '#mesh/wire/message-type.ts';
 import { Outlaw } from '#test/kit/outlaw.ts';
 import type { Invitation } from './state/views.ts';

@@ -10,7 +10,7 @@ import { establishmentPart, type HandshakeRole, signBinding, verifyHandshakePayl
 import type { EstablishmentEvent } from '#mesh/hcth/establishment-events.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
 import { labelled } from '#mesh/hcth/labels.ts';
-import { decodeMessage, encodeMessage } from '#mesh/wire/codec.ts';
+import { decodeMessage, encodeMessage } from '#mesh/wire/codec/messages.ts';
 import { decodeHandshakePayload, encodeHandshakePayload } from '#mesh/wire/codec/handshake-payload.ts';
 import { checkHeader, type Frame } from '#mesh/wire/header.ts';
 import { FLAG, MESSAGE_TYPE, messageTypeName } from '#mesh/wire/message-type.ts';

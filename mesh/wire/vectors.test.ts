@@ -3,7 +3,7 @@ import { fromHex, hex } from '#core/bytes/bytes.ts';
 import messages from '#test/vectors/wire/messages.json' with { type: 'json' };
 import payloads from '#test/vectors/wire/handshake-payloads.json' with { type: 'json' };
 import { decodeHandshakePayload, encodeHandshakePayload } from './codec/handshake-payload.ts';
-import { decodeMessage, encodeMessage, typeOf } from './codec.ts';
+import { decodeMessage, encodeMessage, typeOf } from './codec/messages.ts';
 import { MESSAGE_TYPE } from './message-type.ts';
 
 const bytes = (text: string): Uint8Array => fromHex(text)!;

@@ -1,6 +1,6 @@
 /** Frames as a stranger writes them by hand, and what came back: for tests of the first bytes of a connection. */
 import type { CryptoPort } from '#core/crypto/crypto.ts';
-import { decodeMessage, encodeMessage } from '#mesh/wire/codec.ts';
+import { decodeMessage, encodeMessage } from '#mesh/wire/codec/messages.ts';
 import { FrameReader } from '#mesh/wire/frame-reader.ts';
 import { encodeFrame } from '#mesh/wire/header.ts';
 import { MESSAGE_TYPE } from '#mesh/wire/message-type.ts';

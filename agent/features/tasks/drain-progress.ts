@@ -1,6 +1,6 @@
 /**
  * Taking this node out of service: nothing new begins here, what runs comes to its end, results that nobody else has are copied, and the mesh gives its vote to
- * another one (mesh/node/desks/growth-server.ts). Until then the others are told what it still holds, so that they can say what was lost if it is
+ * another one (mesh/node/voters/voter-selection.ts). Until then the others are told what it still holds, so that they can say what was lost if it is
  * unplugged too early. It may be unplugged as long as `stage` says `done`, and not a moment longer.
  */
 import { encodeMessage } from '#agent/platform/peers/messages.ts';

@@ -34,7 +34,7 @@ import type { Command, Refusal } from '#mesh/node/state/step.ts';
 import type { AdmissionRequest, InviteOptions } from '#mesh/node/state/views.ts';
 import type { PeerIdentity, PeerVerdict } from '#mesh/session/host.ts';
 import type { Session } from '#mesh/session/session.ts';
-import { decodeMessage } from '#mesh/wire/codec.ts';
+import { decodeMessage } from '#mesh/wire/codec/messages.ts';
 import { payloadBytesMaxAt } from '#mesh/wire/limits.ts';
 import { MESSAGE_TYPE } from '#mesh/wire/message-type.ts';
 import { type Accept, GOSSIP_TOPIC, type HandshakePayload } from '#mesh/wire/message.ts';

@@ -8,7 +8,7 @@ import type { LogReplica } from '#mesh/node/log/log-replica.ts';
 import type { Proposals } from '#mesh/node/log/proposals.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
 import type { FoundOptions } from '#mesh/node/state/views.ts';
-import { encodeMessage } from '#mesh/wire/codec.ts';
+import { encodeMessage } from '#mesh/wire/codec/messages.ts';
 import type { Joining } from './joining.ts';
 
 interface Dependencies {

@@ -18,7 +18,7 @@ import { LOBBY_RATE, type NodeContext, turned } from '#mesh/node/state/node-cont
 import type { Refusal } from '#mesh/node/state/step.ts';
 import type { JoinOptions } from '#mesh/node/state/views.ts';
 import type { Ending, PeerIdentity, PeerVerdict, Turned } from '#mesh/session/host.ts';
-import { decodeMessage, encodeMessage } from '#mesh/wire/codec.ts';
+import { decodeMessage, encodeMessage } from '#mesh/wire/codec/messages.ts';
 import { payloadBytesMaxAt } from '#mesh/wire/limits.ts';
 import { MESSAGE_TYPE } from '#mesh/wire/message-type.ts';
 import type { Accept } from '#mesh/wire/message.ts';

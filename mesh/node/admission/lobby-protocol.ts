@@ -10,7 +10,7 @@ import type { MemberTracker } from '#mesh/node/links/member-tracker.ts';
 import type { Context } from '#mesh/node/state/connection.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
 import type { PeerIdentity } from '#mesh/session/host.ts';
-import { encodeMessage } from '#mesh/wire/codec.ts';
+import { encodeMessage } from '#mesh/wire/codec/messages.ts';
 import type { LinkMessage } from '#mesh/wire/message.ts';
 import type { Admissions } from './admissions.ts';
 import type { Joining } from './joining.ts';

@@ -35,7 +35,7 @@ import type { Presence } from '#mesh/node/links/presence.ts';
 import { MeshState } from '#mesh/node/state/mesh-state.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
 import { Signal } from '#mesh/node/state/signal.ts';
-import { decodeMessage, encodeMessage } from '#mesh/wire/codec.ts';
+import { decodeMessage, encodeMessage } from '#mesh/wire/codec/messages.ts';
 import { MESSAGE_TYPE } from '#mesh/wire/message-type.ts';
 import type { Welcome } from '#mesh/wire/message.ts';
 

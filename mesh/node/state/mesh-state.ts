@@ -16,7 +16,7 @@ import type { MeshLog } from '#mesh/consensus/node/mesh-log.ts';
 import { type Aid, type AidText, aidText, fingerprintOf } from '#mesh/hcth/identity-text.ts';
 import { type AppliedLedger, applyToLedger, electorateOf, foundLedger, type Ledger, skipInLedger } from '#mesh/ledger/ledger.ts';
 import { decodeLedger, encodeLedger } from '#mesh/ledger/ledger-state.ts';
-import { encodeMessage } from '#mesh/wire/codec.ts';
+import { encodeMessage } from '#mesh/wire/codec/messages.ts';
 import { applyToStore, detachStore } from '#mesh/ledger/store-entries.ts';
 import { encodeStore } from '#mesh/store/snapshot.ts';
 import type { StoreState } from '#mesh/store/state.ts';

@@ -1,7 +1,7 @@
 /** Targets of the wire: the stream cut into frames, batches, every message, the payload of a handshake. */
 import { concat, fromHex, hex } from '#core/bytes/bytes.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
-import { decodeMessage, encodeMessage } from '#mesh/wire/codec.ts';
+import { decodeMessage, encodeMessage } from '#mesh/wire/codec/messages.ts';
 import { decodeHandshakePayload, encodeHandshakePayload } from '#mesh/wire/codec/handshake-payload.ts';
 import { FrameReader } from '#mesh/wire/frame-reader.ts';
 import { encodeFrame, type Frame } from '#mesh/wire/header.ts';

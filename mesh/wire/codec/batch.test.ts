@@ -5,11 +5,11 @@ import { decodeRmp } from '#core/msgpack/decode.ts';
 import batches from '#test/vectors/wire/batches.json' with { type: 'json' };
 import { type Entry, messagesOf } from '#test/kit/messages-of.ts';
 import { type Batch, BatchWriter } from './batch.ts';
-import { decodeMessage, encodeMessage } from './codec.ts';
-import { BATCH_BYTES_MAX, BATCH_ENTRIES_MAX } from './limits.ts';
-import type { Frame } from './header.ts';
-import { FLAG, MESSAGE_TYPE } from './message-type.ts';
-import type { Req, SessionMessage } from './message.ts';
+import { decodeMessage, encodeMessage } from './messages.ts';
+import { BATCH_BYTES_MAX, BATCH_ENTRIES_MAX } from '#mesh/wire/limits.ts';
+import type { Frame } from '#mesh/wire/header.ts';
+import { FLAG, MESSAGE_TYPE } from '#mesh/wire/message-type.ts';
+import type { Req, SessionMessage } from '#mesh/wire/message.ts';
 
 const bytes = (text: string): Uint8Array => fromHex(text)!;
 const request = (id: number, byteCount: number): Req => ({

@@ -4,15 +4,15 @@
  */
 import { unreachable } from '#core/errors/assert.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
-import { decodeAdmitReq, decodeAdmitStatus, decodeWelcome, encodeAdmitReq, encodeAdmitStatus, encodeWelcome } from './codec/admission.ts';
-import { decodeBulkAck, decodeBulkChunk, decodeBulkOffer, writeBulkAck, writeBulkChunk, writeBulkOffer } from './codec/bulk.ts';
-import * as call from './codec/call.ts';
-import { decodeHello, encodeHello } from './codec/hello.ts';
-import * as link from './codec/link.ts';
-import { decodeAccept, decodeBye, decodeReject, encodeAccept, encodeBye, encodeReject } from './codec/verdict.ts';
-import { type Decoded, refused } from './decoded.ts';
-import { MESSAGE_TYPE, type MessageType, messageTypeName } from './message-type.ts';
-import type { Message } from './message.ts';
+import { decodeAdmitReq, decodeAdmitStatus, decodeWelcome, encodeAdmitReq, encodeAdmitStatus, encodeWelcome } from './admission.ts';
+import { decodeBulkAck, decodeBulkChunk, decodeBulkOffer, writeBulkAck, writeBulkChunk, writeBulkOffer } from './bulk.ts';
+import * as call from './call.ts';
+import { decodeHello, encodeHello } from './hello.ts';
+import * as link from './link.ts';
+import { decodeAccept, decodeBye, decodeReject, encodeAccept, encodeBye, encodeReject } from './verdict.ts';
+import { type Decoded, refused } from '#mesh/wire/decoded.ts';
+import { MESSAGE_TYPE, type MessageType, messageTypeName } from '#mesh/wire/message-type.ts';
+import type { Message } from '#mesh/wire/message.ts';
 
 const types: Readonly<Record<Message['kind'], MessageType>> = {
   hello: MESSAGE_TYPE.HELLO,

@@ -6,12 +6,12 @@
 import { assert } from '#core/errors/assert.ts';
 import type { Shape } from '#core/msgpack/shape.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
-import { typeOf, writeMessage } from './codec.ts';
-import { writeReqHead, writeResHead } from './codec/call.ts';
-import { BATCH_BYTES_MAX, BATCH_ENTRIES_MAX } from './limits.ts';
-import { CHANNEL, FLAG, MESSAGE_TYPE, channelOf } from './message-type.ts';
-import type { SessionMessage } from './message.ts';
-import type { Verb } from './verb.ts';
+import { typeOf, writeMessage } from './messages.ts';
+import { writeReqHead, writeResHead } from './call.ts';
+import { BATCH_BYTES_MAX, BATCH_ENTRIES_MAX } from '#mesh/wire/limits.ts';
+import { CHANNEL, FLAG, MESSAGE_TYPE, channelOf } from '#mesh/wire/message-type.ts';
+import type { SessionMessage } from '#mesh/wire/message.ts';
+import type { Verb } from '#mesh/wire/verb.ts';
 
 /** Payload and header fields of a frame that is ready to be sealed. */
 export interface Batch {

@@ -2,10 +2,10 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { fromHex, hex } from '#core/bytes/bytes.ts';
 import messages from '#test/vectors/wire/messages.json' with { type: 'json' };
-import { decodeHandshakePayload } from './codec/handshake-payload.ts';
-import { decodeMessage, encodeMessage } from './codec.ts';
-import { MESSAGE_TYPE, messageTypeName } from './message-type.ts';
-import { isRefusalCode, refusalCodes, refusalText } from './refusal.ts';
+import { decodeHandshakePayload } from './handshake-payload.ts';
+import { decodeMessage, encodeMessage } from './messages.ts';
+import { MESSAGE_TYPE, messageTypeName } from '#mesh/wire/message-type.ts';
+import { isRefusalCode, refusalCodes, refusalText } from '#mesh/wire/refusal.ts';
 
 const types = fc.constantFrom(...Object.values(MESSAGE_TYPE), 0x00, 0x08, 0x7f, 0x80, 0xff);
 const seeds = messages.accepted.map((vector) => ({ type: vector.type, bytes: fromHex(vector.hex)! }));

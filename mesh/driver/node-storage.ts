@@ -1,0 +1,195 @@
+/** Opens a node's state folder and identity, finishes changes that a power cut interrupted, and starts incarnations from them. */
+import { bytesEqual } from '#core/bytes/bytes.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { ensureDirectory } from '#core/node/disk.ts';
+import { createRng } from '#core/random/random.ts';
+import type { Identity } from '#mesh/hcth/identity-file.ts';
+import { aidText, fingerprintOf } from '#mesh/hcth/identity-text.ts';
+import { LABELS } from '#mesh/hcth/labels.ts';
+import { ownBoots } from '#mesh/hcth/own-statements.ts';
+import { signObject } from '#mesh/hcth/signed-object.ts';
+import { encodeIntent } from '#mesh/node/state/joiner.ts';
+import type { SwarmOptions } from '#mesh/node/state/node-context.ts';
+import type { Persist } from '#mesh/node/state/step.ts';
+import { Swarm } from '#mesh/node/swarm.ts';
+import { type Environment, wordsOf } from './environment.ts';
+import { foreignMembership } from './foreign-membership.ts';
+import { IdentityKeeper } from './identity-keeper.ts';
+import { openOrCreateIdentity, replaceIdentity, startIncarnation } from './identity-store.ts';
+import { MESH_PORT } from './mesh-node-options.ts';
+import type { NodeEvents } from './node-events.ts';
+import { NodeState } from './node-state.ts';
+import { lockState, type StateLock } from './state-lock.ts';
+
+export type StartReason = 'start' | 'clock-jump' | 'restore';
+
+/** The options of an incarnation that do not come from the disk. */
+type LiveOptions = Required<Pick<SwarmOptions, 'facts' | 'handshakesPerSecond' | 'accessOf'>>;
+
+export class NodeStorage {
+  readonly #env: Environment;
+  readonly #events: NodeEvents;
+  #state: NodeState | null = null;
+  #lock: StateLock | null = null;
+  #keeper: IdentityKeeper | null = null;
+  #repairsTold = 0;
+
+  constructor(env: Environment, events: NodeEvents) {
+    this.#env = env;
+    this.#events = events;
+  }
+
+  get state(): NodeState | null { return this.#state; }
+
+  get keeper(): IdentityKeeper | null { return this.#keeper; }
+
+  open(folder: string): NodeState {
+    let state: NodeState;
+    try {
+      const { disk } = this.#env.options;
+      ensureDirectory(folder, undefined, disk);
+      this.#lock = lockState(folder, disk);
+      state = new NodeState(folder, this.#env.crypto, disk);
+    } catch (error) {
+      this.#lock?.release();
+      this.#lock = null;
+      throw isFault(error) ? error : new Fault('RN-MESH-001', `${folder} cannot be used: ${wordsOf(error)}`, { cause: error });
+    }
+    this.#state = state;
+    this.#events.open(folder);
+    this.#repairsTold = 0;
+    this.#tellRepairs(state);
+    return state;
+  }
+
+  /** Opens or creates the identity. True if it has run before. */
+  async openIdentity(state: NodeState): Promise<boolean> {
+    const { stateDirectory, binding } = this.#env.options;
+const opened = await openOrCreateIdentity(stateDirectory, this.#env.crypto, this.#env.entropy, binding, this.#env.options.disk);
+      this.#keep(opened.identity);
+      const left = await this.#finishDeparture(state, opened.identity.established.aid);
+      const before: Persist[] = [];
+      if (opened.mismatch !== null) before.push(...this.#onOtherHardware(state, opened.mismatch.aid, opened.mismatch.changed));
+      else before.push(...this.#onForeignMembership(state, opened.identity.established.aid));
+      state.persist(before);
+    return opened.origin === 'opened' && !left;
+  }
+
+  /** Replaces the identity after the node has left its mesh. */
+  async renewIdentity(state: NodeState, aside: string | null): Promise<void> {
+        state.forgetStatements(aside);
+        this.#keep(await replaceIdentity(state.folder, this.#env.crypto, this.#env.entropy, this.#env.options.binding, this.#env.options.disk, aside));
+        state.departed();
+      }
+
+  /** Writes the next incarnation durably and builds its node; null once the folder is closed. */
+  incarnate(atLeast: number, reason: StartReason, spokenBefore: boolean, live: LiveOptions): Swarm | null {
+    const state = this.#state;
+    const identity = this.#keeper?.identity;
+    if (state === null || identity === undefined) return null;
+    state.owner = identity.established.aid;
+    const { established, signKey } = identity;
+    state.sealer = { aid: established.aid, sign: (body) => signObject(this.#env.crypto, signKey, LABELS.seal, body) };
+    const started = startIncarnation(state, this.#env.crypto, this.#env.entropy, identity, {
+      spokenBefore,
+      atLeast,
+      reason,
+      software: this.#env.options.software ?? 'robonet',
+    });
+    this.#tellRepairs(state);
+    const { rates, levelFloor, snapshots } = this.#env.options;
+    return new Swarm(
+      {
+        crypto: this.#env.crypto,
+        entropy: this.#env.entropy,
+        rng: createRng(`${started.local.text}/${started.local.boot.incarnation}`),
+        identity: started.local,
+        startReason: started.why,
+        degraded: state.repairs.filter((repair) => repair.code === 'STATE_DEGRADED').map((repair) => repair.text),
+        ...live,
+        port: this.#env.options.port ?? MESH_PORT,
+        ledger: state.ledger,
+        peers: state.peers,
+        statements: state.statements,
+        ...(state.statementsUnreadableAt === null ? {} : { statementsUnreadableAt: state.statementsUnreadableAt }),
+        documents: {
+          membership: state.document('membership'),
+          intent: state.document('intent'),
+          tokenSecrets: state.document('token-secrets'),
+          peerCache: state.peerCache(),
+          turn: state.document('turn'),
+          split: state.document('split'),
+        },
+        evidence: state.evidence(),
+        ownBoots: ownBoots(state.statements, this.#env.crypto),
+        clockRate: this.#env.clock.rate,
+        groupCommit: true,
+        ...(rates === undefined ? {} : { rates }),
+        ...(levelFloor === undefined ? {} : { levelFloor }),
+        ...(snapshots === undefined ? {} : { snapshots }),
+      },
+      this.#env.clock.now(),
+    );
+  }
+
+  close(): void {
+const [state, lock] = [this.#state, this.#lock];
+    [this.#state, this.#lock] = [null, null];
+    try {
+      state?.close();
+    } finally {
+      lock?.release();
+    }
+  }
+
+  #keep(identity: Identity): void {
+    const { stateDirectory: folder, binding: source, disk: calls } = this.#env.options;
+    this.#keeper = new IdentityKeeper({ folder, crypto: this.#env.crypto, entropy: this.#env.entropy, source, identity, ...(calls === undefined ? {} : { calls }) });
+  }
+
+  /** Each finding is told once; `status` lists those that count for as long as the node runs. */
+  #tellRepairs(state: NodeState): void {
+    for (const repair of state.repairs.slice(this.#repairsTold))
+      this.#events.record(repair.code, repair.code === 'STATE_DEGRADED' ? 'critical' : 'notice', repair.text);
+    this.#repairsTold = state.repairs.length;
+  }
+
+  /** The power went while this node left its mesh: what was left is left, and the identity is used up. Whether a new one was made. */
+  async #finishDeparture(state: NodeState, self: Uint8Array): Promise<boolean> {
+    const { leaving } = state;
+    if (leaving === undefined) return false;
+    const isSelf = bytesEqual(leaving, self);
+    if (isSelf || foreignMembership(this.#env.crypto, self, state.document('membership')) !== undefined) state.forgetMesh(leaving);
+    if (isSelf) {
+      state.forgetStatements();
+      this.#keep(await replaceIdentity(state.folder, this.#env.crypto, this.#env.entropy, this.#env.options.binding, this.#env.options.disk));
+      this.#events.record('LEFT', 'notice', 'left the mesh; this machine goes on with a new identity');
+    }
+    state.departed();
+    return isSelf;
+  }
+
+  /** §2.14: wrong hardware at boot. The old membership is not ours; ask to be let in again as who we are now. */
+  #onOtherHardware(state: NodeState, aid: Uint8Array, changed: readonly string[]): readonly Persist[] {
+    const old = aidText(aid);
+    const what = changed.length === 0 ? 'its hardware' : changed.join(', ');
+    this.#events.record(
+      'HW_MISMATCH',
+      'critical',
+      `the identity ${fingerprintOf(aid)} (${old}) was made on other hardware (${what} differ); it is not used here, this machine has a new one`,
+      { oldAid: old, changed: what },
+    );
+    const peers = state.peerCache().map(({ host, port }) => `${host}:${port}`);
+    const wasMember = state.document('membership') !== null;
+    const persist: Persist[] = [{ kind: 'forget-mesh' }];
+    if (wasMember) persist.push({ kind: 'document', name: 'intent', record: encodeIntent({ mode: 'request', mesh: null, expect: null, peers }) });
+    return persist;
+  }
+
+  /** The power went while one identity took the place of another: finish what had been begun. */
+  #onForeignMembership(state: NodeState, self: Uint8Array): readonly Persist[] {
+    const aid = foreignMembership(this.#env.crypto, self, state.document('membership'));
+    return aid === undefined ? [] : this.#onOtherHardware(state, aid, ['the identity file']);
+  }
+
+}
