@@ -10,7 +10,7 @@ import { makeGenesis, verifyGenesis } from '#mesh/admission/genesis.ts';
 import { makeScoreReport, readScoreReport } from '#mesh/admission/score-report.ts';
 import { ENTRY_LABEL, openEntry, sealEntry, verifyEntry } from '#mesh/consensus/entry-codec.ts';
 import { isBacked, signStand } from '#mesh/federation/backing.ts';
-import { type Seats, signSeats, takeSeats, writeSeats } from '#mesh/federation/seats.ts';
+import { type SiteKeys, signSiteKeys, takeSiteKeys, writeSiteKeys } from '#mesh/federation/site-keys.ts';
 import { makeBoot, verifyBoot } from '#mesh/hcth/boot-event.ts';
 import { makeCheckpoint, openCheckpoint } from '#mesh/hcth/checkpoint.ts';
 import { makeInception, makeRotation } from '#mesh/hcth/establishment-events.ts';
@@ -176,9 +176,9 @@ function identity(...events: readonly SignedObject[]): Established {
   return verdict.established;
 }
 
-function seatsByHand(): Seats {
+function seatsByHand(): SiteKeys {
   const { body, sig } = hand(LABELS.seats);
-  return takeSeats(crypto, null, { body, words: [{ seat: 0, sig }] })!;
+  return takeSiteKeys(crypto, null, { body, words: [{ seat: 0, sig }] })!;
 }
 
 /** What our own encoders make of the meaning that is written beside the bytes. */
@@ -251,8 +251,8 @@ function made(label: string): SignedObject {
       return { body: packed.blob('b', 4_096), sig: packed.bytes('s', 64) };
     }
     case LABELS.seats: {
-      const body = writeSeats(null, [seven.publicKey], repeat(0xee, 16));
-      return { body, sig: signSeats(crypto, seven, body) };
+      const body = writeSiteKeys(null, [seven.publicKey], repeat(0xee, 16));
+      return { body, sig: signSiteKeys(crypto, seven, body) };
     }
     case LABELS.backing: {
       const stand = { line: repeat(0x99, 32), to: other, challenge: repeat(0x77, 32) };
@@ -305,7 +305,7 @@ function taken(label: string, object: SignedObject): boolean {
       return verifyMembershipRecord(crypto, record, verdict.mesh.id, genesisVoterKeys(verdict.mesh)).kind === 'valid';
     }
     case LABELS.seats:
-      return takeSeats(crypto, null, { body: object.body, words: [{ seat: 0, sig: object.sig }] }) !== undefined;
+      return takeSiteKeys(crypto, null, { body: object.body, words: [{ seat: 0, sig: object.sig }] }) !== undefined;
     case LABELS.backing: {
       const seats = seatsByHand();
       const [line, to, challenge] = [64, 96, 128].map((at) => object.body.subarray(at, at + 32)) as [Uint8Array, Uint8Array, Uint8Array];

@@ -11,7 +11,7 @@ import { type Aid, aidText, fingerprintOf } from '#mesh/hcth/identity-text.ts';
 import type { Rotation } from '#mesh/hcth/establishment-events.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import { grantedMember, loweredAdmission, verifiedMember } from './admission-kind.ts';
-import { type BarChange, type ChangeKind, decodeChange, type LedgerChange, type SettleChange, type SettledMachines, type TokenChange } from './entries.ts';
+import { type BanChange, type ChangeKind, decodeChange, type LedgerChange, type ResolveChange, type ResolvedMachines, type TokenChange } from './entries.ts';
 import { type Mesh, verifyGenesis } from './genesis.ts';
 import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 import { type MembershipRecord, type VoterKeys, verifyMembershipRecord } from './membership-record.ts';
@@ -54,7 +54,7 @@ export type EntryEffect =
   | { readonly kind: 'removed'; readonly member: Member; readonly removed: RemovedIdentity }
   | { readonly kind: 'barred'; /** Null where it was none (any more). */ readonly member: Member | null; readonly removed: RemovedIdentity }
   | { readonly kind: 'unbarred'; /** Restored. */ readonly member: Member | null; readonly removed: RemovedIdentity }
-  | { readonly kind: 'settled'; readonly member: Member; readonly machines: SettledMachines | null }
+  | { readonly kind: 'settled'; readonly member: Member; readonly machines: ResolvedMachines | null }
   | { readonly kind: 'setting' | 'scored' }
   /** Its signature may count from here on. */
   | { readonly kind: 'voter-known'; readonly member: Member }
@@ -207,11 +207,11 @@ function applyChange(crypto: CryptoPort, registry: Registry, change: LedgerChang
     case 'voter':
       return applyVoter(crypto, registry, change.aid, change.events);
     case 'bar':
-      return applyBar(registry, change, entry);
+      return applyBan(registry, change, entry);
     case 'unbar':
-      return applyUnbar(registry, change.aid);
+      return applyUnban(registry, change.aid);
     case 'settle':
-      return applySettlement(registry, change, entry);
+      return applyResolution(registry, change, entry);
     case 'setting':
       return { registry: { ...registry, admission: change.admission }, effect: { kind: 'setting' } };
   }
@@ -344,7 +344,7 @@ function applyRemoval(registry: Registry, { aid, how, successor, by }: Removal, 
   return { registry: { ...registry, members, removed: new Map(registry.removed).set(member.text, removed) }, effect: { kind: 'removed', member, removed } };
 }
 
-function applyBar(registry: Registry, change: BarChange, entry: CommittedEntry): Applied | string {
+function applyBan(registry: Registry, change: BanChange, entry: CommittedEntry): Applied | string {
   const { aid, cause, reason, evidence, binding, by } = change;
   const member = memberOf(registry, aid) ?? null;
   const before = removalOf(registry, aid);
@@ -372,7 +372,7 @@ function applyBar(registry: Registry, change: BarChange, entry: CommittedEntry):
 }
 
 /** Lifting a bar gives back what the member was, and nothing of what it had earned. A conviction is never lifted. */
-function applyUnbar(registry: Registry, aid: Aid): Applied | string {
+function applyUnban(registry: Registry, aid: Aid): Applied | string {
   const barred = removalOf(registry, aid);
   if (barred?.bar == null) return `${fingerprintOf(aid)} is not barred`;
   if (barred.bar.cause === 'equivocation') return `${barred.name} was convicted by its own signatures; that is for ever, it needs a new identity`;
@@ -384,7 +384,7 @@ function applyUnbar(registry: Registry, aid: Aid): Applied | string {
   return { registry: withMember({ ...registry, removed }, member), effect: { kind: 'unbarred', member, removed: barred } };
 }
 
-function applySettlement(registry: Registry, { aid, machines }: SettleChange, entry: CommittedEntry): Applied | string {
+function applyResolution(registry: Registry, { aid, machines }: ResolveChange, entry: CommittedEntry): Applied | string {
   const member = memberOf(registry, aid);
   if (member === undefined) return `${fingerprintOf(aid)} is not a member`;
   if (machines === null) return { registry, effect: { kind: 'settled', member, machines } };

@@ -37,17 +37,17 @@ export interface GrantChange {
 }
 
 /** Why an identity is barred: it convicted itself (the evidence is a proof), or the owner says so. */
-export type BarCause = 'equivocation' | 'owner';
+export type BanCause = 'equivocation' | 'owner';
 
 /** An identity may never come back, nor may the machine that a hardware secret binds it to (protocol.md §2.14). */
-export interface BarChange {
+export interface BanChange {
   readonly kind: 'bar';
   readonly aid: Aid;
-  readonly cause: BarCause;
+  readonly cause: BanCause;
   /** Digest of the proof of equivocation that convicts it. */
   readonly evidence: Uint8Array | null;
   /** Only bindings with a secret that the machine itself keeps (HB2, HB3) name a machine. */
-  readonly binding: { readonly kind: BarredBindingKind; readonly digest: Uint8Array } | null;
+  readonly binding: { readonly kind: BannedBindingKind; readonly digest: Uint8Array } | null;
   readonly reason: string;
   readonly by: Aid;
   /** The approvals behind it, once several voters decide; null where the one voter does. */
@@ -55,23 +55,23 @@ export interface BarChange {
 }
 
 /** Kinds of binding that can be barred. */
-export type BarredBindingKind = 'otp' | 'tpm';
+export type BannedBindingKind = 'otp' | 'tpm';
 
 /** Which of two machines is the copy. */
-export interface SettledMachines {
+export interface ResolvedMachines {
   readonly copy: Uint8Array;
   readonly original: Uint8Array;
 }
 
 /** A contest or a frozen history is settled by the owner. */
-export interface SettleChange {
+export interface ResolveChange {
   readonly kind: 'settle';
   readonly aid: Aid;
   /**
    * Digests of the boot events by which the two machines were seen. A machine is the one whose boot event comes last in its
    * own past; the copy gives the identity up. Null: there is no copy, the history is one machine's.
    */
-  readonly machines: SettledMachines | null;
+  readonly machines: ResolvedMachines | null;
   readonly by: Aid;
   readonly certificate: Uint8Array | null;
 }
@@ -94,9 +94,9 @@ export type LedgerChange =
   | { readonly kind: 'rotate'; readonly aid: Aid; readonly events: readonly SignedObject[] }
   /** The whole log of a member that is to vote: from here on its signature counts where the configuration names it. */
   | { readonly kind: 'voter'; readonly aid: Aid; readonly events: readonly SignedObject[] }
-  | BarChange
+  | BanChange
   | { readonly kind: 'unbar'; readonly aid: Aid; readonly by: Aid; readonly certificate: Uint8Array | null }
-  | SettleChange
+  | ResolveChange
   | { readonly kind: 'verify'; readonly aid: Aid; readonly by: Aid }
   | GrantChange
   | { readonly kind: 'rights-policy'; readonly policy: RightsPolicy }
@@ -113,8 +113,8 @@ export interface EncodedChange {
 }
 
 const HOW = ['leave', 'forget'] as const;
-const BAR_CAUSES = ['equivocation', 'owner'] as const;
-const BARRED_BINDINGS = ['otp', 'tpm'] as const;
+const BAN_CAUSES = ['equivocation', 'owner'] as const;
+const BANNED_BINDINGS = ['otp', 'tpm'] as const;
 
 /** The ledger's form of a decision. */
 export function encodeChange(change: LedgerChange): EncodedChange {
@@ -204,8 +204,8 @@ export function readEvents(fields: Fields): readonly SignedObject[] {
   return events;
 }
 
-function readBinding(outer: Fields, fields: Fields): BarChange['binding'] {
-  const binding = { kind: fields.oneOf('t', BARRED_BINDINGS), digest: fields.bytes('d', 32) };
+function readBinding(outer: Fields, fields: Fields): BanChange['binding'] {
+  const binding = { kind: fields.oneOf('t', BANNED_BINDINGS), digest: fields.bytes('d', 32) };
   outer.require(fields.sound, 'the binding is malformed');
   return binding;
 }
@@ -254,7 +254,7 @@ function readChange(kind: string, fields: Fields): LedgerChange | undefined {
       return {
         kind,
         aid: fields.bytes('a', 32),
-        cause: fields.oneOf('w', BAR_CAUSES),
+        cause: fields.oneOf('w', BAN_CAUSES),
         evidence: fields.optional('e', (present) => present.bytes('e', 32)) ?? null,
         binding: fields.optional('hw', (present) => readBinding(present, present.nested('hw'))) ?? null,
         reason: fields.text('r', LIMITS.reasonCharactersMax),

@@ -15,7 +15,7 @@ import type { Lobby } from './lobby.ts';
 import { type AdmissionWay, makeMembershipRecord } from './membership-record.ts';
 import { uniqueNodeName } from './names.ts';
 import {
-  barredMachine,
+  bannedMachine,
   isNameTaken,
   type Member,
   memberOf,
@@ -109,7 +109,7 @@ export function decideAdmission(applicant: Applicant, circumstances: Circumstanc
   const removal = removalOf(registry, aid);
   if (removal !== undefined)
     return refuse('IDENTITY_BARRED', `${fingerprint} (${removal.name}) ${removalWords(removal)}; an identity is never admitted twice, it needs a new one`);
-  const machine = barredMachine(registry, established.binding);
+  const machine = bannedMachine(registry, established.binding);
   if (machine !== undefined) return refuse('IDENTITY_BARRED', `${fingerprint} runs on the machine of ${machine.name}, which ${removalWords(machine)}`);
   const member = memberOf(registry, aid);
   if (member !== undefined) return { kind: 'member', member };

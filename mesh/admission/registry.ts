@@ -9,7 +9,7 @@ import type { Established } from '#mesh/hcth/establishment.ts';
 import { type Aid, aidText, type AidText, fingerprintOf, parseAid, parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import type { AdmissionKind, Grant } from '#mesh/trust/rights.ts';
 import type { Mesh } from './genesis.ts';
-import type { BarCause, BarredBindingKind } from './entries.ts';
+import type { BanCause, BannedBindingKind } from './entries.ts';
 import type { AdmissionWay, VoterKeys } from './membership-record.ts';
 import { nameKey } from './names.ts';
 import type { AdmissionMode, Role } from './roles.ts';
@@ -83,24 +83,24 @@ export interface RemovedIdentity {
   readonly at: Millis;
   readonly index: number;
   /** Exactly where it is barred. */
-  readonly bar: Bar | null;
+  readonly bar: Ban | null;
 }
 
 /** One machine of an identity that was on two. */
-export interface SettledMachine {
+export interface ResolvedMachine {
   readonly is: 'copy' | 'original';
   /** Of the ledger entry that says so. */
   readonly index: number;
 }
 
 /** Why an identity is barred, and what lifting the bar would give back. */
-export interface Bar {
-  readonly cause: BarCause;
+export interface Ban {
+  readonly cause: BanCause;
   readonly reason: string;
   /** Digest of the proof that convicts it. */
   readonly evidence: Uint8Array | null;
   /** The machine is barred with it. */
-  readonly binding: { readonly kind: BarredBindingKind; readonly digest: Uint8Array } | null;
+  readonly binding: { readonly kind: BannedBindingKind; readonly digest: Uint8Array } | null;
   /** The member it was. */
   readonly former: Member | null;
 }
@@ -118,7 +118,7 @@ export interface Registry {
   readonly tokens: TokenTable<TokenState>;
   readonly removed: ReadonlyMap<AidText, RemovedIdentity>;
   /** What was settled about machines, by the digest, in hexadecimal, of their boot event. */
-  readonly settled: ReadonlyMap<string, SettledMachine>;
+  readonly settled: ReadonlyMap<string, ResolvedMachine>;
   /** What the voters think of the members. */
   readonly scores: MeshScores;
   /** Voter's wall clock when there last were more voters than before; null for never. */
@@ -171,7 +171,7 @@ export function removalOf(registry: Registry, aid: Aid): RemovedIdentity | undef
 }
 
 /** Why this machine may not come in under any identity: the one that its hardware keeps is barred. */
-export function barredMachine(registry: Registry, binding: { readonly kind: string; readonly digest: Uint8Array }): RemovedIdentity | undefined {
+export function bannedMachine(registry: Registry, binding: { readonly kind: string; readonly digest: Uint8Array }): RemovedIdentity | undefined {
   for (const removed of registry.removed.values()) {
     const barred = removed.bar?.binding;
     if (barred != null && barred.kind === binding.kind && bytesEqual(barred.digest, binding.digest)) return removed;

@@ -15,7 +15,7 @@ import { writeQuorumArgs } from './quorum-args.ts';
 import { approvalsFor, approvalsNeeded, quorumSettingFault } from './quorum.ts';
 import { cutReason, decodeRequestEntry, encodeRequestEntry, makeRequest } from './request.ts';
 import { approvalsDigest, encodeApprovals, neededFor } from './state.ts';
-import { type ExecutorKnowledge, turnOf } from './turn.ts';
+import { type ExecutorKnowledge, nextRolloutStep } from './rollout-step.ts';
 
 const FIVE = ['ada', 'bob', 'cy', 'dee', 'eve'];
 const THREE = FIVE.slice(0, 3);
@@ -322,14 +322,14 @@ describe('an executor', () => {
 
   test('Q-12: targets act one after the other, and a failure ends the round', () => {
     const { log, entry } = certified();
-    expect(turnOf(log.approvals, knows(log, 'bob')).kind).toBe('execute');
-    expect(turnOf(log.approvals, knows(log, 'cy')).kind).toBe('none');
+    expect(nextRolloutStep(log.approvals, knows(log, 'bob')).kind).toBe('execute');
+    expect(nextRolloutStep(log.approvals, knows(log, 'cy')).kind).toBe('none');
     expect(log.tell(entry, 'guest')[0]).toContain('is no target of it');
     expect(log.tell(entry, 'bob')).toEqual(['outcome']);
     expect(log.tell(entry, 'bob')[0]).toContain('has told its outcome already');
-    expect(turnOf(log.approvals, knows(log, 'cy')).kind).toBe('execute');
+    expect(nextRolloutStep(log.approvals, knows(log, 'cy')).kind).toBe('execute');
     expect(log.tell(entry, 'cy', 'failed')).toEqual(['outcome', 'stopped']);
-    expect(turnOf(log.approvals, knows(log, 'cy')).kind).toBe('none');
+    expect(nextRolloutStep(log.approvals, knows(log, 'cy')).kind).toBe('none');
     const good = certified();
     good.log.tell(good.entry, 'bob');
     expect(good.log.tell(good.entry, 'cy')).toEqual(['outcome', 'done']);
@@ -337,7 +337,7 @@ describe('an executor', () => {
 
   test('Q-13, C-25: it acts once, on nothing older than it has acted on, and on nothing old', () => {
     const { log } = certified();
-    const turn = (more: Partial<ExecutorKnowledge>) => turnOf(log.approvals, knows(log, 'bob', more));
+    const turn = (more: Partial<ExecutorKnowledge>) => nextRolloutStep(log.approvals, knows(log, 'bob', more));
     expect(turn({ fence: { term: 1, index: 2 } }).kind).toBe('acted');
     expect(turn({ fence: { term: 1, index: 9 } })).toMatchObject({ kind: 'refuse', why: expect.stringContaining('is not behind (1, 9)') as string });
     expect(turn({ fence: { term: 2, index: 1 } }).kind).toBe('refuse');
@@ -349,10 +349,11 @@ describe('an executor', () => {
 
   test('Q-13: it believes nobody that it holds for contested, and no voter that is none any more', () => {
     const { log } = certified();
-    const doubts = (name: string) => turnOf(log.approvals, knows(log, 'bob', { isDoubted: (aid) => aid.every((byte, at) => byte === aidOf(name)[at]) })).kind;
+    const doubts = (name: string) =>
+      nextRolloutStep(log.approvals, knows(log, 'bob', { isDoubted: (aid) => aid.every((byte, at) => byte === aidOf(name)[at]) })).kind;
     expect([doubts('cy'), doubts('ada'), doubts('guest')]).toEqual(['refuse', 'refuse', 'execute']);
     log.electorate = electorateOf(['ada', 'bob', 'dee'], ['cy']);
-    expect(turnOf(log.approvals, knows(log, 'bob'))).toMatchObject({ kind: 'refuse', why: expect.stringContaining('is no voter') as string });
+    expect(nextRolloutStep(log.approvals, knows(log, 'bob'))).toMatchObject({ kind: 'refuse', why: expect.stringContaining('is no voter') as string });
   });
 
   test('Q-12: a round that is not done within an hour ends', () => {

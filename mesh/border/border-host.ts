@@ -12,7 +12,7 @@ import { createIdentity, IDENTITY_RANDOM_BYTES } from '#mesh/hcth/create-identit
 import { aidText } from '#mesh/hcth/identity-text.ts';
 import { labelled } from '#mesh/hcth/labels.ts';
 import { HandshakeMemory } from '#mesh/session/handshake-memory.ts';
-import type { Ending, HelloVerdict, LocalIdentity, PeerIdentity, PeerVerdict, SessionHandle, SessionHost, Turned } from '#mesh/session/host.ts';
+import type { Ending, HelloVerdict, LocalIdentity, PeerIdentity, PeerVerdict, SessionHandle, SessionHost, Rejection } from '#mesh/session/host.ts';
 import { LEVEL_RATES } from '#mesh/session/limits.ts';
 import { passingLink } from '#mesh/session/passing-link.ts';
 import { type ReqInPlace, reqOf, type ResInPlace, resOf } from '#mesh/wire/codec/call.ts';
@@ -71,7 +71,7 @@ export class BorderHost implements SessionHost {
     return { kind: 'go', psk: null, answerTag: NO_TAG };
   }
 
-  onHelloAnswer(_: SessionHandle, { meshTag }: Hello): Turned | undefined {
+  onHelloAnswer(_: SessionHandle, { meshTag }: Hello): Rejection | undefined {
     const isMember = meshTag.some((byte) => byte !== 0);
     return isMember ? { kind: 'refuse', code: 'MESH_MISMATCH', why: 'a member of a mesh answers there, and no border' } : undefined;
   }
@@ -84,7 +84,7 @@ export class BorderHost implements SessionHost {
     this.#handshakes.ours(once);
   }
 
-  recognize(_: SessionHandle, once: Uint8Array): Turned | undefined {
+  recognize(_: SessionHandle, once: Uint8Array): Rejection | undefined {
     return this.#handshakes.recognize(once) === undefined ? undefined : { kind: 'refuse', code: 'HS_FAIL', why: 'a recorded handshake is replayed' };
   }
 
@@ -176,7 +176,7 @@ export class BorderHost implements SessionHost {
     return null;
   }
 
-  ownSettlement(): null {
+  ownResolution(): null {
     return null;
   }
 

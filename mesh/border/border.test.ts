@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { hex } from '#core/bytes/bytes.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
-import { encodeLetter } from '#mesh/federation/letter.ts';
+import { encodeFederationMessage } from '#mesh/federation/message.ts';
 import { FEDERATION_LIMITS } from '#mesh/federation/limits.ts';
 import { crypto } from '#test/kit/identities.ts';
 import { SiteWorld, type TestSite } from '#test/kit/sites.ts';
@@ -108,7 +108,7 @@ describe('letters', () => {
   test('F-6: letters as large as they may be come one by one: an entry of the log takes no more', () => {
     const { world, a, b } = pair('large');
     world.cutOff(b);
-    const body = new Uint8Array(FEDERATION_LIMITS.letterBodyBytesMax).fill(7);
+    const body = new Uint8Array(FEDERATION_LIMITS.messageBodyBytesMax).fill(7);
     const ids = [1, 2, 3].map(() => world.ask(a, b, 'drill', body));
     world.cut.clear();
     world.runUntil(() => ids.every((id) => answerOf(a, id) !== undefined), MINUTE);
@@ -162,7 +162,7 @@ describe('letters', () => {
     const site = a.sites.known.values().next().value;
     const c = world.add('gamma');
     const way = [c.aid, b.aid];
-    const letter = encodeLetter({ way, id: new Uint8Array(16), content: { kind: 'ask', job: 'drill', body: new Uint8Array(0) } });
+    const letter = encodeFederationMessage({ way, id: new Uint8Array(16), content: { kind: 'ask', job: 'drill', body: new Uint8Array(0) } });
     if (site !== undefined) a.sites = { ...a.sites, known: new Map([[site.text, { ...site, waiting: [letter] }]]) };
     world.tellHome(a);
     world.run(5 * SECOND);

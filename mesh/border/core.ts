@@ -1,10 +1,10 @@
 /**
- * What the rooms of a border share: the mesh behind it, the lines, the other meshes, and the effects of the step under way.
+ * What the components of a border share: the mesh behind it, the lines, the other meshes, and the effects of the step under way.
  */
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { Entropy, Rng } from '#core/random/random.ts';
 import type { Instant, Millis } from '#core/time/time.ts';
-import type { Seats } from '#mesh/federation/seats.ts';
+import type { SiteKeys } from '#mesh/federation/site-keys.ts';
 import type { Aid, AidText } from '#mesh/hcth/identity-text.ts';
 import { LEVEL_RATES } from '#mesh/session/limits.ts';
 import type { Session } from '#mesh/session/session.ts';
@@ -51,7 +51,7 @@ export class BorderCore {
   }
 
   /** Who speaks for this mesh; null while it has no identity outside. */
-  get seats(): Seats | null {
+  get seats(): SiteKeys | null {
     return this.home?.sites.seats ?? null;
   }
 

@@ -15,9 +15,9 @@ export const BORDER_LIMITS = {
   refusalsMin: 3,
   /** Letters that are not confirmed within so long are sent again. */
   mailMsMax: 15 * SECOND,
-  /** Letters of one site that go into our log, which is kept for ever: so many a second where something is allowed to it, else an hour; `lettersWaitingMax` at once. Others wait there. */
-  lettersPerSecond: 1,
-  lettersPerHourOfStrangers: 6,
+  /** Letters of one site that go into our log, which is kept for ever: so many a second where something is allowed to it, else an hour; `messagesWaitingMax` at once. Others wait there. */
+  messagesPerSecond: 1,
+  messagesPerHourOfStrangers: 6,
   /** How far the other side has read is written down with the next entry, or after so long. */
   readMsMax: 10 * SECOND,
   /** What this mesh can do is told again at most so often. */

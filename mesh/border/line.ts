@@ -3,7 +3,7 @@
  * stands behind them.
  */
 import { type Millis, NEVER } from '#core/time/time.ts';
-import type { Seats } from '#mesh/federation/seats.ts';
+import type { SiteKeys } from '#mesh/federation/site-keys.ts';
 import type { AidText } from '#mesh/hcth/identity-text.ts';
 import type { Session } from '#mesh/session/session.ts';
 import { BORDER_LIMITS as LIMITS } from './limits.ts';
@@ -20,7 +20,7 @@ export class Line {
   /** Whoever came has said who it is: it may do so once. */
   hasMet = false;
   /** Who came, as it says, where that is known here. */
-  claimed: { readonly seats: Seats; readonly challenge: Uint8Array } | null = null;
+  claimed: { readonly seats: SiteKeys; readonly challenge: Uint8Array } | null = null;
   /** The call that is answered as soon as our voters have signed. */
   proving: number | null = null;
   /** The site at the other end, once it is proven. */

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { createRng } from '#core/random/random.ts';
 import { FEDERATION_LIMITS as LIMITS } from '#mesh/federation/limits.ts';
-import { type Seats, type SeatsEvent, signSeats, takeSeats, writeSeats } from '#mesh/federation/seats.ts';
+import { type SiteKeys, type SiteKeysEvent, signSiteKeys, takeSiteKeys, writeSiteKeys } from '#mesh/federation/site-keys.ts';
 import { NO_SITES } from '#mesh/federation/sites.ts';
 import { TRUST_PROFILES } from '#mesh/trust/profiles.ts';
 import { crypto } from '#test/kit/identities.ts';
@@ -16,19 +16,19 @@ const bytes = (count: number, value: number): Uint8Array => new Uint8Array(count
 const now = { mono: 0, wall: 0 };
 
 /** The longest history that a mesh can have, signed by all who spoke for it. */
-function longHistory(): readonly SeatsEvent[] {
-  const keys = Array.from({ length: LIMITS.seatsMax }, (_, at) => crypto.signKey(bytes(32, at + 1)));
-  const events: SeatsEvent[] = [];
-  let seats: Seats | null = null;
-  for (let count = 0; count <= LIMITS.seatChangesMax; count += 1) {
-    const body = writeSeats(
+function longHistory(): readonly SiteKeysEvent[] {
+  const keys = Array.from({ length: LIMITS.siteKeysMax }, (_, at) => crypto.signKey(bytes(32, at + 1)));
+  const events: SiteKeysEvent[] = [];
+  let seats: SiteKeys | null = null;
+  for (let count = 0; count <= LIMITS.siteKeyChangesMax; count += 1) {
+    const body = writeSiteKeys(
       seats,
       keys.map(({ publicKey }) => publicKey),
       bytes(16, count),
     );
-    const event = { body, words: keys.map((key, seat) => ({ seat, sig: signSeats(crypto, key, body) })) };
+    const event = { body, words: keys.map((key, seat) => ({ seat, sig: signSiteKeys(crypto, key, body) })) };
     events.push(event);
-    seats = takeSeats(crypto, seats, event) ?? null;
+    seats = takeSiteKeys(crypto, seats, event) ?? null;
   }
   return events;
 }
@@ -57,18 +57,18 @@ test('F-3: who is not known here has little looked at, once for each connection'
   const newLine = (): Line => new Line(session as unknown as Line['session'], null, bytes(32, 0), 0); // as much of one as a meeting uses
   const line = newLine();
   const meetings = new Meetings(core, bytes(32, 8), () => undefined);
-  const body = encodeMeeting({ wanted: own.site, seatLog: longHistory(), challenge: bytes(32, 1), name: 'stranger' });
+  const body = encodeMeeting({ wanted: own.site, siteKeyLog: longHistory(), challenge: bytes(32, 1), name: 'stranger' });
   meetings.onMeet(line, 1, body);
   meetings.onMeet(line, 2, body);
   expect(said).toEqual(['unknown-site', 'closed']);
-  expect(verified).toBeLessThanOrEqual(LIMITS.seatsMax);
+  expect(verified).toBeLessThanOrEqual(LIMITS.siteKeysMax);
   expect(meetings.applicants.size).toBe(1);
   // Who claims to be ever other meshes is listed, and does not fill the diary.
   const key = crypto.signKey(bytes(32, 99));
   for (let count = 0; count < 5; count += 1) {
-    const first = writeSeats(null, [key.publicKey], bytes(16, count));
-    const seatLog = [{ body: first, words: [{ seat: 0, sig: signSeats(crypto, key, first) }] }];
-    meetings.onMeet(newLine(), 1, encodeMeeting({ wanted: own.site, seatLog, challenge: bytes(32, 1), name: 'many' }));
+    const first = writeSiteKeys(null, [key.publicKey], bytes(16, count));
+    const siteKeyLog = [{ body: first, words: [{ seat: 0, sig: signSiteKeys(crypto, key, first) }] }];
+    meetings.onMeet(newLine(), 1, encodeMeeting({ wanted: own.site, siteKeyLog, challenge: bytes(32, 1), name: 'many' }));
   }
   expect([meetings.applicants.size, core.out.events.length]).toEqual([6, 1]);
 });

@@ -8,7 +8,7 @@
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { Millis } from '#core/time/time.ts';
 import { isBacked } from '#mesh/federation/backing.ts';
-import { followSeats, type SeatWord } from '#mesh/federation/seats.ts';
+import { followSiteKeys, type SiteSignature } from '#mesh/federation/site-keys.ts';
 import { type Aid, type AidText, aidText, fingerprintOf } from '#mesh/hcth/identity-text.ts';
 import { addressText } from '#mesh/membership/address-policy.ts';
 import type { BorderCore } from './core.ts';
@@ -39,7 +39,7 @@ export class Meetings {
     const { home } = this.#core;
     if (wanted === undefined || home === null) return line.session.close('SHUTDOWN');
     const { name, sites } = home;
-    line.call('site.meet', encodeMeeting({ wanted: wanted.site.aid, seatLog: sites.seatLog, challenge: line.challenge, name }));
+    line.call('site.meet', encodeMeeting({ wanted: wanted.site.aid, siteKeyLog: sites.siteKeyLog, challenge: line.challenge, name }));
   }
 
   onMeet(line: Line, id: number, body: Uint8Array): void {
@@ -49,13 +49,13 @@ export class Meetings {
     line.hasMet = true;
     if (own === null || !bytesEqual(meeting.wanted, own)) return line.refuse(id, 'not-here');
     // The first list says which mesh it is. All others are looked at for a mesh that is known here: they are work, and anybody can send them.
-    const site = followSeats(crypto, meeting.seatLog.slice(0, 1))?.site;
+    const site = followSiteKeys(crypto, meeting.siteKeyLog.slice(0, 1))?.site;
     const isKnown = site !== undefined && this.#core.neighbours.has(aidText(site));
     if (site !== undefined && !isKnown) {
       this.#remember(site, meeting.name, addressText(line.session.remote));
       return line.refuse(id, 'unknown-site');
     }
-    const seats = followSeats(crypto, meeting.seatLog);
+    const seats = followSiteKeys(crypto, meeting.siteKeyLog);
     if (seats === undefined) return this.#core.misbehaved(line, 'those who speak for it do not sign for it');
     line.claimed = { seats, challenge: meeting.challenge };
     line.answer(id, encodeChallenge(line.challenge));
@@ -101,7 +101,7 @@ export class Meetings {
   }
 
   /** Our voters have signed, as many as could be reached. */
-  onStood(id: number, words: readonly SeatWord[]): void {
+  onStood(id: number, words: readonly SiteSignature[]): void {
     const line = this.#core.lines.get(id);
     const { seats, home } = this.#core;
     if (line === undefined || seats === null || line.session.state !== 'open') return;
@@ -110,7 +110,7 @@ export class Meetings {
     if (line.session.initiator) return line.call('site.prove', encodeProof(words));
     const neighbour = line.claimed === null ? undefined : this.#core.neighbours.get(aidText(line.claimed.seats.site));
     if (line.proving === null || neighbour === undefined) return line.session.close('SHUTDOWN');
-    line.answer(line.proving, encodeProof(words, home?.sites.seatLog));
+    line.answer(line.proving, encodeProof(words, home?.sites.siteKeyLog));
     this.#up(line, neighbour);
   }
 
@@ -120,7 +120,7 @@ export class Meetings {
     const wanted = this.#core.siteOf(line);
     const { own, crypto } = this.#core;
     const end = line.session.peer?.aid;
-    const seats = proof === undefined ? undefined : followSeats(crypto, proof.seatLog);
+    const seats = proof === undefined ? undefined : followSiteKeys(crypto, proof.siteKeyLog);
     const isIt = seats !== undefined && wanted !== undefined && bytesEqual(seats.site, wanted.site.aid);
     if (
       !isIt ||

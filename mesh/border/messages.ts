@@ -4,8 +4,8 @@
  */
 import type { RmpInput } from '#core/msgpack/value.ts';
 import { FEDERATION_LIMITS } from '#mesh/federation/limits.ts';
-import { readLetters } from '#mesh/federation/letter.ts';
-import { readSeatLog, readWords, seatLogInput, type SeatsEvent, type SeatWord, wordsInput } from '#mesh/federation/seats.ts';
+import { readMessages } from '#mesh/federation/message.ts';
+import { readSiteKeyLog, readWords, siteKeyLogInput, type SiteKeysEvent, type SiteSignature, wordsInput } from '#mesh/federation/site-keys.ts';
 import type { Mark } from '#mesh/federation/sites.ts';
 import { encodeFields, type Fields, readFields } from '#mesh/hcth/fields.ts';
 import type { Aid } from '#mesh/hcth/identity-text.ts';
@@ -20,7 +20,7 @@ export type BorderCall = (typeof BORDER_CALLS)[number];
 /** `site.meet`: whom I want to reach, and who I say I am. The answer is a challenge. */
 export interface Meeting {
   readonly wanted: Aid;
-  readonly seatLog: readonly SeatsEvent[];
+  readonly siteKeyLog: readonly SiteKeysEvent[];
   readonly challenge: Uint8Array;
   /** For whoever does not know us yet. */
   readonly name: string;
@@ -36,8 +36,8 @@ export interface Mail {
 const CHALLENGE_BYTES = 32;
 
 /** See {@link Meeting}. */
-export function encodeMeeting({ wanted, seatLog, challenge, name }: Meeting): Uint8Array {
-  return encodeFields({ v: 1, s: wanted, l: seatLogInput(seatLog), c: challenge, n: name });
+export function encodeMeeting({ wanted, siteKeyLog, challenge, name }: Meeting): Uint8Array {
+  return encodeFields({ v: 1, s: wanted, l: siteKeyLogInput(siteKeyLog), c: challenge, n: name });
 }
 
 /** The counterpart of {@link encodeMeeting}. */
@@ -46,7 +46,7 @@ export function readMeeting(body: Uint8Array): Meeting | undefined {
   fields.integer('v', 1, 1);
   const meeting = {
     wanted: fields.bytes('s', 32),
-    seatLog: readSeatLog(fields, 'l'),
+    siteKeyLog: readSiteKeyLog(fields, 'l'),
     challenge: fields.bytes('c', CHALLENGE_BYTES),
     name: fields.text('n', FEDERATION_LIMITS.nameBytesMax),
   };
@@ -66,14 +66,14 @@ export function readChallenge(body: Uint8Array): Uint8Array | undefined {
 }
 
 /** `site.prove` and its answer: the voters' signatures; the answer also tells who speaks for the mesh. */
-export function encodeProof(words: readonly SeatWord[], seatLog: readonly SeatsEvent[] = []): Uint8Array {
-  return encodeFields({ w: wordsInput(words), l: seatLogInput(seatLog) });
+export function encodeProof(words: readonly SiteSignature[], siteKeyLog: readonly SiteKeysEvent[] = []): Uint8Array {
+  return encodeFields({ w: wordsInput(words), l: siteKeyLogInput(siteKeyLog) });
 }
 
 /** The counterpart of {@link encodeProof}. */
-export function readProof(body: Uint8Array): { readonly words: readonly SeatWord[]; readonly seatLog: readonly SeatsEvent[] } | undefined {
+export function readProof(body: Uint8Array): { readonly words: readonly SiteSignature[]; readonly siteKeyLog: readonly SiteKeysEvent[] } | undefined {
   const fields = readFields(body);
-  const proof = { words: readWords(fields, 'w'), seatLog: readSeatLog(fields, 'l') };
+  const proof = { words: readWords(fields, 'w'), siteKeyLog: readSiteKeyLog(fields, 'l') };
   return fields.sound ? proof : undefined;
 }
 
@@ -87,7 +87,7 @@ export function readMail(body: Uint8Array): Mail | undefined {
   const fields = readFields(body);
   const mail = {
     first: { epoch: fields.integer('e', 0, Number.MAX_SAFE_INTEGER), number: fields.integer('n', 0, Number.MAX_SAFE_INTEGER) },
-    letters: readLetters(fields, 'l'),
+    letters: readMessages(fields, 'l'),
     got: readMark(fields, 'g'),
   };
   return fields.sound ? mail : undefined;

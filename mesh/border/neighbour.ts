@@ -5,7 +5,7 @@
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { HOUR, type Millis, NEVER, SECOND } from '#core/time/time.ts';
-import { fitting } from '#mesh/federation/letter.ts';
+import { fitting } from '#mesh/federation/message.ts';
 import { FEDERATION_LIMITS } from '#mesh/federation/limits.ts';
 import { SUMMARY } from '#mesh/federation/site-order.ts';
 import { type Mark, type Site, writtenTo } from '#mesh/federation/sites.ts';
@@ -30,8 +30,8 @@ export type MailDecision =
   /** It claims to have read what was never written, or something else in its place. */
   | { readonly kind: 'differs' };
 
-function lettersPerSecond({ exports }: Site): number {
-  return exports.some((name) => name !== SUMMARY) ? LIMITS.lettersPerSecond : (LIMITS.lettersPerHourOfStrangers * SECOND) / HOUR;
+function messagesPerSecond({ exports }: Site): number {
+  return exports.some((name) => name !== SUMMARY) ? LIMITS.messagesPerSecond : (LIMITS.messagesPerHourOfStrangers * SECOND) / HOUR;
 }
 
 /** Mutable; owned by the border. */
@@ -74,7 +74,7 @@ export class Neighbour {
     this.dialAt = now;
     this.since = now;
     this.trustAt = now + LIMITS.trustMsMax;
-    this.room = new TokenBucket(lettersPerSecond(site), FEDERATION_LIMITS.lettersWaitingMax, now);
+    this.room = new TokenBucket(messagesPerSecond(site), FEDERATION_LIMITS.messagesWaitingMax, now);
   }
 
   /** Settle the slots that are over; whether the level changed. */
@@ -88,7 +88,7 @@ export class Neighbour {
   follow(site: Site, now: Millis): void {
     // Who adds it once more, or allows it something else, wants it to be tried now.
     if (site.doors !== this.site.doors) Object.assign(this, { dialAt: now, failures: 0, isChanged: this.dialling !== null });
-    if (site.exports !== this.site.exports) this.room.resize(lettersPerSecond(site), FEDERATION_LIMITS.lettersWaitingMax, now);
+    if (site.exports !== this.site.exports) this.room.resize(messagesPerSecond(site), FEDERATION_LIMITS.messagesWaitingMax, now);
     this.site = site;
   }
 

@@ -4,7 +4,7 @@
  */
 import { hex } from '#core/bytes/bytes.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
-import { decodeLetter, type Letter, placeOf } from '#mesh/federation/letter.ts';
+import { decodeFederationMessage, type FederationMessage, placeOf } from '#mesh/federation/message.ts';
 import { FEDERATION_LIMITS } from '#mesh/federation/limits.ts';
 import type { BorderCore } from './core.ts';
 import { BORDER_LIMITS as LIMITS } from './limits.ts';
@@ -27,7 +27,7 @@ export class Post {
     neighbour.theirs = mail.got;
     let unasked = 0;
     for (const bytes of mail.letters) {
-      const letter = decodeLetter(bytes);
+      const letter = decodeFederationMessage(bytes);
       if (letter === undefined || placeOf(letter, site.aid, own) === undefined)
         return this.#core.misbehaved(line, 'a letter of it does not lead here from there');
       if (!this.#isAwaited(letter)) unasked += 1;
@@ -45,15 +45,15 @@ export class Post {
   }
 
   /** The answer to a question of this mesh. */
-  #isAwaited({ id, content }: Letter): boolean {
+  #isAwaited({ id, content }: FederationMessage): boolean {
     return content.kind !== 'ask' && this.#core.home?.sites.asked.get(hex(id))?.answer === null;
   }
 
   /** Nothing more is taken from a site that leaves our answers lying, or for which our machines have enough to do. */
   #isFull({ site }: Neighbour): boolean {
-    let errands = 0;
-    for (const { from } of this.#core.home?.sites.errands.values() ?? []) if (from === site.text) errands += 1;
-    return errands + site.waiting.length >= FEDERATION_LIMITS.lettersWaitingMax;
+    let inboundRequests = 0;
+    for (const { from } of this.#core.home?.sites.inboundRequests.values() ?? []) if (from === site.text) inboundRequests += 1;
+    return inboundRequests + site.waiting.length >= FEDERATION_LIMITS.messagesWaitingMax;
   }
 
   /** The answer to letters of ours: how far it has read now. */

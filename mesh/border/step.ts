@@ -5,7 +5,7 @@
 import type { Millis } from '#core/time/time.ts';
 import type { Stand } from '#mesh/federation/backing.ts';
 import type { SiteChange } from '#mesh/federation/entries.ts';
-import type { SeatWord } from '#mesh/federation/seats.ts';
+import type { SiteSignature } from '#mesh/federation/site-keys.ts';
 import type { Sites } from '#mesh/federation/sites.ts';
 import type { Address } from '#mesh/membership/address-policy.ts';
 import type { TrustProfile } from '#mesh/trust/profiles.ts';
@@ -29,7 +29,7 @@ export type BorderInput =
   /** The log has grown, or this node has become the gateway, or is it no longer. */
   | { readonly kind: 'home'; readonly home: Home | null }
   /** The voters have been asked to stand behind this end of a line. */
-  | { readonly kind: 'stood'; readonly connection: number; readonly words: readonly SeatWord[] }
+  | { readonly kind: 'stood'; readonly connection: number; readonly words: readonly SiteSignature[] }
   | { readonly kind: 'tick' };
 
 /** Something that happened at the border, for the diary. */

@@ -4,14 +4,14 @@ import { hex } from '#core/bytes/bytes.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import type { SiteChange } from '#mesh/federation/entries.ts';
 import { FEDERATION_LIMITS } from '#mesh/federation/limits.ts';
-import { errandKey, type Errand, NO_SITES, type Sites, withSite } from '#mesh/federation/sites.ts';
+import { inboundRequestKey, type InboundRequest, NO_SITES, type Sites, withSite } from '#mesh/federation/sites.ts';
 import { type Aid, aidText } from '#mesh/hcth/identity-text.ts';
 import type { Connection, Transport } from '#mesh/transport/transport.ts';
 import { encodeFields } from '#mesh/hcth/fields.ts';
 import { BorderKeeper } from './border-keeper.ts';
 import type { BorderPort } from './border-port.ts';
 import { createSystemClock } from './clock.ts';
-import { FederationDesk } from './federation-desk.ts';
+import { FederationService } from './federation-service.ts';
 import { DRIVER_LIMITS as LIMITS } from './limits.ts';
 
 const site = new Uint8Array(32).fill(7);
@@ -58,13 +58,13 @@ test('a machine that leads strangers to the gateway counts them from their first
 test('other meshes keep as many of our machines busy as there are, not all that each can do; what waits is done in its turn', async () => {
   const from = aidText(site);
   const ids = Array.from({ length: 9 }, (_, at) => new Uint8Array(16).fill(at));
-  const errand = (id: Uint8Array): Errand => ({ from, letter: { way: [site, site], id, content: { kind: 'ask', job: 'work', body: id } }, index: 1 });
-  let sites: Sites = { ...NO_SITES, seats, errands: new Map(ids.map((id) => [errandKey(from, id), errand(id)])) };
+  const inbound = (id: Uint8Array): InboundRequest => ({ from, letter: { way: [site, site], id, content: { kind: 'ask', job: 'work', body: id } }, index: 1 });
+  let sites: Sites = { ...NO_SITES, seats, inboundRequests: new Map(ids.map((id) => [inboundRequestKey(from, id), inbound(id)])) };
   const enter = (change: SiteChange): Promise<void> => {
     if (change.kind !== 'site-answer') return Promise.resolve();
-    const errands = new Map(sites.errands);
-    errands.delete(errandKey(from, change.id));
-    sites = { ...sites, errands };
+    const inboundRequests = new Map(sites.inboundRequests);
+    inboundRequests.delete(inboundRequestKey(from, change.id));
+    sites = { ...sites, inboundRequests };
     keeper.look();
     return Promise.resolve();
   };
@@ -96,12 +96,12 @@ test('a member that asks for more than a mesh takes is refused before that stand
   const ask = async (waiting: number): Promise<Uint8Array> => {
     const port = portWith({ sites: () => known(waiting), enter: () => Promise.resolve(void (entered += 1)) });
     const keeper = { border: { wayTo: (to: Aid) => [site, to] } } as unknown as BorderKeeper;
-    return new FederationDesk(port, keeper, () => Promise.reject(new Error('nothing is ordered here'))).onAsk(
+    return new FederationService(port, keeper, () => Promise.reject(new Error('nothing is ordered here'))).onAsk(
       encodeFields({ t: far, j: 'drill', b: new Uint8Array(1) }),
       aidText(site),
     );
   };
-  await ask(FEDERATION_LIMITS.lettersWaitingMax - 1);
-  await expect(ask(FEDERATION_LIMITS.lettersWaitingMax)).rejects.toMatchObject({ code: 'RN-MESH-084' });
+  await ask(FEDERATION_LIMITS.messagesWaitingMax - 1);
+  await expect(ask(FEDERATION_LIMITS.messagesWaitingMax)).rejects.toMatchObject({ code: 'RN-MESH-084' });
   expect(entered).toBe(1);
 });

@@ -8,8 +8,8 @@ import { createRng } from '#core/random/random.ts';
 import type { Millis } from '#core/time/time.ts';
 import { Border } from '#mesh/border/border.ts';
 import type { BorderInput, Home } from '#mesh/border/step.ts';
-import type { Errand, Sites } from '#mesh/federation/sites.ts';
-import { errandKey } from '#mesh/federation/sites.ts';
+import type { InboundRequest, Sites } from '#mesh/federation/sites.ts';
+import { inboundRequestKey } from '#mesh/federation/sites.ts';
 import { parseAid } from '#mesh/hcth/identity-text.ts';
 import { parseAddress } from '#mesh/membership/address-policy.ts';
 import type { SwarmInput } from '#mesh/node/state/step.ts';
@@ -18,11 +18,11 @@ import { Alarm } from './alarm.ts';
 import type { BorderPort } from './border-port.ts';
 import { ConnectionPool } from './connection-pool.ts';
 import { DRIVER_LIMITS as LIMITS } from './limits.ts';
-import { SeatKeeper } from './seat-keeper.ts';
+import { SiteSigner } from './site-signer.ts';
 import { summaryOf } from './site-summary.ts';
 
 /** What a job is told of the request besides its arguments. */
-export interface SiteErrand {
+export interface SiteRequest {
   /** Of the request, drawn by the mesh that asks; for each of them another one. */
   readonly id: Uint8Array;
   /** It was begun before, by this gateway or by the last one, and its end did not reach the log. */
@@ -30,10 +30,10 @@ export interface SiteErrand {
 }
 
 /** Something that one of our machines does for another mesh: its result, or why there is none. */
-export type SiteJob = (body: Uint8Array, errand: SiteErrand) => Promise<Uint8Array | 'failed' | 'unknown-outcome'>;
+export type SiteJob = (body: Uint8Array, inbound: SiteRequest) => Promise<Uint8Array | 'failed' | 'unknown-outcome'>;
 
 export class BorderKeeper {
-  readonly seats: SeatKeeper;
+  readonly seats: SiteSigner;
   readonly jobs = new Map<string, SiteJob>();
   readonly #port: BorderPort;
   readonly #alarm: Alarm;
@@ -51,14 +51,14 @@ export class BorderKeeper {
   #seated: readonly string[] | null = null;
   /** It is being seen to, or has just failed; the first look after that goes on. */
   #isSeating = false;
-  #seatRetryMs: Millis = LIMITS.seatRetryMsMin;
+  #siteKeyRetryMs: Millis = LIMITS.siteKeyRetryMsMin;
   #toldAt: Millis = 0;
   /** What has come since the lease was found missing; null while it is not. */
   #held: BorderInput[] | null = null;
 
   constructor(port: BorderPort) {
     this.#port = port;
-    this.seats = new SeatKeeper(port);
+    this.seats = new SiteSigner(port);
     this.#alarm = new Alarm(port.clock, {
       wakeAt: () => (this.#held === null ? this.#border?.wakeAt : undefined),
       stalled: () => undefined,
@@ -113,12 +113,12 @@ export class BorderKeeper {
       .then((are) => (are ? undefined : this.seats.seat()))
       .then(
         () => {
-          this.#seatRetryMs = LIMITS.seatRetryMsMin;
+          this.#siteKeyRetryMs = LIMITS.siteKeyRetryMsMin;
           over(voters);
         },
         () => {
-          setTimeout(over, this.#seatRetryMs, null).unref();
-          this.#seatRetryMs = Math.min(2 * this.#seatRetryMs, LIMITS.seatRetryMsMax);
+          setTimeout(over, this.#siteKeyRetryMs, null).unref();
+          this.#siteKeyRetryMs = Math.min(2 * this.#siteKeyRetryMs, LIMITS.siteKeyRetryMsMax);
         },
       );
   }
@@ -136,7 +136,7 @@ export class BorderKeeper {
 
   #open(): void {
     const { transport, listenHosts, port } = this.#port;
-    const pool = new ConnectionPool(this.#withDoor(transport), (input) => this.#onTransport(input));
+    const pool = new ConnectionPool(this.#withEndpoint(transport), (input) => this.#onTransport(input));
     this.#pool = pool;
     pool.listen(listenHosts, port).catch((error: unknown) => {
       const why = error instanceof Error ? error.message : 'unknown';
@@ -145,7 +145,7 @@ export class BorderKeeper {
   }
 
   /** Where the border is elsewhere, whoever knocks here is led there. */
-  #withDoor(transport: Transport): Transport {
+  #withEndpoint(transport: Transport): Transport {
     return {
       dial: (address, events) => transport.dial(address, events),
       listen: (address, accept) =>
@@ -204,8 +204,8 @@ export class BorderKeeper {
     void pool?.destroy();
   }
 
-  #begin({ errands }: Sites): void {
-    this.#begun = new Set(errands.keys());
+  #begin({ inboundRequests }: Sites): void {
+    this.#begun = new Set(inboundRequests.keys());
     const { crypto, entropy, clock, handshakesPerSecond } = this.#port;
     const rng = createRng(`border/${clock.now().mono}`);
     this.#border = new Border({ crypto, entropy, rng, handshakesPerSecond }, clock.now());
@@ -279,13 +279,13 @@ export class BorderKeeper {
   // ---- what other meshes ask for -------------------------------------------------------------------------------------
 
   /** As many at one time as there are machines: each has room for more, and that is for those inside. The others wait in the log. */
-  #workAll({ errands }: Sites): void {
-    for (const errand of errands.values()) this.#work(errand);
+  #workAll({ inboundRequests }: Sites): void {
+    for (const inbound of inboundRequests.values()) this.#work(inbound);
   }
 
   /** One of our machines does it; which one stays inside, as does why it could not. */
-  #work({ from, letter }: Errand): void {
-    const key = errandKey(from, letter.id);
+  #work({ from, letter }: InboundRequest): void {
+    const key = inboundRequestKey(from, letter.id);
     const site = parseAid(from);
     const { content } = letter;
     if (this.#working.has(key) || this.#working.size >= this.#port.nodes().length || site === undefined || content.kind !== 'ask') return;

@@ -34,7 +34,7 @@ export interface BorderPort {
   /** This node's own identity and key, which never cross the border. */
   self(): { readonly aid: Aid; readonly signKey: SignKey } | null;
   /** The secret of this node's seat, made when it is first needed, and kept. */
-  seatSeed(): Uint8Array;
+  siteKeySeed(): Uint8Array;
   /** Write something into the log; rejects where that does not come about. */
   enter(change: SiteChange): Promise<void>;
   call(who: string, verb: string, body: Uint8Array, timeoutMs: Millis): Promise<Uint8Array>;

@@ -1,7 +1,7 @@
 /** Asks the members that took part in a split for their accounts of it. */
 import { isFault } from '#core/errors/fault.ts';
 import { type HealReport, healReport, type Witness } from '#mesh/node/log/heal-report.ts';
-import { decodeSplitAccount, SPLIT_VERB, type SplitAccount } from '#mesh/node/log/split-account.ts';
+import { decodeSplitAccount, SPLIT_METHOD, type SplitAccount } from '#mesh/node/log/split-account.ts';
 import { DRIVER_LIMITS as LIMITS } from './limits.ts';
 import type { MeshNode } from './mesh-node.ts';
 
@@ -16,7 +16,7 @@ export async function collectHealReport(node: Pick<MeshNode, 'status' | 'request
 
 async function ask(node: Pick<MeshNode, 'request'>, aid: string): Promise<SplitAccount | null> {
   try {
-    return decodeSplitAccount(await node.request(aid, SPLIT_VERB, new Uint8Array(0), LIMITS.accountMsMax)) ?? null;
+    return decodeSplitAccount(await node.request(aid, SPLIT_METHOD, new Uint8Array(0), LIMITS.accountMsMax)) ?? null;
   } catch (error) {
     if (isFault(error)) return null; // away, or of an older version
     throw error;

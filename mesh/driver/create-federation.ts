@@ -5,7 +5,7 @@ import { TRUST_PROFILES } from '#mesh/trust/profiles.ts';
 import { BorderKeeper } from './border-keeper.ts';
 import type { BorderPort } from './border-port.ts';
 import type { Environment } from './environment.ts';
-import { FederationDesk } from './federation-desk.ts';
+import { FederationService } from './federation-service.ts';
 import type { Federation } from './federation.ts';
 import { BORDER_PORT } from './mesh-node-options.ts';
 import type { MeshNode } from './mesh-node.ts';
@@ -14,58 +14,57 @@ import type { NodeLifecycle } from './node-lifecycle.ts';
 type Member = Pick<MeshNode, 'handle' | 'request' | 'leaseMs'>;
 
 export function createFederation(env: Environment, lifecycle: NodeLifecycle, node: Member): { readonly border: BorderKeeper; readonly federation: Federation } {
-const port = borderPortOf(env, lifecycle, node);
-    const border = new BorderKeeper(port);
-    const desk = new FederationDesk(port, border, async (command) => lifecycle.loop.command(command));
-    const { seats } = border;
-    const verbs = {
-      'site.seat': seats.onSeat,
-      'site.sign': seats.onSign,
-      'site.stand': seats.onStand,
-      'site.card': desk.onCard,
-      'site.ask': desk.onAsk,
-    };
-    for (const [verb, handler] of Object.entries(verbs)) node.handle(verb, handler, 'site');
-    node.handle('site.view?', desk.onView, 'read');
-return { border, federation: desk };
+  const port = borderPortOf(env, lifecycle, node);
+  const border = new BorderKeeper(port);
+  const service = new FederationService(port, border, async (command) => lifecycle.loop.command(command));
+  const { seats } = border;
+  const methods = {
+    'site.seat': seats.onKeyRequest,
+    'site.sign': seats.onSign,
+    'site.stand': seats.onStand,
+    'site.card': service.onCard,
+    'site.ask': service.onAsk,
+  };
+  for (const [method, handler] of Object.entries(methods)) node.handle(method, handler, 'site');
+  node.handle('site.view?', service.onView, 'read');
+  return { border, federation: service };
 }
 
-  function borderPortOf(env: Environment, lifecycle: NodeLifecycle, node: Member): BorderPort {
-const { loop } = lifecycle;
-    const { transport, listenHosts, borderPort } = env.options;
-    const mesh = (): StatusView['mesh'] => loop.swarm?.status().mesh ?? null;
-    return {
-      crypto: env.crypto,
-      entropy: env.entropy,
-      clock: env.clock,
-      transport: transport ?? createTcpTransport(),
-      handshakesPerSecond: 10,
-      listenHosts,
-      port: borderPort ?? BORDER_PORT,
-      sites: () => loop.swarm?.sites() ?? null,
-      voters: () => loop.swarm?.voters ?? [],
-      leader: () => loop.swarm?.leader ?? null,
-      leads: () => loop.swarm?.leads ?? false,
-      hasLease: () => node.leaseMs() > 0,
-      nodes: () => loop.swarm?.status().nodes ?? [],
-      mesh: () => {
-        const view = mesh();
-        return view === null ? null : { name: view.name, profile: TRUST_PROFILES[view.trustProfile] };
-      },
-      self: () => (loop.swarm === null ? null : { aid: loop.swarm.self.aid, signKey: loop.swarm.self.signKey }),
-      seatSeed: () => signingSeed(env, lifecycle),
-      enter: async (change) => loop.command<undefined>({ kind: 'site', change }),
-      call: async (who, verb, body, timeoutMs) => node.request(who, verb, body, timeoutMs),
-      event: ({ code, severity, text, site }) => lifecycle.events.record(code, severity, text, { site }),
-    };
-  }
+function borderPortOf(env: Environment, lifecycle: NodeLifecycle, node: Member): BorderPort {
+  const { loop } = lifecycle;
+  const { transport, listenHosts, borderPort } = env.options;
+  const mesh = (): StatusView['mesh'] => loop.swarm?.status().mesh ?? null;
+  return {
+    crypto: env.crypto,
+    entropy: env.entropy,
+    clock: env.clock,
+    transport: transport ?? createTcpTransport(),
+    handshakesPerSecond: 10,
+    listenHosts,
+    port: borderPort ?? BORDER_PORT,
+    sites: () => loop.swarm?.sites() ?? null,
+    voters: () => loop.swarm?.voters ?? [],
+    leader: () => loop.swarm?.leader ?? null,
+    leads: () => loop.swarm?.leads ?? false,
+    hasLease: () => node.leaseMs() > 0,
+    nodes: () => loop.swarm?.status().nodes ?? [],
+    mesh: () => {
+      const view = mesh();
+      return view === null ? null : { name: view.name, profile: TRUST_PROFILES[view.trustProfile] };
+    },
+    self: () => (loop.swarm === null ? null : { aid: loop.swarm.self.aid, signKey: loop.swarm.self.signKey }),
+    siteKeySeed: () => signingSeed(env, lifecycle),
+    enter: async (change) => loop.command<undefined>({ kind: 'site', change }),
+    call: async (who, method, body, timeoutMs) => node.request(who, method, body, timeoutMs),
+    event: ({ code, severity, text, site }) => lifecycle.events.record(code, severity, text, { site }),
+  };
+}
 
-  /** Known to this machine alone; a new one only costs the mesh a new list of who speaks for it. */
-  function signingSeed(env: Environment, lifecycle: NodeLifecycle): Uint8Array {
-    const stored = lifecycle.storage.state?.document('seat');
-    if (stored?.length === 32) return stored;
-    const seed = env.entropy(32);
-    lifecycle.persist([{ kind: 'document', name: 'seat', record: seed }]);
-    return seed;
-  }
-
+/** Known to this machine alone; a new one only costs the mesh a new list of who speaks for it. */
+function signingSeed(env: Environment, lifecycle: NodeLifecycle): Uint8Array {
+  const stored = lifecycle.storage.state?.document('seat');
+  if (stored?.length === 32) return stored;
+  const seed = env.entropy(32);
+  lifecycle.persist([{ kind: 'document', name: 'seat', record: seed }]);
+  return seed;
+}

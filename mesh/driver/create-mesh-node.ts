@@ -12,7 +12,7 @@ import type { HealReport } from '#mesh/node/log/heal-report.ts';
 import type { Command, SelfFacts, SwarmInput } from '#mesh/node/state/step.ts';
 import type { EventRecord, FoundOptions, JoinOptions, StatusView } from '#mesh/node/state/views.ts';
 import type { Access } from '#mesh/trust/rights.ts';
-import { bytesVerb, type Verb } from '#mesh/wire/verb.ts';
+import { bytesMethod, type RpcMethod } from '#mesh/wire/rpc-method.ts';
 import { type Approvals, createApprovals } from './approvals.ts';
 import type { BorderKeeper } from './border-keeper.ts';
 import { changeKey, type Rotated } from './change-key.ts';
@@ -30,7 +30,6 @@ import { NodeLifecycle } from './node-lifecycle.ts';
 export function createMeshNode(options: MeshNodeOptions): MeshNode {
   return new RunningNode(options);
 }
-
 
 class RunningNode extends MeshCommands implements MeshNode {
   readonly #env: Environment;
@@ -71,54 +70,39 @@ class RunningNode extends MeshCommands implements MeshNode {
     ({ border: this.#border, federation: this.federation } = createFederation(env, lifecycle, this));
   }
 
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-  start(): Promise<void> { return this.#lifecycle.start(); }
+  start(): Promise<void> {
+    return this.#lifecycle.start();
+  }
 
   stop(): Promise<void> {
-this.topics.close();
+    this.topics.close();
     this.streams.close();
     return this.#lifecycle.stop();
   }
 
-  get port(): number { return this.#lifecycle.port; }
+  get port(): number {
+    return this.#lifecycle.port;
+  }
 
-  announceSelf(facts: SelfFacts): void { this.#lifecycle.announceSelf(facts); }
+  announceSelf(facts: SelfFacts): void {
+    this.#lifecycle.announceSelf(facts);
+  }
 
-  hint(address: AddressHint): void { this.#lifecycle.hint(address); }
+  hint(address: AddressHint): void {
+    this.#lifecycle.hint(address);
+  }
 
-  networkChanged(): void { this.#lifecycle.networkChanged(); }
+  networkChanged(): void {
+    this.#lifecycle.networkChanged();
+  }
 
-  recentEvents(limit: number): readonly EventRecord[] { return this.#lifecycle.events.recent(limit); }
+  recentEvents(limit: number): readonly EventRecord[] {
+    return this.#lifecycle.events.recent(limit);
+  }
 
-  onEvent(listener: (event: EventRecord) => void): () => void { return this.#lifecycle.events.listen(listener); }
+  onEvent(listener: (event: EventRecord) => void): () => void {
+    return this.#lifecycle.events.listen(listener);
+  }
 
   status(): StatusView {
     const swarm = this.#loop.swarm;
@@ -134,8 +118,6 @@ this.topics.close();
   linkedHost(aid: string): string | null {
     return this.#loop.swarm?.linkedHost(aid) ?? null;
   }
-
-
 
   async found(options: FoundOptions): Promise<StatusView> {
     if (this.#env.clock.rate !== 1 && options.trustProfile !== 'lab')
@@ -153,13 +135,6 @@ this.topics.close();
     await this.command({ kind: 'leave', votersLost });
     await this.#lifecycle.restarting;
   }
-
-
-
-
-
-
-
 
   identity(): { readonly rotation: number; readonly nextKey: NextKeyWhere } {
     const keeper = this.#identityKeeper();
@@ -211,23 +186,6 @@ this.topics.close();
     return this.#lifecycle.storage.keeper;
   }
 
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
   async answerRequest(request: string, approves: boolean, reason: string): Promise<CommandView> {
     return this.highRiskRequest(await this.command<string>({ kind: 'answer', request, approves, reason }));
   }
@@ -248,8 +206,6 @@ this.topics.close();
     return this.#loop.swarm?.log() ?? [];
   }
 
-
-
   async healReport(): Promise<HealReport | null> {
     const account = this.#loop.swarm?.splitAccount ?? null;
     if (account === null) return null;
@@ -261,18 +217,13 @@ this.topics.close();
     this.#lifecycle.events.record(event.code, event.severity, event.text, event.data ?? {});
   }
 
-
-
-
-
   request(aidOrName: string, verb: string, body: Uint8Array, timeoutMs: Millis): Promise<Uint8Array> {
-    return this.ask(aidOrName, bytesVerb(verb), body, timeoutMs);
+    return this.ask(aidOrName, bytesMethod(verb), body, timeoutMs);
   }
 
-
-  serve<Question, Answer>(
-    verb: Verb<Question, Answer>,
-    handler: (question: Question, from: string) => Promise<Answer> | Answer,
+  serve<Request, Response>(
+    verb: RpcMethod<Request, Response>,
+    handler: (question: Request, from: string) => Promise<Response> | Response,
     access: Access = 'work',
   ): void {
     this.#loop.served.serve(verb, handler, access);
@@ -283,20 +234,14 @@ this.topics.close();
   }
 
   handle(verb: string, handler: (body: Uint8Array, from: string) => Promise<Uint8Array> | Uint8Array, access?: Access): void {
-    this.serve(bytesVerb(verb), handler, access);
+    this.serve(bytesMethod(verb), handler, access);
   }
 
-
-
-
-
-
-  ask<Question, Answer>(aidOrName: string, verb: Verb<Question, Answer>, question: Question, timeoutMs: Millis): Promise<Answer> {
+  ask<Request, Response>(aidOrName: string, verb: RpcMethod<Request, Response>, question: Request, timeoutMs: Millis): Promise<Response> {
     return this.#loop.ask(aidOrName, verb, question, timeoutMs);
   }
 
-  protected command<Value>(command: Command): Promise<Value> { return this.#loop.command(command); }
+  protected command<Value>(command: Command): Promise<Value> {
+    return this.#loop.command(command);
+  }
 }
-
-
-

@@ -7,20 +7,20 @@ import { RmpReader } from '#core/msgpack/reader.ts';
 import type { Instant, Millis } from '#core/time/time.ts';
 import { isQuiet } from '#mesh/node/state/effects.ts';
 import { SlotTable } from '#mesh/node/state/slot-table.ts';
-import type { Command, IncomingAnswer, IncomingCall, Persist, Refusal, SwarmEffects, SwarmInput } from '#mesh/node/state/step.ts';
+import type { Command, IncomingResponse, IncomingCall, Persist, Refusal, SwarmEffects, SwarmInput } from '#mesh/node/state/step.ts';
 import type { Swarm } from '#mesh/node/swarm.ts';
 import { createTcpTransport } from '#mesh/transport/tcp.ts';
-import type { Verb } from '#mesh/wire/verb.ts';
+import type { RpcMethod } from '#mesh/wire/rpc-method.ts';
 import { Alarm } from './alarm.ts';
 import { ConnectionPool } from './connection-pool.ts';
 import type { Environment } from './environment.ts';
 import type { NodeEvents } from './node-events.ts';
 import type { StartReason } from './node-storage.ts';
-import { ServedVerbs } from './served-verbs.ts';
+import { RpcServer } from './rpc-server.ts';
 
 /** A command or a question under way; `verb` says how to read the answer of a peer. */
 interface Pending {
-  readonly verb: Verb<unknown, unknown> | null;
+  readonly verb: RpcMethod<unknown, unknown> | null;
   readonly resolve: (value: never) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -42,7 +42,7 @@ const FLUSH: SwarmInput = { kind: 'flush' };
 export class EffectLoop {
   readonly pool: ConnectionPool;
   readonly alarm: Alarm;
-  readonly served = new ServedVerbs({
+  readonly served = new RpcServer({
     answer: (call, shape, answer) => {
       if (this.swarm !== null) this.#perform(this.swarm.answer(call, shape, answer, this.#now()));
     },
@@ -63,8 +63,8 @@ export class EffectLoop {
     this.#env = env;
     this.#events = events;
     this.#host = host;
-this.pool = new ConnectionPool(env.options.transport ?? createTcpTransport(), (input) => this.input(input));
-this.alarm = new Alarm(this.#env.clock, {
+    this.pool = new ConnectionPool(env.options.transport ?? createTcpTransport(), (input) => this.input(input));
+    this.alarm = new Alarm(this.#env.clock, {
       wakeAt: () => (this.#host.isRunning() ? this.swarm?.wakeAt : undefined),
       stalled: (lagMs) => this.input({ kind: 'stalled', lagMs }),
       jumped: (jumpMs) => this.#host.onClockJump(jumpMs),
@@ -91,7 +91,7 @@ this.alarm = new Alarm(this.#env.clock, {
     });
   }
 
-  ask<Question, Answer>(aidOrName: string, verb: Verb<Question, Answer>, question: Question, timeoutMs: Millis): Promise<Answer> {
+  ask<Request, Response>(aidOrName: string, verb: RpcMethod<Request, Response>, question: Request, timeoutMs: Millis): Promise<Response> {
     return new Promise((resolve, reject: (error: unknown) => void) => {
       const swarm = this.swarm;
       if (swarm === null) return reject(new Fault('RN-MESH-032', 'the node is not running'));
@@ -190,11 +190,11 @@ this.alarm = new Alarm(this.#env.clock, {
     }
   };
 
-  #onAnswer({ id, record, start, end }: IncomingAnswer): void {
+  #onAnswer({ id, record, start, end }: IncomingResponse): void {
     const pending = this.#pending.take(id);
     if (pending === undefined) return;
     const reader = new RmpReader(record, start, end);
-    const answer = pending.verb?.answer.read(reader);
+    const answer = pending.verb?.response.read(reader);
     if (answer !== undefined && reader.atEnd) pending.resolve(answer as never);
     else pending.reject(new Fault('RN-MESH-022', `the answer to ${pending.verb?.name ?? 'a call'} is not understood here; are both of one version?`));
   }
@@ -210,7 +210,6 @@ this.alarm = new Alarm(this.#env.clock, {
     if (areAnswered) this.#flush();
     else this.#scheduleFlush();
   }
-
 }
 
 function faultOf(refusal: Refusal): Fault {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
 import { createMeshNode } from './create-mesh-node.ts';
 import type { MeshNode } from './mesh-node.ts';
-import { SeatKeeper } from './seat-keeper.ts';
+import { SiteSigner } from './site-signer.ts';
 
 const folders: string[] = [];
 const nodes: MeshNode[] = [];
@@ -102,7 +102,7 @@ test('F-13: a new voter gets its seat though nothing passes the border, also whe
   await shed.join({ mode: 'token', token, peers: [`127.0.1.1:${north.port}`] });
   await north.federation.card([]);
   const { self } = await north.federation.view();
-  const seat = vi.spyOn(SeatKeeper.prototype, 'seat').mockRejectedValueOnce(new Error('a voter has not heard of it yet'));
+  const seat = vi.spyOn(SiteSigner.prototype, 'seat').mockRejectedValueOnce(new Error('a voter has not heard of it yet'));
   await north.addVoter('shed', false);
   await until(async () => (await north.federation.view()).self?.seats === 2, 35_000).finally(() => seat.mockRestore());
   expect((await north.federation.view()).self).toEqual({ ...self, seats: 2 });

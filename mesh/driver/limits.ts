@@ -30,8 +30,8 @@ export const DRIVER_LIMITS = {
   /** What the machines of the mesh can do in all is summed again after so long. */
   summaryMs: 30 * SECOND,
   /** A voter was away or behind when those who speak for the mesh had to change: it is tried again, after a time that doubles from the first to the second. */
-  seatRetryMsMin: SECOND,
-  seatRetryMsMax: 30 * SECOND,
+  siteKeyRetryMsMin: SECOND,
+  siteKeyRetryMsMax: 30 * SECOND,
   /** The room on the disk is looked at this often. */
   diskLookMs: 30 * SECOND,
   /** Kept free for the last writes of a full disk, and for the next start on it; of a small disk a 128th part. */

@@ -113,5 +113,4 @@ export abstract class MeshCommands {
   async ping(aidOrName: string): Promise<{ rttMs: number }> {
     return this.command<{ rttMs: number }>({ kind: 'ping', who: aidOrName });
   }
-
 }

@@ -29,7 +29,7 @@ import type {
 import type { HealReport } from '#mesh/node/log/heal-report.ts';
 import type { FollowPlan, RepairPlan } from '#mesh/node/state/repair-views.ts';
 import type { TrustAccount } from '#mesh/node/state/trust-explanation.ts';
-import type { Verb } from '#mesh/wire/verb.ts';
+import type { RpcMethod } from '#mesh/wire/rpc-method.ts';
 import type { Access, Grant, RightsPolicy } from '#mesh/trust/rights.ts';
 
 import type { Approvals } from './approvals.ts';
@@ -183,9 +183,13 @@ export interface MeshNode {
    * Ask a peer something over its link; resolves with the answer. The question is written before this returns. Byte strings in
    * the answer are views into the received record: copy what is kept for long.
    */
-  ask<Question, Answer>(aidOrName: string, verb: Verb<Question, Answer>, question: Question, timeoutMs: Millis): Promise<Answer>;
+  ask<Request, Response>(aidOrName: string, verb: RpcMethod<Request, Response>, question: Request, timeoutMs: Millis): Promise<Response>;
   /** Answer members that have `access` (default `work`). An answer returned at once is written at once, a promised one when it comes. */
-  serve<Question, Answer>(verb: Verb<Question, Answer>, handler: (question: Question, from: string) => Promise<Answer> | Answer, access?: Access): void;
+  serve<Request, Response>(
+    verb: RpcMethod<Request, Response>,
+    handler: (question: Request, from: string) => Promise<Response> | Response,
+    access?: Access,
+  ): void;
   /** Why a member lacks this access here, with the command that resolves it; null where it has it. */
   accessRefusal(aid: string, access: Access): string | null;
   /** {@link ask} with bytes that only the two ends understand. */

@@ -15,7 +15,7 @@ export class NodeEvents {
   }
 
   open(folder: string): void {
-this.#ring = new EventRing(folder, this.#env.options.disk);
+    this.#ring = new EventRing(folder, this.#env.options.disk);
     for (const listener of this.#ringListeners) this.#ring.listen(listener);
     for (const problem of this.#ring.problems) this.#env.log('warning', `the diary is not kept on disk: ${problem}`);
   }
@@ -40,5 +40,4 @@ this.#ring = new EventRing(folder, this.#env.options.disk);
   record(code: string, severity: EventRecord['severity'], text: string, data: EventRecord['data'] = {}): void {
     this.publish([{ at: Math.floor(this.#env.clock.now().wall), code, severity, text, aid: this.#self(), source: null, data }]);
   }
-
 }

@@ -8,7 +8,7 @@ import type { WriteTicket } from '#mesh/consensus/node/log-effects.ts';
 import { parseAddress } from '#mesh/membership/address-policy.ts';
 import type { Persist, SelfFacts } from '#mesh/node/state/step.ts';
 import type { Swarm } from '#mesh/node/swarm.ts';
-import { DiskRoom } from './disk-room.ts';
+import { DiskSpaceMonitor } from './disk-space.ts';
 import { EffectLoop } from './effect-loop.ts';
 import { type Environment, wordsOf } from './environment.ts';
 import { measureHandshakeBudget } from './handshake-budget.ts';
@@ -31,7 +31,7 @@ export class NodeLifecycle {
   readonly loop: EffectLoop;
   readonly #env: Environment;
   readonly #observer: Observer;
-  readonly #room: DiskRoom;
+  readonly #space: DiskSpaceMonitor;
   #facts: SelfFacts;
   #running = false;
   /** State could not be written: there is nothing in order any more, and nothing more is written. */
@@ -54,14 +54,18 @@ export class NodeLifecycle {
       onStep: observer.onStep,
       onTurnEnd: observer.onTurnEnd,
     });
-this.#room = new DiskRoom(options.stateDirectory, (fullness) => this.loop.input({ kind: 'storage', fullness }));
+    this.#space = new DiskSpaceMonitor(options.stateDirectory, (fullness) => this.loop.input({ kind: 'storage', fullness }));
     this.#facts = { name: options.name, capabilities: options.capabilities ?? UNKNOWN_CAPABILITIES, conditions: [] };
   }
 
-  get facts(): SelfFacts { return this.#facts; }
+  get facts(): SelfFacts {
+    return this.#facts;
+  }
 
   /** Resolves when the restart under way, if any, is complete. */
-  get restarting(): Promise<void> | null { return this.#restarting; }
+  get restarting(): Promise<void> | null {
+    return this.#restarting;
+  }
 
   get port(): number {
     return this.loop.pool.port;
@@ -69,7 +73,7 @@ this.#room = new DiskRoom(options.stateDirectory, (fullness) => this.loop.input(
 
   async start(): Promise<void> {
     const state = this.storage.open(this.#env.options.stateDirectory);
-state.onDurable = (ticket, fault) => this.#onDurable(ticket, fault);
+    state.onDurable = (ticket, fault) => this.#onDurable(ticket, fault);
     try {
       const hasRunBefore = await this.storage.openIdentity(state);
       this.#handshakesPerSecond = measureHandshakeBudget(this.#env.crypto, this.#env.entropy);
@@ -82,7 +86,7 @@ state.onDurable = (ticket, fault) => this.#onDurable(ticket, fault);
       throw error;
     }
     this.#running = true;
-    this.#room.start();
+    this.#space.start();
     this.events.record('NODE_STARTED', 'info', `listens on port ${this.port} as ${this.loop.swarm?.self.text ?? ''}`, { port: this.port });
     this.loop.input({ kind: 'listening', addresses: ownAddresses(this.#env.options.listenHosts, this.port) });
     this.tryPeers(this.#env.options.peers ?? []);
@@ -172,7 +176,7 @@ state.onDurable = (ticket, fault) => this.#onDurable(ticket, fault);
   /** Everything is let go; resolves when the port is free. */
   async #close(): Promise<void> {
     this.#running = false;
-    this.#room.stop();
+    this.#space.stop();
     this.loop.alarm.stop();
     this.#observer.onClose();
     const freed = this.loop.pool.destroy();
@@ -193,7 +197,7 @@ state.onDurable = (ticket, fault) => this.#onDurable(ticket, fault);
     this.loop.swarm = null;
     this.#failed = true;
     // The next start needs room to say so.
-    this.#room.release();
+    this.#space.release();
     void this.loop.pool.destroy();
     const { fatal } = this.#env.options;
     if (fatal !== undefined) fatal(error);
@@ -205,5 +209,4 @@ state.onDurable = (ticket, fault) => this.#onDurable(ticket, fault);
     this.events.record('CLOCK_JUMP', 'warning', `the clock jumped by ${rounded} ms against the monotonic one; a new incarnation begins`, { jumpMs: rounded });
     this.restart(0, 'clock-jump', null);
   }
-
 }

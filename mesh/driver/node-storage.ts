@@ -32,16 +32,20 @@ export class NodeStorage {
   #state: NodeState | null = null;
   #lock: StateLock | null = null;
   #keeper: IdentityKeeper | null = null;
-  #repairsTold = 0;
+  #repairsReported = 0;
 
   constructor(env: Environment, events: NodeEvents) {
     this.#env = env;
     this.#events = events;
   }
 
-  get state(): NodeState | null { return this.#state; }
+  get state(): NodeState | null {
+    return this.#state;
+  }
 
-  get keeper(): IdentityKeeper | null { return this.#keeper; }
+  get keeper(): IdentityKeeper | null {
+    return this.#keeper;
+  }
 
   open(folder: string): NodeState {
     let state: NodeState;
@@ -57,7 +61,7 @@ export class NodeStorage {
     }
     this.#state = state;
     this.#events.open(folder);
-    this.#repairsTold = 0;
+    this.#repairsReported = 0;
     this.#tellRepairs(state);
     return state;
   }
@@ -65,22 +69,22 @@ export class NodeStorage {
   /** Opens or creates the identity. True if it has run before. */
   async openIdentity(state: NodeState): Promise<boolean> {
     const { stateDirectory, binding } = this.#env.options;
-const opened = await openOrCreateIdentity(stateDirectory, this.#env.crypto, this.#env.entropy, binding, this.#env.options.disk);
-      this.#keep(opened.identity);
-      const left = await this.#finishDeparture(state, opened.identity.established.aid);
-      const before: Persist[] = [];
-      if (opened.mismatch !== null) before.push(...this.#onOtherHardware(state, opened.mismatch.aid, opened.mismatch.changed));
-      else before.push(...this.#onForeignMembership(state, opened.identity.established.aid));
-      state.persist(before);
+    const opened = await openOrCreateIdentity(stateDirectory, this.#env.crypto, this.#env.entropy, binding, this.#env.options.disk);
+    this.#keep(opened.identity);
+    const left = await this.#finishDeparture(state, opened.identity.established.aid);
+    const before: Persist[] = [];
+    if (opened.mismatch !== null) before.push(...this.#onOtherHardware(state, opened.mismatch.aid, opened.mismatch.changed));
+    else before.push(...this.#onForeignMembership(state, opened.identity.established.aid));
+    state.persist(before);
     return opened.origin === 'opened' && !left;
   }
 
   /** Replaces the identity after the node has left its mesh. */
   async renewIdentity(state: NodeState, aside: string | null): Promise<void> {
-        state.forgetStatements(aside);
-        this.#keep(await replaceIdentity(state.folder, this.#env.crypto, this.#env.entropy, this.#env.options.binding, this.#env.options.disk, aside));
-        state.departed();
-      }
+    state.forgetStatements(aside);
+    this.#keep(await replaceIdentity(state.folder, this.#env.crypto, this.#env.entropy, this.#env.options.binding, this.#env.options.disk, aside));
+    state.departed();
+  }
 
   /** Writes the next incarnation durably and builds its node; null once the folder is closed. */
   incarnate(atLeast: number, reason: StartReason, spokenBefore: boolean, live: LiveOptions): Swarm | null {
@@ -133,7 +137,7 @@ const opened = await openOrCreateIdentity(stateDirectory, this.#env.crypto, this
   }
 
   close(): void {
-const [state, lock] = [this.#state, this.#lock];
+    const [state, lock] = [this.#state, this.#lock];
     [this.#state, this.#lock] = [null, null];
     try {
       state?.close();
@@ -144,14 +148,21 @@ const [state, lock] = [this.#state, this.#lock];
 
   #keep(identity: Identity): void {
     const { stateDirectory: folder, binding: source, disk: calls } = this.#env.options;
-    this.#keeper = new IdentityKeeper({ folder, crypto: this.#env.crypto, entropy: this.#env.entropy, source, identity, ...(calls === undefined ? {} : { calls }) });
+    this.#keeper = new IdentityKeeper({
+      folder,
+      crypto: this.#env.crypto,
+      entropy: this.#env.entropy,
+      source,
+      identity,
+      ...(calls === undefined ? {} : { calls }),
+    });
   }
 
   /** Each finding is told once; `status` lists those that count for as long as the node runs. */
   #tellRepairs(state: NodeState): void {
-    for (const repair of state.repairs.slice(this.#repairsTold))
+    for (const repair of state.repairs.slice(this.#repairsReported))
       this.#events.record(repair.code, repair.code === 'STATE_DEGRADED' ? 'critical' : 'notice', repair.text);
-    this.#repairsTold = state.repairs.length;
+    this.#repairsReported = state.repairs.length;
   }
 
   /** The power went while this node left its mesh: what was left is left, and the identity is used up. Whether a new one was made. */
@@ -191,5 +202,4 @@ const [state, lock] = [this.#state, this.#lock];
     const aid = foreignMembership(this.#env.crypto, self, state.document('membership'));
     return aid === undefined ? [] : this.#onOtherHardware(state, aid, ['the identity file']);
   }
-
 }

@@ -9,7 +9,7 @@ import type { HardwareBinding } from '#mesh/hcth/hardware-binding.ts';
 import type { DiskCalls } from '#core/node/disk.ts';
 import { createMemoryNetwork } from '#mesh/transport/memory.ts';
 import type { Connection, Transport } from '#mesh/transport/transport.ts';
-import { Verb } from '#mesh/wire/verb.ts';
+import { RpcMethod } from '#mesh/wire/rpc-method.ts';
 import { createMeshNode } from './create-mesh-node.ts';
 import type { MeshNode } from './mesh-node.ts';
 
@@ -126,11 +126,11 @@ describe('verbs', () => {
 
   it('carry values by position; what one end does not understand, or accept, comes back as a refusal', async () => {
     const { founder, device, aid } = await pair();
-    founder.serve(new Verb('double', number, number), (question) => question * 2);
-    founder.serve(new Verb('later', number, number), async (question) => question + 1);
-    founder.serve(new Verb('bytes', number, BYTES), (question) => new Uint8Array(question));
+    founder.serve(new RpcMethod('double', number, number), (question) => question * 2);
+    founder.serve(new RpcMethod('later', number, number), async (question) => question + 1);
+    founder.serve(new RpcMethod('bytes', number, BYTES), (question) => new Uint8Array(question));
     const ask = <Question, Answer>(name: string, question: Shape<Question>, answer: Shape<Answer>, value: Question): Promise<Answer> =>
-      device.ask(aid, new Verb(name, question, answer), value, 2_000);
+      device.ask(aid, new RpcMethod(name, question, answer), value, 2_000);
     expect(await Promise.all([ask('double', number, number, 300), ask('later', number, number, 7)])).toEqual([600, 8]);
     const refusal = (words: string): unknown => expect.objectContaining({ code: 'RN-MESH-022', message: expect.stringContaining(words) });
     await expect(ask('double', text, number, 'three hundred')).rejects.toEqual(refusal('not what double is asked'));

@@ -9,11 +9,11 @@ import type { Millis } from '#core/time/time.ts';
 import { type AidText, aidText } from '#mesh/hcth/identity-text.ts';
 import { LABELS, labelled } from '#mesh/hcth/labels.ts';
 import { decodeSiteChange, type SiteChange } from './entries.ts';
-import { answerTo, decodeLetter, encodeLetter, type Letter, letterHead, NO_LETTERS, placeOf } from './letter.ts';
+import { answerTo, decodeFederationMessage, encodeFederationMessage, type FederationMessage, messageHead, NO_MESSAGES, placeOf } from './message.ts';
 import { FEDERATION_LIMITS as LIMITS } from './limits.ts';
-import { takeSeats } from './seats.ts';
+import { takeSiteKeys } from './site-keys.ts';
 import { TRANSIT } from './site-order.ts';
-import { type Asked, type Errand, errandKey, type Mark, type Site, type Sites, writtenTo } from './sites.ts';
+import { type Asked, type InboundRequest, inboundRequestKey, type Mark, type Site, type Sites, writtenTo } from './sites.ts';
 
 /** A voter of this mesh, with the key of its own identity. */
 export interface Voter {
@@ -44,18 +44,18 @@ export function applySites(crypto: CryptoPort, sites: Sites, voters: readonly Vo
 function apply(crypto: CryptoPort, sites: Sites, voters: readonly Voter[], change: SiteChange, entry: SiteEntry): AppliedSites {
   switch (change.kind) {
     case 'site-seats':
-      return applySeats(crypto, sites, voters, change);
+      return applySiteKeys(crypto, sites, voters, change);
     case 'site-ask':
       return applyAsk(sites, change, entry);
     case 'site-mail':
       return applyMail(crypto, sites, change, entry);
     case 'site-answer': {
-      const key = errandKey(aidText(change.from), change.id);
-      const errand = sites.errands.get(key);
-      if (errand === undefined) return { sites, refused: 'nobody waits for this answer, or it was given before' };
-      const errands = new Map(sites.errands);
-      errands.delete(key);
-      return { sites: post({ ...sites, errands }, errand.from, answerTo(errand.letter, change.content)) };
+      const key = inboundRequestKey(aidText(change.from), change.id);
+      const inbound = sites.inboundRequests.get(key);
+      if (inbound === undefined) return { sites, refused: 'nobody waits for this answer, or it was given before' };
+      const inboundRequests = new Map(sites.inboundRequests);
+      inboundRequests.delete(key);
+      return { sites: post({ ...sites, inboundRequests }, inbound.from, answerTo(inbound.letter, change.content)) };
     }
     case 'site-trust': {
       const site = sites.known.get(aidText(change.site));
@@ -65,7 +65,7 @@ function apply(crypto: CryptoPort, sites: Sites, voters: readonly Voter[], chang
 }
 
 /** One member alone would speak for all, if its list counted. */
-function applySeats(
+function applySiteKeys(
   crypto: CryptoPort,
   sites: Sites,
   voters: readonly Voter[],
@@ -76,21 +76,21 @@ function applySeats(
   );
   if (behind.length * 2 <= voters.length)
     return { sites, refused: `only ${behind.length} of ${voters.length} voters stand behind who is to speak for this mesh` };
-  const seats = takeSeats(crypto, sites.seats, event);
+  const seats = takeSiteKeys(crypto, sites.seats, event);
   return seats === undefined
     ? { sites, refused: 'those who spoke for this mesh until now have not signed it' }
-    : { sites: { ...sites, seats, seatLog: [...sites.seatLog, event] } };
+    : { sites: { ...sites, seats, siteKeyLog: [...sites.siteKeyLog, event] } };
 }
 
 function applyAsk(sites: Sites, { letter, by }: Extract<SiteChange, { kind: 'site-ask' }>, { at }: SiteEntry): AppliedSites {
   const { way, content } = letter;
   const id = hex(letter.id);
-  const site = sites.known.get(aidText(way[1] ?? NO_LETTERS));
+  const site = sites.known.get(aidText(way[1] ?? NO_MESSAGES));
   const own = sites.seats?.site;
-  if (content.kind !== 'ask' || own === undefined || !bytesEqual(way[0] ?? NO_LETTERS, own) || sites.asked.has(id))
+  if (content.kind !== 'ask' || own === undefined || !bytesEqual(way[0] ?? NO_MESSAGES, own) || sites.asked.has(id))
     return { sites, refused: 'it is no request of this mesh, or was made before' };
   if (site === undefined) return { sites, refused: 'the mesh that it goes to is not known here' };
-  if (site.waiting.length >= LIMITS.lettersWaitingMax) return { sites, refused: `${site.waiting.length} letters wait for ${site.name} already` };
+  if (site.waiting.length >= LIMITS.messagesWaitingMax) return { sites, refused: `${site.waiting.length} letters wait for ${site.name} already` };
   const asked = trimmed(new Map(sites.asked).set(id, { id, way, job: content.job, by, at, answer: null }));
   return { sites: post({ ...sites, asked }, site.text, letter) };
 }
@@ -100,16 +100,16 @@ function applyMail(crypto: CryptoPort, before: Sites, change: Extract<SiteChange
   if (known === undefined) return { sites: before, refused: 'the site is not known' };
   const { first, letters } = change;
   // A chain that begins anew: the other side had removed us, or never had us before.
-  const start: Mark = first.epoch > known.got.epoch ? { epoch: first.epoch, number: 0, head: NO_LETTERS } : known.got;
+  const start: Mark = first.epoch > known.got.epoch ? { epoch: first.epoch, number: 0, head: NO_MESSAGES } : known.got;
   const seen = start.number + 1 - first.number;
   if (letters.length > 0 && (first.epoch < known.got.epoch || seen < 0)) return { sites: before, refused: 'letters are missing before these' };
   const fresh = letters.slice(seen);
   let got = letters.length === 0 ? known.got : start;
-  for (const letter of fresh) got = { ...got, number: got.number + 1, head: letterHead(crypto, got.head, letter) };
+  for (const letter of fresh) got = { ...got, number: got.number + 1, head: messageHead(crypto, got.head, letter) };
   const site: Site = { ...known, ...readUpTo(crypto, known, change.read, index), got };
   let sites = put(before, site);
   for (const bytes of fresh) {
-    const letter = decodeLetter(bytes);
+    const letter = decodeFederationMessage(bytes);
     if (letter !== undefined) sites = take(sites, site, letter, index, at);
   }
   return { sites };
@@ -122,11 +122,11 @@ function readUpTo(crypto: CryptoPort, site: Site, read: Omit<Mark, 'head'>, inde
     return { read: writtenTo(crypto, site, count), waiting: site.waiting.slice(count) };
   }
   const forgotten = read.epoch === 0 && site.read.number > 0;
-  return forgotten ? { read: { epoch: index, number: 0, head: NO_LETTERS }, waiting: site.waiting } : site;
+  return forgotten ? { read: { epoch: index, number: 0, head: NO_MESSAGES }, waiting: site.waiting } : site;
 }
 
 /** A letter that has come: it is for us, or for somebody behind us. */
-function take(sites: Sites, from: Site, letter: Letter, index: number, at: Millis): Sites {
+function take(sites: Sites, from: Site, letter: FederationMessage, index: number, at: Millis): Sites {
   const own = sites.seats?.site;
   const place = own === undefined ? undefined : placeOf(letter, from.aid, own);
   if (place === undefined) return sites;
@@ -136,32 +136,32 @@ function take(sites: Sites, from: Site, letter: Letter, index: number, at: Milli
   // Whoever is behind a neighbour is not the neighbour: what that one may is not passed on to others without a word.
   const isAllowed = from.exports.includes(letter.content.job) && (place === 1 || from.exports.includes(TRANSIT));
   if (!isAllowed) return post(sites, from.text, answerTo(letter, { kind: 'refused', why: 'not-exported' }));
-  const errand: Errand = { from: from.text, letter, index };
-  return { ...sites, errands: new Map(sites.errands).set(errandKey(from.text, letter.id), errand) };
+  const inbound: InboundRequest = { from: from.text, letter, index };
+  return { ...sites, inboundRequests: new Map(sites.inboundRequests).set(inboundRequestKey(from.text, letter.id), inbound) };
 }
 
 /** Requests pass where both neighbours may use this mesh as a way; answers where their question has passed. */
-function pass(sites: Sites, from: Site, letter: Letter, next: AidText, place: number): Sites {
+function pass(sites: Sites, from: Site, letter: FederationMessage, next: AidText, place: number): Sites {
   const to = sites.known.get(next);
-  const isOpen = to !== undefined && from.exports.includes(TRANSIT) && to.exports.includes(TRANSIT) && to.waiting.length < LIMITS.lettersWaitingMax;
+  const isOpen = to !== undefined && from.exports.includes(TRANSIT) && to.exports.includes(TRANSIT) && to.waiting.length < LIMITS.messagesWaitingMax;
   if (isOpen) return post(sites, next, letter);
   if (letter.content.kind !== 'ask') return sites;
   const back = { ...letter, way: letter.way.slice(0, place + 1) };
   return post(sites, from.text, answerTo(back, { kind: 'refused', why: 'no-way' }));
 }
 
-function settle(sites: Sites, { id, way }: Letter, content: NonNullable<Asked['answer']>['content'], at: Millis): Sites {
+function settle(sites: Sites, { id, way }: FederationMessage, content: NonNullable<Asked['answer']>['content'], at: Millis): Sites {
   const asked = sites.asked.get(hex(id));
   // An answer comes from where the question went, or from a mesh on the way that could not pass it on.
-  const isOurs = asked !== undefined && way.toReversed().every((site, step) => bytesEqual(site, asked.way[step] ?? NO_LETTERS));
+  const isOurs = asked !== undefined && way.toReversed().every((site, step) => bytesEqual(site, asked.way[step] ?? NO_MESSAGES));
   return asked?.answer !== null || !isOurs ? sites : { ...sites, asked: new Map(sites.asked).set(asked.id, { ...asked, answer: { content, at } }) };
 }
 
 /** One more letter for a neighbour. Answers may wait beyond the limit: their questions were within it. */
-function post(sites: Sites, to: AidText, letter: Letter): Sites {
+function post(sites: Sites, to: AidText, letter: FederationMessage): Sites {
   const site = sites.known.get(to);
-  if (site === undefined || site.waiting.length >= 2 * LIMITS.lettersWaitingMax) return sites;
-  return put(sites, { ...site, waiting: [...site.waiting, encodeLetter(letter)] });
+  if (site === undefined || site.waiting.length >= 2 * LIMITS.messagesWaitingMax) return sites;
+  return put(sites, { ...site, waiting: [...site.waiting, encodeFederationMessage(letter)] });
 }
 
 function put(sites: Sites, site: Site): Sites {

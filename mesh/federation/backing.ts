@@ -5,7 +5,7 @@
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
 import type { Aid } from '#mesh/hcth/identity-text.ts';
 import { LABELS, labelled } from '#mesh/hcth/labels.ts';
-import { type Seats, type SeatWord, speaksFor } from './seats.ts';
+import { type SiteKeys, type SiteSignature, speaksFor } from './site-keys.ts';
 
 /** What a voter is asked to stand behind. */
 export interface Stand {
@@ -17,16 +17,16 @@ export interface Stand {
   readonly challenge: Uint8Array;
 }
 
-function partsOf(seats: Pick<Seats, 'site' | 'digest'>, { line, to, challenge }: Stand): readonly Uint8Array[] {
+function partsOf(seats: Pick<SiteKeys, 'site' | 'digest'>, { line, to, challenge }: Stand): readonly Uint8Array[] {
   return [labelled(LABELS.backing), seats.site, seats.digest, line, to, challenge];
 }
 
 /** A seat stands behind it. */
-export function signStand(crypto: CryptoPort, key: SignKey, seats: Seats, stand: Stand): Uint8Array {
+export function signStand(crypto: CryptoPort, key: SignKey, seats: SiteKeys, stand: Stand): Uint8Array {
   return crypto.sign(key, ...partsOf(seats, stand));
 }
 
 /** Whether enough seats of the site do. */
-export function isBacked(crypto: CryptoPort, seats: Seats, stand: Stand, words: readonly SeatWord[]): boolean {
+export function isBacked(crypto: CryptoPort, seats: SiteKeys, stand: Stand, words: readonly SiteSignature[]): boolean {
   return speaksFor(crypto, seats, words, ...partsOf(seats, stand));
 }

@@ -31,7 +31,7 @@ export function readCard(crypto: CryptoPort, text: string): SiteCard | undefined
   const card = {
     aid: fields.bytes('a', 32),
     name: fields.text('n', LIMITS.nameBytesMax),
-    doors: textsOf(fields, 'd', LIMITS.doorsMax, LIMITS.doorBytesMax),
+    doors: textsOf(fields, 'd', LIMITS.endpointsMax, LIMITS.endpointBytesMax),
   };
   return fields.sound ? card : undefined;
 }

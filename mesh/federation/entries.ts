@@ -4,9 +4,16 @@
  */
 import { encodeFields, Fields, readFields } from '#mesh/hcth/fields.ts';
 import type { Aid } from '#mesh/hcth/identity-text.ts';
-import { decodeLetter, encodeLetter, LETTER_BYTES_MAX, type Letter, type LetterContent, readLetters } from './letter.ts';
+import {
+  decodeFederationMessage,
+  encodeFederationMessage,
+  SITE_MESSAGE_BYTES_MAX,
+  type FederationMessage,
+  type FederationContent,
+  readMessages,
+} from './message.ts';
 import { FEDERATION_LIMITS as LIMITS } from './limits.ts';
-import { readWords, type SeatsEvent, wordsInput } from './seats.ts';
+import { readWords, type SiteKeysEvent, wordsInput } from './site-keys.ts';
 import type { Mark } from './sites.ts';
 
 /** A voter's signature with the key of its own identity. */
@@ -18,9 +25,9 @@ export interface VoterWord {
 /** One of them. */
 export type SiteChange =
   /** Who speaks for this mesh from now on: signed by the seats for the world outside, and by most voters for the one inside. */
-  | { readonly kind: 'site-seats'; readonly event: SeatsEvent; readonly voters: readonly VoterWord[] }
+  | { readonly kind: 'site-seats'; readonly event: SiteKeysEvent; readonly voters: readonly VoterWord[] }
   /** A member asks another mesh for something. */
-  | { readonly kind: 'site-ask'; readonly letter: Letter; readonly by: Aid }
+  | { readonly kind: 'site-ask'; readonly letter: FederationMessage; readonly by: Aid }
   /** What came from a site: letters from the place `first` on, and how far it has read ours. */
   | {
       readonly kind: 'site-mail';
@@ -30,7 +37,7 @@ export type SiteChange =
       readonly read: Omit<Mark, 'head'>;
     }
   /** What became of an errand. */
-  | { readonly kind: 'site-answer'; readonly from: Aid; readonly id: Uint8Array; readonly content: Exclude<LetterContent, { kind: 'ask' }> }
+  | { readonly kind: 'site-answer'; readonly from: Aid; readonly id: Uint8Array; readonly content: Exclude<FederationContent, { kind: 'ask' }> }
   /** The history of a site, from which its trust follows. */
   | { readonly kind: 'site-trust'; readonly site: Aid; readonly history: Uint8Array };
 
@@ -44,11 +51,11 @@ export function encodeSiteChange(change: SiteChange): Uint8Array {
     case 'site-seats':
       return encodeFields({ b: change.event.body, w: wordsInput(change.event.words), m: change.voters.map(({ aid, sig }) => ({ a: aid, s: sig })) });
     case 'site-ask':
-      return encodeFields({ l: encodeLetter(change.letter), b: change.by });
+      return encodeFields({ l: encodeFederationMessage(change.letter), b: change.by });
     case 'site-mail':
       return encodeFields({ f: change.from, e: change.first.epoch, n: change.first.number, l: change.letters, re: change.read.epoch, rn: change.read.number });
     case 'site-answer':
-      return encodeFields({ f: change.from, l: encodeLetter({ way: [change.from, NOBODY], id: change.id, content: change.content }) });
+      return encodeFields({ f: change.from, l: encodeFederationMessage({ way: [change.from, NOBODY], id: change.id, content: change.content }) });
     case 'site-trust':
       return encodeFields({ f: change.site, h: change.history });
   }
@@ -68,7 +75,7 @@ function read(kind: SiteChange['kind'], fields: Fields): SiteChange | undefined 
     case 'site-seats':
       return { kind, event: { body: fields.blob('b', 1_024), words: readWords(fields, 'w') }, voters: readVoters(fields) };
     case 'site-ask': {
-      const letter = decodeLetter(fields.blob('l', LETTER_BYTES_MAX));
+      const letter = decodeFederationMessage(fields.blob('l', SITE_MESSAGE_BYTES_MAX));
       const by = fields.bytes('b', 32);
       return letter?.content.kind === 'ask' ? { kind, letter, by } : undefined;
     }
@@ -77,12 +84,12 @@ function read(kind: SiteChange['kind'], fields: Fields): SiteChange | undefined 
         kind,
         from: fields.bytes('f', 32),
         first: markOf(fields, 'e', 'n'),
-        letters: readLetters(fields, 'l'),
+        letters: readMessages(fields, 'l'),
         read: markOf(fields, 're', 'rn'),
       };
     case 'site-answer': {
       const from = fields.bytes('f', 32);
-      const letter = decodeLetter(fields.blob('l', LETTER_BYTES_MAX));
+      const letter = decodeFederationMessage(fields.blob('l', SITE_MESSAGE_BYTES_MAX));
       return letter === undefined || letter.content.kind === 'ask' ? undefined : { kind, from, id: letter.id, content: letter.content };
     }
     case 'site-trust':
@@ -95,7 +102,7 @@ function markOf(fields: Fields, epoch: string, number: string): Omit<Mark, 'head
 }
 
 function readVoters(fields: Fields): readonly VoterWord[] {
-  return fields.list('m', LIMITS.seatsMax).map((value) => {
+  return fields.list('m', LIMITS.siteKeysMax).map((value) => {
     const word = new Fields(value);
     const voter = { aid: word.bytes('a', 32), sig: word.bytes('s', 64) };
     fields.require(word.sound, 'the signature of a voter is malformed');

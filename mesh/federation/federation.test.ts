@@ -7,34 +7,34 @@ import { applySites, type Voter } from './apply.ts';
 import { isBacked } from './backing.ts';
 import { cardText, readCard } from './card.ts';
 import { encodeSiteChange, type SiteChange } from './entries.ts';
-import { decodeLetter, encodeLetter, letterHead, NO_LETTERS } from './letter.ts';
+import { decodeFederationMessage, encodeFederationMessage, messageHead, NO_MESSAGES } from './message.ts';
 import { FEDERATION_LIMITS as LIMITS } from './limits.ts';
-import { followSeats, type SeatsEvent, type SeatWord, signSeats, writeSeats } from './seats.ts';
+import { followSiteKeys, type SiteKeysEvent, type SiteSignature, signSiteKeys, writeSiteKeys } from './site-keys.ts';
 import { findSite, NO_SITES, siteFault, type Sites, withSite } from './sites.ts';
 
 describe('F-8 letters', () => {
   it.each(vectors.accepted)('$name', ({ hex: bytes, way, id, kind, word, body }) => {
-    const letter = decodeLetter(fromHex(bytes)!)!;
+    const letter = decodeFederationMessage(fromHex(bytes)!)!;
     expect([letter.way.map(hex), hex(letter.id), letter.content.kind]).toEqual([way, id, kind]);
     if (letter.content.kind === 'refused') expect(letter.content.why).toBe(word);
     else expect(hex(letter.content.body)).toBe(body);
     if (letter.content.kind === 'ask') expect(letter.content.job).toBe(word);
-    expect(hex(encodeLetter(letter))).toBe(bytes);
+    expect(hex(encodeFederationMessage(letter))).toBe(bytes);
   });
 
   it('are a chain from nothing', () => {
-    expect(hex(letterHead(crypto, NO_LETTERS, fromHex(vectors.accepted[0]!.hex)!))).toBe(vectors.chain);
+    expect(hex(messageHead(crypto, NO_MESSAGES, fromHex(vectors.accepted[0]!.hex)!))).toBe(vectors.chain);
   });
 
   it.each(vectors.refused)('$rule refused: $name', ({ hex: bytes }) => {
-    expect(decodeLetter(fromHex(bytes)!)).toBeUndefined();
+    expect(decodeFederationMessage(fromHex(bytes)!)).toBeUndefined();
   });
 });
 
 describe('F-11 who speaks for a mesh', () => {
-  const wordsOf = (words: readonly { readonly seat: number; readonly sig: string }[]): readonly SeatWord[] =>
+  const wordsOf = (words: readonly { readonly seat: number; readonly sig: string }[]): readonly SiteSignature[] =>
     words.map(({ seat, sig }) => ({ seat, sig: fromHex(sig)! }));
-  const eventOf = ({ body, words }: { readonly body: string; readonly words: Parameters<typeof wordsOf>[0] }): SeatsEvent => ({
+  const eventOf = ({ body, words }: { readonly body: string; readonly words: Parameters<typeof wordsOf>[0] }): SiteKeysEvent => ({
     body: fromHex(body)!,
     words: wordsOf(words),
   });
@@ -42,7 +42,7 @@ describe('F-11 who speaks for a mesh', () => {
 
   it('changes with its voters, and the identity outside stays', () => {
     for (const [at, { site, digest, threshold }] of vectors.seats.entries()) {
-      const seats = followSeats(crypto, events.slice(0, at + 1))!;
+      const seats = followSiteKeys(crypto, events.slice(0, at + 1))!;
       expect([hex(seats.site), hex(seats.digest), seats.threshold]).toEqual([site, digest, threshold]);
     }
     expect(new Set(vectors.seats.map(({ site }) => site)).size).toBe(1);
@@ -50,18 +50,18 @@ describe('F-11 who speaks for a mesh', () => {
 
   it('does not change where a signature, or the list before, is missing', () => {
     const [first, second, third] = events;
-    expect(followSeats(crypto, [first!, { ...second!, words: [] }])).toBeUndefined();
-    expect(followSeats(crypto, [first!, second!, { ...third!, words: [third!.words[0]!, third!.words[0]!] }])).toBeUndefined();
-    expect(followSeats(crypto, [first!, third!])).toBeUndefined();
+    expect(followSiteKeys(crypto, [first!, { ...second!, words: [] }])).toBeUndefined();
+    expect(followSiteKeys(crypto, [first!, second!, { ...third!, words: [third!.words[0]!, third!.words[0]!] }])).toBeUndefined();
+    expect(followSiteKeys(crypto, [first!, third!])).toBeUndefined();
   });
 
   it.each(vectors.seatsRefused)('does not count: $name', ({ body, words }) => {
-    expect(followSeats(crypto, [eventOf({ body, words })])).toBeUndefined();
+    expect(followSiteKeys(crypto, [eventOf({ body, words })])).toBeUndefined();
   });
 
   it('F-2 stands behind one line, towards one mesh, now', () => {
     const { backing } = vectors;
-    const seats = followSeats(crypto, [eventOf(backing.seats)])!;
+    const seats = followSiteKeys(crypto, [eventOf(backing.seats)])!;
     const stand = { line: fromHex(backing.line)!, to: fromHex(backing.to)!, challenge: fromHex(backing.challenge)! };
     expect(isBacked(crypto, seats, stand, wordsOf(backing.accepted))).toBe(true);
     for (const { name, words } of backing.refused) expect(isBacked(crypto, seats, stand, wordsOf(words)), name).toBe(false);
@@ -70,10 +70,10 @@ describe('F-11 who speaks for a mesh', () => {
   it('takes most voters of the mesh, too: one member alone cannot speak for all', () => {
     const voters = ['a', 'b', 'c'].map((name) => crypto.signKey(bytesFor(`voter ${name}`, 32)));
     const seat = crypto.signKey(bytesFor('seat', 32));
-    const body = writeSeats(null, [seat.publicKey], new Uint8Array(16));
+    const body = writeSiteKeys(null, [seat.publicKey], new Uint8Array(16));
     const enter = (behind: number): ReturnType<typeof applySites> => {
-      const words = voters.slice(0, behind).map((key) => ({ aid: key.publicKey, sig: signSeats(crypto, key, body) }));
-      return fold(NO_SITES, { kind: 'site-seats', event: { body, words: [{ seat: 0, sig: signSeats(crypto, seat, body) }] }, voters: words }, voters.map(voterOf)); // prettier-ignore
+      const words = voters.slice(0, behind).map((key) => ({ aid: key.publicKey, sig: signSiteKeys(crypto, key, body) }));
+      return fold(NO_SITES, { kind: 'site-seats', event: { body, words: [{ seat: 0, sig: signSiteKeys(crypto, seat, body) }] }, voters: words }, voters.map(voterOf)); // prettier-ignore
     };
     expect(enter(1)?.refused).toBe('only 1 of 3 voters stand behind who is to speak for this mesh');
     expect(enter(1)?.sites.seats).toBeNull();

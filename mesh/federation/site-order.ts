@@ -4,7 +4,7 @@
  */
 import { encodeFields, type Fields, readFields } from '#mesh/hcth/fields.ts';
 import type { Aid } from '#mesh/hcth/identity-text.ts';
-import { JOB_NAME } from './letter.ts';
+import { JOB_NAME } from './message.ts';
 import { FEDERATION_LIMITS as LIMITS } from './limits.ts';
 
 /** A site as the voters approve it. */
@@ -35,7 +35,7 @@ export function readSiteOrder(args: Uint8Array): SiteOrder | undefined {
   const order = {
     aid: fields.bytes('a', 32),
     name: fields.text('n', LIMITS.nameBytesMax),
-    doors: textsOf(fields, 'd', LIMITS.doorsMax, LIMITS.doorBytesMax),
+    doors: textsOf(fields, 'd', LIMITS.endpointsMax, LIMITS.endpointBytesMax),
     exports: textsOf(fields, 'x', LIMITS.exportsMax, 32),
   };
   return fields.sound && order.name !== '' && order.exports.every((name) => JOB_NAME.test(name)) ? order : undefined;

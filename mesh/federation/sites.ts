@@ -7,9 +7,9 @@ import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { Millis } from '#core/time/time.ts';
 import { type Aid, type AidText, aidText, fingerprintOf } from '#mesh/hcth/identity-text.ts';
-import { type Letter, type LetterContent, letterHead, NO_LETTERS } from './letter.ts';
+import { type FederationMessage, type FederationContent, messageHead, NO_MESSAGES } from './message.ts';
 import { FEDERATION_LIMITS as LIMITS } from './limits.ts';
-import type { Seats, SeatsEvent } from './seats.ts';
+import type { SiteKeys, SiteKeysEvent } from './site-keys.ts';
 import type { SiteOrder } from './site-order.ts';
 
 /** A place in a chain of letters. */
@@ -43,29 +43,29 @@ export interface Asked {
   readonly by: Aid;
   readonly at: Millis;
   /** Null while it waits. */
-  readonly answer: { readonly content: Exclude<LetterContent, { kind: 'ask' }>; readonly at: Millis } | null;
+  readonly answer: { readonly content: Exclude<FederationContent, { kind: 'ask' }>; readonly at: Millis } | null;
 }
 
 /** A request of another mesh that waits for one of our machines. */
-export interface Errand {
+export interface InboundRequest {
   readonly from: AidText;
-  readonly letter: Letter;
+  readonly letter: FederationMessage;
   readonly index: number;
 }
 
 export interface Sites {
   /** Who speaks for this mesh, and how that came about; null for one that has no identity outside yet. */
-  readonly seats: Seats | null;
-  readonly seatLog: readonly SeatsEvent[];
+  readonly seats: SiteKeys | null;
+  readonly siteKeyLog: readonly SiteKeysEvent[];
   readonly known: ReadonlyMap<AidText, Site>;
   readonly asked: ReadonlyMap<string, Asked>;
-  readonly errands: ReadonlyMap<string, Errand>;
+  readonly inboundRequests: ReadonlyMap<string, InboundRequest>;
 }
 
 /** A mesh that knows of no other. */
-export const NO_SITES: Sites = { seats: null, seatLog: [], known: new Map(), asked: new Map(), errands: new Map() };
+export const NO_SITES: Sites = { seats: null, siteKeyLog: [], known: new Map(), asked: new Map(), inboundRequests: new Map() };
 
-const NOTHING_READ: Mark = { epoch: 0, number: 0, head: NO_LETTERS };
+const NOTHING_READ: Mark = { epoch: 0, number: 0, head: NO_MESSAGES };
 
 /** The site as it is after it was added, or its name, doors or exports were changed. */
 export function withSite(sites: Sites, order: SiteOrder, index: number, at: Millis): Sites {
@@ -96,14 +96,14 @@ export function withoutSite(sites: Sites, aid: Aid): Sites {
   const text = aidText(aid);
   const known = new Map(sites.known);
   known.delete(text);
-  const errands = new Map([...sites.errands].filter(([, errand]) => errand.from !== text));
-  return { ...sites, known, errands };
+  const inboundRequests = new Map([...sites.inboundRequests].filter(([, inbound]) => inbound.from !== text));
+  return { ...sites, known, inboundRequests };
 }
 
 /** The place after the last letter that waits. */
 export function writtenTo(crypto: CryptoPort, { read, waiting }: Pick<Site, 'read' | 'waiting'>, count = waiting.length): Mark {
   let { head } = read;
-  for (const letter of waiting.slice(0, count)) head = letterHead(crypto, head, letter);
+  for (const letter of waiting.slice(0, count)) head = messageHead(crypto, head, letter);
   return { epoch: read.epoch, number: read.number + count, head };
 }
 
@@ -117,6 +117,6 @@ export function findSite(sites: Pick<Sites, 'known'>, typed: string): Site | und
 }
 
 /** By what an errand is known: whoever asks chooses the number, so the site belongs to it. */
-export function errandKey(from: AidText, id: Uint8Array): string {
+export function inboundRequestKey(from: AidText, id: Uint8Array): string {
   return `${from}/${hex(id)}`;
 }

@@ -76,7 +76,7 @@ describe('Q-21: a leader alone', () => {
     const mesh = meshWithGuest(THREE);
     mesh.vote(['ada', 'bob']);
     mesh.vote(['ada']);
-    expect(mesh.voices).toEqual(THREE);
+    expect(mesh.approvers).toEqual(THREE);
     expect(mesh.decide(forget('dee'))).toMatch(/^void: it takes the approval of 2 of 3/);
     expect(mesh.certify('ada', forget('dee'), ['ada'])).toBe('void: 1 of 2 approvals');
   });
@@ -85,7 +85,7 @@ describe('Q-21: a leader alone', () => {
     const mesh = meshWithGuest(THREE);
     mesh.introduce('dee');
     mesh.vote([...THREE, 'dee']);
-    expect(mesh.voices).toEqual(THREE);
+    expect(mesh.approvers).toEqual(THREE);
     expect(mesh.certify('ada', bar('bob'), ['ada', 'dee'])).toContain('is no voter');
   });
 });
@@ -97,15 +97,15 @@ describe('Q-22: a say', () => {
     const mesh = meshWithGuest(THREE);
     mesh.introduce('dee');
     expect(mesh.approve(mesh.ask('ada', votes('voter-add', 'dee')), ['ada', 'bob'])).toBe('certified, done');
-    expect(mesh.voices).toEqual(THREE);
+    expect(mesh.approvers).toEqual(THREE);
     mesh.vote([...THREE, 'dee']);
-    expect(mesh.voices).toEqual([...THREE, 'dee']);
+    expect(mesh.approvers).toEqual([...THREE, 'dee']);
     expect(mesh.approve(mesh.ask('ada', votes('voter-remove', 'dee')), ['ada', 'bob', 'cy'])).toBe('certified, done');
-    expect(mesh.voices).toEqual(THREE);
+    expect(mesh.approvers).toEqual(THREE);
     mesh.vote([...THREE, 'dee']);
-    expect(mesh.voices).toEqual(THREE);
+    expect(mesh.approvers).toEqual(THREE);
     expect(mesh.approve(mesh.ask('ada', votes('voter-add', 'dee')), ['ada', 'bob'])).toBe('certified, done');
-    expect(mesh.voices).toEqual([...THREE, 'dee']);
+    expect(mesh.approvers).toEqual([...THREE, 'dee']);
   });
 
   test('grows out of one voter by its word alone, and with the learners that it named while it was alone', () => {
@@ -113,16 +113,16 @@ describe('Q-22: a say', () => {
     mesh.introduce('dee');
     expect(mesh.approve(mesh.ask('ada', votes('voter-add', 'dee')), ['ada'])).toBe('certified, done');
     mesh.vote(['ada'], ['dee']);
-    expect(mesh.voices).toEqual(['ada']);
+    expect(mesh.approvers).toEqual(['ada']);
     mesh.vote(['ada', 'dee']);
-    expect(mesh.voices).toEqual(['ada', 'dee']);
+    expect(mesh.approvers).toEqual(['ada', 'dee']);
   });
 
   test('is lost with the membership', () => {
     const mesh = meshWithGuest(THREE);
     mesh.vote(['ada', 'bob']);
     expect(mesh.certify('ada', forget('cy'), ['ada', 'bob'])).toBe('removed, certified, done');
-    expect(mesh.voices).toEqual(['ada', 'bob']);
+    expect(mesh.approvers).toEqual(['ada', 'bob']);
   });
 });
 

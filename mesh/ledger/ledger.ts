@@ -25,7 +25,7 @@ import { decodeVersionEntry, entryVersion, unsupportedVersion, VERSION_ENTRY, ve
 import { changeOf, governedAs } from './governed.ts';
 import { repaired } from './repaired.ts';
 import { isSpecialVote } from './vote-args.ts';
-import { firstVoices, followVoters, grantVoices, silence, type Voices } from './voices.ts';
+import { firstApprovers, followVoters, grantApprovers, silence, type Approvers } from './approvers.ts';
 
 /** A value, replaced and never changed. */
 export interface Ledger {
@@ -35,7 +35,7 @@ export interface Ledger {
   readonly halted: string | null;
   readonly registry: Registry;
   readonly approvals: Approvals;
-  readonly voices: Voices;
+  readonly approvers: Approvers;
   /** Other meshes, and what is under way between them and this one. */
   readonly sites: Sites;
   /** The encoded key-value store; present only on the way into and out of a snapshot. */
@@ -71,13 +71,13 @@ export function foundLedger(mesh: Mesh): Ledger {
     halted: unsupportedVersion(version),
     registry: foundRegistry(mesh),
     approvals: NO_APPROVALS,
-    voices: firstVoices(mesh.founders.map(({ aid }) => aidText(aid))),
+    approvers: firstApprovers(mesh.founders.map(({ aid }) => aidText(aid))),
     sites: NO_SITES,
   };
 }
 
 /** Who may approve now. */
-export function electorateOf({ registry, voices, version }: Pick<Ledger, 'registry' | 'voices' | 'version'>): Electorate {
+export function electorateOf({ registry, approvers, version }: Pick<Ledger, 'registry' | 'approvers' | 'version'>): Electorate {
   const keyOf: Electorate['keyOf'] = (aid) => {
     const text = aidText(aid);
     return registry.members.get(text)?.suspended === null ? registry.voterLogs.get(text)?.signKey : undefined;
@@ -85,7 +85,7 @@ export function electorateOf({ registry, voices, version }: Pick<Ledger, 'regist
   return {
     meshId: registry.mesh.id,
     version,
-    voters: [...voices.heard].flatMap((text) => {
+    voters: [...approvers.heard].flatMap((text) => {
       const [member, log] = [registry.members.get(text), registry.voterLogs.get(text)];
       return member === undefined || log === undefined ? [] : [{ aid: member.aid, signKey: log.signKey, score: null }];
     }),
@@ -147,15 +147,15 @@ interface Carried<Effect> {
 
 /** What the entry says by itself: nothing, where it takes approval and there is more than one to give it. */
 function applyOwn(crypto: CryptoPort, ledger: Ledger, entry: LedgerEntry): Carried<EntryEffect> {
-  const { registry, voices } = ledger;
-  const change = voices.granted.size > 1 ? decodeChange(entry.kind, entry.body) : undefined;
+  const { registry, approvers } = ledger;
+  const change = approvers.granted.size > 1 ? decodeChange(entry.kind, entry.body) : undefined;
   const refused = (kind: LedgerChange['kind'], why: string): Carried<EntryEffect> => ({
     ledger: { ...ledger, registry: { ...registry, index: entry.index } },
     effect: { kind: 'void', change: kind, why },
   });
   // By the vote that was approved, not by the configuration: that a leader writes alone (C-62).
-  if (change?.kind === 'suspend' && voices.granted.has(aidText(change.aid))) return refused(change.kind, 'a voter is not suspended');
-  const operation = change === undefined || voices.heard.size <= 1 ? null : governedAs(change);
+  if (change?.kind === 'suspend' && approvers.granted.has(aidText(change.aid))) return refused(change.kind, 'a voter is not suspended');
+  const operation = change === undefined || approvers.heard.size <= 1 ? null : governedAs(change);
   if (change !== undefined && operation !== null) {
     const voters = electorateOf(ledger).voters.length;
     const why = `it takes the approval of ${approvalsFor(undefined, voters) ?? 2} of ${voters} voters (${operation}), and came without`;
@@ -167,7 +167,7 @@ function applyOwn(crypto: CryptoPort, ledger: Ledger, entry: LedgerEntry): Carri
   const promoted = config.learners.flatMap(({ id, promote }) => (promote ? [id] : []));
   const named = { voters: config.voters, promoted };
   return {
-    ledger: { ...ledger, registry: withVoters(applied.registry, config.voters, entry.at), voices: followVoters(voices, named) },
+    ledger: { ...ledger, registry: withVoters(applied.registry, config.voters, entry.at), approvers: followVoters(approvers, named) },
     effect: applied.effect,
   };
 }
@@ -180,13 +180,14 @@ function carryOut(crypto: CryptoPort, ledger: Ledger, { order }: RequestState, e
     const held = names.flatMap((text) => ledger.registry.members.get(text) ?? []).find((member) => effectiveRole(member) === 'quarantine');
     if (held !== undefined) return { ledger, effect: { kind: 'void', change: 'setting', why: `${held.name} is in quarantine, where nobody gets a vote` } };
     const voters: readonly AidText[] = votersOf(ledger.registry).map(({ text }) => text);
-    return { ledger: { ...ledger, voices: grantVoices(ledger.voices, names, voters, isSpecialVote(order.args)) }, effect: null };
+    return { ledger: { ...ledger, approvers: grantApprovers(ledger.approvers, names, voters, isSpecialVote(order.args)) }, effect: null };
   }
   if (order.operation === 'voter-remove') {
-    const voices = silence(ledger.voices, names, isSpecialVote(order.args));
+    const approvers = silence(ledger.approvers, names, isSpecialVote(order.args));
     // The last voters may resign at the same time.
-    if (voices.heard.size === 0 && ledger.version >= 2) return { ledger, effect: { kind: 'void', change: 'setting', why: 'the last vote cannot be removed' } };
-    return { ledger: { ...ledger, voices }, effect: null };
+    if (approvers.heard.size === 0 && ledger.version >= 2)
+      return { ledger, effect: { kind: 'void', change: 'setting', why: 'the last vote cannot be removed' } };
+    return { ledger: { ...ledger, approvers }, effect: null };
   }
   if (order.operation.startsWith('operator-')) {
     const operators = changeOperators(ledger.approvals.operators, order);
@@ -213,5 +214,5 @@ function federate(ledger: Ledger, { operation, args }: RequestState['order'], { 
 
 function withoutRemoved(ledger: Ledger, effect: EntryEffect): Ledger {
   if (effect.kind !== 'removed' && effect.kind !== 'barred') return ledger;
-  return { ...ledger, voices: silence(ledger.voices, [aidText(effect.removed.aid)]) };
+  return { ...ledger, approvers: silence(ledger.approvers, [aidText(effect.removed.aid)]) };
 }

@@ -9,12 +9,12 @@ import { effectiveRole, memberOf, type Registry, withVoters } from '#mesh/admiss
 import { openRepair } from '#mesh/admission/repair-record.ts';
 import { decideSeal, sealRotations } from '#mesh/admission/seal-rotations.ts';
 import { type Approvals, withoutEffect } from '#mesh/approvals/state.ts';
-import { firstVoices, silence, type Voices } from './voices.ts';
+import { firstApprovers, silence, type Approvers } from './approvers.ts';
 
 interface Repaired {
   readonly registry: Registry;
   readonly approvals: Approvals;
-  readonly voices: Voices;
+  readonly approvers: Approvers;
 }
 
 /** The reason where the entry cannot be one. */
@@ -39,6 +39,6 @@ export function repaired(
   return {
     registry: { ...withVoters(sealed.registry, [text], entry.at), index: entry.index, voterLogs: new Map([[text, heir]]) },
     approvals,
-    voices: { ...firstVoices([text]), declined: silence(before.voices, [text]).declined },
+    approvers: { ...firstApprovers([text]), declined: silence(before.approvers, [text]).declined },
   };
 }

@@ -35,7 +35,7 @@ export function decisionShown(crypto: CryptoPort, ledger: Ledger, shown: readonl
   if (first === undefined) return undefined;
   if (second === undefined) {
     const change = decodeChange(first.kind, first.body);
-    return change !== undefined && (governedAs(change) === null || ledger.voices.heard.size === 1) ? change : undefined;
+    return change !== undefined && (governedAs(change) === null || ledger.approvers.heard.size === 1) ? change : undefined;
   }
   const asked = decodeRequestEntry(crypto, first.body);
   const certificate = second.kind === APPROVAL_ENTRIES.commit ? decodeDecisions(second.body) : undefined;

@@ -5,7 +5,7 @@
 import { added, bytes, type Codec, converted, flag, listOf, mapOf, nullable, number, oneOf, record, setOf, text, union } from '#core/msgpack/schema.ts';
 import type { Mesh } from '#mesh/admission/genesis.ts';
 import type { AdmissionWay } from '#mesh/admission/membership-record.ts';
-import type { Bar, Member, Registry, RemovedIdentity, TokenState } from '#mesh/admission/registry.ts';
+import type { Ban, Member, Registry, RemovedIdentity, TokenState } from '#mesh/admission/registry.ts';
 import { ADMISSION_MODES, ROLES } from '#mesh/admission/roles.ts';
 import type { MeshScores } from '#mesh/admission/score-report.ts';
 import { TokenTable } from '#mesh/admission/token-table.ts';
@@ -14,14 +14,14 @@ import type { Operator } from '#mesh/approvals/operators.ts';
 import type { Outcome } from '#mesh/approvals/outcome.ts';
 import type { ApprovalRequest, Order } from '#mesh/approvals/request.ts';
 import type { Approvals, RequestState, Signer } from '#mesh/approvals/state.ts';
-import type { Letter, LetterContent } from '#mesh/federation/letter.ts';
-import type { Seats, SeatsEvent } from '#mesh/federation/seats.ts';
-import type { Asked, Errand, Mark, Site, Sites } from '#mesh/federation/sites.ts';
+import type { FederationMessage, FederationContent } from '#mesh/federation/message.ts';
+import type { SiteKeys, SiteKeysEvent } from '#mesh/federation/site-keys.ts';
+import type { Asked, InboundRequest, Mark, Site, Sites } from '#mesh/federation/sites.ts';
 import type { Established } from '#mesh/hcth/establishment.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import { ADMISSION_KINDS, GRANTS } from '#mesh/trust/rights.ts';
 import type { Ledger } from './ledger.ts';
-import type { Voices } from './voices.ts';
+import type { Approvers } from './approvers.ts';
 
 /** A protocol name, stored as its signed entry spelled it. It was validated when that entry was applied. */
 function name<Name extends string>(): Codec<Name> {
@@ -100,7 +100,7 @@ const tokens = converted(
   (stored) => new TokenTable([...stored.values()]),
 );
 
-const ban = record<Bar>({
+const ban = record<Ban>({
   cause: ['cause', oneOf('equivocation', 'owner')],
   reason: ['reason', text],
   evidence: ['evidence', nullable(bytes)],
@@ -217,7 +217,7 @@ const approvals = record<Approvals>({
   index: ['index', number],
 });
 
-const approvers = record<Voices>({
+const approvers = record<Approvers>({
   heard: ['heard', setOf(text)],
   granted: ['granted', setOf(text)],
   witnesses: ['witnesses', setOf(text)],
@@ -243,26 +243,26 @@ const site = record<Site>({
   addedAt: ['addedAt', number],
 });
 
-const ask = record<Extract<LetterContent, { kind: 'ask' }>>({
+const ask = record<Extract<FederationContent, { kind: 'ask' }>>({
   kind: ['kind', oneOf('ask')],
   job: ['job', text],
   body: ['body', bytes],
 });
 
-const done = record<Extract<LetterContent, { kind: 'done' }>>({
+const done = record<Extract<FederationContent, { kind: 'done' }>>({
   kind: ['kind', oneOf('done')],
   body: ['body', bytes],
 });
 
-const refused = record<Extract<LetterContent, { kind: 'refused' }>>({
+const refused = record<Extract<FederationContent, { kind: 'refused' }>>({
   kind: ['kind', oneOf('refused')],
   why: ['why', name()],
 });
 
-const message = record<Letter>({
+const message = record<FederationMessage>({
   way: ['way', listOf(bytes)],
   id: ['id', bytes],
-  content: ['content', union<LetterContent>({ ask, done, refused })],
+  content: ['content', union<FederationContent>({ ask, done, refused })],
 });
 
 const outboundRequest = record<Asked>({
@@ -271,16 +271,16 @@ const outboundRequest = record<Asked>({
   job: ['job', text],
   by: ['by', bytes],
   at: ['at', number],
-  answer: ['answer', nullable(record({ content: ['content', union<Exclude<LetterContent, { kind: 'ask' }>>({ done, refused })], at: ['at', number] }))],
+  answer: ['answer', nullable(record({ content: ['content', union<Exclude<FederationContent, { kind: 'ask' }>>({ done, refused })], at: ['at', number] }))],
 });
 
-const inboundRequest = record<Errand>({
+const inboundRequest = record<InboundRequest>({
   from: ['from', text],
   letter: ['letter', message],
   index: ['index', number],
 });
 
-const siteKeys = record<Seats>({
+const siteKeys = record<SiteKeys>({
   site: ['site', bytes],
   number: ['number', number],
   threshold: ['threshold', number],
@@ -288,17 +288,17 @@ const siteKeys = record<Seats>({
   digest: ['digest', bytes],
 });
 
-const siteKeysEvent = record<SeatsEvent>({
+const siteKeysEvent = record<SiteKeysEvent>({
   body: ['body', bytes],
   words: ['words', listOf(record({ seat: ['seat', number], sig: ['sig', bytes] }))],
 });
 
 const sites = record<Sites>({
   seats: ['seats', nullable(siteKeys)],
-  seatLog: ['seatLog', listOf(siteKeysEvent)],
+  siteKeyLog: ['seatLog', listOf(siteKeysEvent)],
   known: ['known', mapOf(text, site)],
   asked: ['asked', mapOf(text, outboundRequest)],
-  errands: ['errands', mapOf(text, inboundRequest)],
+  inboundRequests: ['errands', mapOf(text, inboundRequest)],
 });
 
 /** A halted ledger is never stored. */
@@ -307,7 +307,7 @@ export function ledgerSchema(mesh: Mesh): Codec<Omit<Ledger, 'halted'>> {
     version: added(2, 'version', number, 1),
     registry: ['registry', registry(mesh)],
     approvals: ['approvals', approvals],
-    voices: ['voices', approvers],
+    approvers: ['voices', approvers],
     sites: ['sites', sites],
     storeSnapshot: added(2, 'store', bytes as Codec<Uint8Array | undefined>, undefined),
   });

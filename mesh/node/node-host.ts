@@ -12,7 +12,7 @@ import type { KeyRotations } from '#mesh/node/history/key-rotations.ts';
 import type { Links } from '#mesh/node/links/links.ts';
 import type { Rpc } from '#mesh/node/links/rpc.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
-import type { Ending, HelloVerdict, LocalIdentity, PeerIdentity, PeerVerdict, SessionHost, Turned } from '#mesh/session/host.ts';
+import type { Ending, HelloVerdict, LocalIdentity, PeerIdentity, PeerVerdict, SessionHost, Rejection } from '#mesh/session/host.ts';
 import type { Session } from '#mesh/session/session.ts';
 import type { ReqInPlace, ResInPlace } from '#mesh/wire/codec/call.ts';
 import type { Accept, HandshakePayload, Hello, HelloMode, LinkMessage, ResumeBlock } from '#mesh/wire/message.ts';
@@ -62,7 +62,7 @@ export class NodeHost implements SessionHost {
     return this.#deps.handshakes.membershipRecord();
   }
 
-  ownSettlement(): SignedObject | null {
+  ownResolution(): SignedObject | null {
     return this.#deps.resolutions.ownWord();
   }
 
@@ -94,7 +94,7 @@ export class NodeHost implements SessionHost {
     this.#deps.handshakes.memory.ours(once);
   }
 
-  recognize(session: Session, once: Uint8Array): Turned | undefined {
+  recognize(session: Session, once: Uint8Array): Rejection | undefined {
     return this.#deps.handshakes.recognize(session, once);
   }
 
@@ -106,11 +106,11 @@ export class NodeHost implements SessionHost {
     return this.#deps.handshakes.onHello(session, hello);
   }
 
-  onHelloAnswer(session: Session, hello: Hello): Turned | undefined {
+  onHelloAnswer(session: Session, hello: Hello): Rejection | undefined {
     return this.#deps.handshakes.onHelloAnswer(session, hello);
   }
 
-  onResponder(session: Session, peer: PeerIdentity, payload: HandshakePayload): { readonly kind: 'go'; readonly resume: ResumeBlock | null } | Turned {
+  onResponder(session: Session, peer: PeerIdentity, payload: HandshakePayload): { readonly kind: 'go'; readonly resume: ResumeBlock | null } | Rejection {
     return this.#deps.handshakes.onResponder(session, peer, payload);
   }
 

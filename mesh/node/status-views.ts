@@ -22,7 +22,7 @@ import type { MeshState } from '#mesh/node/state/mesh-state.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
 import type { Peer } from '#mesh/node/state/peer.ts';
 import type { TrustAccount } from '#mesh/node/state/trust-explanation.ts';
-import type { AccessView, BarredView, ClosedView, MeshView, NodeState, NodeView, StatusView, TrustView } from '#mesh/node/state/views.ts';
+import type { AccessView, BannedView, ClosedView, MeshView, NodeState, NodeView, StatusView, TrustView } from '#mesh/node/state/views.ts';
 import type { QuorumRepair } from '#mesh/node/voters/quorum-repair.ts';
 import { explainBeginning, explainResult, explainTrust, trustSteps } from '#mesh/trust/explain.ts';
 import { exportTrust } from '#mesh/trust/export/export-trust.ts';
@@ -71,7 +71,7 @@ export class StatusViews {
       approvals: mesh === null ? [] : this.#approvals(mesh),
       closed: mesh === null ? [] : closedViews(mesh),
       strangers: this.#deps.connections.strangers.alerts,
-      barred: mesh === null ? [] : [...mesh.registry.removed.values()].flatMap((removed) => barredView(removed) ?? []),
+      barred: mesh === null ? [] : [...mesh.registry.removed.values()].flatMap((removed) => bannedView(removed) ?? []),
     };
   }
 
@@ -249,7 +249,7 @@ export class StatusViews {
   }
 }
 
-function barredView({ aid, fingerprint, name, at, bar }: RemovedIdentity): BarredView | undefined {
+function bannedView({ aid, fingerprint, name, at, bar }: RemovedIdentity): BannedView | undefined {
   if (bar === null) return undefined;
   return {
     aid: aidText(aid),

@@ -17,7 +17,7 @@ import type { StatusView } from '#mesh/node/state/views.ts';
 import type { LocalIdentity } from '#mesh/session/host.ts';
 import type { StoreState } from '#mesh/store/state.ts';
 import type { Access } from '#mesh/trust/rights.ts';
-import type { Verb } from '#mesh/wire/verb.ts';
+import type { RpcMethod } from '#mesh/wire/rpc-method.ts';
 import { createLayers, type Layers } from './layers.ts';
 
 export class Swarm {
@@ -236,14 +236,14 @@ export class Swarm {
   // Questions and answers are most of what ever happens: beside their inputs they have a way on which nothing is told apart.
 
   /** The input `ask`. The question is written before this returns. */
-  ask<Question>(id: number, who: string, verb: Verb<Question, unknown>, question: Question, timeoutMs: Millis, now: Instant): SwarmEffects {
+  ask<Request>(id: number, who: string, verb: RpcMethod<Request, unknown>, question: Request, timeoutMs: Millis, now: Instant): SwarmEffects {
     this.#node.beginStep(now);
     this.#layers.rpc.ask(id, who, verb, question, timeoutMs);
     return this.#effects();
   }
 
   /** The input `answer`. The answer is written before this returns. */
-  answer<Answer>(call: number, shape: Shape<Answer>, answer: Answer, now: Instant): SwarmEffects {
+  answer<Response>(call: number, shape: Shape<Response>, answer: Response, now: Instant): SwarmEffects {
     this.#node.beginStep(now);
     this.#layers.rpc.answer(call, shape, answer);
     return this.#effects();

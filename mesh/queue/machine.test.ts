@@ -8,7 +8,7 @@ import { type QueueEvent, type QueueInput, type QueueOutput, WorkQueue } from '.
 const job = (id: string, change: Partial<Job> = {}): Job => ({ id, owner: 'ann', priority: 'normal', wish: '', repeatable: false, bytes: 100, ...change });
 
 /** A queue with a clock, and with what it wants to begin. */
-class Desk {
+class Harness {
   now = 0;
   queue = new WorkQueue([], 0);
   readonly begin: string[] = [];
@@ -35,48 +35,48 @@ class Desk {
 
 describe('the order', () => {
   it('an urgent one goes before all that wait, people take turns, and nobody waits behind somebody else’s heap (K-16)', () => {
-    const desk = new Desk();
-    desk.step({ kind: 'submit', job: job('first') });
-    desk.step({ kind: 'no-room', id: 'first' });
-    for (const id of ['a1', 'a2', 'a3']) desk.step({ kind: 'submit', job: job(id) });
-    desk.step({ kind: 'submit', job: job('low', { priority: 'low', owner: 'bob' }) });
-    desk.step({ kind: 'submit', job: job('b1', { owner: 'bob' }) });
-    desk.step({ kind: 'submit', job: job('now', { priority: 'urgent' }) });
-    expect(desk.queue.waiting).toEqual(['now', 'first', 'b1', 'a1', 'a2', 'a3', 'low']);
+    const harness = new Harness();
+    harness.step({ kind: 'submit', job: job('first') });
+    harness.step({ kind: 'no-room', id: 'first' });
+    for (const id of ['a1', 'a2', 'a3']) harness.step({ kind: 'submit', job: job(id) });
+    harness.step({ kind: 'submit', job: job('low', { priority: 'low', owner: 'bob' }) });
+    harness.step({ kind: 'submit', job: job('b1', { owner: 'bob' }) });
+    harness.step({ kind: 'submit', job: job('now', { priority: 'urgent' }) });
+    expect(harness.queue.waiting).toEqual(['now', 'first', 'b1', 'a1', 'a2', 'a3', 'low']);
   });
 
   it('where one finds no room those with the same wish do not look, until something ends or a second is over; others do', () => {
-    const desk = new Desk();
-    for (const id of ['x1', 'x2']) desk.step({ kind: 'submit', job: job(id, { wish: 'gpu' }) });
-    expect(desk.begin.splice(0)).toEqual(['x1', 'x2']);
-    for (const id of ['x1', 'x2']) desk.step({ kind: 'no-room', id });
-    desk.step({ kind: 'submit', job: job('y') });
-    expect(desk.beginAll()).toEqual(['y']);
-    expect(desk.queue.wakeAt).toBe(LIMITS.retryMs);
-    expect(desk.step({ kind: 'over', id: 'y' }).begin).toEqual(['x1', 'x2']);
+    const harness = new Harness();
+    for (const id of ['x1', 'x2']) harness.step({ kind: 'submit', job: job(id, { wish: 'gpu' }) });
+    expect(harness.begin.splice(0)).toEqual(['x1', 'x2']);
+    for (const id of ['x1', 'x2']) harness.step({ kind: 'no-room', id });
+    harness.step({ kind: 'submit', job: job('y') });
+    expect(harness.beginAll()).toEqual(['y']);
+    expect(harness.queue.wakeAt).toBe(LIMITS.retryMs);
+    expect(harness.step({ kind: 'over', id: 'y' }).begin).toEqual(['x1', 'x2']);
   });
 
   it('one person has so many running and no more; others go on (K-17)', () => {
-    const desk = new Desk();
-    desk.queue = new WorkQueue([], 0, 2);
-    for (const id of ['a1', 'a2', 'a3']) desk.step({ kind: 'submit', job: job(id) });
-    desk.step({ kind: 'submit', job: job('b1', { owner: 'bob' }) });
-    expect(desk.beginAll()).toEqual(['a1', 'a2', 'b1']);
-    desk.step({ kind: 'over', id: 'b1' });
-    expect(desk.begin).toEqual([]);
-    desk.step({ kind: 'over', id: 'a1' });
-    expect(desk.begin).toEqual(['a3']);
+    const harness = new Harness();
+    harness.queue = new WorkQueue([], 0, 2);
+    for (const id of ['a1', 'a2', 'a3']) harness.step({ kind: 'submit', job: job(id) });
+    harness.step({ kind: 'submit', job: job('b1', { owner: 'bob' }) });
+    expect(harness.beginAll()).toEqual(['a1', 'a2', 'b1']);
+    harness.step({ kind: 'over', id: 'b1' });
+    expect(harness.begin).toEqual([]);
+    harness.step({ kind: 'over', id: 'a1' });
+    expect(harness.begin).toEqual(['a3']);
   });
 
   it('a full queue, or a person’s full share of it, says when to try again, and forgets nobody (K-17)', () => {
-    const desk = new Desk();
-    desk.queue = new WorkQueue([], 0, 0);
-    for (let at = 0; at <= LIMITS.waitingPerOwnerMax; at += 1) desk.step({ kind: 'submit', job: job(`a${String(at)}`) });
-    expect(desk.events).toEqual([{ kind: 'refused', id: `a${String(LIMITS.waitingPerOwnerMax)}`, why: 'share', retryAfterMs: LIMITS.retryAfterMsMax }]);
+    const harness = new Harness();
+    harness.queue = new WorkQueue([], 0, 0);
+    for (let at = 0; at <= LIMITS.waitingPerOwnerMax; at += 1) harness.step({ kind: 'submit', job: job(`a${String(at)}`) });
+    expect(harness.events).toEqual([{ kind: 'refused', id: `a${String(LIMITS.waitingPerOwnerMax)}`, why: 'share', retryAfterMs: LIMITS.retryAfterMsMax }]);
     for (let at = 0; at <= LIMITS.waitingMax - LIMITS.waitingPerOwnerMax; at += 1)
-      desk.step({ kind: 'submit', job: job(`b${String(at)}`, { owner: `b${String(at % 2)}` }) });
-    expect(desk.events.slice(1)).toMatchObject([{ why: 'full' }]);
-    expect(desk.queue.waiting).toHaveLength(LIMITS.waitingMax);
+      harness.step({ kind: 'submit', job: job(`b${String(at)}`, { owner: `b${String(at % 2)}` }) });
+    expect(harness.events.slice(1)).toMatchObject([{ why: 'full' }]);
+    expect(harness.queue.waiting).toHaveLength(LIMITS.waitingMax);
   });
 });
 
@@ -282,35 +282,35 @@ describe('in a world where things fail', () => {
   });
 
   it('what may be repeated begins again within seconds of its node’s end, what may not does not; the late result is refused (K-18)', () => {
-    const desk = new Desk();
-    desk.step({ kind: 'submit', job: job('again', { repeatable: true }) });
-    desk.step({ kind: 'submit', job: job('once') });
-    desk.beginAll();
-    desk.now = LIMITS.lookMs - 1;
-    desk.step({ kind: 'submit', job: job('other') });
-    expect(desk.queue.wakeAt, 'nothing that happens puts the look off').toBe(LIMITS.lookMs);
-    desk.begin.length = 0;
-    desk.now = LIMITS.goneMsMax;
-    desk.step({ kind: 'look', online: new Set() });
-    expect(desk.events).toEqual([{ kind: 'again', id: 'again', node: 'cellar', attempt: 2 }]);
-    expect(desk.beginAll('attic')).toEqual(['again']);
-    expect(desk.step({ kind: 'lost', id: 'once' }).events).toEqual([{ kind: 'unknown', id: 'once', node: 'cellar' }]);
-    const { dismiss } = desk.step({ kind: 'look', online: new Set(['cellar', 'attic']) });
+    const harness = new Harness();
+    harness.step({ kind: 'submit', job: job('again', { repeatable: true }) });
+    harness.step({ kind: 'submit', job: job('once') });
+    harness.beginAll();
+    harness.now = LIMITS.lookMs - 1;
+    harness.step({ kind: 'submit', job: job('other') });
+    expect(harness.queue.wakeAt, 'nothing that happens puts the look off').toBe(LIMITS.lookMs);
+    harness.begin.length = 0;
+    harness.now = LIMITS.goneMsMax;
+    harness.step({ kind: 'look', online: new Set() });
+    expect(harness.events).toEqual([{ kind: 'again', id: 'again', node: 'cellar', attempt: 2 }]);
+    expect(harness.beginAll('attic')).toEqual(['again']);
+    expect(harness.step({ kind: 'lost', id: 'once' }).events).toEqual([{ kind: 'unknown', id: 'once', node: 'cellar' }]);
+    const { dismiss } = harness.step({ kind: 'look', online: new Set(['cellar', 'attic']) });
     expect(dismiss).toEqual([
       { id: 'again', node: 'cellar', attempt: 1, ends: true },
       { id: 'once', node: 'cellar', attempt: 1, ends: false },
     ]);
-    desk.step({ kind: 'over', id: 'again' });
-    expect(desk.begin).toEqual([]);
+    harness.step({ kind: 'over', id: 'again' });
+    expect(harness.begin).toEqual([]);
   });
 
   it('a command that brings down every node that takes it is given up', () => {
-    const desk = new Desk();
-    desk.step({ kind: 'submit', job: job('bomb', { repeatable: true }) });
+    const harness = new Harness();
+    harness.step({ kind: 'submit', job: job('bomb', { repeatable: true }) });
     for (let times = 0; times < LIMITS.attemptsMax; times += 1) {
-      expect(desk.beginAll(`n${String(times)}`)).toEqual(['bomb']);
-      desk.step({ kind: 'lost', id: 'bomb' });
+      expect(harness.beginAll(`n${String(times)}`)).toEqual(['bomb']);
+      harness.step({ kind: 'lost', id: 'bomb' });
     }
-    expect([desk.begin, desk.events.at(-1)?.kind]).toEqual([[], 'unknown']);
+    expect([harness.begin, harness.events.at(-1)?.kind]).toEqual([[], 'unknown']);
   });
 });

@@ -67,7 +67,7 @@ export interface PeerIdentity {
 }
 
 /** A refusal with its particulars. */
-export interface Turned {
+export interface Rejection {
   readonly kind: 'refuse';
   readonly code: RefusalCode;
   /** For our own events; the peer gets the code only. */
@@ -77,10 +77,10 @@ export interface Turned {
 }
 
 /** What a responder's node says to a HELLO. */
-export type HelloVerdict = { readonly kind: 'go'; readonly psk: Uint8Array | null; readonly answerTag: Uint8Array } | Turned;
+export type HelloVerdict = { readonly kind: 'go'; readonly psk: Uint8Array | null; readonly answerTag: Uint8Array } | Rejection;
 
 /** What a node says to a proven peer. */
-export type PeerVerdict = { readonly kind: 'accept'; readonly accept: Accept; readonly link: LinkStart } | { readonly kind: 'wait' } | Turned;
+export type PeerVerdict = { readonly kind: 'accept'; readonly accept: Accept; readonly link: LinkStart } | { readonly kind: 'wait' } | Rejection;
 
 /** Why and by whom a connection ended. */
 export interface Ending {
@@ -101,7 +101,7 @@ export interface SessionHost {
   /** Responder: an initiator's HELLO came. */
   onHello(session: SessionHandle, hello: Hello): HelloVerdict;
   /** Initiator: the responder's HELLO came; a refusal ends the attempt. */
-  onHelloAnswer(session: SessionHandle, hello: Hello): Turned | undefined;
+  onHelloAnswer(session: SessionHandle, hello: Hello): Rejection | undefined;
   /** Responder: public-key work is about to be done for a stranger; false refuses with RATE_LIMIT. */
   maySpendHandshake(session: SessionHandle): boolean;
   /** Responder: when a caller that found no budget should try again. */
@@ -109,11 +109,11 @@ export interface SessionHost {
   /** Something of ours that is drawn once per handshake goes out: our random bytes, our ephemeral key. */
   beganHandshake(once: Uint8Array): void;
   /** The other side shows what is drawn once per handshake; a refusal when it was seen before, or is our own. */
-  recognize(session: SessionHandle, once: Uint8Array): Turned | undefined;
+  recognize(session: SessionHandle, once: Uint8Array): Rejection | undefined;
   /** The other side proved itself with this ephemeral key. */
   completedHandshake(session: SessionHandle, ephemeral: Uint8Array): void;
   /** Initiator: the responder proved itself; our resume block for it, or a refusal. */
-  onResponder(session: SessionHandle, peer: PeerIdentity, payload: HandshakePayload): { readonly kind: 'go'; readonly resume: ResumeBlock | null } | Turned;
+  onResponder(session: SessionHandle, peer: PeerIdentity, payload: HandshakePayload): { readonly kind: 'go'; readonly resume: ResumeBlock | null } | Rejection;
   /** Responder: the initiator proved itself. `wait` promises a later call of `session.decide`. */
   onInitiator(session: SessionHandle, peer: PeerIdentity, payload: HandshakePayload): PeerVerdict;
   /** Initiator: the responder accepted us; accept it in turn. */
@@ -146,7 +146,7 @@ export interface SessionHost {
   /** Our membership record, so that a member whose log is behind can still verify us. */
   membershipRecord(): Uint8Array | null;
   /** The owner's word that this machine stays, as long as a copy of it keeps us out; null for nearly everybody. */
-  ownSettlement(): SignedObject | null;
+  ownResolution(): SignedObject | null;
   /** What this machine is called, told to whoever may admit it. */
   hostName(): string;
   /** Tag that our own HELLO carries for this mode. */

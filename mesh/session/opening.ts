@@ -18,7 +18,7 @@ import { HELLO_BYTES_MAX, PAYLOAD_BYTES_MAX_PRE_AUTH, PAYLOAD_BYTES_MAX_STRANGER
 import type { Accept, HandshakePayload, Hello, HelloMode, Reject, ResumeBlock } from '#mesh/wire/message.ts';
 import type { RefusalCode } from '#mesh/wire/refusal.ts';
 import { advertisedVersion, helloFeatures } from '#mesh/wire/mesh-version.ts';
-import type { PeerIdentity, PeerVerdict, SessionHost, Turned, SessionHandle, SessionOptions } from './host.ts';
+import type { PeerIdentity, PeerVerdict, SessionHost, Rejection, SessionHandle, SessionOptions } from './host.ts';
 import type { LinkStart } from './link.ts';
 import { LogFetch, LogServer } from './log-exchange.ts';
 import { SealedChannel } from './sealed-channel.ts';
@@ -38,7 +38,7 @@ export interface OpeningPort extends SessionHandle {
   /** Authenticated: larger frames are acceptable from now on. */
   raiseLimit(payloadBytesMax: number): void;
   /** Turn the peer away. */
-  refuse(turned: Turned): void;
+  refuse(turned: Rejection): void;
   /** The peer turned us away. */
   rejected(reject: Reject, sealed: boolean): void;
   /** Both sides accepted each other. */
@@ -210,7 +210,7 @@ export class Opening {
     this.#refuse({ kind: 'refuse', code: 'RATE_LIMIT', why, ...(retryAfterMs === undefined ? {} : { retryAfterMs }) });
   }
 
-  #refuse(turned: Turned): void {
+  #refuse(turned: Rejection): void {
     this.#session.refuse(turned);
     this.#stage = 'over';
   }
@@ -368,7 +368,7 @@ export class Opening {
 
   #payload(role: HandshakeRole, hash: Uint8Array, resume: ResumeBlock | null): Uint8Array {
     const { crypto, self } = this.#host;
-    const settlement = this.#host.ownSettlement();
+    const settlement = this.#host.ownResolution();
     const payload: HandshakePayload = {
       kind: 'handshake-payload',
       establishment: establishmentPart(self.established, true),

@@ -20,8 +20,8 @@ import { HEADER_BYTES, HEADER_BYTES_COVERED, PAYLOAD_BYTES_MAX_PRE_AUTH, TAG_BYT
 import { CHANNEL, FLAG, isOpeningType, MESSAGE_TYPE, MESSAGE_TYPE_IGNORABLE_MIN } from '#mesh/wire/message-type.ts';
 import type { Accept, HelloMode, Reject, SessionMessage } from '#mesh/wire/message.ts';
 import type { FarewellCode, RefusalCode } from '#mesh/wire/refusal.ts';
-import type { Verb } from '#mesh/wire/verb.ts';
-import type { Ending, PeerIdentity, PeerVerdict, SessionHost, Turned, SessionHandle, SessionOptions, SessionState } from './host.ts';
+import type { RpcMethod } from '#mesh/wire/rpc-method.ts';
+import type { Ending, PeerIdentity, PeerVerdict, SessionHost, Rejection, SessionHandle, SessionOptions, SessionState } from './host.ts';
 import { LEVEL_RATES, type LevelRate, RATE_BURST_SECONDS, SESSION_LIMITS as LIMITS } from './limits.ts';
 import { type Link, type LinkStart, slotOf } from './link.ts';
 import { Opening, type OpeningPort } from './opening.ts';
@@ -159,7 +159,7 @@ export class Session implements SessionHandle, OpeningPort {
   }
 
   /** Put a call into this turn's frame. Answers the size of a question that the peer would not accept, which is then gone; else 0. */
-  call<Question>(id: number, verb: Verb<Question, unknown>, timeoutMs: Millis, question: Question): number {
+  call<Request>(id: number, verb: RpcMethod<Request, unknown>, timeoutMs: Millis, question: Request): number {
     if (!this.#batch.addCall(id, verb, timeoutMs, question)) {
       this.#flushBatch();
       this.#batch.addCall(id, verb, timeoutMs, question);
@@ -168,10 +168,10 @@ export class Session implements SessionHandle, OpeningPort {
   }
 
   /** Put an answer into this turn's frame; as {@link call}. */
-  answer<Answer>(id: number, shape: Shape<Answer>, answer: Answer): number {
-    if (!this.#batch.addAnswer(id, shape, answer)) {
+  answer<Response>(id: number, shape: Shape<Response>, answer: Response): number {
+    if (!this.#batch.addResponse(id, shape, answer)) {
       this.#flushBatch();
-      this.#batch.addAnswer(id, shape, answer);
+      this.#batch.addResponse(id, shape, answer);
     }
     return this.#tooLarge();
   }
@@ -270,7 +270,7 @@ export class Session implements SessionHandle, OpeningPort {
   }
 
   /** Turn the peer away with a code: REJECT while opening, BYE afterwards. */
-  refuse(turned: Turned): void {
+  refuse(turned: Rejection): void {
     if (this.#state === 'closed') return;
     if (this.#state === 'open') {
       this.#batch.add({ kind: 'bye', code: turned.code, checkpoint: null });

@@ -94,8 +94,8 @@ export class TestLedger {
     return this.approve(this.ask(by, orderOf(change, operation)), voters);
   }
 
-  get voices(): readonly string[] {
-    const { heard } = this.ledger.voices;
+  get approvers(): readonly string[] {
+    const { heard } = this.ledger.approvers;
     return ['ada', 'bob', 'cy', 'dee', 'eve'].filter((name) => heard.has(aidText(aidOf(name))));
   }
 }

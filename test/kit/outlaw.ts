@@ -12,7 +12,7 @@ import type { Identity } from '#mesh/hcth/identity-file.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
 import { decideResume, genesisPosition, resumeSending } from '#mesh/hcth/resume.ts';
 import type { Address } from '#mesh/membership/address-policy.ts';
-import type { Ending, LocalIdentity, PeerIdentity, PeerVerdict, SessionHost, Turned } from '#mesh/session/host.ts';
+import type { Ending, LocalIdentity, PeerIdentity, PeerVerdict, SessionHost, Rejection } from '#mesh/session/host.ts';
 import { Link } from '#mesh/session/link.ts';
 import { LinkChain } from '#mesh/hcth/link-chain.ts';
 import type { SealedChannel } from '#mesh/session/sealed-channel.ts';
@@ -60,7 +60,7 @@ export interface OutlawOptions {
   readonly limits?: Accept['limits'];
   readonly block?: (own: ResumeBlock) => ResumeBlock;
   /** Refuses in the place of the last acceptance, with whatever it shows. */
-  readonly refusal?: (peer: PeerIdentity) => Turned;
+  readonly refusal?: (peer: PeerIdentity) => Rejection;
 }
 
 export class Outlaw<Target extends { readonly address: Address } = WorldNode> {
@@ -224,7 +224,7 @@ export class Outlaw<Target extends { readonly address: Address } = WorldNode> {
       onEquivocation: () => undefined,
       ledgerPosition: () => ({ term: 1, commit: 0 }),
       membershipRecord: () => this.#options.record ?? null,
-      ownSettlement: () => null,
+      ownResolution: () => null,
       hostName: () => this.#options.name ?? 'outlaw',
       helloTag: () => this.#options.meshTag,
     };

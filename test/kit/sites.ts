@@ -14,9 +14,9 @@ import { LOG_LIMITS } from '#mesh/consensus/limits.ts';
 import { applySites, type Voter } from '#mesh/federation/apply.ts';
 import { signStand } from '#mesh/federation/backing.ts';
 import { encodeSiteChange, type SiteChange } from '#mesh/federation/entries.ts';
-import { LETTER_ID_BYTES } from '#mesh/federation/letter.ts';
-import { signSeats, writeSeats } from '#mesh/federation/seats.ts';
-import { type Asked, type Errand, NO_SITES, type Sites, withoutSite, withSite } from '#mesh/federation/sites.ts';
+import { SITE_MESSAGE_ID_BYTES } from '#mesh/federation/message.ts';
+import { signSiteKeys, writeSiteKeys } from '#mesh/federation/site-keys.ts';
+import { type Asked, type InboundRequest, NO_SITES, type Sites, withoutSite, withSite } from '#mesh/federation/sites.ts';
 import { type Aid, aidText } from '#mesh/hcth/identity-text.ts';
 import { TRUST_PROFILES } from '#mesh/trust/profiles.ts';
 import { EventQueue } from '#test/sim/event-queue.ts';
@@ -42,7 +42,7 @@ export class TestSite {
   /** Requests that came in, in the order in which a machine took them up. */
   readonly worked: string[] = [];
   /** A letter that came in twice is two errands, and is done twice. */
-  readonly taken = new WeakSet<Errand>();
+  readonly taken = new WeakSet<InboundRequest>();
   /** Voters that answer the gateway. */
   answering: number;
   accepted = 1;
@@ -116,9 +116,9 @@ export class SiteWorld {
     const keys = (): readonly SignKey[] => Array.from({ length: voters }, () => this.crypto.signKey(this.entropy(32)));
     const mesh = new TestSite(name, `10.${this.meshes.length >> 8}.${this.meshes.length & 255}.1`, keys(), keys());
     this.meshes.push(mesh);
-    const body = writeSeats(null, mesh.seats.map(({ publicKey }) => publicKey), this.entropy(16)); // prettier-ignore
-    const words = mesh.seats.map((key, seat) => ({ seat, sig: signSeats(this.crypto, key, body) }));
-    const behind = mesh.members.map((key) => ({ aid: key.publicKey, sig: signSeats(this.crypto, key, body) }));
+    const body = writeSiteKeys(null, mesh.seats.map(({ publicKey }) => publicKey), this.entropy(16)); // prettier-ignore
+    const words = mesh.seats.map((key, seat) => ({ seat, sig: signSiteKeys(this.crypto, key, body) }));
+    const behind = mesh.members.map((key) => ({ aid: key.publicKey, sig: signSiteKeys(this.crypto, key, body) }));
     this.apply(mesh, { kind: 'site-seats', event: { body, words }, voters: behind });
     this.newGateway(mesh);
     return mesh;
@@ -146,7 +146,7 @@ export class SiteWorld {
   /** Ask another mesh for something; the number of the request. */
   ask(mesh: TestSite, to: TestSite, job = 'drill', body = new Uint8Array(1)): string {
     const way = mesh.border?.wayTo(to.aid) ?? [mesh.aid, to.aid];
-    const id = this.entropy(LETTER_ID_BYTES);
+    const id = this.entropy(SITE_MESSAGE_ID_BYTES);
     const refused = this.apply(mesh, {
       kind: 'site-ask',
       letter: { way, id, content: { kind: 'ask', job, body } },
@@ -171,10 +171,10 @@ export class SiteWorld {
 
   /** Its machines do what others asked for, and the gateway writes down what came of it. */
   #work(mesh: TestSite): void {
-    for (const errand of mesh.sites.errands.values()) {
-      const { from, letter } = errand;
-      if (mesh.taken.has(errand) || letter.content.kind !== 'ask') continue;
-      mesh.taken.add(errand);
+    for (const inbound of mesh.sites.inboundRequests.values()) {
+      const { from, letter } = inbound;
+      if (mesh.taken.has(inbound) || letter.content.kind !== 'ask') continue;
+      mesh.taken.add(inbound);
       mesh.worked.push(hex(letter.id));
       const { body } = letter.content;
       const site = mesh.sites.known.get(from);

@@ -17,7 +17,7 @@ import { packStatement, readOwnStatements } from '#mesh/hcth/own-statements.ts';
 import { assert } from '#core/errors/assert.ts';
 import { type Address, addressText } from '#mesh/membership/address-policy.ts';
 import type { LevelRate } from '#mesh/session/limits.ts';
-import { bytesVerb } from '#mesh/wire/verb.ts';
+import { bytesMethod } from '#mesh/wire/rpc-method.ts';
 import type { CachedAddress, Command, Persist, Reply, SwarmEffects, SwarmInput } from '#mesh/node/state/step.ts';
 import { Swarm } from '#mesh/node/swarm.ts';
 import type { Capabilities, EventRecord, TrustLevel } from '#mesh/node/state/views.ts';
@@ -294,7 +294,7 @@ export class World {
   /** Call a verb on a peer. */
   request(node: WorldNode, who: string, verb: string, body: Uint8Array): number {
     this.#command += 1;
-    this.input(node, { kind: 'ask', id: this.#command, who, verb: bytesVerb(verb), question: body, timeoutMs: 5_000 });
+    this.input(node, { kind: 'ask', id: this.#command, who, verb: bytesMethod(verb), question: body, timeoutMs: 5_000 });
     return this.#command;
   }
 

@@ -6,7 +6,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { stageBoard } from '#test/kit/stage-facts.ts';
-import type { ContestView, NodeView } from '#mesh/node/state/views.ts';
+import type { ConflictView, NodeView } from '#mesh/node/state/views.ts';
 import type { Host } from './lab/host/host.ts';
 import { record } from './lab/report.ts';
 import { waitFor } from './lab/wait-for.ts';
@@ -56,7 +56,7 @@ async function boot(host: Host): Promise<number> {
 }
 
 /** Both members tell of two machines; who came first at each is not the same. */
-async function expectTwoMachines(observer: string, withinMs: number): Promise<ContestView> {
+async function expectTwoMachines(observer: string, withinMs: number): Promise<ConflictView> {
   const addresses = [lan.host('pi').address, lan.host('second').address];
   const seen = await waitFor(`${observer} tells of two machines`, { withinMs, evidence: lan.evidence }, async () => {
     const contest = (await piSeenBy(observer))?.contest ?? undefined;

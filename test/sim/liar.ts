@@ -10,7 +10,7 @@ import { sealEntry } from '#mesh/consensus/entry-codec.ts';
 import { encodeLogMessage } from '#mesh/consensus/wire/log-message-codec.ts';
 import { decodeBoot } from '#mesh/hcth/boot-event.ts';
 import { decodeCheckpoint, encodeCheckpoint, makeCheckpoint } from '#mesh/hcth/checkpoint.ts';
-import { encodeNotice } from '#mesh/hcth/contest.ts';
+import { encodeNotice } from '#mesh/hcth/conflict-notice.ts';
 import type { EstablishmentEvent } from '#mesh/hcth/establishment-events.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
 import { LABELS } from '#mesh/hcth/labels.ts';

@@ -4,9 +4,9 @@
  * thing that only the owner knows; everything else comes from the screen.
  */
 import type { Millis } from '#core/time/time.ts';
-import { bootName } from '#mesh/hcth/contest.ts';
+import { bootName } from '#mesh/hcth/conflict-notice.ts';
 import type { Command } from '#mesh/node/state/step.ts';
-import type { ContestView, NodeView, StatusView } from '#mesh/node/state/views.ts';
+import type { ConflictView, NodeView, StatusView } from '#mesh/node/state/views.ts';
 import type { Lineage, Machine } from './machine.ts';
 import { Mender } from './mender.ts';
 import type { World } from './world.ts';
@@ -100,7 +100,7 @@ export class Owner {
     }
   }
 
-  #settle(voter: Machine, { aid, name }: NodeView, contest: ContestView | null): void {
+  #settle(voter: Machine, { aid, name }: NodeView, contest: ConflictView | null): void {
     const lineage = this.#world.lineages.find(({ text }) => text === aid);
     const keeper = lineage === undefined ? undefined : keeperOf(lineage);
     if (keeper === undefined) return;

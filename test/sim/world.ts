@@ -15,7 +15,7 @@ import { aidText } from '#mesh/hcth/identity-text.ts';
 import { rotateIdentity, ROTATION_RANDOM_BYTES } from '#mesh/hcth/rotate-identity.ts';
 import { addressText } from '#mesh/membership/address-policy.ts';
 import type { Command, SwarmEffects, SwarmInput } from '#mesh/node/state/step.ts';
-import { bytesVerb } from '#mesh/wire/verb.ts';
+import { bytesMethod } from '#mesh/wire/rpc-method.ts';
 import type { TrustLevel } from '#mesh/node/state/views.ts';
 import { type DiskImage, EMPTY_DISK } from './disk.ts';
 import { EventQueue } from './event-queue.ts';
@@ -338,5 +338,5 @@ function newLineage(name: string, identity: Identity): Lineage {
 }
 
 const FLUSH: SwarmInput = { kind: 'flush' };
-const ECHO = bytesVerb('echo');
+const ECHO = bytesMethod('echo');
 const TICK: SwarmInput = { kind: 'tick' };

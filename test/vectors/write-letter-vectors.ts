@@ -10,18 +10,18 @@ import { hex } from '#core/bytes/bytes.ts';
 import { encodeRmp } from '#core/msgpack/encode.ts';
 import type { RmpInput } from '#core/msgpack/value.ts';
 import { signStand, type Stand } from '#mesh/federation/backing.ts';
-import { encodeLetter, type Letter, LETTER_ID_BYTES, letterHead, NO_LETTERS } from '#mesh/federation/letter.ts';
+import { encodeFederationMessage, type FederationMessage, SITE_MESSAGE_ID_BYTES, messageHead, NO_MESSAGES } from '#mesh/federation/message.ts';
 import { FEDERATION_LIMITS as LIMITS } from '#mesh/federation/limits.ts';
-import { type Seats, signSeats, takeSeats, writeSeats } from '#mesh/federation/seats.ts';
+import { type SiteKeys, signSiteKeys, takeSiteKeys, writeSiteKeys } from '#mesh/federation/site-keys.ts';
 import { bytesFor, crypto } from '#test/kit/identities.ts';
 
 const site = (name: string): Uint8Array => bytesFor(`site ${name}`, 32);
 const [hill, valley] = [site('hill'), site('valley')];
 const far = Array.from({ length: LIMITS.hopsMax + 1 }, (_, at) => site(`${at}`));
-const id = bytesFor('request', LETTER_ID_BYTES);
-const ask: Letter = { way: [hill, valley], id, content: { kind: 'ask', job: 'drill', body: Uint8Array.of(1, 2) } };
+const id = bytesFor('request', SITE_MESSAGE_ID_BYTES);
+const ask: FederationMessage = { way: [hill, valley], id, content: { kind: 'ask', job: 'drill', body: Uint8Array.of(1, 2) } };
 
-const accepted: readonly (readonly [string, Letter])[] = [
+const accepted: readonly (readonly [string, FederationMessage])[] = [
   ['a request', ask],
   ['a request over as many borders as there may be', { ...ask, way: far }],
   ['a result', { way: [valley, hill], id, content: { kind: 'done', body: new Uint8Array(0) } }],
@@ -36,18 +36,18 @@ const refused: readonly (readonly [string, string, RmpInput])[] = [
   ['another version', 'F-8', { ...plain, v: 2 }],
   ['a job without a name', 'F-5', { ...plain, j: '' }],
   ['a job that is a path', 'F-5', { ...plain, j: '../drill' }],
-  ['too large arguments', 'F-8', { ...plain, b: new Uint8Array(LIMITS.letterBodyBytesMax + 1) }],
+  ['too large arguments', 'F-8', { ...plain, b: new Uint8Array(LIMITS.messageBodyBytesMax + 1) }],
   ['a refusal in words of its own', 'F-1', { ...plain, t: 'refused', j: 'the machine attic is down', b: undefined }],
   ['a field that nobody knows', 'F-8', { ...plain, x: 1 }],
 ];
 
 const keys = ['one', 'two', 'three', 'four'].map((name) => crypto.signKey(bytesFor(`seat ${name}`, 32)));
-let before: Seats | null = null;
+let before: SiteKeys | null = null;
 const seats = [keys.slice(0, 1), keys.slice(0, 3), keys.slice(1)].map((now) => {
-  const body = writeSeats(before, now.map(({ publicKey }) => publicKey), bytesFor(`random ${now.length}`, 16)); // prettier-ignore
+  const body = writeSiteKeys(before, now.map(({ publicKey }) => publicKey), bytesFor(`random ${now.length}`, 16)); // prettier-ignore
   const signers = before === null ? now : before.keys.map((key) => keys.find(({ publicKey }) => hex(publicKey) === hex(key))!);
-  const words = signers.slice(0, Math.floor(signers.length / 2) + 1).map((key, seat) => ({ seat, sig: signSeats(crypto, key, body) }));
-  const after = takeSeats(crypto, before, { body, words });
+  const words = signers.slice(0, Math.floor(signers.length / 2) + 1).map((key, seat) => ({ seat, sig: signSiteKeys(crypto, key, body) }));
+  const after = takeSiteKeys(crypto, before, { body, words });
   if (after === undefined) throw new Error('a list of ours does not hold');
   before = after;
   return { body: hex(body), words: words.map(({ seat, sig }) => ({ seat, sig: hex(sig) })), site: hex(after.site), digest: hex(after.digest), threshold: after.threshold };
@@ -57,16 +57,16 @@ const seats = [keys.slice(0, 1), keys.slice(0, 3), keys.slice(1)].map((now) => {
 const random = bytesFor('random', 16);
 const two = keys.slice(0, 2);
 const twoKeys = two.map(({ publicKey }) => publicKey);
-const pair = writeSeats(null, twoKeys, random);
+const pair = writeSiteKeys(null, twoKeys, random);
 const half = encodeRmp({ v: 1, n: 0, p: new Uint8Array(32), m: 1, k: twoKeys, r: random });
 const signedBy = (body: Uint8Array, ...signers: readonly number[]): { readonly seat: number; readonly sig: string }[] =>
-  signers.map((seat) => ({ seat, sig: hex(signSeats(crypto, keys[seat]!, body)) }));
+  signers.map((seat) => ({ seat, sig: hex(signSiteKeys(crypto, keys[seat]!, body)) }));
 const seatsRefused = [
   { name: 'one of two signatures', body: hex(pair), words: signedBy(pair, 0) },
   { name: 'one signature twice', body: hex(pair), words: signedBy(pair, 0, 0) },
   { name: 'two halves that could each speak for the whole', body: hex(half), words: signedBy(half, 0, 1) },
 ];
-const spoken = takeSeats(crypto, null, { body: pair, words: two.map((key, seat) => ({ seat, sig: signSeats(crypto, key, pair) })) })!;
+const spoken = takeSiteKeys(crypto, null, { body: pair, words: two.map((key, seat) => ({ seat, sig: signSiteKeys(crypto, key, pair) })) })!;
 const stand: Stand = { line: bytesFor('line', 32), to: valley, challenge: bytesFor('challenge', 32) };
 const backedBy = (what: Stand, ...signers: readonly number[]): { readonly seat: number; readonly sig: string }[] =>
   signers.map((seat) => ({ seat, sig: hex(signStand(crypto, keys[seat]!, spoken, what)) }));
@@ -89,10 +89,10 @@ const vectors = {
     const { content, way } = letter;
     const word = content.kind === 'ask' ? content.job : content.kind === 'refused' ? content.why : null;
     const body = content.kind === 'refused' ? null : hex(content.body);
-    return { name, way: way.map(hex), id: hex(letter.id), kind: content.kind, word, body, hex: hex(encodeLetter(letter)) };
+    return { name, way: way.map(hex), id: hex(letter.id), kind: content.kind, word, body, hex: hex(encodeFederationMessage(letter)) };
   }),
   refused: refused.map(([name, rule, fields]) => ({ name, rule, hex: hex(encodeRmp(fields)) })),
-  chain: hex(letterHead(crypto, NO_LETTERS, encodeLetter(ask))),
+  chain: hex(messageHead(crypto, NO_MESSAGES, encodeFederationMessage(ask))),
   seats,
   seatsRefused,
   backing,

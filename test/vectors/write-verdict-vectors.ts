@@ -28,8 +28,8 @@ const proof = bytesFor('proof', 32);
 const [copy, original] = [bytesFor('copy', 32), bytesFor('original', 32)];
 const by = aidOf('ada');
 
-type Bar = Extract<LedgerChange, { kind: 'bar' }>;
-const barOf = (more: Partial<Bar> = {}): Bar => ({ kind: 'bar', aid: bob, cause: 'owner', evidence: null, binding: null, reason: 'sold', by, certificate: null, ...more });
+type Ban = Extract<LedgerChange, { kind: 'bar' }>;
+const barOf = (more: Partial<Ban> = {}): Ban => ({ kind: 'bar', aid: bob, cause: 'owner', evidence: null, binding: null, reason: 'sold', by, certificate: null, ...more });
 const settleOf = (aid: Uint8Array, machines: { copy: Uint8Array; original: Uint8Array } | null): LedgerChange => ({ kind: 'settle', aid, machines, by, certificate: null });
 
 function admit(name: string): LedgerChange {

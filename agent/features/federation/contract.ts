@@ -4,7 +4,7 @@ import { TASK_LIMITS } from '#agent/features/tasks/limits.ts';
 import type { Contract } from '#agent/platform/contract.ts';
 import { address, nothing, requestNumber } from '#agent/platform/inputs.ts';
 import type { AskedView, FederationView, SiteView } from '#mesh/driver/federation.ts';
-import { JOB_NAME } from '#mesh/federation/letter.ts';
+import { JOB_NAME } from '#mesh/federation/message.ts';
 import { FEDERATION_LIMITS } from '#mesh/federation/limits.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
 
@@ -31,7 +31,7 @@ export const contract = {
       summary: 'Create the card that identifies this mesh to another.',
       role: 'admin',
       risk: 'write',
-      input: z.strictObject({ doors: z.array(address).max(FEDERATION_LIMITS.doorsMax) }),
+      input: z.strictObject({ doors: z.array(address).max(FEDERATION_LIMITS.endpointsMax) }),
       output: z.custom<{ readonly card: string; readonly fingerprint: string }>(),
     },
     'federation-read': {
@@ -48,7 +48,7 @@ export const contract = {
       input: z.strictObject({
         aid: z.string().length(55),
         name: z.string().min(1).max(FEDERATION_LIMITS.nameBytesMax),
-        doors: z.array(address).max(FEDERATION_LIMITS.doorsMax),
+        doors: z.array(address).max(FEDERATION_LIMITS.endpointsMax),
         exports: z.array(z.string().regex(JOB_NAME)).max(FEDERATION_LIMITS.exportsMax),
       }),
       output: z.custom<Ordered<null>>(),

@@ -50,8 +50,8 @@ function apiHandlers(federation: Federation): Service<'federation'>['api'] {
 function argumentsOf(job: string, command: readonly string[]): Uint8Array {
   if (job !== COMMAND) return new Uint8Array(0);
   const body = encodeSiteCommand(command);
-  if (body.length <= FEDERATION_LIMITS.letterBodyBytesMax) return body;
-  throw new Fault('RN-MESH-025', `the command has ${String(body.length)} bytes; ${String(FEDERATION_LIMITS.letterBodyBytesMax)} go to another mesh`);
+  if (body.length <= FEDERATION_LIMITS.messageBodyBytesMax) return body;
+  throw new Fault('RN-MESH-025', `the command has ${String(body.length)} bytes; ${String(FEDERATION_LIMITS.messageBodyBytesMax)} go to another mesh`);
 }
 
 function answerOf({ result, ...asked }: AskedView): AskedAnswer {

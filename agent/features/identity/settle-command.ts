@@ -8,7 +8,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import type { ContestView, NodeView, StatusView } from '#mesh/node/state/views.ts';
+import type { ConflictView, NodeView, StatusView } from '#mesh/node/state/views.ts';
 
 /** `robonet node bar NAME`. */
 export async function barNode(invocation: Invocation, context: VerbContext): Promise<undefined> {
@@ -86,7 +86,7 @@ function historyEffect({ mesh }: StatusView, node: NodeView): readonly string[] 
   return [`drop the other history of the mesh, which ${holder} holds, everywhere: ${String(theirs)} entries from entry ${String(entry)} on (${lost})`];
 }
 
-function machinesOf(contest: ContestView): readonly string[] {
+function machinesOf(contest: ConflictView): readonly string[] {
   return contest.holders.map(({ boot, address, macs }) => {
     const where = address === null ? '' : ` at ${address}`;
     return `choose between two machines, one of them ${boot}${where}${macs.length === 0 ? '' : ` (${macs.join(', ')})`}`;

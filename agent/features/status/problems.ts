@@ -5,7 +5,7 @@
 import type { Problem } from '#agent/platform/feature.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
 import type { Millis } from '#core/time/time.ts';
-import { skillsTold } from '#mesh/node/links/facts-codec.ts';
+import { advertisedSkills } from '#mesh/node/links/facts-codec.ts';
 import type { DrainStage, NodeView, StatusView } from '#mesh/node/state/views.ts';
 
 const ORDER = ['critical', 'warning', 'notice'] as const;
@@ -93,7 +93,7 @@ function ownProblems(status: StatusView, interfacesUsed: number | null): readonl
 }
 
 function untold({ capabilities }: NodeView): readonly Problem[] {
-  const left = capabilities?.skills.slice(skillsTold(capabilities).length) ?? [];
+  const left = capabilities?.skills.slice(advertisedSkills(capabilities).length) ?? [];
   if (left.length === 0) return [];
   const text = `this node has more skills, folders and labels than it can tell; others do not find it by ${left.join(', ')}`;
   return [problem('SKILLS_UNTOLD', 'warning', text, 'Have fewer or shorter ones in /etc/robonet/config.yaml, and restart the agent.')];

@@ -29,7 +29,7 @@ export interface SiteRequest {
   readonly mayHaveBegun: boolean;
 }
 
-const OUTPUT_BYTES_MAX = FEDERATION_LIMITS.letterBodyBytesMax - 64;
+const OUTPUT_BYTES_MAX = FEDERATION_LIMITS.messageBodyBytesMax - 64;
 
 /** The words of a command as the arguments of a job. */
 export function encodeSiteCommand(command: readonly string[]): Uint8Array {

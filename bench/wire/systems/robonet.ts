@@ -10,12 +10,12 @@ import { assert } from '#core/errors/assert.ts';
 import { createMeshNode } from '#mesh/driver/create-mesh-node.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { HardwareBinding } from '#mesh/hcth/hardware-binding.ts';
-import { Verb } from '#mesh/wire/verb.ts';
+import { RpcMethod } from '#mesh/wire/rpc-method.ts';
 import { ENGINE_FLAGS } from '#scripts/executable/engine-flags.ts';
 import type { WireSystem } from '../system.ts';
 import { payloadShape } from './payload-shape.ts';
 
-const ECHO = new Verb('bench.echo', payloadShape, payloadShape);
+const ECHO = new RpcMethod('bench.echo', payloadShape, payloadShape);
 const TIMEOUT_MS = 30_000;
 const unbound: HardwareBinding = { kind: 'none', digest: new Uint8Array(32), secret: new Uint8Array(32), facts: new Map() };
 

@@ -26,7 +26,7 @@ export interface MeshLogOptions {
   /** Whether a server, this one included, is on two machines: nobody can say which of them speaks for it. */
   readonly isDoubtful: (server: string) => boolean;
   /** Who has a voice in the mesh, by what is applied here; no leader can write that down alone. */
-  readonly voices: () => readonly string[];
+  readonly approvers: () => readonly string[];
   /** Whether the word of these is enough to put another state in the place of a server's own. */
   readonly areTrusted: (signers: readonly string[]) => boolean;
   readonly votes: VotePort;

@@ -172,7 +172,7 @@ export class LogReplica {
 
   /** Whom this node believes when somebody else's state is to take the place of its own. */
   get trusted(): Configuration {
-    const voters = this.options.voices();
+    const voters = this.options.approvers();
     return voters.length > 1 ? { ...this.config, voters } : this.config;
   }
 

@@ -48,7 +48,7 @@ function logOf(who: typeof voter, entries: readonly SealedEntry[] = [genesis], o
         return this;
       },
     }),
-    voices: () => [],
+    approvers: () => [],
     areTrusted: () => true,
     isVoiceless: () => false,
     isDoubtful: () => false,

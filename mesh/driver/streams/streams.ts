@@ -8,12 +8,12 @@ import { STREAM_LIMITS as LIMITS } from '#mesh/streams/limits.ts';
 import { Multiplexer, type Outcome, type StreamState, type Transmission } from '#mesh/streams/multiplexer.ts';
 import { type Receipt, RECEIPT_CODEC, type Segment, SEGMENT_CODEC } from '#mesh/streams/segment.ts';
 import type { Access } from '#mesh/trust/rights.ts';
-import { Verb } from '#mesh/wire/verb.ts';
+import { RpcMethod } from '#mesh/wire/rpc-method.ts';
 import { encodeError, refusalFault } from './stream-faults.ts';
 import { checkMessageSize, StreamHandle, type StreamHost } from './stream-handle.ts';
 import type { ClientStream, StreamEnd } from './stream.ts';
 
-type SegmentVerb = Verb<Segment, Receipt>;
+type SegmentMethod = RpcMethod<Segment, Receipt>;
 
 /** Both ends must name the same `access`: the right that the client needs at the server. */
 export interface Endpoint {
@@ -30,8 +30,8 @@ interface StreamPeer {
 
 /** What streams need of a node. */
 interface StreamPort {
-  ask(aid: string, verb: SegmentVerb, segment: Segment, timeoutMs: Millis): Promise<Receipt>;
-  serve(verb: SegmentVerb, handler: (segment: Segment, from: string) => Receipt, access: Access): void;
+  ask(aid: string, verb: SegmentMethod, segment: Segment, timeoutMs: Millis): Promise<Receipt>;
+  serve(verb: SegmentMethod, handler: (segment: Segment, from: string) => Receipt, access: Access): void;
   findMember(aidOrName: string): StreamPeer | undefined;
 }
 
@@ -39,7 +39,7 @@ interface StreamPort {
 type StreamHandler = (request: Uint8Array, stream: StreamEnd<Uint8Array, Uint8Array>) => Promise<void>;
 
 /** Carries a server's segments. Any member may call it, because it only reaches streams that this node opened to that member. */
-const REPLY = new Verb('stream.reply', SEGMENT_CODEC, RECEIPT_CODEC);
+const REPLY = new RpcMethod('stream.reply', SEGMENT_CODEC, RECEIPT_CODEC);
 const ACCESS_LEVELS: readonly Access[] = ['member', 'read', 'work', 'site'];
 const NAME_BYTES_MAX = 200;
 /** Call errors after which a stream resumes: timeout, no link, and a new incarnation of this node. */
@@ -53,7 +53,7 @@ export class Streams {
   readonly #host: StreamHost;
   readonly #handles = new Map<StreamState, StreamHandle>();
   readonly #handlers = new Map<string, { readonly handler: StreamHandler; readonly access: Access }>();
-  readonly #verbs = new Map<string, SegmentVerb>();
+  readonly #verbs = new Map<string, SegmentMethod>();
   #self: string | undefined;
   #isScheduled = false;
   #timer: NodeJS.Timeout | undefined;
@@ -111,8 +111,8 @@ export class Streams {
     this.#poll();
   }
 
-  #verb(method: string): SegmentVerb {
-    const verb = this.#verbs.get(method) ?? new Verb(`stream.${method}`, SEGMENT_CODEC, RECEIPT_CODEC);
+  #verb(method: string): SegmentMethod {
+    const verb = this.#verbs.get(method) ?? new RpcMethod(`stream.${method}`, SEGMENT_CODEC, RECEIPT_CODEC);
     this.#verbs.set(method, verb);
     return verb;
   }

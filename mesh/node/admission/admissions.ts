@@ -26,10 +26,10 @@ import type { PeerAccess } from '#mesh/node/links/peer-access.ts';
 import type { LogReplica } from '#mesh/node/log/log-replica.ts';
 import type { MembershipChanges } from '#mesh/node/log/membership-changes.ts';
 import type { Proposals } from '#mesh/node/log/proposals.ts';
-import type { Context } from '#mesh/node/state/connection.ts';
+import type { Connection } from '#mesh/node/state/connection.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
 import type { MeshState } from '#mesh/node/state/mesh-state.ts';
-import { LOBBY_RATE, type NodeContext, turned } from '#mesh/node/state/node-context.ts';
+import { LOBBY_RATE, type NodeContext, rejection } from '#mesh/node/state/node-context.ts';
 import type { Command, Refusal } from '#mesh/node/state/step.ts';
 import type { AdmissionRequest, InviteOptions } from '#mesh/node/state/views.ts';
 import type { PeerIdentity, PeerVerdict } from '#mesh/session/host.ts';
@@ -85,11 +85,11 @@ export class Admissions {
     });
   }
 
-  judgeApplicant(context: Context, peer: PeerIdentity, payload: HandshakePayload): PeerVerdict {
+  judgeApplicant(context: Connection, peer: PeerIdentity, payload: HandshakePayload): PeerVerdict {
     const mesh = this.#node.mesh;
     const { session } = context;
-    if (mesh === null) return turned('MESH_MISMATCH', 'this node is in no mesh');
-    if (!this.mayAdmit) return turned('QUORUM_UNREACHABLE', 'only a voter that knows the leader can admit');
+    if (mesh === null) return rejection('MESH_MISMATCH', 'this node is in no mesh');
+    if (!this.mayAdmit) return rejection('QUORUM_UNREACHABLE', 'only a voter that knows the leader can admit');
     const tokenId = session.tokenId;
     const waiting = this.lobby.entries.find((entry) => bytesEqual(entry.aid, peer.aid));
     const decision = decideAdmission(
@@ -106,7 +106,7 @@ export class Admissions {
         lobby: this.lobby,
         now: this.#node.now,
         // Who has been given a vote is not suspended any more (C-62).
-        levelOf: (aid) => (mesh.ledger.voices.granted.has(aidText(aid)) ? 2 : this.#deps.access.levelOf(this.#node.peerOf(aid))),
+        levelOf: (aid) => (mesh.ledger.approvers.granted.has(aidText(aid)) ? 2 : this.#deps.access.levelOf(this.#node.peerOf(aid))),
       },
     );
     switch (decision.kind) {
@@ -122,7 +122,7 @@ export class Admissions {
           });
           if (decision.alarm.suspend !== null) this.#deps.proposals.commit(decision.alarm.suspend);
         }
-        const turnedAway = turned(decision.code, decision.why);
+        const turnedAway = rejection(decision.code, decision.why);
         return decision.retryAfterMs === null ? turnedAway : { ...turnedAway, retryAfterMs: decision.retryAfterMs };
       }
       case 'admit': {
@@ -144,7 +144,7 @@ export class Admissions {
   }
 
   /** The applicant waits in its handshake until the mesh has decided; where this node decides alone, that is at once. */
-  #admit(context: Context, peer: PeerIdentity, payload: HandshakePayload, change: LedgerChange): PeerVerdict {
+  #admit(context: Connection, peer: PeerIdentity, payload: HandshakePayload, change: LedgerChange): PeerVerdict {
     const { session } = context;
     let verdict: PeerVerdict = { kind: 'wait' };
     let isLate = false;
@@ -154,7 +154,10 @@ export class Admissions {
       if (session.state === 'closed') return;
       // Another voter may have been faster: it is in all the same (A-47).
       if (mesh?.registry.members.has(peer.text) !== true)
-        verdict = turned(failed === undefined || failed.code === 'RN-MESH-030' ? 'NOT_PERMITTED' : 'QUORUM_UNREACHABLE', failed?.text ?? 'this node has left');
+        verdict = rejection(
+          failed === undefined || failed.code === 'RN-MESH-030' ? 'NOT_PERMITTED' : 'QUORUM_UNREACHABLE',
+          failed?.text ?? 'this node has left',
+        );
       else verdict = this.#deps.history.resume(context, peer, payload.resume, mesh.welcomeFor(peer.text), null);
       if (!isLate) return;
       session.decide(verdict, this.#node.now.mono);
@@ -164,15 +167,15 @@ export class Admissions {
     return verdict;
   }
 
-  #enterLobbyAsHost(context: Context, peer: PeerIdentity): PeerVerdict {
+  #enterLobbyAsHost(context: Connection, peer: PeerIdentity): PeerVerdict {
     const mesh = this.#node.mesh;
     const { session } = context;
-    if (mesh === null) return turned('MESH_MISMATCH', 'this node is in no mesh');
+    if (mesh === null) return rejection('MESH_MISMATCH', 'this node is in no mesh');
     const known = this.lobby.entries.find((entry) => bytesEqual(entry.aid, peer.aid));
     const told = context.payload?.name ?? '';
     const sameMachine = known === undefined ? this.lobby.entries.filter(({ machine }) => machine === context.machine).length : 0;
     if (sameMachine >= ADMISSION_LIMITS.lobbyPerMachineMax)
-      return turned('LOBBY_FULL', `${sameMachine} identities of the machine ${context.machine} already wait`);
+      return rejection('LOBBY_FULL', `${sameMachine} identities of the machine ${context.machine} already wait`);
     const request = {
       aid: peer.aid,
       name: known?.name ?? (isNodeName(told) ? told : nodeNameOf(told)),
@@ -182,13 +185,13 @@ export class Admissions {
       capabilities: known?.capabilities ?? new Uint8Array(0),
     };
     const standing = this.lobby.enter(request, this.#node.now);
-    if (standing.kind === 'full') return { ...turned('LOBBY_FULL', 'too many machines already wait'), retryAfterMs: standing.retryAfterMs };
+    if (standing.kind === 'full') return { ...rejection('LOBBY_FULL', 'too many machines already wait'), retryAfterMs: standing.retryAfterMs };
     context.lobby = 'host';
     // One connection per identity, here too: the newest counts, the one before may be dead without our knowing.
     const former = this.lobbySessions.get(peer.text);
     this.lobbySessions.set(peer.text, session);
     if (former !== undefined) {
-      former.refuse(turned('DUP_CONN', 'it waits over a newer connection'));
+      former.refuse(rejection('DUP_CONN', 'it waits over a newer connection'));
       this.#node.touched.add(former);
     }
     const accept: Accept = {
@@ -228,7 +231,7 @@ export class Admissions {
     if (mesh.log.isVoter(self.text) || lobby.entries.length === 0) return;
     for (const { aid } of [...lobby.entries]) lobby.remove(aid);
     for (const session of [...lobbySessions.values()]) {
-      session.refuse(turned('QUORUM_UNREACHABLE', 'this node is no voter any more'));
+      session.refuse(rejection('QUORUM_UNREACHABLE', 'this node is no voter any more'));
       this.#node.touched.add(session);
     }
   }
@@ -296,7 +299,7 @@ export class Admissions {
     if (id < 0 && mesh.electorate.voters.length > 1)
       return this.#node.refuse(id, 'RN-MESH-030', `an invitation for a voter is made at a voter: run it at ${this.#node.nameOf(this.#node.self.text)}`);
     // A person at another node is none at this one (ADR 0020).
-    this.#deps.requests.wish(orderOf(change, 'token-voter'), '', { person: id >= 0, done: answer });
+    this.#deps.requests.propose(orderOf(change, 'token-voter'), '', { person: id >= 0, done: answer });
   }
 
   approve(id: number, typed: string, replaces: string | null, by: Aid, mesh: MeshState): void {
@@ -382,7 +385,7 @@ export class Admissions {
     if (session !== undefined) {
       session.send({ kind: 'admit-status', state: 'denied', remainingMs: null, reason: reason.slice(0, 256) });
       session.flush(this.#node.now.mono);
-      session.refuse(turned('APPROVAL_DENIED', reason));
+      session.refuse(rejection('APPROVAL_DENIED', reason));
       this.#node.touched.add(session);
     }
     this.gossipRequests();

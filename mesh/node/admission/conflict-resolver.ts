@@ -1,9 +1,9 @@
 /** Checks and submits the owner's resolution of an identity conflict. */
-import type { SettledMachines } from '#mesh/admission/entries.ts';
+import type { ResolvedMachines } from '#mesh/admission/entries.ts';
 import type { Member } from '#mesh/admission/registry.ts';
-import { bootName } from '#mesh/hcth/contest.ts';
+import { bootName } from '#mesh/hcth/conflict-notice.ts';
 import type { ApprovalRequests } from '#mesh/node/approvals/approval-requests.ts';
-import { findHolder } from '#mesh/node/history/contest.ts';
+import { findHolder } from '#mesh/node/history/conflict.ts';
 import type { IdentityConflicts } from '#mesh/node/history/identity-conflicts.ts';
 import type { KnownCopies } from '#mesh/node/history/known-copies.ts';
 import type { LogReplica } from '#mesh/node/log/log-replica.ts';
@@ -31,7 +31,7 @@ export class ConflictResolver {
   settle(id: number, who: string, copy: string | null, mesh: MeshState): void {
     const member = mesh.find(who);
     if (member === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
-    const contest = this.#deps.conflicts.contestOf(member.text);
+    const contest = this.#deps.conflicts.conflictOf(member.text);
     if (copy === null) {
       if (contest !== undefined)
         return this.#node.refuse(
@@ -58,7 +58,7 @@ export class ConflictResolver {
   }
 
   /** Where it is about the only voter, its machine here is the one that stays, and so does its history of the mesh (C-41). */
-  #decide(id: number, member: Member, machines: SettledMachines | null, value: unknown): void {
+  #decide(id: number, member: Member, machines: ResolvedMachines | null, value: unknown): void {
     const { mesh, now, self } = this.#node;
     const before = mesh?.log.commitIndex ?? 0;
     const change = { kind: 'settle', aid: member.aid, machines, by: self.aid, certificate: null } as const;

@@ -24,7 +24,7 @@ function waiting(text: string): Pick<Member, 'aid' | 'text' | 'fingerprint' | 'n
   return aid === undefined ? undefined : { aid, text: aidText(aid), fingerprint: fingerprintOf(aid), name: fingerprintOf(aid) };
 }
 
-const LEAVE_VERB = 'mesh.leave';
+const LEAVE_METHOD = 'mesh.leave';
 
 interface Dependencies {
   readonly presence: Presence;
@@ -51,7 +51,7 @@ export class Departures {
     this.#node = node;
     this.#deps = deps;
     this.#hooks = hooks;
-    deps.rpc.handle(LEAVE_VERB, (session, peer, wireId, body) => this.#onLeaveCall(session, peer, wireId, body));
+    deps.rpc.handle(LEAVE_METHOD, (session, peer, wireId, body) => this.#onLeaveCall(session, peer, wireId, body));
     deps.rpc.addCaller({ onResponse: (id) => this.#onLeaveConfirmed(id), onFailure: (id, code) => this.#onLeaveFailed(id, code) });
   }
 
@@ -139,7 +139,7 @@ export class Departures {
     const wireId = this.#deps.rpc.table.open(id, session.peer?.text ?? '', this.#node.now.mono, 10_000);
     const change = { kind: 'remove', aid: this.#node.self.aid, how: 'leave', by: this.#node.self.aid } as const;
     const body = encodeRequestEntry(this.#deps.requests.sign(orderOf(change, 'member-leave'), '', mesh));
-    session.send({ kind: 'req', id: wireId, key: this.#node.entropy(16), method: LEAVE_VERB, timeoutMs: 10_000, body });
+    session.send({ kind: 'req', id: wireId, key: this.#node.entropy(16), method: LEAVE_METHOD, timeoutMs: 10_000, body });
     this.#node.touched.add(session);
   }
 

@@ -16,11 +16,11 @@ import type { LinkHistory } from '#mesh/node/history/link-history.ts';
 import type { Statements } from '#mesh/node/history/statements.ts';
 import type { Connections } from '#mesh/node/links/connections.ts';
 import type { MemberTracker } from '#mesh/node/links/member-tracker.ts';
-import type { Context } from '#mesh/node/state/connection.ts';
+import type { Connection } from '#mesh/node/state/connection.ts';
 import type { MeshState } from '#mesh/node/state/mesh-state.ts';
-import { type NodeContext, turned } from '#mesh/node/state/node-context.ts';
+import { type NodeContext, rejection } from '#mesh/node/state/node-context.ts';
 import { HandshakeMemory } from '#mesh/session/handshake-memory.ts';
-import type { HelloVerdict, PeerIdentity, PeerVerdict, Turned } from '#mesh/session/host.ts';
+import type { HelloVerdict, PeerIdentity, PeerVerdict, Rejection } from '#mesh/session/host.ts';
 import type { Session } from '#mesh/session/session.ts';
 import type { Accept, HandshakePayload, Hello, HelloMode, ResumeBlock } from '#mesh/wire/message.ts';
 import type { Admissions } from './admissions.ts';
@@ -32,7 +32,7 @@ const ZERO_TAG = new Uint8Array(8);
 /** Two connections of one pair opened within so short a time were dialled at once. */
 const SIMULTANEOUS_MS: Millis = 5_000;
 
-const OVERTAKEN = turned('DUP_CONN', 'this node has become a member meanwhile');
+const OVERTAKEN = rejection('DUP_CONN', 'this node has become a member meanwhile');
 
 interface Dependencies {
   readonly members: MemberTracker;
@@ -98,22 +98,22 @@ export class HandshakeChecks {
   }
 
   /** Drawn once per handshake, seen twice: somebody plays back what was recorded, or sends us our own words (§2.4). */
-  recognize(session: Session, once: Uint8Array): Turned | undefined {
+  recognize(session: Session, once: Uint8Array): Rejection | undefined {
     const known = this.memory.recognize(once);
     if (known === undefined) return undefined;
     const where = addressText(session.remote);
     if (known.kind === 'reflected') {
       this.#node.incident('HANDSHAKE_REFLECTED', 'warning', `${where} sends this node's own handshake back to it; it was refused`, session.source, null);
-      return turned('HS_FAIL', 'our own handshake came back to us');
+      return rejection('HS_FAIL', 'our own handshake came back to us');
     }
     const { at, source } = known.first;
     const text = `a handshake that was recorded earlier is replayed from ${where}; it was made with ${source} ${Math.round((this.#node.now.wall - at) / 1_000)} s ago, and was refused now`;
     this.#node.incident('HANDSHAKE_REPLAYED', 'warning', text, session.source, null, { firstAt: Math.floor(at), firstSource: source });
-    return turned('HS_FAIL', 'a recorded handshake is replayed');
+    return rejection('HS_FAIL', 'a recorded handshake is replayed');
   }
 
   /** On one link nobody translates addresses: where the other end sees us must be where we are (W-27). Reported at once. */
-  #noteRelay(context: Context, peer: PeerIdentity, payload: HandshakePayload): string | null {
+  #noteRelay(context: Connection, peer: PeerIdentity, payload: HandshakePayload): string | null {
     const { session, local } = context;
     const { seenAt } = payload;
     if (local === null || seenAt === undefined || isRelayed(seenAt, local.host) !== true) return null;
@@ -131,36 +131,36 @@ export class HandshakeChecks {
     if (mesh === null) return { kind: 'go', psk: null, answerTag: ZERO_TAG };
     const meshTag = mesh.tag;
     const anyMesh = hello.mode === 2 && bytesEqual(hello.meshTag, ZERO_TAG);
-    if (!anyMesh && !bytesEqual(hello.meshTag, meshTag)) return turned('MESH_MISMATCH', `it asks for mesh ${hex(hello.meshTag)}, this is ${hex(meshTag)}`);
+    if (!anyMesh && !bytesEqual(hello.meshTag, meshTag)) return rejection('MESH_MISMATCH', `it asks for mesh ${hex(hello.meshTag)}, this is ${hex(meshTag)}`);
     const outdated = this.#checkVersion(session);
     if (outdated !== undefined) return outdated;
     if (hello.mode !== 1) return { kind: 'go', psk: null, answerTag: meshTag };
-    if (!this.#deps.admission.mayAdmit) return turned('QUORUM_UNREACHABLE', 'an invitation is answered by a voter that knows the leader');
+    if (!this.#deps.admission.mayAdmit) return rejection('QUORUM_UNREACHABLE', 'an invitation is answered by a voter that knows the leader');
     const judged = judgeTokenNumber(mesh.registry, hello.tokenId ?? new Uint8Array(8), this.#node.now.wall);
-    if (judged.kind === 'refuse') return turned(judged.code, judged.why);
+    if (judged.kind === 'refuse') return rejection(judged.code, judged.why);
     const psk = this.#deps.secrets.of(judged.token.text);
     // Another voter may have it: whoever joins goes on asking.
-    if (psk === undefined) return turned('QUORUM_UNREACHABLE', 'this voter does not have the secret of that invitation');
+    if (psk === undefined) return rejection('QUORUM_UNREACHABLE', 'this voter does not have the secret of that invitation');
     void session;
     return { kind: 'go', psk, answerTag: meshTag };
   }
 
-  onHelloAnswer(session: Session, hello: Hello): Turned | undefined {
+  onHelloAnswer(session: Session, hello: Hello): Rejection | undefined {
     const expected = this.#node.mesh?.tag;
     if (this.#isOvertaken(session)) return OVERTAKEN;
     if (expected !== undefined)
       return bytesEqual(hello.meshTag, expected)
         ? this.#checkVersion(session)
-        : turned('MESH_MISMATCH', `mesh ${hex(hello.meshTag)} answers, ${hex(expected)} was expected`);
-    if (this.#deps.joining.joiner === null) return turned('MESH_MISMATCH', 'this node no longer looks for a mesh');
-    return this.#deps.joining.joiner.acceptsTag(hello.meshTag) ? undefined : turned('MESH_MISMATCH', tagText(hello.meshTag));
+        : rejection('MESH_MISMATCH', `mesh ${hex(hello.meshTag)} answers, ${hex(expected)} was expected`);
+    if (this.#deps.joining.joiner === null) return rejection('MESH_MISMATCH', 'this node no longer looks for a mesh');
+    return this.#deps.joining.joiner.acceptsTag(hello.meshTag) ? undefined : rejection('MESH_MISMATCH', tagText(hello.meshTag));
   }
 
   /** An outdated agent may not join. An outdated member may connect to fetch an update, except at version 1, which skips entries it cannot read. */
-  #checkVersion({ peerVersion, mode }: Session): Turned | undefined {
+  #checkVersion({ peerVersion, mode }: Session): Rejection | undefined {
     const version = this.#node.mesh?.version ?? 1;
     if (peerVersion >= version || (mode === 0 && peerVersion > 1)) return undefined;
-    return turned('VERSION_FLOOR', `its agent supports mesh version ${peerVersion}, and this mesh is at version ${version}: upgrade the agent there`);
+    return rejection('VERSION_FLOOR', `its agent supports mesh version ${peerVersion}, and this mesh is at version ${version}: upgrade the agent there`);
   }
 
   /** It was dialled in order to join, and another connection has brought that about (A-47). */
@@ -173,7 +173,7 @@ export class HandshakeChecks {
     return [...this.#node.contexts.values()].some(({ session, ourBlock }) => session.initiator && session.state === 'opening' && ourBlock !== null);
   }
 
-  onResponder(session: Session, peer: PeerIdentity, payload: HandshakePayload): { readonly kind: 'go'; readonly resume: ResumeBlock | null } | Turned {
+  onResponder(session: Session, peer: PeerIdentity, payload: HandshakePayload): { readonly kind: 'go'; readonly resume: ResumeBlock | null } | Rejection {
     const context = this.#node.contextOf(session);
     if (this.#isOvertaken(session)) return OVERTAKEN;
     context.payload = payload;
@@ -183,13 +183,13 @@ export class HandshakeChecks {
       const expect = this.#deps.joining.joiner?.intent.expect ?? null;
       const pins = this.#deps.joining.joiner?.intent.token?.pins ?? [];
       if (expect !== null && fingerprintOf(peer.aid) !== expect)
-        return turned('IDENTITY_BAD', `the member there has the fingerprint ${fingerprintOf(peer.aid)}, not ${expect}`);
+        return rejection('IDENTITY_BAD', `the member there has the fingerprint ${fingerprintOf(peer.aid)}, not ${expect}`);
       if (pins.length > 0 && !pins.some((pin) => bytesEqual(pin, peer.aid)))
-        return turned('IDENTITY_BAD', 'the member there is not among those the invitation names');
+        return rejection('IDENTITY_BAD', 'the member there is not among those the invitation names');
       const duplicate = this.#checkDuplicate(session, peer);
       if (duplicate !== undefined) return duplicate;
       // Only who knows the invitation's secret gets this far, so that no stranger can hold the others up.
-      if (session.mode === 1 && this.#isApplying()) return turned('DUP_CONN', 'another voter is deciding about this node');
+      if (session.mode === 1 && this.#isApplying()) return rejection('DUP_CONN', 'another voter is deciding about this node');
       // A stranger's history with us begins at nothing, unless we have met before.
       context.ourBlock = this.#deps.history.blockFor(this.#node.peers.get(peer.text));
       return { kind: 'go', resume: context.ourBlock };
@@ -208,9 +208,9 @@ export class HandshakeChecks {
     const context = this.#node.contextOf(session);
     context.payload = payload;
     const mesh = this.#node.mesh;
-    if (mesh === null) return turned('MESH_MISMATCH', 'this node is in no mesh');
+    if (mesh === null) return rejection('MESH_MISMATCH', 'this node is in no mesh');
     const relayed = this.#noteRelay(context, peer, payload);
-    if (relayed !== null) return turned('HS_FAIL', relayed);
+    if (relayed !== null) return rejection('HS_FAIL', relayed);
     const removal = mesh.removal(peer.text);
     if (removal?.bar != null)
       this.#node.incident(
@@ -220,7 +220,7 @@ export class HandshakeChecks {
         peer.text,
         peer.text,
       );
-    if (removal !== undefined) return turned('IDENTITY_BARRED', `${removal.name} (${removal.fingerprint}) ${removalWords(removal)}`);
+    if (removal !== undefined) return rejection('IDENTITY_BARRED', `${removal.name} (${removal.fingerprint}) ${removalWords(removal)}`);
     const known = mesh.member(peer.text);
     if (known === undefined && session.mode !== 0) {
       const verdict = this.#deps.admission.judgeApplicant(context, peer, payload);
@@ -237,7 +237,7 @@ export class HandshakeChecks {
   }
 
   /** Whoever was admitted (it brought an invitation, or the mesh is open) is no stranger. */
-  #noteStranger(context: Context, peer: PeerIdentity, verdict: PeerVerdict): void {
+  #noteStranger(context: Connection, peer: PeerIdentity, verdict: PeerVerdict): void {
     if (this.#node.mesh?.member(peer.text) !== undefined) return;
     const machine = { key: context.machine, mac: context.mac, address: context.session.remote.host };
     this.#deps.connections.strangers.identity(machine, peer.text, this.#node.now);
@@ -246,11 +246,11 @@ export class HandshakeChecks {
 
   onAccepted(session: Session, peer: PeerIdentity, accept: Accept): PeerVerdict {
     const context = this.#node.contextOf(session);
-    if (context.relayed !== null) return turned('HS_FAIL', context.relayed);
+    if (context.relayed !== null) return rejection('HS_FAIL', context.relayed);
     if (this.#isOvertaken(session)) return OVERTAKEN;
     if (this.#node.mesh === null) {
       const joiner = this.#deps.joining.joiner;
-      if (joiner === null) return turned('MESH_MISMATCH', 'this node no longer looks for a mesh');
+      if (joiner === null) return rejection('MESH_MISMATCH', 'this node no longer looks for a mesh');
       if (joiner.mode === 2 && accept.role === 'lobby') return this.#deps.joining.enterLobbyAsGuest(context, peer, accept, joiner);
       const refusal = this.#deps.joining.believeWelcome(accept.proof, peer);
       if (refusal !== undefined) return refusal;
@@ -258,21 +258,21 @@ export class HandshakeChecks {
     return this.#deps.history.resume(context, peer, accept.resume, null, null);
   }
 
-  #checkMember(session: Session, peer: PeerIdentity, payload: HandshakePayload): Turned | undefined {
+  #checkMember(session: Session, peer: PeerIdentity, payload: HandshakePayload): Rejection | undefined {
     const mesh = this.#node.mesh;
-    if (mesh === null) return turned('MESH_MISMATCH', 'this node is in no mesh');
+    if (mesh === null) return rejection('MESH_MISMATCH', 'this node is in no mesh');
     const voterKeys = this.#voterKeys(mesh);
     // Our log may be behind the decision that admitted it: a voter's signature over its membership is as good (§2.14).
     const standing = this.#node.peers.get(peer.text);
     if (standing?.trust.standing === 'convicted')
       return {
-        ...turned('EQUIVOCATION', `${this.#node.nameOf(peer.text)} is convicted of saying two things in one place`),
+        ...rejection('EQUIVOCATION', `${this.#node.nameOf(peer.text)} is convicted of saying two things in one place`),
         evidence: this.#deps.evidence.shown(peer.text),
       };
     const pause = (standing?.pausedUntil ?? 0) - this.#node.now.mono;
     if (pause > 0)
       return {
-        ...turned('RATE_LIMIT', `${this.#node.nameOf(peer.text)} broke the protocol and waits another ${Math.ceil(pause / 1_000)} s`),
+        ...rejection('RATE_LIMIT', `${this.#node.nameOf(peer.text)} broke the protocol and waits another ${Math.ceil(pause / 1_000)} s`),
         retryAfterMs: pause,
       };
     const copy = this.#deps.resolutions.refusalFor(peer);
@@ -280,8 +280,8 @@ export class HandshakeChecks {
     const verdict = judgePresentedRecord(this.#node.crypto, mesh.registry, peer.established, payload.record, voterKeys);
     if (verdict.kind === 'refuse' && verdict.code === 'IDENTITY_STALE') this.#deps.rotations.onOldKey(session, peer.aid, verdict.why);
     if (verdict.kind === 'refuse' && verdict.code === 'NOT_PERMITTED' && !mesh.registry.members.has(this.#node.self.text))
-      return turned('QUORUM_UNREACHABLE', 'this node does not have the log up to its own admission, and cannot tell who is a member');
-    if (verdict.kind === 'refuse') return turned(verdict.code, verdict.why);
+      return rejection('QUORUM_UNREACHABLE', 'this node does not have the log up to its own admission, and cannot tell who is a member');
+    if (verdict.kind === 'refuse') return rejection(verdict.code, verdict.why);
     if (verdict.by === 'ledger' || payload.record === null) return undefined;
     const record = verifyMembershipRecord(this.#node.crypto, payload.record, mesh.id, voterKeys);
     if (record.kind === 'valid') mesh.believe(record.record, payload.record.slice());
@@ -299,10 +299,10 @@ export class HandshakeChecks {
     };
   }
 
-  #checkTarget(context: Context, peer: PeerIdentity): Turned | undefined {
+  #checkTarget(context: Connection, peer: PeerIdentity): Rejection | undefined {
     const { target } = context;
     if (target?.kind !== 'member' || target.id === peer.text) return undefined;
-    return turned('IDENTITY_BAD', `${this.#node.nameOf(peer.text)} answers where ${this.#node.nameOf(target.id)} was expected`);
+    return rejection('IDENTITY_BAD', `${this.#node.nameOf(peer.text)} answers where ${this.#node.nameOf(target.id)} was expected`);
   }
 
   /**
@@ -310,18 +310,18 @@ export class HandshakeChecks {
    * connection that the lower identity initiated is kept. A peer that comes again with an older connection still open is
    * not a duplicate: that is judged with its history (R0, R1, R4).
    */
-  #checkDuplicate(session: Session, peer: PeerIdentity): Turned | undefined {
+  #checkDuplicate(session: Session, peer: PeerIdentity): Rejection | undefined {
     for (const { session: other } of [...this.#node.contexts.values()]) {
       if (other === session || other.state === 'closed' || other.peer?.text !== peer.text) continue;
       const sameProcess = bytesEqual(other.peer.boot.nonce, peer.boot.nonce);
-      if (session.initiator && other.initiator) return turned('DUP_CONN', 'this node is already connected to it, or about to be');
+      if (session.initiator && other.initiator) return rejection('DUP_CONN', 'this node is already connected to it, or about to be');
       if (other.initiator === session.initiator || !sameProcess) continue;
       if (other.state === 'open' && !session.initiator && this.#node.now.mono - other.openedAt >= SIMULTANEOUS_MS) continue;
       const keepOther = other.initiator === this.#node.self.text < peer.text;
       // An acceptance that is on its way stands: were it taken back, the other end might refuse this one for it first, and both would be lost.
       const isAccepted = other.state === 'open' || (session.initiator && this.#node.peers.get(peer.text)?.judged === other);
-      if (keepOther || isAccepted) return turned('DUP_CONN', 'both ends dialled at once; the other connection is kept');
-      other.refuse(turned('DUP_CONN', 'both ends dialled at once; the other connection is kept'));
+      if (keepOther || isAccepted) return rejection('DUP_CONN', 'both ends dialled at once; the other connection is kept');
+      other.refuse(rejection('DUP_CONN', 'both ends dialled at once; the other connection is kept'));
       this.#node.touched.add(other);
     }
     return undefined;

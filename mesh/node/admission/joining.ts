@@ -11,13 +11,13 @@ import type { DialTarget } from '#mesh/membership/dial-plan.ts';
 import type { Connections } from '#mesh/node/links/connections.ts';
 import type { Links } from '#mesh/node/links/links.ts';
 import type { LogReplica } from '#mesh/node/log/log-replica.ts';
-import type { Context } from '#mesh/node/state/connection.ts';
+import type { Connection } from '#mesh/node/state/connection.ts';
 import { decodeIntent, encodeIntent, Joiner, readIntent } from '#mesh/node/state/joiner.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
-import { LOBBY_RATE, type NodeContext, turned } from '#mesh/node/state/node-context.ts';
+import { LOBBY_RATE, type NodeContext, rejection } from '#mesh/node/state/node-context.ts';
 import type { Refusal } from '#mesh/node/state/step.ts';
 import type { JoinOptions } from '#mesh/node/state/views.ts';
-import type { Ending, PeerIdentity, PeerVerdict, Turned } from '#mesh/session/host.ts';
+import type { Ending, PeerIdentity, PeerVerdict, Rejection } from '#mesh/session/host.ts';
 import { decodeMessage, encodeMessage } from '#mesh/wire/codec/messages.ts';
 import { payloadBytesMaxAt } from '#mesh/wire/limits.ts';
 import { MESSAGE_TYPE } from '#mesh/wire/message-type.ts';
@@ -54,12 +54,12 @@ export class Joining {
     deps.links.peerBusy.on((address) => this.#joiner?.onBusy(addressText(address), this.#node.now.mono));
   }
 
-  enterLobbyAsGuest(context: Context, peer: PeerIdentity, accept: Accept, joiner: Joiner): PeerVerdict {
+  enterLobbyAsGuest(context: Connection, peer: PeerIdentity, accept: Accept, joiner: Joiner): PeerVerdict {
     const verdict = verifyGenesis(this.#node.crypto, accept.proof ?? new Uint8Array(0), accept.meshId ?? undefined);
-    if (verdict.kind === 'bad') return turned('HS_FAIL', verdict.why);
+    if (verdict.kind === 'bad') return rejection('HS_FAIL', verdict.why);
     const { meshName } = joiner.intent;
     if (meshName !== null && verdict.mesh.genesis.name !== meshName)
-      return turned('MESH_MISMATCH', `the mesh there is called "${verdict.mesh.genesis.name}", not "${meshName}"`);
+      return rejection('MESH_MISMATCH', `the mesh there is called "${verdict.mesh.genesis.name}", not "${meshName}"`);
     context.lobby = 'guest';
     this.#lobbyMesh = { name: verdict.mesh.genesis.name, member: fingerprintOf(peer.aid), firstUse: joiner.intent.expect === null };
     const own: Accept = {
@@ -76,11 +76,11 @@ export class Joining {
   }
 
   /** Believe that we have been admitted: genesis of the mesh we were told, our own record, signed by a voter (§2.4). */
-  believeWelcome(bytes: Uint8Array | null, peer: PeerIdentity): Turned | undefined {
+  believeWelcome(bytes: Uint8Array | null, peer: PeerIdentity): Rejection | undefined {
     const joiner = this.#joiner;
     const decoded = bytes === null ? undefined : decodeMessage(MESSAGE_TYPE.WELCOME, bytes);
     if (joiner === null || decoded === undefined || decoded.kind === 'refused' || decoded.message.kind !== 'welcome')
-      return turned('HS_FAIL', 'accepted without a proof of admission');
+      return rejection('HS_FAIL', 'accepted without a proof of admission');
     const { message } = decoded;
     const { token, meshTag, meshName } = joiner.intent;
     const verdict = verifyMembership(this.#node.crypto, message.genesis, message.record, {
@@ -92,9 +92,9 @@ export class Joining {
       // An invitation or a person vouches for it, or nobody does: then it is trusted on first use, and is no voter here before the ledger says so.
       hostVotes: true,
     });
-    if (verdict.kind === 'refuse') return turned(verdict.code, verdict.why);
+    if (verdict.kind === 'refuse') return rejection(verdict.code, verdict.why);
     const { genesis } = verdict.mesh;
-    if (meshName !== null && genesis.name !== meshName) return turned('MESH_MISMATCH', `the mesh there is called "${genesis.name}", not "${meshName}"`);
+    if (meshName !== null && genesis.name !== meshName) return rejection('MESH_MISMATCH', `the mesh there is called "${genesis.name}", not "${meshName}"`);
     this.#deps.replica.becomeMember(verdict.mesh, verdict.recordBytes, { ...EMPTY_LOG, intact: true });
     this.#node.mesh?.believeHost(peer.aid, peer.established.head, Math.floor(this.#node.now.wall));
     this.#node.fx.persist({ kind: 'document', name: 'membership', record: encodeMessage({ ...message }) });
@@ -162,7 +162,7 @@ export class Joining {
     if (final) this.endJoin(refusal);
   }
 
-  #joinAttemptEnded(context: Context, target: DialTarget, ending: Ending, code: RefusalCode | null): void {
+  #joinAttemptEnded(context: Connection, target: DialTarget, ending: Ending, code: RefusalCode | null): void {
     const joiner = this.#joiner;
     if (joiner === null) return;
     const typed = target.kind === 'hint' && joiner.intent.options.peers.some((text) => addressTextOf(text, this.#node.options.port) === target.key);

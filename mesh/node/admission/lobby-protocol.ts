@@ -7,7 +7,7 @@ import { addressText } from '#mesh/membership/address-policy.ts';
 import { encodeCapabilitiesAlone } from '#mesh/node/links/facts-codec.ts';
 import type { Links } from '#mesh/node/links/links.ts';
 import type { MemberTracker } from '#mesh/node/links/member-tracker.ts';
-import type { Context } from '#mesh/node/state/connection.ts';
+import type { Connection } from '#mesh/node/state/connection.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
 import type { PeerIdentity } from '#mesh/session/host.ts';
 import { encodeMessage } from '#mesh/wire/codec/messages.ts';
@@ -33,7 +33,7 @@ export class LobbyProtocol {
     deps.links.lobbyMessage.on((context, identity, message) => this.#onLobbyMessage(context, identity, message));
   }
 
-  #onLobbyOpen(context: Context, peer: PeerIdentity): void {
+  #onLobbyOpen(context: Connection, peer: PeerIdentity): void {
     const { session } = context;
     if (context.lobby === 'guest') {
       session.send({
@@ -65,7 +65,7 @@ export class LobbyProtocol {
     this.#deps.admission.gossipRequests();
   }
 
-  #onLobbyMessage(context: Context, peer: PeerIdentity, message: LinkMessage): void {
+  #onLobbyMessage(context: Connection, peer: PeerIdentity, message: LinkMessage): void {
     const { session } = context;
     if (message.kind === 'ping') {
       session.send({ kind: 'pong', id: message.id, challenge: message.challenge });

@@ -30,7 +30,7 @@ import type { Refusal } from '#mesh/node/state/step.ts';
 /** Codes of commands that may have been carried out, or have. */
 const UNKNOWN: ReadonlySet<FaultCode> = new Set(['RN-MESH-037', 'RN-MESH-038']);
 
-interface Asked extends Wish {
+interface Asked extends ProposalOptions {
   /** Nobody waits for it longer. */
   readonly until: Millis;
   /** It stands in the log; its answer is due when everything that follows from that at once has happened. */
@@ -40,7 +40,7 @@ interface Asked extends Wish {
 }
 
 /** Something that takes approval, and who hears of it. */
-export interface Wish {
+export interface ProposalOptions {
   /** A person at this node asks, which is also its approval. */
   readonly person: boolean;
   /** Tell when it is settled, not already when it stands in the log. */
@@ -95,7 +95,7 @@ export class ApprovalRequests {
       if ('code' in entry) return this.#node.refuse(id, entry.code, entry.text);
       return this.#node.fx.reply({ id, kind: 'done', value: previewOrder(mesh.ledger, entry, this.#node.now.wall, (aid) => this.isUp(aid)) });
     }
-    this.wish(order, reason, {
+    this.propose(order, reason, {
       person: true,
       done: (failed, request) => {
         if (failed !== undefined) this.#node.refuse(id, failed.code, failed.text);
@@ -104,14 +104,14 @@ export class ApprovalRequests {
     });
   }
 
-  wish(order: Order, reason: string, wish: Wish): void {
+  propose(order: Order, reason: string, options: ProposalOptions): void {
     const { mesh } = this.#node;
-    if (mesh === null) return wish.done({ code: 'RN-MESH-005', text: 'this node belongs to no mesh' }, '');
+    if (mesh === null) return options.done({ code: 'RN-MESH-005', text: 'this node belongs to no mesh' }, '');
     const entry = this.#prepare(order, reason, mesh);
-    if ('code' in entry) return wish.done(entry, '');
+    if ('code' in entry) return options.done(entry, '');
     const number = hex(entry.request.id);
-    this.#asked.set(number, { ...wish, until: this.#node.now.mono + LIMITS.decisionMsMax + 2_000, stands: false, void: null });
-    if (wish.person) this.#personal.add(number);
+    this.#asked.set(number, { ...options, until: this.#node.now.mono + LIMITS.decisionMsMax + 2_000, stands: false, void: null });
+    if (options.person) this.#personal.add(number);
     if (mesh.log.decides)
       return this.#enter(entry, mesh, (failed) => {
         if (failed !== undefined) this.#fail(number, failed.code, failed.text);

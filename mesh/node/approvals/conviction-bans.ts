@@ -19,15 +19,15 @@ export class ConvictionBans {
   constructor(node: NodeContext, deps: Dependencies) {
     this.#node = node;
     this.#deps = deps;
-    deps.evidence.convicted.on(() => this.barConvicted());
+    deps.evidence.convicted.on(() => this.banConvicted());
     deps.replica.votersChanged.on(() => {
       // A voter is barred only after its vote was taken.
-      this.barConvicted();
+      this.banConvicted();
     });
   }
 
   /** The leader asks that convicted members be barred; every voter that has verified the proof approves by itself (SECU-10). */
-  barConvicted(): void {
+  banConvicted(): void {
     const mesh = this.#node.mesh;
     if (mesh === null || !mesh.log.decides || this.#node.health.contested !== null) return;
     for (const [text, { proof, digest, place }] of this.#deps.evidence.convictions) {
@@ -47,7 +47,7 @@ export class ConvictionBans {
         by: this.#node.self.aid,
         certificate: null,
       } as const;
-      this.#deps.requests.wish(orderOf(change, 'member-convict'), change.reason, { person: false, done: () => undefined });
+      this.#deps.requests.propose(orderOf(change, 'member-convict'), change.reason, { person: false, done: () => undefined });
     }
   }
 }

@@ -7,13 +7,13 @@ import { APPROVAL_ENTRIES, type ApprovalEffect } from '#mesh/approvals/apply.ts'
 import { makeOutcome, type OutcomeResult, packOutcome, unpackOutcome } from '#mesh/approvals/outcome.ts';
 import { remainingTargets, runningRequests, runsConcurrently } from '#mesh/approvals/rollout.ts';
 import { outcomeOf, requestByDigest, type RequestState } from '#mesh/approvals/state.ts';
-import { type Fence, turnOf } from '#mesh/approvals/turn.ts';
+import { type Fence, nextRolloutStep } from '#mesh/approvals/rollout-step.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
 import type { EvidenceRegistry } from '#mesh/node/history/evidence-registry.ts';
 import type { IdentityConflicts } from '#mesh/node/history/identity-conflicts.ts';
 import type { Statements } from '#mesh/node/history/statements.ts';
 import type { GossipRouter } from '#mesh/node/links/gossip-router.ts';
-import { type Rpc, TURN_VERB } from '#mesh/node/links/rpc.ts';
+import { type Rpc, ROLLOUT_METHOD_PREFIX } from '#mesh/node/links/rpc.ts';
 import type { LogReplica } from '#mesh/node/log/log-replica.ts';
 import type { Proposals } from '#mesh/node/log/proposals.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
@@ -25,15 +25,15 @@ import type { ApprovalRequests } from './approval-requests.ts';
 import type { Endorsements } from './endorsements.ts';
 
 /** The newest turn of this machine, as the disk has it. */
-interface Taken extends Fence {
+interface StoredStep extends Fence {
   /** Null while it acts. */
   readonly result: OutcomeResult | null;
   readonly why: string;
 }
 
-const NONE: Taken = { term: 0, index: 0, result: 'done', why: '' };
+const NONE: StoredStep = { term: 0, index: 0, result: 'done', why: '' };
 /** Commands over which the machine, or its agent, starts again: the new run has to find out what became of them. */
-const TOLD_AFTER: ReadonlySet<string> = new Set(['agent-restart', 'agent-push', 'reboot', 'package-update']);
+const REPORTED_AFTER_RESTART: ReadonlySet<string> = new Set(['agent-restart', 'agent-push', 'reboot', 'package-update']);
 /** It is asked by the same verb with this behind it. */
 const AFTER = '.after';
 const RESULTS = ['done', 'failed', 'refused'] as const;
@@ -56,7 +56,7 @@ interface Dependencies {
 export class Rollout {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
-  #taken: Taken;
+  #taken: StoredStep;
   /** The call by which this run acts now. */
   #acting: number | null = null;
   /** When this run applied a certificate, by its index. */
@@ -112,7 +112,7 @@ export class Rollout {
     if (!isNext) return;
     this.#wakeAt = this.#node.now.mono + RECHECK_MS;
     const isClockGood = !this.#node.facts.conditions.some(({ kind, until }) => kind === 'clock-unsynchronised' && until === null);
-    const turn = turnOf(mesh.approvals, {
+    const turn = nextRolloutStep(mesh.approvals, {
       crypto,
       electorate: mesh.electorate,
       self: self.aid,
@@ -129,7 +129,7 @@ export class Rollout {
       case 'acted':
         if (this.#taken.result !== null) return this.#tell(turn.state, this.#taken.result, this.#taken.why);
         // This run did not begin it: the command was to end the last one, or something else did. The machine itself can tell.
-        return TOLD_AFTER.has(turn.state.order.operation)
+        return REPORTED_AFTER_RESTART.has(turn.state.order.operation)
           ? this.#call(turn.state, AFTER)
           : this.#tell(turn.state, 'failed', 'the node stopped before it was done');
       case 'refuse':
@@ -168,7 +168,7 @@ export class Rollout {
     this.#node.fx.call({
       call,
       from: aidText(request.initiator),
-      verb: `${TURN_VERB}${order.operation}${part}`,
+      verb: `${ROLLOUT_METHOD_PREFIX}${order.operation}${part}`,
       record: order.args,
       start: 0,
       end: order.args.length,
@@ -183,7 +183,7 @@ export class Rollout {
     this.#act();
   }
 
-  #keep(taken: Taken): void {
+  #keep(taken: StoredStep): void {
     this.#taken = taken;
     const writer = new RmpWriter(256);
     const { current = taken.index, deferred = [] } = taken;
@@ -225,7 +225,7 @@ export class Rollout {
   }
 }
 
-function readTaken(record: Uint8Array): Taken | undefined {
+function readTaken(record: Uint8Array): StoredStep | undefined {
   const reader = new RmpReader(record);
   const count = reader.arrayHead() ?? 0;
   if (count < 4 || count > record.length) return undefined;

@@ -1,6 +1,6 @@
 /** Applies the owner's resolution of an identity conflict or a restored disk (H-42). The copy gives up its identity. */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
-import { decodeChange, type SettledMachines } from '#mesh/admission/entries.ts';
+import { decodeChange, type ResolvedMachines } from '#mesh/admission/entries.ts';
 import type { Member, Registry } from '#mesh/admission/registry.ts';
 import { openEntry } from '#mesh/consensus/entry-codec.ts';
 import { bootDigest } from '#mesh/hcth/boot-event.ts';
@@ -14,10 +14,10 @@ import type { LogReplica } from '#mesh/node/log/log-replica.ts';
 import { encodeIntent } from '#mesh/node/state/joiner.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
 import type { MeshState } from '#mesh/node/state/mesh-state.ts';
-import { type NodeContext, turned } from '#mesh/node/state/node-context.ts';
+import { type NodeContext, rejection } from '#mesh/node/state/node-context.ts';
 import type { Peer } from '#mesh/node/state/peer.ts';
 import type { AsideReason } from '#mesh/node/state/step.ts';
-import type { PeerIdentity, Turned } from '#mesh/session/host.ts';
+import type { PeerIdentity, Rejection } from '#mesh/session/host.ts';
 import type { IdentityConflicts } from './identity-conflicts.ts';
 import type { KnownCopies } from './known-copies.ts';
 
@@ -46,13 +46,13 @@ export class ConflictResolutions {
     this.#deps = deps;
     deps.replica.restored.on((before, mesh) => this.#onRestored(before, mesh));
     deps.replica.changed.on((effect) => {
-      if (effect.kind === 'settled') this.#onSettled(effect.member, effect.machines);
+      if (effect.kind === 'settled') this.#onResolved(effect.member, effect.machines);
     });
     deps.forks.admissionDropped.on(() => this.#giveUp('this node was admitted in a history of the mesh that the owner has dropped', 'dropped'));
   }
 
   /** The ledger has it: nobody is contested any more, and the copy's part of the history is not held against the original. */
-  #onSettled(member: Member, machines: SettledMachines | null): void {
+  #onResolved(member: Member, machines: ResolvedMachines | null): void {
     const { text, name } = member;
     this.#deps.conflicts.over(text);
     if (machines !== null && text === this.#node.self.text && this.#deps.copies.weAre(machines) === 'copy')
@@ -84,7 +84,7 @@ export class ConflictResolutions {
       const change = decisionClaimed(this.#node.crypto, this.#shown(index));
       if (change?.kind !== 'settle') continue;
       const member = mesh.member(aidText(change.aid));
-      if (member !== undefined) this.#onSettled(member, change.machines);
+      if (member !== undefined) this.#onResolved(member, change.machines);
     }
   }
 
@@ -99,7 +99,7 @@ export class ConflictResolutions {
     peer.lastRefused = null;
     const { session } = peer;
     if (session?.peer != null && this.#deps.copies.isCopy(session.peer.boot, session.peer.bootObject)) {
-      session.refuse(turned('IDENTITY_CONTESTED', 'it is the copy'));
+      session.refuse(rejection('IDENTITY_CONTESTED', 'it is the copy'));
       this.#node.touched.add(session);
     }
     if (peer.boot !== null && peer.bootObject !== null && this.#deps.copies.isCopy(peer.boot, peer.bootObject)) peer.forgetTheirSide();
@@ -108,10 +108,10 @@ export class ConflictResolutions {
   }
 
   /** Turn the copy away, with the settlement itself: the voter's word, not ours, makes it give up. */
-  refusalFor(peer: PeerIdentity): Turned | undefined {
-    const index = this.#deps.copies.settlementOf(peer.boot, peer.bootObject);
+  refusalFor(peer: PeerIdentity): Rejection | undefined {
+    const index = this.#deps.copies.resolutionOf(peer.boot, peer.bootObject);
     if (index === undefined) return undefined;
-    return { ...turned('IDENTITY_CONTESTED', `${this.#node.nameOf(peer.text)}: it is the copy, as the owner has settled`), evidence: this.#shown(index) };
+    return { ...rejection('IDENTITY_CONTESTED', `${this.#node.nameOf(peer.text)}: it is the copy, as the owner has settled`), evidence: this.#shown(index) };
   }
 
   #shown(index: number): readonly SignedObject[] {
@@ -159,12 +159,12 @@ export class ConflictResolutions {
     const term = openEntry(crypto, word.body, word.sig)?.entry.term ?? 0;
     const isNews = term >= (mesh.log.committed.at(-1)?.entry.term ?? 0) && !this.#words.has(hex(word.sig));
     if (machines === undefined || !isNews || bytesEqual(machines.copy, bootDigest(crypto, peer.bootObject))) return;
-    if (this.#words.size >= LIMITS.contestsMax) this.#words.clear();
+    if (this.#words.size >= LIMITS.conflictsMax) this.#words.clear();
     this.#words.add(hex(word.sig));
     this.#deps.conflicts.over(peer.text);
     const { session } = known;
     if (session !== null && session.peer !== null && !bytesEqual(session.peer.boot.nonce, peer.boot.nonce)) {
-      session.refuse(turned('IDENTITY_CONTESTED', 'the owner has said that another machine of this identity stays'));
+      session.refuse(rejection('IDENTITY_CONTESTED', 'the owner has said that another machine of this identity stays'));
       this.#node.touched.add(session);
     }
     known.forgetTheirSide();
@@ -198,12 +198,12 @@ export class ConflictResolutions {
     return false;
   }
 
-  #isCopyBy(machines: SettledMachines | undefined): boolean {
+  #isCopyBy(machines: ResolvedMachines | undefined): boolean {
     return machines !== undefined && this.#deps.copies.weAre(machines) === 'copy';
   }
 
   /** Which machines of an identity the shown entries settle. */
-  #machinesIn(objects: readonly SignedObject[], aid: Aid, { ledger }: MeshState): SettledMachines | undefined {
+  #machinesIn(objects: readonly SignedObject[], aid: Aid, { ledger }: MeshState): ResolvedMachines | undefined {
     const change = decisionShown(this.#node.crypto, ledger, objects);
     return change?.kind === 'settle' && bytesEqual(change.aid, aid) ? (change.machines ?? undefined) : undefined;
   }

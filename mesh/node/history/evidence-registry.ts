@@ -10,7 +10,7 @@ import type { GossipRouter } from '#mesh/node/links/gossip-router.ts';
 import type { Links } from '#mesh/node/links/links.ts';
 import type { LogReplica } from '#mesh/node/log/log-replica.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
-import { type NodeContext, turned } from '#mesh/node/state/node-context.ts';
+import { type NodeContext, rejection } from '#mesh/node/state/node-context.ts';
 import type { Peer } from '#mesh/node/state/peer.ts';
 import { Signal } from '#mesh/node/state/signal.ts';
 import type { KeptEvidence } from '#mesh/node/state/views.ts';
@@ -96,7 +96,7 @@ export class EvidenceRegistry {
     let told = 0;
     for (const [text, { bytes }] of this.#convictions) {
       // A bar stands in the ledger, which everybody gets; the proof behind it need not be told for ever.
-      if (this.#node.mesh?.removal(text)?.how === 'bar' || told >= LIMITS.proofsToldMax) continue;
+      if (this.#node.mesh?.removal(text)?.how === 'bar' || told >= LIMITS.proofsSentMax) continue;
       told += 1;
       this.#send(session, bytes);
     }
@@ -191,7 +191,7 @@ export class EvidenceRegistry {
       // It is told what it is convicted by: its owner has to see it there, too.
       const bytes = this.#convictions.get(text)?.bytes;
       if (bytes !== undefined) this.#send(session, bytes);
-      session.refuse(turned('EQUIVOCATION', why));
+      session.refuse(rejection('EQUIVOCATION', why));
       this.#node.touched.add(session);
     }
     // Who decided alone decides no more, nor which of two histories counts.

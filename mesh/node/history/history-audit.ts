@@ -62,7 +62,7 @@ export class HistoryAudit {
     const { crypto, options, self } = this.#node;
     const records = options.statements ?? [];
     const past = verifyOwnPast(crypto, self.established, records, options.statementsUnreadableAt);
-    this.#reports = records.flatMap((record) => ownReport(record, self.aid)).slice(-LIMITS.reportsToldMax);
+    this.#reports = records.flatMap((record) => ownReport(record, self.aid)).slice(-LIMITS.reportsSentMax);
     if (past.damage === null) return;
     const { damage } = past;
     const text = damageText(damage, 'the own');
@@ -183,7 +183,7 @@ export class HistoryAudit {
 
   #report(damage: PastDamage): void {
     const object = this.#deps.statements.say('report', encodeDamage(damage));
-    this.#reports = [...this.#reports, object].slice(-LIMITS.reportsToldMax);
+    this.#reports = [...this.#reports, object].slice(-LIMITS.reportsSentMax);
   }
 
   #tell(session: Session, object: SignedObject): void {

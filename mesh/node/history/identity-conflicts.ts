@@ -1,7 +1,7 @@
 /** Detects and reports one identity on two machines. Until the owner resolves it, the first keeps its links and neither decides. */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import { type Boot, bootDigest } from '#mesh/hcth/boot-event.ts';
-import { bootName, encodeNotice, type KnownHolder, provesTwoHolders, type VerifiedNotice, verifyNotice } from '#mesh/hcth/contest.ts';
+import { bootName, encodeNotice, type KnownHolder, provesTwoHolders, type VerifiedNotice, verifyNotice } from '#mesh/hcth/conflict-notice.ts';
 import { aidText, type AidText } from '#mesh/hcth/identity-text.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import type { GossipRouter } from '#mesh/node/links/gossip-router.ts';
@@ -10,18 +10,18 @@ import type { PeerAccess } from '#mesh/node/links/peer-access.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
 import type { Peer } from '#mesh/node/state/peer.ts';
-import type { ContestView } from '#mesh/node/state/views.ts';
+import type { ConflictView } from '#mesh/node/state/views.ts';
 import type { PeerIdentity } from '#mesh/session/host.ts';
 import type { Session } from '#mesh/session/session.ts';
 import { permits } from '#mesh/trust/permissions.ts';
 import { GOSSIP_TOPIC } from '#mesh/wire/message.ts';
-import { type Contest, contestView, contestWords, settleAdvice } from './contest.ts';
+import { type IdentityConflict, conflictView, describeConflict, resolveAdvice } from './conflict.ts';
 import type { KeyRotations } from './key-rotations.ts';
 import type { KnownCopies } from './known-copies.ts';
 import { NewsIntake } from './news-intake.ts';
 import type { Penalties } from './penalties.ts';
 
-const CONTEST_PREFIX = 'contest-';
+const CONFLICT_PREFIX = 'contest-';
 
 interface Dependencies {
   readonly access: PeerAccess;
@@ -35,7 +35,7 @@ interface Dependencies {
 export class IdentityConflicts {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
-  readonly #contests = new Map<AidText, Contest>();
+  readonly #conflicts = new Map<AidText, IdentityConflict>();
   readonly #intake = new NewsIntake();
   /** Asked whether it lives: whose link may prove what somebody says. */
   readonly #questions = new Map<number, { readonly notice: VerifiedNotice; readonly from: string; readonly session: Session }>();
@@ -52,15 +52,15 @@ export class IdentityConflicts {
   /** What earlier runs knew; a settlement in the ledger since then ends it. */
   load(): void {
     for (const { name, record } of this.#node.options.evidence) {
-      if (!name.startsWith(CONTEST_PREFIX)) continue;
+      if (!name.startsWith(CONFLICT_PREFIX)) continue;
       const notice = verifyNotice(this.#node.crypto, record);
       if (notice !== undefined && !this.#isSettled(notice)) this.#note(notice, this.#node.self.text, true, false);
     }
   }
 
-  view(text: AidText): ContestView | null {
-    const contest = this.#contests.get(text);
-    return contest === undefined ? null : contestView(this.#node.nameOf(text), text, contest, (aid) => this.#node.nameOf(aid));
+  view(text: AidText): ConflictView | null {
+    const contest = this.#conflicts.get(text);
+    return contest === undefined ? null : conflictView(this.#node.nameOf(text), text, contest, (aid) => this.#node.nameOf(aid));
   }
 
   /** We have just seen both: the earlier session answered, and this one proved the same key. */
@@ -80,7 +80,7 @@ export class IdentityConflicts {
       holders: [first, holder(newcomer, newcomerAt)],
       at: Math.floor(this.#node.now.wall),
     };
-    const known = this.#contests.get(incumbent.text);
+    const known = this.#conflicts.get(incumbent.text);
     if (known !== undefined && known.observers.has(this.#node.self.text) && pairOf(known) === pairOf(notice)) return;
     this.#note(notice, this.#node.self.text, true, true);
     this.#node.fx.neighbour(incumbentAt);
@@ -111,17 +111,17 @@ export class IdentityConflicts {
       at: Math.floor(this.#node.now.wall),
     };
     this.#note(notice, by.text, !this.#isOwnBoot(digest) || this.#node.mesh?.isVoter(by.text) === true, false);
-    return this.#contests.get(self.text)?.believed ?? false;
+    return this.#conflicts.get(self.text)?.believed ?? false;
   }
 
   /** Whether which of two machines speaks is in doubt, and not only by one member's word. */
   isDisputed(text: AidText): boolean {
-    return this.#contests.get(text)?.believed ?? false;
+    return this.#conflicts.get(text)?.believed ?? false;
   }
 
   /** The kernel's neighbour table knows the hardware behind an address. */
   onNeighbour(host: string, mac: string): void {
-    for (const contest of this.#contests.values()) {
+    for (const contest of this.#conflicts.values()) {
       if (!contest.observers.has(this.#node.self.text)) continue;
       const [first, second] = contest.holders;
       const learn = (holder: KnownHolder): KnownHolder =>
@@ -131,7 +131,7 @@ export class IdentityConflicts {
       contest.holders = holders;
       this.#keep(contest);
       this.#announce(contest, null);
-      this.#node.event('CONTEST_DETAIL', 'notice', contestWords(this.#node.nameOf(aidText(contest.aid)), contest), aidText(contest.aid), null);
+      this.#node.event('CONTEST_DETAIL', 'notice', describeConflict(this.#node.nameOf(aidText(contest.aid)), contest), aidText(contest.aid), null);
     }
   }
 
@@ -152,7 +152,7 @@ export class IdentityConflicts {
     if (session === null || !provesBoth(session, notice)) return;
     for (const [asked, { session: on }] of this.#questions) if (on.state !== 'open') this.#questions.delete(asked);
     const question = this.#deps.links.ping(session, null);
-    if (question !== null && this.#questions.size < LIMITS.contestsMax) this.#questions.set(question, { notice, from: from.text, session });
+    if (question !== null && this.#questions.size < LIMITS.conflictsMax) this.#questions.set(question, { notice, from: from.text, session });
   }
 
   /** A peer has answered a question of ours. */
@@ -168,15 +168,15 @@ export class IdentityConflicts {
     const strange = notice.holders.find((holder) => !this.#isOwnBoot(holder.digest));
     if (strange === undefined) return;
     this.#note(notice, from.text, true, false);
-    this.becomeContested(
+    this.markOwnConflict(
       `${this.#node.nameOf(from.text)} met another machine with this identity: ${bootName(strange.meaning)}${strange.address === null ? '' : ` at ${strange.address}`}`,
     );
   }
 
   #note(notice: VerifiedNotice, observer: string, believed: boolean, tell: boolean): void {
     const text = aidText(notice.aid);
-    const known = this.#contests.get(text);
-    const contest: Contest = known ?? {
+    const known = this.#conflicts.get(text);
+    const contest: IdentityConflict = known ?? {
       aid: notice.aid,
       establishment: notice.established.events,
       holders: notice.holders,
@@ -186,18 +186,18 @@ export class IdentityConflicts {
       believed: false,
       kept: null,
     };
-    if (known === undefined && this.#contests.size >= LIMITS.contestsMax) return;
+    if (known === undefined && this.#conflicts.size >= LIMITS.conflictsMax) return;
     // A machine that is refused again and again brings no news each time, whichever of several pairs of runs it is about.
     const pair = pairOf(notice);
     const isNews = !contest.pairs.has(pair);
     const fresh = !contest.observers.has(observer) || isNews;
     contest.observers.add(observer);
-    if (contest.pairs.size >= LIMITS.contestsMax) contest.pairs.clear();
+    if (contest.pairs.size >= LIMITS.conflictsMax) contest.pairs.clear();
     contest.pairs.add(pair);
     // Of another pair than before the newest word counts; of the same one what our own eyes saw, or who knows more of it.
     const ownEyes = contest.observers.has(this.#node.self.text);
     if (isNews || observer === this.#node.self.text || (!ownEyes && pairOf(contest) === pair)) contest.holders = notice.holders;
-    this.#contests.set(text, contest);
+    this.#conflicts.set(text, contest);
     const members = [...contest.observers].filter((one) => one !== text && this.#mayBearWitness(one));
     const before = known?.believed ?? false;
     contest.believed ||= believed || members.length >= 2;
@@ -208,7 +208,7 @@ export class IdentityConflicts {
       this.#node.event(
         'IDENTITY_CONTESTED',
         'critical',
-        `${contestWords(this.#node.nameOf(text), contest)}; the owner says which is the copy: ${settleAdvice(
+        `${describeConflict(this.#node.nameOf(text), contest)}; the owner says which is the copy: ${resolveAdvice(
           this.#node.nameOf(text),
           contest.holders.map(({ meaning }) => bootName(meaning)),
         )}`,
@@ -233,7 +233,7 @@ export class IdentityConflicts {
     return peer !== undefined && permits(this.#deps.access.levelOf(peer), 'gossip');
   }
 
-  #believe(contest: Contest): void {
+  #believe(contest: IdentityConflict): void {
     if (aidText(contest.aid) === this.#node.self.text) return;
     const peer = this.#node.peerOf(contest.aid);
     if (peer.trust.standing !== 'contested' && peer.trust.standing !== 'convicted')
@@ -241,40 +241,40 @@ export class IdentityConflicts {
     this.#deps.access.applyLevel(peer);
   }
 
-  #keep(contest: Contest): void {
+  #keep(contest: IdentityConflict): void {
     const record = encodeNotice({ aid: contest.aid, establishment: contest.establishment, holders: contest.holders, at: contest.since });
     if (contest.kept !== null && bytesEqual(contest.kept, record)) return;
     contest.kept = record;
-    this.#node.fx.persist({ kind: 'evidence', name: `${CONTEST_PREFIX}${aidText(contest.aid)}`, record });
+    this.#node.fx.persist({ kind: 'evidence', name: `${CONFLICT_PREFIX}${aidText(contest.aid)}`, record });
   }
 
-  #announce(contest: Contest, except: string | null): void {
+  #announce(contest: IdentityConflict, except: string | null): void {
     for (const peer of this.#node.peers.values()) if (peer.session !== null && peer.text !== except) this.#send(peer.session, contest);
   }
 
   #tell(session: Session): void {
-    for (const contest of this.#contests.values()) if (contest.believed) this.#send(session, contest);
+    for (const contest of this.#conflicts.values()) if (contest.believed) this.#send(session, contest);
   }
 
-  #send(session: Session, contest: Contest): void {
+  #send(session: Session, contest: IdentityConflict): void {
     const body = encodeNotice({ aid: contest.aid, establishment: contest.establishment, holders: contest.holders, at: contest.since });
     session.send({ kind: 'gossip', topic: GOSSIP_TOPIC.CONTEST, origin: this.#node.self.aid, serial: 0, body });
     this.#node.touched.add(session);
   }
 
-  contestOf(text: AidText): Contest | undefined {
-    return this.#contests.get(text);
+  conflictOf(text: AidText): IdentityConflict | undefined {
+    return this.#conflicts.get(text);
   }
 
   /** This machine is somebody new from now on: who was on two machines in the mesh that it leaves, it will hear again if it comes back. */
   forget(): void {
-    for (const text of [...this.#contests.keys()]) this.over(text);
+    for (const text of [...this.#conflicts.keys()]) this.over(text);
   }
 
   /** Settled, or the identity has a new key: what two machines held was the former one. */
   over(text: AidText): void {
-    if (!this.#contests.delete(text)) return;
-    this.#node.fx.persist({ kind: 'evidence', name: `${CONTEST_PREFIX}${text}`, record: null });
+    if (!this.#conflicts.delete(text)) return;
+    this.#node.fx.persist({ kind: 'evidence', name: `${CONFLICT_PREFIX}${text}`, record: null });
   }
 
   /** Whether this machine, in this run or one before, signed that boot event. */
@@ -295,7 +295,7 @@ export class IdentityConflicts {
     if (session !== null) this.#deps.rotations.onEstFetch(session, { kind: 'est-fetch', aid, from: established.rotations + 1 });
   }
 
-  becomeContested(why: string): void {
+  markOwnConflict(why: string): void {
     if (this.#node.health.contested !== null) return;
     this.#node.health.markConflict(why);
     this.#node.event('IDENTITY_CONTESTED', 'critical', `${why}; an operator has to say which machine is the copy`, this.#node.self.text, null);
@@ -308,7 +308,7 @@ function provesBoth({ state, peer }: Session, { holders }: VerifiedNotice): bool
 }
 
 /** Names two runs, in either order. */
-function pairOf({ holders }: Pick<Contest, 'holders'>): string {
+function pairOf({ holders }: Pick<IdentityConflict, 'holders'>): string {
   return holders
     .map(({ digest }) => hex(digest))
     .sort()

@@ -18,11 +18,11 @@ import type { LogReplica } from '#mesh/node/log/log-replica.ts';
 import type { Proposals } from '#mesh/node/log/proposals.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
 import type { MeshState } from '#mesh/node/state/mesh-state.ts';
-import { type NodeContext, turned } from '#mesh/node/state/node-context.ts';
+import { type NodeContext, rejection } from '#mesh/node/state/node-context.ts';
 import type { Peer } from '#mesh/node/state/peer.ts';
 import { Signal } from '#mesh/node/state/signal.ts';
 import type { ConnectionId } from '#mesh/node/state/step.ts';
-import type { PeerIdentity, Turned } from '#mesh/session/host.ts';
+import type { PeerIdentity, Rejection } from '#mesh/session/host.ts';
 import { logPiece } from '#mesh/session/log-exchange.ts';
 import type { Session } from '#mesh/session/session.ts';
 import type { Est, EstFetch } from '#mesh/wire/message.ts';
@@ -84,11 +84,11 @@ export class KeyRotations {
   }
 
   /** Whether a rotation that was heard of since has replaced the key that this handshake has proved. */
-  refusalFor({ text, established }: PeerIdentity): Turned | undefined {
+  refusalFor({ text, established }: PeerIdentity): Rejection | undefined {
     const newest = this.#node.peers.get(text)?.established ?? null;
     if (newest === null || newest.rotations <= established.rotations) return undefined;
     const why = `it uses the key of rotation ${established.rotations}, which rotation ${newest.rotations} has replaced during this handshake`;
-    return { ...turned('IDENTITY_STALE', why), evidence: newerEvents(newest, established) };
+    return { ...rejection('IDENTITY_STALE', why), evidence: newerEvents(newest, established) };
   }
 
   #onEst(session: Session, peer: Peer, message: Est): void {
@@ -205,7 +205,7 @@ export class KeyRotations {
   }
 
   #end(session: Session, established: Established): void {
-    session.refuse(turned('IDENTITY_STALE', `rotation ${established.rotations} has replaced the key of this session`));
+    session.refuse(rejection('IDENTITY_STALE', `rotation ${established.rotations} has replaced the key of this session`));
     this.#ending.delete(session.id);
     this.#node.touched.add(session);
   }

@@ -1,6 +1,6 @@
 /** Recognizes machines that the owner has declared copies, also after they restart. */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
-import type { SettledMachines } from '#mesh/admission/entries.ts';
+import type { ResolvedMachines } from '#mesh/admission/entries.ts';
 import { type Boot, bootDigest } from '#mesh/hcth/boot-event.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
@@ -17,11 +17,11 @@ export class KnownCopies {
 
   /** A machine that was settled to be a copy, or what it has become since: a run that names such a one as the one before. */
   isCopy(boot: Boot, object: SignedObject): boolean {
-    return this.settlementOf(boot, object) !== undefined;
+    return this.resolutionOf(boot, object) !== undefined;
   }
 
   /** Ledger index of the settlement by which this run is a copy's. */
-  settlementOf(boot: Boot, object: SignedObject): number | undefined {
+  resolutionOf(boot: Boot, object: SignedObject): number | undefined {
     const digest = hex(bootDigest(this.#node.crypto, object));
     const settled = this.#node.mesh?.registry.settled;
     const named = settled?.get(digest);
@@ -34,7 +34,7 @@ export class KnownCopies {
   }
 
   /** Which of the two we are: the past of both may be the same up to the copying, so the later one in ours decides. */
-  weAre(machines: SettledMachines): 'copy' | 'original' | 'neither' {
+  weAre(machines: ResolvedMachines): 'copy' | 'original' | 'neither' {
     const past = [...this.#node.options.ownBoots, bootDigest(this.#node.crypto, this.#node.self.bootObject)].reverse();
     for (const own of past) {
       if (bytesEqual(own, machines.copy)) return 'copy';

@@ -8,9 +8,9 @@ import { decideResume, resumeSending } from '#mesh/hcth/resume.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import type { Links } from '#mesh/node/links/links.ts';
 import type { PeerAccess } from '#mesh/node/links/peer-access.ts';
-import type { Context, Recheck } from '#mesh/node/state/connection.ts';
+import type { Connection, Recheck } from '#mesh/node/state/connection.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
-import { type NodeContext, turned } from '#mesh/node/state/node-context.ts';
+import { type NodeContext, rejection } from '#mesh/node/state/node-context.ts';
 import type { Peer } from '#mesh/node/state/peer.ts';
 import type { PeerIdentity, PeerVerdict } from '#mesh/session/host.ts';
 import { Link, slotOf } from '#mesh/session/link.ts';
@@ -71,7 +71,7 @@ export class LinkHistory {
 
   /** Judge where the shared history stands and build the link on it. */
   resume(
-    context: Context,
+    context: Connection,
     identity: PeerIdentity,
     block: ResumeBlock | null,
     proof: Uint8Array | null,
@@ -107,16 +107,16 @@ export class LinkHistory {
       // restarted. A copy that lives will dial again, and that connection is later than the session.
       const present = this.#node.contexts.get(peer.session.id)?.openedAt ?? 0;
       if (context.openedAt < present && identity.boot.incarnation < peer.session.peer.boot.incarnation)
-        return turned('DUP_CONN', 'a later life of this node has connected meanwhile');
+        return rejection('DUP_CONN', 'a later life of this node has connected meanwhile');
       const question = this.#deps.links.ping(peer.session, null);
-      context.probe = { until: this.#node.now.mono + LIMITS.contestMs, peer: identity, block, question };
+      context.probe = { until: this.#node.now.mono + LIMITS.conflictProbeMs, peer: identity, block, question };
       this.#node.touched.add(peer.session);
       return { kind: 'wait' };
     }
-    if (decision.kind === 'probe') return turned('IDENTITY_CONTESTED', 'an earlier session cannot be asked');
+    if (decision.kind === 'probe') return rejection('IDENTITY_CONTESTED', 'an earlier session cannot be asked');
     // What it shows may have been true when it set out. Who really is behind shows so again with the next connection.
     if (decision.kind === 'refuse' && decision.case === 'R6' && context.openedAt < peer.linkedAt)
-      return turned('DUP_CONN', 'another connection has overtaken this one');
+      return rejection('DUP_CONN', 'another connection has overtaken this one');
     if (decision.kind === 'refuse' && decision.case === 'R6' && !rechecked) {
       this.#deps.rechecks.begin(context, identity, block, probed);
       return { kind: 'wait' };
@@ -130,7 +130,7 @@ export class LinkHistory {
         const proven = this.#deps.evidence.found('checkpoint', identity.established, decision.evidence, decision.meaning);
         // What a key that was replaced has said twice convicts nobody, and is not held against who has the next one (H-45).
         if (!proven && peer.forgetContradiction()) return this.resume(context, identity, block, proof, probed, rechecked);
-        if (!proven) return turned('CHAIN_MISMATCH', `${decision.meaning}, signed with different keys`);
+        if (!proven) return rejection('CHAIN_MISMATCH', `${decision.meaning}, signed with different keys`);
         return { kind: 'refuse', code: decision.code, why: decision.meaning, evidence: decision.evidence };
       }
       if (decision.class !== 'B0' && news) this.#deps.penalties.break(peer, decision.class, decision.meaning);
@@ -146,7 +146,7 @@ export class LinkHistory {
     }
     // What an initiator has shown was true a round trip ago. Where copies of the peer exist, a connection to another one of them
     // may have moved our history since, and the two ends would go on from different places.
-    if (!sameBlock(ourBlock, this.blockFor(peer))) return turned('DUP_CONN', 'another connection moved our history meanwhile');
+    if (!sameBlock(ourBlock, this.blockFor(peer))) return rejection('DUP_CONN', 'another connection moved our history meanwhile');
     const sending = resumeSending(this.#node.crypto, {
       self: {
         aid: this.#node.self.aid,
@@ -165,7 +165,7 @@ export class LinkHistory {
       // beginning; a liar can bring that about once an hour at most. The first time it is given the time to look at its own record.
       if (peer.mismatched) this.#deps.selfEvidence.beginAnew(`${this.#node.nameOf(peer.text)}: ${sending.why}`);
       peer.mismatched = true;
-      return turned('CHAIN_MISMATCH', sending.why);
+      return rejection('CHAIN_MISMATCH', sending.why);
     }
     peer.mismatched = false;
     peer.newcomer = decision.case === 'new';
@@ -204,7 +204,7 @@ export class LinkHistory {
     // Its acceptance may still come, and to open it would say something in our direction that this one has not been told of.
     if (peer.judged !== session && peer.judged?.state === 'opening') this.#node.giveUp(peer.judged, 'a newer connection of the same peer was judged');
     peer.judged = session;
-    context.payloadBytesMaxTold = this.#deps.access.payloadBytesMaxOf(peer);
+    context.payloadBytesMaxAdvertised = this.#deps.access.payloadBytesMaxOf(peer);
     return {
       kind: 'accept',
       accept: this.#acceptFor(peer, decision.verdict, session.initiator ? null : ourBlock, proof),
@@ -226,7 +226,7 @@ export class LinkHistory {
     };
   }
 
-  #probeOver(context: Context, outcome: 'silent' | 'answers'): void {
+  #probeOver(context: Connection, outcome: 'silent' | 'answers'): void {
     const { probe, session } = context;
     if (probe === null) return;
     context.probe = null;
@@ -239,7 +239,7 @@ export class LinkHistory {
   }
 
   /** Our own record has been read again; where it did not hold, the peer's place is forgotten. */
-  #afterRecheck(context: Context, { peer, block, probed }: Recheck): void {
+  #afterRecheck(context: Connection, { peer, block, probed }: Recheck): void {
     const { session } = context;
     // A responder has not shown its block yet: it shows what it now believes.
     if (!session.initiator) context.ourBlock = null;
@@ -270,14 +270,14 @@ export class LinkHistory {
       return;
     }
     if (verdict.class === 'B5') {
-      if (!this.#deps.evidence.found('checkpoint', peer.established, verdict.proof, verdict.why)) session.refuse(turned('CHAIN_MISMATCH', verdict.why));
+      if (!this.#deps.evidence.found('checkpoint', peer.established, verdict.proof, verdict.why)) session.refuse(rejection('CHAIN_MISMATCH', verdict.why));
       this.#node.touched.add(session);
       return;
     }
     this.#deps.penalties.break(peer, verdict.class, verdict.why);
     if (verdict.class === 'SELF') this.#deps.evidence.keep('SELF', peer.aid, [object], verdict.why);
     this.#node.event(verdict.code, 'warning', `${this.#node.nameOf(peer.text)}: ${verdict.why}`, peer.text, session.source, { class: verdict.class });
-    session.refuse(turned(verdict.code, verdict.why));
+    session.refuse(rejection(verdict.code, verdict.why));
     this.#node.touched.add(session);
   }
 

@@ -1,6 +1,6 @@
 /**
  * What members bring and each node has to verify: nothing is looked at twice, and each of them may make only so much work.
- * Proofs and contest notices come in by this door; what is verified afterwards is their desks' business.
+ * Proofs and conflict notices pass this limit before they are verified.
  */
 import type { Millis } from '#core/time/time.ts';
 import type { AidText } from '#mesh/hcth/identity-text.ts';

@@ -2,7 +2,7 @@
 import { decodePeerRecord } from '#mesh/hcth/peer-record.ts';
 import { openSealedRecord } from '#mesh/hcth/sealed-record.ts';
 import { findStoreFault, type StoredReading } from '#mesh/hcth/store-check.ts';
-import type { Context, Recheck } from '#mesh/node/state/connection.ts';
+import type { Connection, Recheck } from '#mesh/node/state/connection.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
 import type { Peer } from '#mesh/node/state/peer.ts';
 import { Signal } from '#mesh/node/state/signal.ts';
@@ -10,7 +10,7 @@ import type { PeerIdentity } from '#mesh/session/host.ts';
 import type { ResumeBlock } from '#mesh/wire/message.ts';
 
 export class RecordRecheck {
-  readonly finished = new Signal<[context: Context, asked: Recheck]>();
+  readonly finished = new Signal<[context: Connection, asked: Recheck]>();
   readonly #node: NodeContext;
   /** What to do with the verdict where no connection waits for it. */
   readonly #waiting = new Map<string, () => void>();
@@ -20,7 +20,7 @@ export class RecordRecheck {
   }
 
   /** R6: the peer of this connection waits for the outcome. */
-  begin(context: Context, identity: PeerIdentity, block: ResumeBlock | null, probed: 'silent' | 'answers' | null): void {
+  begin(context: Connection, identity: PeerIdentity, block: ResumeBlock | null, probed: 'silent' | 'answers' | null): void {
     context.recheck = { peer: identity, block, probed };
     this.#node.fx.recheck(identity.text);
   }

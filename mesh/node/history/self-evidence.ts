@@ -47,7 +47,7 @@ export class SelfEvidence {
     deps.links.rejected.on((peer, code, evidence) => this.#onRefused(peer, code, evidence));
     deps.links.messages.handle('evidence', (message, _peer, _session, identity) => {
       // Our own signatures, shown to us inside a session: what a refusal would show (§2.9).
-      return this.#onEvidenceTold(
+      return this.#onEvidence(
         identity,
         message.items.map(({ object }) => ({ body: object.body.slice(), sig: object.sig.slice() })),
       );
@@ -56,7 +56,7 @@ export class SelfEvidence {
   }
 
   /** The same inside a session: each set is looked at once, and within what its bringer may ask for. */
-  #onEvidenceTold(peer: PeerIdentity, evidence: readonly SignedObject[]): void {
+  #onEvidence(peer: PeerIdentity, evidence: readonly SignedObject[]): void {
     const name = hex(this.#node.crypto.sha256(...evidence.flatMap(({ body, sig }) => [body, sig])));
     if (this.#told.admits(peer.text, name, this.#node.now.mono)) this.#onShown(peer, 'IDENTITY_STALE', evidence);
   }
@@ -94,12 +94,12 @@ export class SelfEvidence {
       this.#deps.audit.onOwnBootShown(by.text, boot, bootDigest(crypto, object));
       const name = this.#node.nameOf(by.text);
       if (!sameObject(object, self.bootObject)) {
-        if (this.#deps.conflicts.refused(by, object, boot)) this.#deps.conflicts.becomeContested('another live machine uses this identity');
+        if (this.#deps.conflicts.refused(by, object, boot)) this.#deps.conflicts.markOwnConflict('another live machine uses this identity');
         return;
       }
       // Somebody lives in this very run: a memory was copied. What both go on signing in it would convict them, so this one leaves it.
       if (this.beginAnew(`${name} has a live link to another machine in this very run: its memory was copied`)) return;
-      if (mesh.isVoter(by.text)) this.#deps.conflicts.becomeContested(`another live machine uses this identity, in this very run, as ${name} says`);
+      if (mesh.isVoter(by.text)) this.#deps.conflicts.markOwnConflict(`another live machine uses this identity, in this very run, as ${name} says`);
       return;
     }
   }
@@ -123,7 +123,7 @@ export class SelfEvidence {
       const justStarted = this.#node.peers.get(peer.text)?.link == null;
       const verdict = judgeSelfEvidence({ incarnation: self.boot.incarnation, nonce: self.boot.nonce, justStarted }, shown);
       if (verdict.kind === 'advance') return this.#advance(shown.incarnation);
-      if (verdict.kind === 'cloned') return this.#deps.conflicts.becomeContested('a member holds a signature of this identity that this node did not make');
+      if (verdict.kind === 'cloned') return this.#deps.conflicts.markOwnConflict('a member holds a signature of this identity that this node did not make');
     }
     // Without our own signature this is one peer's word. A peer that has looked into its own record says which life it means.
     const demanded = evidence.some((object) => sameObject(object, self.bootObject));
@@ -138,7 +138,7 @@ export class SelfEvidence {
     const { boot } = this.#node.self;
     const verdict = judgeSelfEvidence({ incarnation: boot.incarnation, nonce: boot.nonce, justStarted: !this.#deps.links.spoken }, shown);
     if (thisLife || verdict.kind === 'cloned')
-      return this.#deps.conflicts.becomeContested('a member holds a statement of this identity that this node did not make');
+      return this.#deps.conflicts.markOwnConflict('a member holds a statement of this identity that this node did not make');
     if (verdict.kind === 'advance') this.#advance(shown.incarnation);
   }
 

@@ -4,10 +4,10 @@ import { type Millis, NEVER } from '#core/time/time.ts';
 import { StrangerWatch } from '#mesh/admission/stranger-watch.ts';
 import { type Address, addressText, isLocalAddress, sourceKey } from '#mesh/membership/address-policy.ts';
 import type { DialTarget } from '#mesh/membership/dial-plan.ts';
-import type { Context, Ends } from '#mesh/node/state/connection.ts';
+import type { Connection, Ends } from '#mesh/node/state/connection.ts';
 import type { Joiner } from '#mesh/node/state/joiner.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
-import { type NodeContext, turned } from '#mesh/node/state/node-context.ts';
+import { type NodeContext, rejection } from '#mesh/node/state/node-context.ts';
 import { Signal } from '#mesh/node/state/signal.ts';
 import type { ConnectionId, Refusal } from '#mesh/node/state/step.ts';
 import type { SessionHost } from '#mesh/session/host.ts';
@@ -64,7 +64,7 @@ export class Connections {
     this.#node.dials.retryAll(mono);
     for (const context of this.#node.contexts.values()) {
       if (context.session.state !== 'open' || context.lobby !== null) continue;
-      context.aliveBy = mono + LIMITS.contestMs;
+      context.aliveBy = mono + LIMITS.conflictProbeMs;
       this.#deps.links.ping(context.session, null);
     }
   }
@@ -86,7 +86,7 @@ export class Connections {
   }
 
   /** Unfinished frames altogether have a limit; beyond it the least trusted connections go (§2.15). */
-  #count(context: Context): void {
+  #count(context: Connection): void {
     const node = this.#node;
     const held = context.session.state === 'closed' ? 0 : context.session.bytesHeld;
     this.#inboundBytes += held - context.bytesHeld;
@@ -105,7 +105,7 @@ export class Connections {
     });
     for (const id of chooseToShed(holders, this.#inboundBytes - max)) {
       const session = node.contexts.get(id)?.session;
-      session?.refuse(turned('RATE_LIMIT', `unfinished frames of all connections together hold more than ${max} bytes; the least trusted go first`));
+      session?.refuse(rejection('RATE_LIMIT', `unfinished frames of all connections together hold more than ${max} bytes; the least trusted go first`));
       if (session !== undefined) node.touched.add(session);
     }
   }
@@ -132,7 +132,7 @@ export class Connections {
       },
       this.#node.now.mono,
     );
-    const context: Context = {
+    const context: Connection = {
       session,
       target: initiate?.target ?? null,
       openedAt: this.#node.now.mono,
@@ -153,7 +153,7 @@ export class Connections {
       pausedUntil: NEVER,
       aliveBy: NEVER,
       renewWanted: false,
-      payloadBytesMaxTold: 0,
+      payloadBytesMaxAdvertised: 0,
     };
     this.#node.contexts.set(id, context);
     this.#node.touched.add(session);

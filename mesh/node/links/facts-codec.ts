@@ -101,13 +101,13 @@ function all<T>(values: readonly RmpValue[], read: (value: RmpValue) => T | unde
 }
 
 /** The first so many skills as others read and a newcomer's frame holds: with more, nobody would hear anything of what this node has. */
-export function skillsTold(of: Capabilities): readonly string[] {
+export function advertisedSkills(of: Capabilities): readonly string[] {
   const skills = of.skills.slice(0, LIST_MAX);
   while (skills.length > 0 && encodeRmp(capabilitiesInput(of, skills)).length > LIMITS.factsBytesMax) skills.pop();
   return skills;
 }
 
-function capabilitiesInput(of: Capabilities, skills = skillsTold(of)): RmpInput {
+function capabilitiesInput(of: Capabilities, skills = advertisedSkills(of)): RmpInput {
   return {
     ...of,
     cpu: { ...of.cpu },

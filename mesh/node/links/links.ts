@@ -3,8 +3,8 @@ import { NEVER } from '#core/time/time.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import { type Address, addressText } from '#mesh/membership/address-policy.ts';
 import type { DialTarget } from '#mesh/membership/dial-plan.ts';
-import type { Context } from '#mesh/node/state/connection.ts';
-import { type NodeContext, turned } from '#mesh/node/state/node-context.ts';
+import type { Connection } from '#mesh/node/state/connection.ts';
+import { type NodeContext, rejection } from '#mesh/node/state/node-context.ts';
 import type { Peer } from '#mesh/node/state/peer.ts';
 import { Signal } from '#mesh/node/state/signal.ts';
 import type { Ending, PeerIdentity } from '#mesh/session/host.ts';
@@ -30,8 +30,8 @@ interface Dependencies {
 }
 
 export class Links {
-  readonly lobbyOpened = new Signal<[context: Context, identity: PeerIdentity]>();
-  readonly lobbyMessage = new Signal<[context: Context, identity: PeerIdentity, message: LinkMessage]>();
+  readonly lobbyOpened = new Signal<[context: Connection, identity: PeerIdentity]>();
+  readonly lobbyMessage = new Signal<[context: Connection, identity: PeerIdentity, message: LinkMessage]>();
   /** A link has opened and nothing was sent on it yet. */
   readonly opening = new Signal<[peer: Peer, session: Session]>();
   /** Time to tell the peer what it may have missed. */
@@ -44,13 +44,13 @@ export class Links {
   /** An authenticated peer refused our handshake. */
   readonly rejected = new Signal<[peer: PeerIdentity, code: RefusalCode, evidence: readonly SignedObject[]]>();
   /** Any connection has ended, whether or not it became a link. */
-  readonly ended = new Signal<[context: Context]>();
+  readonly ended = new Signal<[context: Connection]>();
   /** A link has ended; the failure detector does not know yet. */
   readonly closing = new Signal<[peer: Peer]>();
   /** Follows `closing`. */
   readonly closed = new Signal<[peer: Peer]>();
   readonly pong = new Signal<[peer: Peer, id: number]>();
-  readonly handshakeFailed = new Signal<[context: Context, ending: Ending, code: RefusalCode | null]>();
+  readonly handshakeFailed = new Signal<[context: Connection, ending: Ending, code: RefusalCode | null]>();
   readonly messages = new MessageRouter();
   /** A dialled peer asked this node to retry later. */
   readonly peerBusy = new Signal<[address: Address]>();
@@ -87,7 +87,7 @@ export class Links {
     if (context.lobby !== null) return this.lobbyOpened.emit(context, identity);
     // It may have been removed while the two acceptances crossed.
     if (this.#node.mesh?.member(identity.text) === undefined) {
-      session.refuse(turned('IDENTITY_BARRED', 'it is not a member any more'));
+      session.refuse(rejection('IDENTITY_BARRED', 'it is not a member any more'));
       return;
     }
     const peer = this.#node.peerOf(identity.aid);
@@ -238,7 +238,7 @@ export class Links {
     this.closed.emit(peer);
   }
 
-  #onOpeningEnded(context: Context, ending: Ending): void {
+  #onOpeningEnded(context: Connection, ending: Ending): void {
     const { session, target } = context;
     const code = ending.code !== null && !isFarewellCode(ending.code) ? ending.code : null;
     if (ending.reject?.code === 'RATE_LIMIT' && !ending.reject.sealed && ending.reject.retryAfterMs !== null && target !== null) {
@@ -292,7 +292,7 @@ export class Links {
     return id;
   }
 
-  #onPong(context: Context, peer: Peer, id: number): void {
+  #onPong(context: Connection, peer: Peer, id: number): void {
     const ping = context.pings.get(id);
     if (ping === undefined) return;
     context.pings.delete(id);
@@ -304,7 +304,7 @@ export class Links {
 
   misbehaved(session: Session, code: RefusalCode, why: string): void {
     this.onViolation(session, code, why);
-    session.refuse(turned(code, why));
+    session.refuse(rejection(code, why));
     this.#node.touched.add(session);
   }
 
@@ -314,7 +314,7 @@ export class Links {
   }
 
   /** What was dialled has been reached, or is being reached over another connection. */
-  #clearTarget(context: Context, reached = true): void {
+  #clearTarget(context: Connection, reached = true): void {
     const { target } = context;
     if (target === null) return;
     if (target.kind === 'hint') this.#node.dials.removeHint(target.key);

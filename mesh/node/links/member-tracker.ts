@@ -8,7 +8,7 @@ import { decodePeerRecord } from '#mesh/hcth/peer-record.ts';
 import { openSealedRecord } from '#mesh/hcth/sealed-record.ts';
 import { type Address, addressText, parseAddress } from '#mesh/membership/address-policy.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
-import { type NodeContext, turned } from '#mesh/node/state/node-context.ts';
+import { type NodeContext, rejection } from '#mesh/node/state/node-context.ts';
 import { Peer } from '#mesh/node/state/peer.ts';
 import type { CachedAddress } from '#mesh/node/state/step.ts';
 import { SESSION_LIMITS } from '#mesh/session/limits.ts';
@@ -68,7 +68,7 @@ export class MemberTracker {
     if (session === null) return;
     // Who leaves in order is bidden farewell; the ledger may bring the news before its own farewell does.
     if (how === 'leave') session.close('LEAVE');
-    else session.refuse(turned('IDENTITY_BARRED', how === 'bar' ? 'it is barred' : 'it is no longer a member'));
+    else session.refuse(rejection('IDENTITY_BARRED', how === 'bar' ? 'it is barred' : 'it is no longer a member'));
     this.#node.touched.add(session);
   }
 

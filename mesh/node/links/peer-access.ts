@@ -92,7 +92,7 @@ export class PeerAccess {
     if (session === null) return;
     // The size that it was told holds as long as the link does: it cannot know that it has fallen in our eyes.
     const context = this.#node.contexts.get(session.id);
-    const told = context?.payloadBytesMaxTold ?? 0;
+    const told = context?.payloadBytesMaxAdvertised ?? 0;
     // Only a handshake tells the peer that it may send larger frames.
     if (context !== undefined && told < PAYLOAD_BYTES_MAX_MEMBER && this.rightsOf(peer).fullSpeed) context.renewWanted = true;
     session.setLevel(this.rateOf(peer), Math.max(told, this.payloadBytesMaxOf(peer)), this.#node.now.mono);
@@ -110,7 +110,7 @@ export class PeerAccess {
     this.trustChanged.emit();
     this.applyLevel(peer);
     const context = peer.session === null ? undefined : this.#node.contexts.get(peer.session.id);
-    if (context !== undefined && this.payloadBytesMaxOf(peer) !== context.payloadBytesMaxTold) context.renewWanted = true;
+    if (context !== undefined && this.payloadBytesMaxOf(peer) !== context.payloadBytesMaxAdvertised) context.renewWanted = true;
     this.#node.event('TRUST_LEVEL', 'info', `${this.#node.nameOf(peer.text)} is at level T${peer.trust.level} now`, peer.text, null, {
       level: peer.trust.level,
       score: scoreNumber(peer.trust.score),

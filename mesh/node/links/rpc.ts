@@ -12,14 +12,14 @@ import type { CallRefusal } from '#mesh/node/state/step.ts';
 import type { Session } from '#mesh/session/session.ts';
 import type { Access } from '#mesh/trust/rights.ts';
 import type { ReqInPlace, ResInPlace } from '#mesh/wire/codec/call.ts';
-import { bytesVerb, type Verb } from '#mesh/wire/verb.ts';
+import { bytesMethod, type RpcMethod } from '#mesh/wire/rpc-method.ts';
 import { CallTable } from './call-table.ts';
 import type { Links } from './links.ts';
 import type { PeerAccess } from './peer-access.ts';
 import type { Topology } from './topology.ts';
 
 /** Prefix of the methods that run an approved operation. Only this node itself may call them. */
-export const TURN_VERB = 'turn.';
+export const ROLLOUT_METHOD_PREFIX = 'turn.';
 
 /** Serves a method inside the node. It checks the caller's rights itself. */
 type MethodHandler = (session: Session, peer: Peer, wireId: number, body: Uint8Array) => void;
@@ -66,7 +66,7 @@ export class Rpc {
   // ---- we call -------------------------------------------------------------------------------------------------------
 
   /** Ask a peer something; answered by an effect of this number. */
-  ask<Question>(id: number, who: string, verb: Verb<Question, unknown>, question: Question, timeoutMs: Millis): void {
+  ask<Request>(id: number, who: string, verb: RpcMethod<Request, unknown>, question: Request, timeoutMs: Millis): void {
     const peer = this.#node.peers.get(who) ?? this.#node.findPeer(who);
     if (peer === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
     const session = this.#deps.topology.usableLink(peer);
@@ -81,15 +81,15 @@ export class Rpc {
     this.#leave(session);
   }
 
-  #askWhenLinked<Question>(id: number, peer: Peer, verb: Verb<Question, unknown>, question: Question, timeoutMs: Millis): void {
+  #askWhenLinked<Request>(id: number, peer: Peer, verb: RpcMethod<Request, unknown>, question: Request, timeoutMs: Millis): void {
     // Encoded now: the caller may reuse the question's buffers as soon as `ask` returns.
     const writer = new RmpWriter(256);
-    verb.question.write(writer, question);
+    verb.request.write(writer, question);
     const body = writer.copy();
     const deadline = this.#node.now.mono + timeoutMs;
     this.#deps.topology.withLink(peer, timeoutMs, (session) => {
       if (session === null) this.#node.refuse(id, 'RN-MESH-023', `there is no link to ${this.#node.nameOf(peer.text)}`);
-      else this.ask(id, peer.text, bytesVerb(verb.name), body, Math.max(1, deadline - this.#node.now.mono));
+      else this.ask(id, peer.text, bytesMethod(verb.name), body, Math.max(1, deadline - this.#node.now.mono));
     });
   }
 
@@ -106,9 +106,9 @@ export class Rpc {
 
   onCall(session: Session, peer: Peer, { id, method, start, end }: ReqInPlace, record: Uint8Array): void {
     peer.usedAt = this.#node.now.mono;
-    const isOwn = this.#isOwnVerb(method);
+    const isOwn = this.#isOwnMethod(method);
     // What takes approval is called by this node itself, when the mesh has approved it.
-    const text = isOwn ? (method.startsWith(TURN_VERB) ? `${method} takes the approval of the mesh` : null) : this.#refusal(session, peer, method);
+    const text = isOwn ? (method.startsWith(ROLLOUT_METHOD_PREFIX) ? `${method} takes the approval of the mesh` : null) : this.#refusal(session, peer, method);
     if (text !== null) {
       session.send({ kind: 'err', id, code: 'NOT_PERMITTED', text });
       return;
@@ -120,7 +120,7 @@ export class Rpc {
   }
 
   /** What our handler says to an incoming call. */
-  answer<Answer>(call: number, shape: Shape<Answer>, answer: Answer): void {
+  answer<Response>(call: number, shape: Shape<Response>, answer: Response): void {
     const serving = this.table.served(call);
     if (serving === undefined) return;
     if (serving.connection === null) return this.localCallEnded.emit(null, answer instanceof Uint8Array ? (textOf(answer) ?? '') : '');
@@ -145,10 +145,10 @@ export class Rpc {
   }
 
   /** Whether the node itself answers to a verb. Looked at once for all that call the same one after another. */
-  #isOwnVerb(method: string): boolean {
+  #isOwnMethod(method: string): boolean {
     if (method !== this.#method) {
       this.#method = method;
-      this.#isOwn = this.#handlers.has(method) || method.startsWith(TURN_VERB);
+      this.#isOwn = this.#handlers.has(method) || method.startsWith(ROLLOUT_METHOD_PREFIX);
     }
     return this.#isOwn;
   }

@@ -18,7 +18,7 @@ import type { PartitionRecorder } from './partition-recorder.ts';
 import type { Proposals } from './proposals.ts';
 
 /** The verb under which a member asks a voter to carry out a command of its operator. */
-const COMMAND_VERB = 'mesh.command';
+const COMMAND_METHOD = 'mesh.command';
 
 /** A command of this node's operator. */
 interface Asked {
@@ -62,7 +62,7 @@ export class CommandForwarder {
     this.#node = node;
     this.#deps = deps;
     this.#hooks = hooks;
-    deps.rpc.handle(COMMAND_VERB, (session, peer, wireId, body) => this.#onCall(session, peer, wireId, body));
+    deps.rpc.handle(COMMAND_METHOD, (session, peer, wireId, body) => this.#onCall(session, peer, wireId, body));
     deps.rpc.addCaller({ onResponse: (id, body) => this.#onAnswer(id, body), onFailure: (id, code, text) => this.#onRefusal(id, code, text) });
     deps.replica.committed.on(() => this.#onCommitted());
     deps.replica.advanced.on((mesh) => this.#onLeaderHeard(mesh));
@@ -112,7 +112,7 @@ export class CommandForwarder {
     const wireId = this.#deps.rpc.table.open(id, to, this.#node.now.mono, left);
     this.#asked.set(id, { ...asked, term, call: { to, wireId, isRepeat: asked.lost }, lost: false });
     const body = encodeForwarded({ command: asked.command, key: asked.key, term });
-    session.send({ kind: 'req', id: wireId, key: this.#node.entropy(16), method: COMMAND_VERB, timeoutMs: Math.ceil(left), body });
+    session.send({ kind: 'req', id: wireId, key: this.#node.entropy(16), method: COMMAND_METHOD, timeoutMs: Math.ceil(left), body });
     this.#node.touched.add(session);
   }
 

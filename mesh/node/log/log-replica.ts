@@ -28,7 +28,7 @@ import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import { encodeVote } from '#mesh/hcth/vote.ts';
 import { VERSION_ENTRY } from '#mesh/ledger/entry-versions.ts';
 import { decodeLedger, foundedBy, outlives } from '#mesh/ledger/ledger-state.ts';
-import { vouchersOf } from '#mesh/ledger/voices.ts';
+import { vouchersOf } from '#mesh/ledger/approvers.ts';
 import type { MemberTracker } from '#mesh/node/links/member-tracker.ts';
 import type { PeerAccess } from '#mesh/node/links/peer-access.ts';
 import type { Presence } from '#mesh/node/links/presence.ts';
@@ -223,7 +223,7 @@ export class LogReplica {
       stored,
       intact,
       self: { text: self.text, aid: self.aid, incarnation: self.boot.incarnation, signKey: self.signKey },
-      voices: () => this.#vouchers,
+      approvers: () => this.#vouchers,
       areTrusted: (signers) => {
         const vouchers = this.#vouchers;
         return vouchers.length <= 1 || signers.filter((signer) => vouchers.includes(signer) || this.#isTrusted(signer)).length > 1;
@@ -258,7 +258,7 @@ export class LogReplica {
 
   get #vouchers(): readonly string[] {
     const { mesh } = this.#node;
-    return mesh === null ? [] : vouchersOf(mesh.ledger.voices);
+    return mesh === null ? [] : vouchersOf(mesh.ledger.approvers);
   }
 
   /** A member that could vote by now, as far as this node has come to know it. */

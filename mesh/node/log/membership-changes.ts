@@ -82,7 +82,7 @@ export class MembershipChanges {
         return;
       }
       case 'barred':
-        return this.#onBarred(effect.member, effect.removed);
+        return this.#onBanned(effect.member, effect.removed);
       case 'unbarred':
         this.#node.event(
           'IDENTITY_UNBARRED',
@@ -110,7 +110,7 @@ export class MembershipChanges {
     }
   }
 
-  #onBarred(member: Member | null, removed: RemovedIdentity): void {
+  #onBanned(member: Member | null, removed: RemovedIdentity): void {
     const text = aidText(removed.aid);
     const { bar } = removed;
     const hardware = bar?.binding == null ? '' : `; its machine is barred with it (${bar.binding.kind})`;

@@ -10,7 +10,7 @@ import type { Rpc } from '#mesh/node/links/rpc.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
 import type { LogReplica } from './log-replica.ts';
-import { decodeSplitAccount, type Deed, encodeSplitAccount, SPLIT_VERB, type SplitAccount, withDeed } from './split-account.ts';
+import { decodeSplitAccount, type Deed, encodeSplitAccount, SPLIT_METHOD, type SplitAccount, withDeed } from './split-account.ts';
 
 interface Away {
   /** When it was heard last, by our wall clock. */
@@ -43,7 +43,7 @@ export class PartitionRecorder {
     this.#account = stored === null ? null : (decodeSplitAccount(stored) ?? null);
     deps.presence.memberDown.on((id, incarnation) => this.#onGone(id, incarnation));
     deps.presence.memberUp.on((id, incarnation) => this.#onReturned(id, incarnation));
-    deps.rpc.handle(SPLIT_VERB, (session, _peer, wireId) => {
+    deps.rpc.handle(SPLIT_METHOD, (session, _peer, wireId) => {
       session.answer(wireId, BYTES, this.#account === null ? new Uint8Array(0) : encodeSplitAccount(this.#account));
       this.#node.touched.add(session);
     });

@@ -39,12 +39,12 @@ const forbidden = (text: string): Refusal => ({ code: 'RN-MESH-030', text });
 /** Where no snapshot can be taken the log grows, and what others can make it grow by must never keep a node from starting. */
 function fullness(mesh: MeshState | null, kind: string): Refusal | undefined {
   const { bytes } = mesh?.log ?? { bytes: 0 };
-  const isLetter = kind.startsWith('site-');
-  if (bytes < (isLetter ? LOG_LIMITS.logBytesMax / 2 : LOG_LIMITS.logBytesMax)) return undefined;
+  const isFederation = kind.startsWith('site-');
+  if (bytes < (isFederation ? LOG_LIMITS.logBytesMax / 2 : LOG_LIMITS.logBytesMax)) return undefined;
   const mib = Math.round(bytes / 2 ** 20);
   return {
     code: 'RN-MESH-085',
-    text: `the log of this mesh has ${mib} MiB; ${isLetter ? 'nothing more of other meshes goes into it' : 'only who votes is still decided'}`,
+    text: `the log of this mesh has ${mib} MiB; ${isFederation ? 'nothing more of other meshes goes into it' : 'only who votes is still decided'}`,
   };
 }
 
@@ -96,11 +96,11 @@ export class Proposals {
     this.enter(encodeChange(change), done, change.kind === 'rotate' || isOwnCase);
   }
 
-  /** The same for an entry that is none of admission; `evenContested`: also while this voter is on two machines. */
-  enter(entry: EntryText, done: Done, evenContested = false): void {
+  /** The same for an entry that is none of admission; `despiteConflict`: also while this voter is on two machines. */
+  enter(entry: EntryText, done: Done, despiteConflict = false): void {
     const { mesh } = this.#node;
     const fault =
-      this.#fault(mesh, evenContested) ?? fullness(mesh, entry.kind) ?? versionRefusal(mesh?.version ?? 1, entryVersion(entry.kind) ?? 1, `"${entry.kind}"`);
+      this.#fault(mesh, despiteConflict) ?? fullness(mesh, entry.kind) ?? versionRefusal(mesh?.version ?? 1, entryVersion(entry.kind) ?? 1, `"${entry.kind}"`);
     if (mesh === null || fault !== undefined) return done(fault);
     // Our own rotation first: others verify what we sign by the key that it brings in.
     const seal = entry.kind === 'rotate' ? undefined : decideSeal(mesh.registry, this.#node.self.established);
@@ -145,7 +145,7 @@ export class Proposals {
     this.#waiting.set(proposalText(key), { done, key, until: this.#node.now.mono + LIMITS.decisionMsMax, term: mesh.log.term });
   }
 
-  #fault(mesh: MeshState | null, evenContested: boolean): Refusal | undefined {
+  #fault(mesh: MeshState | null, despiteConflict: boolean): Refusal | undefined {
     if (mesh === null) return forbidden('this node belongs to no mesh');
     if (mesh.ledger.halted !== null) return { code: 'RN-MESH-111', text: mesh.ledger.halted };
     if (!mesh.log.proposes) return undecided(this.noLeaderWords(mesh));
@@ -153,7 +153,7 @@ export class Proposals {
     if (superseded !== null) return forbidden(superseded);
     const behind = this.#behind(mesh);
     if (behind !== undefined) return undecided(behind);
-    if (this.#node.health.contested !== null && !evenContested) return forbidden(`the identity of this voter is contested: ${this.#node.health.contested}`);
+    if (this.#node.health.contested !== null && !despiteConflict) return forbidden(`the identity of this voter is contested: ${this.#node.health.contested}`);
     if (this.#waiting.size >= LIMITS.decisionsMax) return undecided(`${this.#waiting.size} decisions wait for a quorum already`);
     return undefined;
   }

@@ -11,7 +11,7 @@ import { type AidText, aidText, parseAid } from '#mesh/hcth/identity-text.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
 
 /** The verb under which a member asks another one for its account of the last split; an empty answer where there was none. */
-export const SPLIT_VERB = 'mesh.split';
+export const SPLIT_METHOD = 'mesh.split';
 
 /** Something that was decided, refused or dropped. */
 export interface Deed {

@@ -1,4 +1,4 @@
-/** One connection as the node sees it: the session, and what the rooms note beside it. */
+/** One connection as the node sees it: the session, and what the components note beside it. */
 import type { Millis } from '#core/time/time.ts';
 import type { DialTarget } from '#mesh/membership/dial-plan.ts';
 import type { Address } from '#mesh/membership/address-policy.ts';
@@ -23,7 +23,7 @@ export interface Recheck {
 }
 
 /** What the swarm knows about one connection besides the session itself. */
-export interface Context {
+export interface Connection {
   readonly session: Session;
   readonly target: DialTarget | null;
   readonly openedAt: Millis;
@@ -55,5 +55,5 @@ export interface Context {
   /** The peer may send larger frames than it was told: a new session says so, when no call is under way. */
   renewWanted: boolean;
   /** What our ACCEPT said the peer may send in one frame. */
-  payloadBytesMaxTold: number;
+  payloadBytesMaxAdvertised: number;
 }

@@ -1,6 +1,6 @@
 /** Collects what one step asks of the world; the common case of "nothing" costs nothing. */
 import type { Address } from '#mesh/membership/address-policy.ts';
-import type { ConnectionId, IncomingAnswer, IncomingCall, Persist, Reply, SwarmEffects } from './step.ts';
+import type { ConnectionId, IncomingResponse, IncomingCall, Persist, Reply, SwarmEffects } from './step.ts';
 import type { EventRecord } from './views.ts';
 
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
@@ -78,7 +78,7 @@ export class EffectCollector {
     now.calls = and(now.calls, call);
   }
 
-  answer(answer: IncomingAnswer): void {
+  answer(answer: IncomingResponse): void {
     const now = this.#now();
     now.answers = and(now.answers, answer);
   }

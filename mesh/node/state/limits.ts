@@ -8,7 +8,7 @@ export const SWARM_LIMITS = {
   servingMax: 4_096,
   servingPerPeerMax: 512,
   /** How long a second holder of an identity gives the first one to answer a challenge (R4). */
-  contestMs: 2 * SECOND,
+  conflictProbeMs: 2 * SECOND,
   /** Frames of one peer within such a time are one sign of life. */
   heardMs: 100,
   /** A link over which something was asked and nothing came for so long is given up, and dialled anew. */
@@ -83,15 +83,15 @@ export const SWARM_LIMITS = {
   /** Digests of proofs and notices remembered, so that each is looked at once; above, all are forgotten. */
   proofsSeenMax: 4_096,
   /** Proofs told on a new link. */
-  proofsToldMax: 32,
+  proofsSentMax: 32,
   /** Pieces of evidence about one peer that `trust PEER` shows, the newest; the others are on the disk. */
   evidenceShownMax: 16,
   /** Reports of damage in its own history that a node repeats on every new link, the newest. */
-  reportsToldMax: 4,
+  reportsSentMax: 4,
   /** A node that starts degraded signs nothing but handshakes until a peer has been reached, or for so long. */
   listenMs: 10 * SECOND,
   /** Identities on two machines that are kept track of; further ones only stand in the trust of those who saw them. */
-  contestsMax: 64,
+  conflictsMax: 64,
   /** First and longest time for which a peer that broke the protocol is turned away; doubled with each violation in a day. */
   violationPauseMsMin: 10 * SECOND,
   violationPauseMsMax: HOUR,

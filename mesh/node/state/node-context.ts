@@ -12,7 +12,7 @@ import { sealRecord } from '#mesh/hcth/sealed-record.ts';
 import type { Address } from '#mesh/membership/address-policy.ts';
 import { DialPlan } from '#mesh/membership/dial-plan.ts';
 import { ConnectionGate } from '#mesh/session/connection-gate.ts';
-import type { LocalIdentity, Turned } from '#mesh/session/host.ts';
+import type { LocalIdentity, Rejection } from '#mesh/session/host.ts';
 import { LEVEL_RATES, type LevelRate, SESSION_LIMITS } from '#mesh/session/limits.ts';
 import { slotOf } from '#mesh/session/link.ts';
 import type { Session } from '#mesh/session/session.ts';
@@ -22,7 +22,7 @@ import type { Access } from '#mesh/trust/rights.ts';
 import { SlotMeter } from '#mesh/trust/slot-meter.ts';
 import { MESH_VERSION } from '#mesh/wire/mesh-version.ts';
 import type { RefusalCode } from '#mesh/wire/refusal.ts';
-import type { Context } from './connection.ts';
+import type { Connection } from './connection.ts';
 import { EffectCollector } from './effects.ts';
 import type { MeshState } from './mesh-state.ts';
 import { NodeHealth } from './node-health.ts';
@@ -102,7 +102,7 @@ export class NodeContext {
   readonly health: NodeHealth;
   readonly gate: ConnectionGate;
   readonly dials: DialPlan;
-  readonly contexts = new Map<ConnectionId, Context>();
+  readonly contexts = new Map<ConnectionId, Connection>();
   readonly peers = new Map<AidText, Peer>();
   /** Our directions towards those who were members in this run and may be again. */
   readonly formerSending = new Map<AidText, LinkChain>();
@@ -176,7 +176,7 @@ export class NodeContext {
     return this.mesh?.member(text)?.name ?? this.peers.get(text)?.name ?? text.slice(0, 15);
   }
 
-  contextOf(session: Session): Context {
+  contextOf(session: Session): Connection {
     const context = this.contexts.get(session.id);
     assert(context !== undefined, 'a session that talks has a context');
     return context;
@@ -232,6 +232,6 @@ export class NodeContext {
 }
 
 /** A refusal with its reason, for our own events. */
-export function turned(code: RefusalCode, why: string): Turned {
+export function rejection(code: RefusalCode, why: string): Rejection {
   return { kind: 'refuse', code, why };
 }

@@ -13,7 +13,7 @@ import type { SiteChange } from '#mesh/federation/entries.ts';
 import type { SiteOrder } from '#mesh/federation/site-order.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import type { Address } from '#mesh/membership/address-policy.ts';
-import type { Verb } from '#mesh/wire/verb.ts';
+import type { RpcMethod } from '#mesh/wire/rpc-method.ts';
 import type { Grant, RightsPolicy } from '#mesh/trust/rights.ts';
 import type { WriteTicket } from '#mesh/consensus/node/log-effects.ts';
 import type { StoreRequest } from '#mesh/store/host.ts';
@@ -142,7 +142,7 @@ export type SwarmInput =
       readonly kind: 'ask';
       readonly id: number;
       readonly who: string;
-      readonly verb: Verb<unknown, unknown>;
+      readonly verb: RpcMethod<unknown, unknown>;
       readonly question: unknown;
       readonly timeoutMs: Millis;
     }
@@ -238,7 +238,7 @@ export interface CallRefusal {
 }
 
 /** What a peer answered to a call of ours; it lies in the record from `start` to `end`. */
-export interface IncomingAnswer {
+export interface IncomingResponse {
   readonly id: number;
   readonly record: Uint8Array;
   readonly start: number;
@@ -257,7 +257,7 @@ export interface SwarmEffects {
   readonly events: readonly EventRecord[];
   readonly replies: readonly Reply[];
   readonly calls: readonly IncomingCall[];
-  readonly answers: readonly IncomingAnswer[];
+  readonly answers: readonly IncomingResponse[];
   /** Addresses whose hardware address is wanted, where the kernel knows it. */
   readonly neighbours: readonly string[];
   /** Peers whose record is to be read from the disk again, by their key; the answer is the input `stored-record`. */

@@ -72,7 +72,7 @@ export interface Condition {
 }
 
 /** One identity on two machines. */
-export interface ContestView {
+export interface ConflictView {
   readonly aid: string;
   readonly name: string;
   readonly since: Millis;
@@ -86,7 +86,7 @@ export interface ContestView {
 }
 
 /** An identity that may never come back. */
-export interface BarredView {
+export interface BannedView {
   readonly aid: string;
   readonly fingerprint: string;
   readonly name: string;
@@ -132,7 +132,7 @@ export interface NodeView {
   readonly conditions: readonly Condition[];
   readonly joinedAt: Millis | null;
   /** Its identity lives on two machines; null for nearly everybody. */
-  readonly contest: ContestView | null;
+  readonly contest: ConflictView | null;
 }
 
 /** What a member may do, as this node sees it. A node's view of itself leaves out the trust it has earned with others. */
@@ -257,7 +257,7 @@ export interface StatusView {
   readonly closed: readonly ClosedView[];
   /** Machines that came with one strange identity after another, each once. */
   readonly strangers: readonly StrangerView[];
-  readonly barred: readonly BarredView[];
+  readonly barred: readonly BannedView[];
 }
 
 /** An identity that will never be used again, because its keys are gone. */

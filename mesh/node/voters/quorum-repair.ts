@@ -67,7 +67,7 @@ export class QuorumRepair {
       const text = `on its owner's word this node is the only voter from entry ${entry.index} on (${plan.why}); repair ${repair.slice(0, 8)}`;
       node.event('QUORUM_REPAIRED', 'critical', text, node.self.text, null, { repair, entry: entry.index });
       this.#deps.rotations.sealKnown();
-      this.#deps.bans.barConvicted();
+      this.#deps.bans.banConvicted();
       node.fx.reply({ id, kind: 'done', value: { ...plan, repair } });
     });
   }

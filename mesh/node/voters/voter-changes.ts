@@ -55,7 +55,7 @@ export class VoterChanges {
     if (member === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
     const refuse = (why: string): void => this.#node.refuse(id, 'RN-MESH-027', why);
     const { config } = mesh.log;
-    if (mesh.log.isVoter(member.text) && mesh.ledger.voices.heard.has(member.text)) return refuse(`${member.name} is a voter already`);
+    if (mesh.log.isVoter(member.text) && mesh.ledger.approvers.heard.has(member.text)) return refuse(`${member.name} is a voter already`);
     if (!mesh.log.isVoter(member.text) && config.voters.length >= CONFIG_LIMITS.votersMax)
       return refuse(`the mesh has ${config.voters.length} voters; it can have 1 to ${CONFIG_LIMITS.votersMax}`);
     if (effectiveRole(member) === 'quarantine' || member.role === 'observer') return refuse(`${member.name} is ${effectiveRole(member)}, which never votes`);
@@ -124,7 +124,7 @@ export class VoterChanges {
         if (leader === null || this.#node.mesh?.log.config.voters.length === 1) return;
         if (leader === this.#node.self.text) {
           this.#deps.rotations.sealKnown();
-          this.#deps.bans.barConvicted();
+          this.#deps.bans.banConvicted();
         }
         return this.#node.event('LEADER_CHANGED', 'notice', `${name(leader)} leads term ${term}`, leader, null, { term });
       }
@@ -230,7 +230,7 @@ export class VoterChanges {
 /** What is left to do until the configuration is as the mesh has approved it. */
 function nextChange({ ledger, log }: MeshState): ConfigChange | null {
   const { config } = log;
-  const { granted, witnesses } = ledger.voices;
+  const { granted, witnesses } = ledger.approvers;
   const missing = [...granted].find((id) => !log.isServer(id));
   if (missing !== undefined) return { kind: 'add-learner', id: missing, promote: true, witness: witnesses.has(missing) };
   const surplus = serversOf(config).find((id) => !granted.has(id));

@@ -61,7 +61,7 @@ export class VoterSelection {
     // What was asked for is settled first, whoever asked.
     if (openRequests(mesh.approvals).some(({ order }) => order.operation.startsWith('voter-'))) return;
     const { voters, quorum } = mesh.log.config;
-    if (voters.some((text) => !mesh.ledger.voices.granted.has(text))) return;
+    if (voters.some((text) => !mesh.ledger.approvers.granted.has(text))) return;
     const standards = this.#standards(mesh);
     const step = planVoters(
       members.map((member) => this.#candidate(member, mesh, standards.scoreMin)),
@@ -70,8 +70,8 @@ export class VoterSelection {
         voters,
         quorum,
         // Without an operator key, the founder's vote is what lets its user confirm commands.
-        pinned: hasAdmin(mesh.approvals.operators) ? [...mesh.ledger.voices.witnesses] : voters,
-        coming: [...mesh.ledger.voices.granted].filter((text) => !voters.includes(text)),
+        pinned: hasAdmin(mesh.approvals.operators) ? [...mesh.ledger.approvers.witnesses] : voters,
+        coming: [...mesh.ledger.approvers.granted].filter((text) => !voters.includes(text)),
         grownMs: now.wall - (mesh.registry.votedAt ?? mesh.mesh.genesis.foundedAt),
       },
     );
@@ -86,7 +86,7 @@ export class VoterSelection {
       if (member === undefined) continue;
       const order = { operation, args: writeVoteArgs(false), targets: [member.aid] } as const;
       const done = (failed: Refusal | undefined): void => this.#told(member, step, failed, standards.dayMs);
-      this.#deps.requests.wish(order, step.why, { person: false, untilSettled: true, done });
+      this.#deps.requests.propose(order, step.why, { person: false, untilSettled: true, done });
     }
   }
 
@@ -153,7 +153,7 @@ export class VoterSelection {
       id: text,
       mayVote:
         ['member', 'voter'].includes(effectiveRole(member)) &&
-        !mesh.ledger.voices.declined.has(text) &&
+        !mesh.ledger.approvers.declined.has(text) &&
         capabilities?.drain === undefined &&
         !this.#deps.fence.isApart(text) &&
         (peer === undefined || peer.trust.standing === 'clear'),

@@ -7,7 +7,7 @@ import type { RmpMap } from '#core/msgpack/value.ts';
 import type { Decoded } from '../decoded.ts';
 import { NAME_BYTES_MAX, TEXT_BYTES_MAX } from '../limits.ts';
 import type { AdmitReq, AdmitStatus, Welcome } from '../message.ts';
-import { type DocumentForm, decodeDocument } from './document.ts';
+import { type DocumentCodec, decodeDocument } from './document.ts';
 import { DIGEST_BYTES } from './handshake-payload.ts';
 
 const states: readonly AdmitStatus['state'][] = ['waiting', 'approved', 'denied', 'expired'];
@@ -42,7 +42,7 @@ export function decodeWelcome(payload: Uint8Array): Decoded<Welcome> {
   return decodeDocument(welcomeForm, payload);
 }
 
-const reqForm: DocumentForm<AdmitReq> = {
+const reqForm: DocumentCodec<AdmitReq> = {
   name: 'ADMIT_REQ',
   fields: ['cap', 'n', 'rl'],
   mode: 'signed',
@@ -54,7 +54,7 @@ const reqForm: DocumentForm<AdmitReq> = {
   },
 };
 
-const statusForm: DocumentForm<AdmitStatus> = { name: 'ADMIT_STATUS', fields: ['rm', 'st', 'why'], mode: 'signed', read: readStatus };
+const statusForm: DocumentCodec<AdmitStatus> = { name: 'ADMIT_STATUS', fields: ['rm', 'st', 'why'], mode: 'signed', read: readStatus };
 
 function readStatus(map: RmpMap): AdmitStatus | undefined {
   const state = states.find((known) => known === map.get('st'));
@@ -63,7 +63,7 @@ function readStatus(map: RmpMap): AdmitStatus | undefined {
   return state === undefined || remainingMs === undefined || reason === undefined ? undefined : { kind: 'admit-status', state, remainingMs, reason };
 }
 
-const welcomeForm: DocumentForm<Welcome> = {
+const welcomeForm: DocumentCodec<Welcome> = {
   name: 'WELCOME',
   fields: ['gn', 'id', 'rec', 'rl'],
   mode: 'signed',

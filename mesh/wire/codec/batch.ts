@@ -11,7 +11,7 @@ import { writeReqHead, writeResHead } from './call.ts';
 import { BATCH_BYTES_MAX, BATCH_ENTRIES_MAX } from '#mesh/wire/limits.ts';
 import { CHANNEL, FLAG, MESSAGE_TYPE, channelOf } from '#mesh/wire/message-type.ts';
 import type { SessionMessage } from '#mesh/wire/message.ts';
-import type { Verb } from '#mesh/wire/verb.ts';
+import type { RpcMethod } from '#mesh/wire/rpc-method.ts';
 
 /** Payload and header fields of a frame that is ready to be sealed. */
 export interface Batch {
@@ -84,16 +84,16 @@ export class BatchWriter {
    * The same for a call of a verb. Calls and answers are most of what is ever sent: their values are written where they are
    * sealed, and nothing on the way has to tell one kind of message from another.
    */
-  addCall<Question>(id: number, verb: Verb<Question, unknown>, timeoutMs: number, question: Question): boolean {
+  addCall<Request>(id: number, verb: RpcMethod<Request, unknown>, timeoutMs: number, question: Request): boolean {
     const start = this.#open(MESSAGE_TYPE.REQ, CHANNEL.RPC);
     if (start === undefined) return false;
     writeReqHead(this.#body, id, verb.spelled, timeoutMs);
-    this.#writeBody(verb.question, question);
+    this.#writeBody(verb.request, question);
     return this.#close(MESSAGE_TYPE.REQ, CHANNEL.RPC, start);
   }
 
   /** The same for an answer. */
-  addAnswer<Answer>(id: number, shape: Shape<Answer>, answer: Answer): boolean {
+  addResponse<Response>(id: number, shape: Shape<Response>, answer: Response): boolean {
     const start = this.#open(MESSAGE_TYPE.RES, CHANNEL.RPC);
     if (start === undefined) return false;
     writeResHead(this.#body, id);

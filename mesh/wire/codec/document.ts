@@ -8,7 +8,7 @@ import { type Decoded, decoded } from '../decoded.ts';
 import { malformed } from './positional.ts';
 
 /** How one kind of document is read. */
-export interface DocumentForm<T> {
+export interface DocumentCodec<T> {
   readonly name: string;
   /** All fields there are; null tolerates unknown ones (HELLO, so that a newer agent can still be answered). */
   readonly fields: readonly string[] | null;
@@ -18,7 +18,7 @@ export interface DocumentForm<T> {
 }
 
 /** Decode bytes by a form. */
-export function decodeDocument<T>(form: DocumentForm<T>, bytes: Uint8Array): Decoded<T> {
+export function decodeDocument<T>(form: DocumentCodec<T>, bytes: Uint8Array): Decoded<T> {
   const outcome = decodeRmp(bytes, form.mode);
   if (outcome.kind === 'refused') return malformed(form.name, `${outcome.error} at byte ${String(outcome.offset)}`);
   const map = mapOf(outcome.value);

@@ -8,7 +8,7 @@ import type { RmpInput, RmpMap, RmpValue } from '#core/msgpack/value.ts';
 import type { Decoded } from '../decoded.ts';
 import { ESTABLISHMENT_EVENTS_INLINE_MAX, NAME_BYTES_MAX } from '../limits.ts';
 import type { EstablishmentPart, HandshakePayload, Position, ResumeBlock, SignedBytes } from '../message.ts';
-import { type DocumentForm, decodeDocument } from './document.ts';
+import { type DocumentCodec, decodeDocument } from './document.ts';
 import { SIGNATURE_BYTES, signedListOf, signedOf } from './positional.ts';
 
 /** Bytes of SHA-256 digests: identities, heads, mesh ids. */
@@ -39,7 +39,7 @@ export function decodeHandshakePayload(payload: Uint8Array): Decoded<HandshakePa
   return decodeDocument(form, payload);
 }
 
-const form: DocumentForm<HandshakePayload> = {
+const form: DocumentCodec<HandshakePayload> = {
   name: 'handshake payload',
   fields: ['ad', 'boot', 'est', 'hwq', 'lg', 'nm', 'rec', 'rs', 'sg', 'st'],
   mode: 'signed',

@@ -8,7 +8,7 @@ import type { RmpMap } from '#core/msgpack/value.ts';
 import { type Decoded, refused } from '../decoded.ts';
 import { HELLO_BYTES_MAX, VERSIONS_OFFERED_MAX } from '../limits.ts';
 import type { Hello, HelloMode } from '../message.ts';
-import { type DocumentForm, decodeDocument } from './document.ts';
+import { type DocumentCodec, decodeDocument } from './document.ts';
 
 /** Bytes of a mesh tag. */
 export const MESH_TAG_BYTES = 8;
@@ -38,7 +38,7 @@ export function decodeHello(payload: Uint8Array): Decoded<Hello> {
   return decodeDocument(form, payload);
 }
 
-const form: DocumentForm<Hello> = { name: 'HELLO', fields: null, mode: 'signed', read: readHello };
+const form: DocumentCodec<Hello> = { name: 'HELLO', fields: null, mode: 'signed', read: readHello };
 
 function readHello(map: RmpMap): Hello | undefined {
   const meshTag = binField(map, 'm', MESH_TAG_BYTES);

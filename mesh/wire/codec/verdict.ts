@@ -8,7 +8,7 @@ import type { Decoded } from '../decoded.ts';
 import { EVIDENCE_ITEMS_MAX, NAME_BYTES_MAX } from '../limits.ts';
 import type { Accept, Bye, Reject, ResumeVerdict } from '../message.ts';
 import { type FarewellCode, type RefusalCode, isFarewellCode, isRefusalCode } from '../refusal.ts';
-import { type DocumentForm, decodeDocument } from './document.ts';
+import { type DocumentCodec, decodeDocument } from './document.ts';
 import { DIGEST_BYTES, resumeInput, resumeOf } from './handshake-payload.ts';
 import { refusalCodeOf, signedListOf, signedOf } from './positional.ts';
 
@@ -57,9 +57,9 @@ export function decodeBye(payload: Uint8Array): Decoded<Bye> {
   return decodeDocument(byeForm, payload);
 }
 
-const acceptForm: DocumentForm<Accept> = { name: 'ACCEPT', fields: ['id', 'lim', 'lv', 'pf', 'rl', 'rs', 'rv'], mode: 'signed', read: readAccept };
-const rejectForm: DocumentForm<Reject> = { name: 'REJECT', fields: ['code', 'ev', 'ra'], mode: 'signed', read: readReject };
-const byeForm: DocumentForm<Bye> = { name: 'BYE', fields: ['ck', 'code'], mode: 'signed', read: readBye };
+const acceptForm: DocumentCodec<Accept> = { name: 'ACCEPT', fields: ['id', 'lim', 'lv', 'pf', 'rl', 'rs', 'rv'], mode: 'signed', read: readAccept };
+const rejectForm: DocumentCodec<Reject> = { name: 'REJECT', fields: ['code', 'ev', 'ra'], mode: 'signed', read: readReject };
+const byeForm: DocumentCodec<Bye> = { name: 'BYE', fields: ['ck', 'code'], mode: 'signed', read: readBye };
 
 function readAccept(map: RmpMap): Accept | undefined {
   const meshId = map.has('id') ? binField(map, 'id', DIGEST_BYTES) : null;

@@ -2,7 +2,7 @@
 import { decodeSiteCommand, decodeSiteOutcome, encodeSiteCommand, encodeSiteOutcome } from '#agent/features/tasks/site-command.ts';
 import { fromHex } from '#core/bytes/bytes.ts';
 import { decodeMark, decodeNews, encodeMail, encodeMark, encodeNews, readMail, readMeeting, readProof } from '#mesh/border/messages.ts';
-import { decodeLetter, encodeLetter, isWay } from '#mesh/federation/letter.ts';
+import { decodeFederationMessage, encodeFederationMessage, isWay } from '#mesh/federation/message.ts';
 import type { FuzzTarget } from '#scripts/fuzz/target.ts';
 import vectors from '#test/vectors/federation/letters.json' with { type: 'json' };
 import { promise, sameBytes } from '../promises.ts';
@@ -23,10 +23,10 @@ const borderTarget: FuzzTarget = {
     encodeNews([{ way: [new Uint8Array(32)], name: 'hill', summary: { cores: 4, memoryBytes: 8e9, storageBytes: 0, gpus: 0, skills: ['gpio'] }, open: true }]),
   ],
   run: (input) => {
-    const letter = decodeLetter(input);
+    const letter = decodeFederationMessage(input);
     if (letter !== undefined) {
       promise(isWay(letter.way), 'a way that is none');
-      sameBytes(encodeLetter(letter), input, 'a letter encoded again');
+      sameBytes(encodeFederationMessage(letter), input, 'a letter encoded again');
     }
     const mail = readMail(input);
     if (mail !== undefined) sameBytes(encodeMail(mail), input, 'mail encoded again');

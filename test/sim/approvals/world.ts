@@ -16,7 +16,7 @@ import { readQuorumArgs, writeQuorumArgs } from '#mesh/approvals/quorum-args.ts'
 import { encodeRequestEntry, makeRequest, type Order, type RequestEntry } from '#mesh/approvals/request.ts';
 import { type Approvals, approvalsDigest, NO_APPROVALS, openRequests, outcomeOf, type RequestState } from '#mesh/approvals/state.ts';
 import { runningRequests } from '#mesh/approvals/rollout.ts';
-import { turnOf } from '#mesh/approvals/turn.ts';
+import { nextRolloutStep } from '#mesh/approvals/rollout-step.ts';
 import { orderText, Truth, type TrueElectorate } from './truth.ts';
 
 interface Entry {
@@ -435,7 +435,7 @@ class World {
   #act(node: Node): void {
     const electorate = this.#electorates[node.approvals.index];
     if (electorate === undefined) return;
-    const turn = turnOf(node.approvals, {
+    const turn = nextRolloutStep(node.approvals, {
       crypto: this.#crypto,
       electorate: electorate.real,
       self: node.aid,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { createRng } from '#core/random/random.ts';
 import { fromHex } from '#core/bytes/bytes.ts';
-import { encodeNotice } from '#mesh/hcth/contest.ts';
+import { encodeNotice } from '#mesh/hcth/conflict-notice.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import { GOSSIP_TOPIC } from '#mesh/wire/message.ts';
 import { Liar } from '../liar.ts';

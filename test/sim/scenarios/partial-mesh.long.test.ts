@@ -4,7 +4,7 @@ import { HOUR, MINUTE } from '#core/time/time.ts';
 import { MEMBERSHIP_LIMITS } from '#mesh/membership/limits.ts';
 import { SWIM_LIMITS } from '#mesh/membership/swim/limits.ts';
 import type { Invitation, TrustProfile } from '#mesh/node/state/views.ts';
-import { bytesVerb } from '#mesh/wire/verb.ts';
+import { bytesMethod } from '#mesh/wire/rpc-method.ts';
 import { KeyRegistry } from '../crypto/sim-crypto.ts';
 import { identityFrom, type Machine } from '../machine.ts';
 import { World } from '../world.ts';
@@ -38,7 +38,7 @@ let lastCall = 1_000_000;
 
 function call(from: Machine, to: Machine, question = Uint8Array.of(7)) {
   const id = (lastCall += 1);
-  mesh.world.input(from, { kind: 'ask', id, who: to.name, verb: bytesVerb('echo'), question, timeoutMs: 30_000 });
+  mesh.world.input(from, { kind: 'ask', id, who: to.name, verb: bytesMethod('echo'), question, timeoutMs: 30_000 });
   return () => from.replies.get(id);
 }
 

@@ -26,7 +26,7 @@ export interface Holder {
 }
 
 /** The first holder is the incumbent, the second came later. */
-export interface ContestNotice {
+export interface ConflictNotice {
   readonly aid: Aid;
   readonly establishment: readonly EstablishmentEvent[];
   readonly holders: readonly [Holder, Holder];
@@ -54,7 +54,7 @@ export function bootName(boot: { readonly incarnation: number; readonly nonce: U
 }
 
 /** The bytes of a notice. */
-export function encodeNotice(notice: ContestNotice): Uint8Array {
+export function encodeNotice(notice: ConflictNotice): Uint8Array {
   return encodeFields({
     v: 1,
     a: notice.aid,
@@ -65,7 +65,7 @@ export function encodeNotice(notice: ContestNotice): Uint8Array {
 }
 
 /** The counterpart of {@link encodeNotice}; nothing has been verified. */
-export function decodeNotice(bytes: Uint8Array): ContestNotice | undefined {
+export function decodeNotice(bytes: Uint8Array): ConflictNotice | undefined {
   if (bytes.length > LIMITS.noticeBytesMax) return undefined;
   const fields = readFields(bytes);
   fields.integer('v', 1, 1);

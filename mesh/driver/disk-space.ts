@@ -11,19 +11,19 @@ import { type Fullness, fullnessOf } from '#mesh/consensus/lease/storage-watch.t
 import { DRIVER_LIMITS as LIMITS } from './limits.ts';
 
 /** Bytes of a file system: all of it, and what is free. */
-export interface Room {
+export interface DiskSpace {
   readonly bytes: number;
   readonly freeBytes: number;
 }
 
-export class DiskRoom {
+export class DiskSpaceMonitor {
   readonly #folder: string;
-  readonly #measure: (folder: string) => Room | undefined;
+  readonly #measure: (folder: string) => DiskSpace | undefined;
   readonly #told: (fullness: Fullness) => void;
   #fullness: Fullness = 'ample';
   #timer: NodeJS.Timeout | null = null;
 
-  constructor(folder: string, told: (fullness: Fullness) => void, measure = measureRoom) {
+  constructor(folder: string, told: (fullness: Fullness) => void, measure = measureSpace) {
     this.#folder = folder;
     this.#told = told;
     this.#measure = measure;
@@ -41,11 +41,11 @@ export class DiskRoom {
   }
 
   look(): void {
-    const room = this.#measure(this.#folder);
-    if (room === undefined) return;
-    const fullness = fullnessOf(room);
+    const space = this.#measure(this.#folder);
+    if (space === undefined) return;
+    const fullness = fullnessOf(space);
     if (fullness === 'full') this.release();
-    else if (fullness === 'ample') this.#reserve(room);
+    else if (fullness === 'ample') this.#reserve(space);
     if (fullness === this.#fullness) return;
     this.#fullness = fullness;
     this.#told(fullness);
@@ -57,7 +57,7 @@ export class DiskRoom {
   }
 
   /** Zeros, written out: a file with holes reserves nothing. One that cannot be had is done without. */
-  #reserve({ bytes }: Room): void {
+  #reserve({ bytes }: DiskSpace): void {
     const wanted = Math.min(LIMITS.diskReserveBytes, Math.floor(bytes / 128));
     unlessRefused(() => {
       const found = fs.lstatSync(this.#path, { throwIfNoEntry: false });
@@ -73,7 +73,7 @@ export class DiskRoom {
 }
 
 /** What the kernel says; nothing where it does not. */
-function measureRoom(folder: string): Room | undefined {
+function measureSpace(folder: string): DiskSpace | undefined {
   try {
     const { bsize, blocks, bavail } = fs.statfsSync(folder);
     return blocks === 0 ? undefined : { bytes: bsize * blocks, freeBytes: bsize * bavail };

@@ -3,30 +3,34 @@ import { isFault } from '#core/errors/fault.ts';
 import { RmpReader } from '#core/msgpack/reader.ts';
 import type { Shape } from '#core/msgpack/shape.ts';
 import type { IncomingCall } from '#mesh/node/state/step.ts';
-import type { Verb } from '#mesh/wire/verb.ts';
+import type { RpcMethod } from '#mesh/wire/rpc-method.ts';
 import type { Access } from '#mesh/trust/rights.ts';
 
 /** The way back to who asked. */
-export interface AnswerPort {
+export interface ResponsePort {
   answer(call: number, shape: Shape<unknown>, answer: unknown): void;
   refuse(call: number, code: string, text: string): void;
 }
 
 interface Served {
-  readonly verb: Verb<unknown, unknown>;
+  readonly verb: RpcMethod<unknown, unknown>;
   readonly access: Access;
   handler(question: unknown, from: string): unknown;
 }
 
-export class ServedVerbs {
-  readonly #port: AnswerPort;
+export class RpcServer {
+  readonly #port: ResponsePort;
   readonly #served = new Map<string, Served>();
 
-  constructor(port: AnswerPort) {
+  constructor(port: ResponsePort) {
     this.#port = port;
   }
 
-  serve<Question, Answer>(verb: Verb<Question, Answer>, handler: (question: Question, from: string) => Promise<Answer> | Answer, access: Access): void {
+  serve<Request, Response>(
+    verb: RpcMethod<Request, Response>,
+    handler: (question: Request, from: string) => Promise<Response> | Response,
+    access: Access,
+  ): void {
     this.#served.set(verb.name, { verb, handler, access });
   }
 
@@ -39,7 +43,7 @@ export class ServedVerbs {
     if (served === undefined) return this.#refuse(call, 'UNKNOWN_VERB', `this node has no verb "${name}"`);
     const { verb } = served;
     const reader = new RmpReader(record, start, end);
-    const question = verb.question.read(reader);
+    const question = verb.request.read(reader);
     if (question === undefined || !reader.atEnd) return this.#refuse(call, 'MALFORMED', `this is not what ${name} is asked; are both of one version?`);
     let answer: unknown;
     try {
@@ -55,7 +59,7 @@ export class ServedVerbs {
     return false;
   }
 
-  #answer(call: number, { answer: shape }: Verb<unknown, unknown>, answer: unknown): true {
+  #answer(call: number, { response: shape }: RpcMethod<unknown, unknown>, answer: unknown): true {
     this.#port.answer(call, shape, answer);
     return true;
   }

@@ -6,7 +6,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { SiteReading } from '#mesh/border/step.ts';
 import { cardText, readCard, type SiteCard } from '#mesh/federation/card.ts';
-import { LETTER_ID_BYTES } from '#mesh/federation/letter.ts';
+import { SITE_MESSAGE_ID_BYTES } from '#mesh/federation/message.ts';
 import { FEDERATION_LIMITS } from '#mesh/federation/limits.ts';
 import type { SiteOrder } from '#mesh/federation/site-order.ts';
 import { type Asked, findSite, NO_SITES, type Site, type Sites } from '#mesh/federation/sites.ts';
@@ -24,7 +24,7 @@ const REQUEST_TEXT_MIN = 8;
 
 type Live = Pick<FederationView, 'applicants'> & { readonly sites: Readonly<Record<string, SiteLive>> };
 
-export class FederationDesk implements Federation {
+export class FederationService implements Federation {
   readonly #port: BorderPort;
   readonly #keeper: BorderKeeper;
   readonly #order: (command: Command) => Promise<Ordered<null>>;
@@ -61,14 +61,14 @@ export class FederationDesk implements Federation {
   /** `site.ask`: a member's request, into the log. */
   readonly onAsk = async (body: Uint8Array, from: string): Promise<Uint8Array> => {
     const fields = readFields(body);
-    const [to, job, args] = [fields.bytes('t', 32), fields.text('j', 32), fields.blob('b', FEDERATION_LIMITS.letterBodyBytesMax)];
+    const [to, job, args] = [fields.bytes('t', 32), fields.text('j', 32), fields.blob('b', FEDERATION_LIMITS.messageBodyBytesMax)];
     const [by, way] = [parseAid(from), this.#keeper.border?.wayTo(to)];
     if (!fields.sound || by === undefined || way === undefined) throw new Fault('RN-MESH-082', 'the gateway knows no way to that mesh');
     // The log would refuse it, too, and keep it for ever.
     const next = this.#sites.known.get(aidText(way[1] ?? to));
-    if (next !== undefined && next.waiting.length >= FEDERATION_LIMITS.lettersWaitingMax)
+    if (next !== undefined && next.waiting.length >= FEDERATION_LIMITS.messagesWaitingMax)
       throw new Fault('RN-MESH-084', `${next.waiting.length} letters wait for ${next.name} already`, { effect: 'Nothing was asked.' });
-    const id = this.#port.entropy(LETTER_ID_BYTES);
+    const id = this.#port.entropy(SITE_MESSAGE_ID_BYTES);
     await this.#port.enter({ kind: 'site-ask', letter: { way, id, content: { kind: 'ask', job, body: args } }, by });
     return id;
   };

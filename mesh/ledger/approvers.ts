@@ -5,7 +5,7 @@
 import type { AidText } from '#mesh/hcth/identity-text.ts';
 
 /** A value, replaced and never changed. */
-export interface Voices {
+export interface Approvers {
   readonly heard: ReadonlySet<AidText>;
   /** Whom the mesh has given a vote, whether or not it has caught up with the log and votes already. */
   readonly granted: ReadonlySet<AidText>;
@@ -22,41 +22,41 @@ export interface VotersNamed {
 }
 
 /** The founders'. */
-export function firstVoices(founders: readonly AidText[]): Voices {
+export function firstApprovers(founders: readonly AidText[]): Approvers {
   return { heard: new Set(founders), granted: new Set(founders), witnesses: new Set(), declined: new Set() };
 }
 
 /** An entry of the log names its voters. One voice alone decides who gets another; nobody loses his without approval. */
-export function followVoters(voices: Voices, { voters, promoted }: VotersNamed): Voices {
-  const granted = voices.heard.size > 1 ? voices.granted : new Set([...voices.granted, ...voters, ...promoted]);
-  return { ...voices, heard: new Set([...voices.heard, ...voters.filter((voter) => granted.has(voter))]), granted };
+export function followVoters(approvers: Approvers, { voters, promoted }: VotersNamed): Approvers {
+  const granted = approvers.heard.size > 1 ? approvers.granted : new Set([...approvers.granted, ...voters, ...promoted]);
+  return { ...approvers, heard: new Set([...approvers.heard, ...voters.filter((voter) => granted.has(voter))]), granted };
 }
 
 /** The mesh has approved that these get a vote; who votes already is heard from now on. */
-export function grantVoices(voices: Voices, names: readonly AidText[], voters: readonly AidText[], witness: boolean): Voices {
-  const granted = new Set([...voices.granted, ...names]);
-  const others = without(voices.witnesses, names);
+export function grantApprovers(approvers: Approvers, names: readonly AidText[], voters: readonly AidText[], witness: boolean): Approvers {
+  const granted = new Set([...approvers.granted, ...names]);
+  const others = without(approvers.witnesses, names);
   return {
-    heard: new Set([...voices.heard, ...voters.filter((voter) => granted.has(voter))]),
+    heard: new Set([...approvers.heard, ...voters.filter((voter) => granted.has(voter))]),
     granted,
     witnesses: witness ? new Set([...others, ...names]) : others,
-    declined: without(voices.declined, names),
+    declined: without(approvers.declined, names),
   };
 }
 
 /** The mesh has approved that these lose theirs, or they are members no longer. */
-export function silence(voices: Voices, names: readonly AidText[], declined = false): Voices {
-  const others = without(voices.declined, names);
+export function silence(approvers: Approvers, names: readonly AidText[], declined = false): Approvers {
+  const others = without(approvers.declined, names);
   return {
-    heard: without(voices.heard, names),
-    granted: without(voices.granted, names),
-    witnesses: without(voices.witnesses, names),
+    heard: without(approvers.heard, names),
+    granted: without(approvers.granted, names),
+    witnesses: without(approvers.witnesses, names),
     declined: declined ? new Set([...others, ...names]) : others,
   };
 }
 
 /** Whose word can vouch for a snapshot (C-30). Who is yet to vote counts beside several voices; beside one it has signed nothing, and that one decides alone (Q-22). */
-export function vouchersOf({ heard, granted }: Voices): readonly AidText[] {
+export function vouchersOf({ heard, granted }: Approvers): readonly AidText[] {
   return [...(heard.size > 1 ? granted : heard)];
 }
 

@@ -1,12 +1,12 @@
 /** What this node knows of an identity that lives on two machines: plain data, and the words for it. */
 import type { Aid } from '#mesh/hcth/identity-text.ts';
-import { bootName, type KnownHolder } from '#mesh/hcth/contest.ts';
+import { bootName, type KnownHolder } from '#mesh/hcth/conflict-notice.ts';
 import type { EstablishmentEvent } from '#mesh/hcth/establishment-events.ts';
 import type { Millis } from '#core/time/time.ts';
-import type { ContestView } from '#mesh/node/state/views.ts';
+import type { ConflictView } from '#mesh/node/state/views.ts';
 
-/** One contest. Mutable fields are owned by the contest desk. */
-export interface Contest {
+/** One identity seen on two machines. `IdentityConflicts` owns its mutable fields. */
+export interface IdentityConflict {
   readonly aid: Aid;
   readonly establishment: readonly EstablishmentEvent[];
   holders: readonly [KnownHolder, KnownHolder];
@@ -28,17 +28,17 @@ export function holderWords(holder: KnownHolder): string {
 }
 
 /** The sentence that everybody shows. */
-export function contestWords(name: string, { holders: [first, second] }: Pick<Contest, 'holders'>): string {
+export function describeConflict(name: string, { holders: [first, second] }: Pick<IdentityConflict, 'holders'>): string {
   return `${name} is one identity on two machines: ${holderWords(first)} was here first, ${holderWords(second)} came later and is refused`;
 }
 
 /** The command that settles it, for either answer. */
-export function settleAdvice(name: string, [first, second]: readonly string[]): string {
+export function resolveAdvice(name: string, [first, second]: readonly string[]): string {
   return `\`robonet identity settle ${name} --copy ${second ?? 'BOOT'}\` if the second is the copy, \`--copy ${first ?? 'BOOT'}\` if the first is`;
 }
 
 /** For views. */
-export function contestView(name: string, text: string, contest: Contest, nameOf: (aid: string) => string): ContestView {
+export function conflictView(name: string, text: string, contest: IdentityConflict, nameOf: (aid: string) => string): ConflictView {
   return {
     aid: text,
     name,
@@ -51,12 +51,12 @@ export function contestView(name: string, text: string, contest: Contest, nameOf
       address: holder.address,
       macs: holder.macs,
     })),
-    text: contestWords(name, contest),
+    text: describeConflict(name, contest),
   };
 }
 
 /** The machine that a person means: by its boot id, address or MAC. `undefined` unless exactly one fits. */
-export function findHolder(contest: Contest, typed: string): KnownHolder | undefined {
+export function findHolder(contest: IdentityConflict, typed: string): KnownHolder | undefined {
   const wanted = typed.trim().toLowerCase();
   const found = contest.holders.filter(
     (holder) => bootName(holder.meaning) === wanted || holder.address?.toLowerCase() === wanted || holder.macs.includes(wanted),

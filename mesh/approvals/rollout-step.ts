@@ -39,7 +39,7 @@ export interface ExecutorKnowledge extends Pick<CertificateEvidence, 'crypto' | 
 }
 
 /** Whether to act. */
-export type Turn =
+export type RolloutStep =
   | { readonly kind: 'none' }
   /** It has, and only its outcome is not in the log yet: tell it again. */
   | { readonly kind: 'acted'; readonly state: RequestState }
@@ -48,7 +48,7 @@ export type Turn =
   | { readonly kind: 'refuse'; readonly state: RequestState; readonly why: string };
 
 /** This node's next step. It runs one at a time, and starts another only when the log has the outcome of the last. */
-export function turnOf(approvals: Approvals, knows: ExecutorKnowledge): Turn {
+export function nextRolloutStep(approvals: Approvals, knows: ExecutorKnowledge): RolloutStep {
   const { fence, self } = knows;
   const pending = runningRequests(approvals).filter((state) => remainingTargets(state).some((target) => bytesEqual(target, self)));
   const acted = pending.find(({ decided }) => decided?.index === (fence.current ?? fence.index) && decided.term <= fence.term);

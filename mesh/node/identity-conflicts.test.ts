@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { addressText } from '#mesh/membership/address-policy.ts';
 import { World, type WorldNode } from '#test/kit/small-world.ts';
-import type { AdmissionRequest, ContestView, Invitation } from './state/views.ts';
+import type { AdmissionRequest, ConflictView, Invitation } from './state/views.ts';
 
 const crypto = createNodeCrypto();
 
@@ -64,7 +64,7 @@ function copyOf(world: World, of: WorldNode): WorldNode {
   return copy;
 }
 
-function contestOn(node: WorldNode, who: WorldNode): ContestView | null {
+function contestOn(node: WorldNode, who: WorldNode): ConflictView | null {
   return viewOf(node, who)?.contest ?? null;
 }
 
@@ -74,7 +74,7 @@ function settle(world: World, at: WorldNode, who: string, copy: string | null): 
   return id;
 }
 
-function bootOf(contest: ContestView, machine: WorldNode): string {
+function bootOf(contest: ConflictView, machine: WorldNode): string {
   return contest.holders.find(({ address }) => address === machine.address.host)!.boot;
 }
 

@@ -11,7 +11,7 @@ import type { Aid } from '#mesh/hcth/identity-text.ts';
 import { LABELS, labelled } from '#mesh/hcth/labels.ts';
 import { FEDERATION_LIMITS as LIMITS } from './limits.ts';
 
-export interface Seats {
+export interface SiteKeys {
   readonly site: Aid;
   /** 0 for the first list. */
   readonly number: number;
@@ -22,35 +22,35 @@ export interface Seats {
 }
 
 /** The signature of one seat. */
-export interface SeatWord {
+export interface SiteSignature {
   /** Which of the keys. */
   readonly seat: number;
   readonly sig: Uint8Array;
 }
 
 /** A list with the signatures that make it count. */
-export interface SeatsEvent {
+export interface SiteKeysEvent {
   readonly body: Uint8Array;
-  readonly words: readonly SeatWord[];
+  readonly words: readonly SiteSignature[];
 }
 
 const NOTHING = new Uint8Array(32);
 const SEATS = labelled(LABELS.seats);
 
 /** The next list, for signing; `before` null for a site that begins. */
-export function writeSeats(before: Seats | null, keys: readonly Uint8Array[], random: Uint8Array): Uint8Array {
+export function writeSiteKeys(before: SiteKeys | null, keys: readonly Uint8Array[], random: Uint8Array): Uint8Array {
   const threshold = Math.floor(keys.length / 2) + 1;
   return encodeFields({ v: 1, n: before === null ? 0 : before.number + 1, p: before?.digest ?? NOTHING, m: threshold, k: keys, r: random });
 }
 
-/** What a list says, if it can follow the one before; whether it is signed is asked by {@link takeSeats}. */
-export function readSeats(crypto: CryptoPort, before: Seats | null, body: Uint8Array): Seats | undefined {
+/** What a list says, if it can follow the one before; whether it is signed is asked by {@link takeSiteKeys}. */
+export function readSiteKeys(crypto: CryptoPort, before: SiteKeys | null, body: Uint8Array): SiteKeys | undefined {
   const fields = readFields(body);
   fields.integer('v', 1, 1);
-  const number = fields.integer('n', 0, LIMITS.seatChangesMax);
+  const number = fields.integer('n', 0, LIMITS.siteKeyChangesMax);
   const previous = fields.bytes('p', 32);
-  const threshold = fields.integer('m', 1, LIMITS.seatsMax);
-  const keys = fields.bytesList('k', 32, LIMITS.seatsMax);
+  const threshold = fields.integer('m', 1, LIMITS.siteKeysMax);
+  const keys = fields.bytesList('k', 32, LIMITS.siteKeysMax);
   fields.bytes('r', 16);
   const follows = number === (before === null ? 0 : before.number + 1) && bytesEqual(previous, before?.digest ?? NOTHING);
   const distinct = keys.every((key, at) => !keys.slice(0, at).some((other) => bytesEqual(other, key)));
@@ -61,16 +61,16 @@ export function readSeats(crypto: CryptoPort, before: Seats | null, body: Uint8A
 }
 
 /** The list after an event; undefined where it does not count. A first list is signed by its own keys. */
-export function takeSeats(crypto: CryptoPort, before: Seats | null, event: SeatsEvent): Seats | undefined {
-  const seats = readSeats(crypto, before, event.body);
+export function takeSiteKeys(crypto: CryptoPort, before: SiteKeys | null, event: SiteKeysEvent): SiteKeys | undefined {
+  const seats = readSiteKeys(crypto, before, event.body);
   return seats !== undefined && speaksFor(crypto, before ?? seats, event.words, SEATS, event.body) ? seats : undefined;
 }
 
 /** The newest list of a site, from all of them; undefined where one does not hold. */
-export function followSeats(crypto: CryptoPort, events: readonly SeatsEvent[]): Seats | undefined {
-  let seats: Seats | null = null;
+export function followSiteKeys(crypto: CryptoPort, events: readonly SiteKeysEvent[]): SiteKeys | undefined {
+  let seats: SiteKeys | null = null;
   for (const event of events) {
-    const next = takeSeats(crypto, seats, event);
+    const next = takeSiteKeys(crypto, seats, event);
     if (next === undefined) return undefined;
     seats = next;
   }
@@ -78,12 +78,12 @@ export function followSeats(crypto: CryptoPort, events: readonly SeatsEvent[]): 
 }
 
 /** One seat signs a list. */
-export function signSeats(crypto: CryptoPort, key: SignKey, body: Uint8Array): Uint8Array {
+export function signSiteKeys(crypto: CryptoPort, key: SignKey, body: Uint8Array): Uint8Array {
   return crypto.sign(key, SEATS, body);
 }
 
 /** Whether enough different seats have signed this. */
-export function speaksFor(crypto: CryptoPort, seats: Seats, words: readonly SeatWord[], ...parts: readonly Uint8Array[]): boolean {
+export function speaksFor(crypto: CryptoPort, seats: SiteKeys, words: readonly SiteSignature[], ...parts: readonly Uint8Array[]): boolean {
   const heard = new Set<number>();
   for (const { seat, sig } of words) {
     const key = seats.keys[seat];
@@ -94,28 +94,28 @@ export function speaksFor(crypto: CryptoPort, seats: Seats, words: readonly Seat
 }
 
 /** Signatures for the wire and the log. */
-export function wordsInput(words: readonly SeatWord[]): RmpInput {
+export function wordsInput(words: readonly SiteSignature[]): RmpInput {
   return words.map(({ seat, sig }) => ({ i: seat, s: sig }));
 }
 
 /** The counterpart of {@link wordsInput}, from the field `name`. */
-export function readWords(fields: Fields, name: string): readonly SeatWord[] {
-  return fields.list(name, LIMITS.seatsMax).map((value) => {
+export function readWords(fields: Fields, name: string): readonly SiteSignature[] {
+  return fields.list(name, LIMITS.siteKeysMax).map((value) => {
     const word = new Fields(value);
-    const read = { seat: word.integer('i', 0, LIMITS.seatsMax - 1), sig: word.bytes('s', 64) };
+    const read = { seat: word.integer('i', 0, LIMITS.siteKeysMax - 1), sig: word.bytes('s', 64) };
     fields.require(word.sound, 'a signature of a seat is malformed');
     return read;
   });
 }
 
 /** All lists of a site, for the other side of a border. */
-export function seatLogInput(events: readonly SeatsEvent[]): RmpInput {
+export function siteKeyLogInput(events: readonly SiteKeysEvent[]): RmpInput {
   return events.map(({ body, words }) => ({ b: body, w: wordsInput(words) }));
 }
 
-/** The counterpart of {@link seatLogInput}. */
-export function readSeatLog(fields: Fields, name: string): readonly SeatsEvent[] {
-  return fields.list(name, LIMITS.seatChangesMax + 1).map((value) => {
+/** The counterpart of {@link siteKeyLogInput}. */
+export function readSiteKeyLog(fields: Fields, name: string): readonly SiteKeysEvent[] {
+  return fields.list(name, LIMITS.siteKeyChangesMax + 1).map((value) => {
     const event = new Fields(value);
     const read = { body: event.blob('b', 1_024), words: readWords(event, 'w') };
     fields.require(event.sound, 'a list of seats is malformed');

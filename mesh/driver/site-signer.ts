@@ -8,7 +8,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import { isBacked, signStand, type Stand } from '#mesh/federation/backing.ts';
 import type { VoterWord } from '#mesh/federation/entries.ts';
-import { readSeats, type Seats, type SeatWord, signSeats, writeSeats } from '#mesh/federation/seats.ts';
+import { readSiteKeys, type SiteKeys, type SiteSignature, signSiteKeys, writeSiteKeys } from '#mesh/federation/site-keys.ts';
 import { encodeFields, type Fields, readFields } from '#mesh/hcth/fields.ts';
 import { aidText, parseAid } from '#mesh/hcth/identity-text.ts';
 import type { BorderPort } from './border-port.ts';
@@ -16,7 +16,7 @@ import type { BorderPort } from './border-port.ts';
 const ASK_MS = 5 * SECOND;
 const NOTHING = new Uint8Array(0);
 
-export class SeatKeeper {
+export class SiteSigner {
   readonly #port: BorderPort;
   #key: SignKey | null = null;
 
@@ -25,25 +25,25 @@ export class SeatKeeper {
   }
 
   get #seat(): SignKey {
-    this.#key ??= this.#port.crypto.signKey(this.#port.seatSeed());
+    this.#key ??= this.#port.crypto.signKey(this.#port.siteKeySeed());
     return this.#key;
   }
 
   // ---- at every voter ------------------------------------------------------------------------------------------------
 
   /** `site.seat`: the public half of our key. */
-  readonly onSeat = (): Uint8Array => this.#seat.publicKey.slice();
+  readonly onKeyRequest = (): Uint8Array => this.#seat.publicKey.slice();
 
   /** `site.sign`: who is to speak for the mesh from now on. Each voter is asked for its key: whoever leads could name some of its own instead. */
   readonly onSign = async (body: Uint8Array, from: string): Promise<Uint8Array> => {
     this.#mustLead(from);
     const { crypto } = this.#port;
     const self = this.#port.self();
-    const seats = readSeats(crypto, this.#port.sites()?.seats ?? null, body);
+    const seats = readSiteKeys(crypto, this.#port.sites()?.seats ?? null, body);
     const keys = await this.#keys();
     const isAll = seats?.keys.length === keys.length && keys.every((key) => seats.keys.some((seat) => bytesEqual(seat, key)));
     if (self === null || !isAll) throw new Fault('RN-MESH-081', 'the list is not that of all voters');
-    return encodeFields({ ...this.#word(signSeats(crypto, this.#seat, body)), m: signSeats(crypto, self.signKey, body) });
+    return encodeFields({ ...this.#word(signSiteKeys(crypto, this.#seat, body)), m: signSiteKeys(crypto, self.signKey, body) });
   };
 
   /** `site.stand`: that the leader speaks for the mesh on this one line. */
@@ -77,11 +77,11 @@ export class SeatKeeper {
   }
 
   /** Most voters' signatures for one line, as soon as they are there; fewer where fewer answer. */
-  async stand(stand: Stand): Promise<readonly SeatWord[]> {
+  async stand(stand: Stand): Promise<readonly SiteSignature[]> {
     const seats = this.#port.sites()?.seats;
     if (seats == null) return [];
     const body = encodeFields({ l: stand.line, t: stand.to, c: stand.challenge });
-    const words: SeatWord[] = [];
+    const words: SiteSignature[] = [];
     await new Promise<unknown>((enough, failed) => {
       const asked = this.#voters.map(async (voter) => {
         const fields = readFields(await this.#ask(voter, 'site.stand', body, this.onStand).catch(() => NOTHING));
@@ -103,7 +103,7 @@ export class SeatKeeper {
   }
 
   async #keys(): Promise<readonly Uint8Array[]> {
-    return Promise.all(this.#voters.map(async (voter) => this.#ask(voter, 'site.seat', NOTHING, this.onSeat)));
+    return Promise.all(this.#voters.map(async (voter) => this.#ask(voter, 'site.seat', NOTHING, this.onKeyRequest)));
   }
 
   /** Give the mesh an identity outside, or let its voters of today speak for it. All of them have to be there. */
@@ -111,9 +111,9 @@ export class SeatKeeper {
     const { crypto, entropy } = this.#port;
     const before = this.#port.sites()?.seats ?? null;
     const keys = await this.#keys();
-    const body = writeSeats(before, keys, entropy(16));
-    const list = readSeats(crypto, before, body);
-    const words: SeatWord[] = [];
+    const body = writeSiteKeys(before, keys, entropy(16));
+    const list = readSiteKeys(crypto, before, body);
+    const words: SiteSignature[] = [];
     const voters: VoterWord[] = [];
     await Promise.all(
       this.#voters.map(async (voter) => {
@@ -129,7 +129,7 @@ export class SeatKeeper {
   }
 }
 
-function readWord(fields: Fields, seats: Seats | undefined): SeatWord | undefined {
+function readWord(fields: Fields, seats: SiteKeys | undefined): SiteSignature | undefined {
   const [key, sig] = [fields.bytes('k', 32), fields.bytes('s', 64)];
   const seat = seats?.keys.findIndex((known) => bytesEqual(known, key)) ?? -1;
   return seat < 0 ? undefined : { seat, sig };
