@@ -43,7 +43,7 @@ async function live(name: string, fault: DiskFault): Promise<Life> {
   try {
     await node.start();
     recording.pledge({ kind: 'identity', aid: node.status().self.aid });
-    await node.found({ name: 'attic', admission: 'approve', trustProfile: 'lab' });
+    await node.found({ name: 'attic', admission: 'approve', trustProfile: 'home' });
     recording.pledge({ kind: 'member', mesh: 'attic' });
     for (let round = 0; round < 2; round += 1) {
       await node.invite({ role: 'member', uses: 1, expiresInMs: 3_600_000, label: null });

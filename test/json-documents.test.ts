@@ -23,7 +23,7 @@ function answerTo(node: WorldNode, id: number): unknown {
 function mesh(): { readonly world: World; readonly founder: WorldNode; readonly device: WorldNode; readonly token: string } {
   const world = new World(crypto);
   const founder = world.add('founder');
-  answerTo(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'lab' } }));
+  answerTo(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } }));
   const invite = world.command(founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } });
   const { token } = answerTo(founder, invite) as Invitation;
   const device = world.add('device');

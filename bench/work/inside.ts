@@ -37,7 +37,7 @@ try {
   const names = boards.map(({ name }) => name);
   for (const host of [laptop, ...boards])
     await host.writeFile('/etc/robonet/config.yaml', `labels: { kind: ${host === laptop ? 'laptop' : 'board'} }\nhardware_binding: none\n`);
-  await found(laptop, { trustProfile: 'lab', admission: 'token' });
+  await found(laptop, { admission: 'token' });
   await adopt(laptop, boards);
   await waitForMembers(laptop, ['laptop', ...names], () => lab.evidence());
   // A newcomer may say six things a second; a voter is trusted from the beginning.
@@ -78,12 +78,12 @@ async function measure(laptop: Host, boards: readonly Host[], rounds: number): P
   add('one host', 'ssh', 1, 3 * rounds, () => onLaptop([...ssh, `admin@${first.address}`, 'true']));
   add('one host', 'ssh over a kept connection', 1, 3 * rounds, () => onLaptop([...ssh, ...KEPT, `admin@${first.address}`, 'true']));
   add('one host', 'ansible', 1, rounds, () => ansible(first.name));
-  add('all hosts', 'robonet run --all', all, rounds, () => onLaptop(['robonet', 'run', '--all', '--needs', 'kind=board,trust=0', '--', 'true']));
+  add('all hosts', 'robonet run --all', all, rounds, () => onLaptop(['robonet', 'run', '--all', '--needs', 'kind=board', '--', 'true']));
   add('all hosts', 'ssh in a loop', all, rounds, () => onLaptop(['sh', '-ec', addresses.map((address) => `${ssh.join(' ')} ${address} true`).join('; ')]));
   const atOnceBySsh = `${addresses.map((address) => `${[...ssh, ...KEPT].join(' ')} ${address} true &`).join(' ')} wait`;
   add('all hosts', 'ssh over kept connections, all at once', all, rounds, () => onLaptop(['sh', '-ec', atOnceBySsh]));
   add('all hosts', 'ansible', all, rounds, () => ansible('all'));
-  add('any host', 'robonet run in a loop', COMMANDS, 1, () => onLaptop(loop('robonet run --no-input --needs kind=board,trust=0 -- true')));
+  add('any host', 'robonet run in a loop', COMMANDS, 1, () => onLaptop(loop('robonet run --no-input --needs kind=board -- true')));
   add('any host', `robonet, ${String(AT_ONE_TIME)} asked for at one time`, COMMANDS, rounds, () => atOnce(laptop));
   add('hosts in turn', 'ssh in a loop', COMMANDS, 1, () => onLaptop(loop(inTurn(ssh))));
   add('hosts in turn', 'ssh in a loop over kept connections', COMMANDS, 1, () => onLaptop(loop(inTurn([...ssh, ...KEPT]))));
@@ -115,7 +115,7 @@ async function ansibleOf(laptop: Host, boards: readonly Host[]): Promise<(patter
 async function atOnce(laptop: Host): Promise<void> {
   const client = createClient(laptop.path('/run/robonet/agent.sock'));
   const order: RunRequest = {
-    command: ['true'], environment: {}, timeoutMs: 60_000, memoryBytes: null, input: false, needs: 'kind=board,trust=0', prefers: '', on: null, owner: 'bench',
+    command: ['true'], environment: {}, timeoutMs: 60_000, memoryBytes: null, input: false, needs: 'kind=board', prefers: '', on: null, owner: 'bench',
     priority: 'normal', repeatable: false, dryRun: false,
   }; // prettier-ignore
   let left = COMMANDS;

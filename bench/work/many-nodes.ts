@@ -91,7 +91,7 @@ async function runAll(client: AgentClient): Promise<number> {
     timeoutMs: 60_000,
     memoryBytes: null,
     input: false,
-    needs: 'trust=0',
+    needs: '',
     on: [],
     among: null,
   };

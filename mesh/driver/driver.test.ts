@@ -41,7 +41,7 @@ async function until(condition: () => boolean, limitMs: number): Promise<void> {
 
 async function pair(options: Partial<MeshNodeOptions> = {}): Promise<{ founder: MeshNode; device: MeshNode; deviceFolder: string }> {
   const founder = await start('founder', options);
-  await founder.found({ name: 'attic', admission: 'approve', trustProfile: 'lab' });
+  await founder.found({ name: 'attic', admission: 'approve', trustProfile: 'home' });
   const { token } = await founder.invite({ role: 'member', uses: 1, expiresInMs: 3_600_000, label: null });
   const deviceFolder = folder();
   const device = await start('device', { ...options, stateDirectory: deviceFolder });
@@ -57,7 +57,7 @@ afterEach(async () => {
 
 describe('a node on TCP and disk', () => {
   it('two nodes join by token, replicate the ledger and call each other', async () => {
-    const { founder, device } = await pair({ levelFloor: 2 });
+    const { founder, device } = await pair();
     await until(() => device.status().mesh?.commitIndex === founder.status().mesh?.commitIndex, 30_000);
     device.handle('echo', (body) => body);
     const answer = await founder.request(device.status().self.aid, 'echo', Uint8Array.of(1, 2, 3), 2_000);
@@ -139,7 +139,7 @@ describe('a node on TCP and disk', () => {
 
   it('a killed process is seen suspect and down', async () => {
     const founder = await start('founder');
-    await founder.found({ name: 'attic', admission: 'approve', trustProfile: 'lab' });
+    await founder.found({ name: 'attic', admission: 'approve', trustProfile: 'home' });
     const { token } = await founder.invite({ role: 'member', uses: 1, expiresInMs: 3_600_000, label: null });
     const script = `
       import { createMeshNode } from '#mesh/driver/create-mesh-node.ts';
@@ -158,7 +158,7 @@ describe('a node on TCP and disk', () => {
 
   it('a machine that is approved in the moment it enters the lobby is let in', async () => {
     const founder = await start('founder');
-    await founder.found({ name: 'attic', admission: 'approve', trustProfile: 'lab' });
+    await founder.found({ name: 'attic', admission: 'approve', trustProfile: 'home' });
     const device = await start('device');
     await device.join({ mode: 'request', mesh: null, expect: null, peers: [`127.0.0.1:${founder.port}`] });
     await founder.approve(device.status().self.fingerprint);

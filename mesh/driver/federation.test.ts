@@ -16,7 +16,7 @@ async function start(name: string, host: string): Promise<MeshNode> {
   const stateDirectory = mkdtempSync(join(tmpdir(), 'robonet-border-'));
   folders.push(stateDirectory);
   const binding = { kind: 'soft', digest: new Uint8Array(32), secret: new Uint8Array(32), facts: new Map() } as const;
-  const node = createMeshNode({ stateDirectory, binding, name, port: 0, borderPort: BORDER, listenHosts: [host], levelFloor: 2 });
+  const node = createMeshNode({ stateDirectory, binding, name, port: 0, borderPort: BORDER, listenHosts: [host] });
   await node.start();
   nodes.push(node);
   return node;
@@ -37,11 +37,12 @@ afterEach(async () => {
 
 test('a member asks the other mesh for a job; both see one peer, and nothing of what is behind it', async () => {
   const [north, south] = [await start('north', '127.0.1.1'), await start('south', '127.0.2.1')];
-  await north.found({ name: 'hill', admission: 'approve', trustProfile: 'lab' });
-  await south.found({ name: 'valley', admission: 'approve', trustProfile: 'lab' });
+  await north.found({ name: 'hill', admission: 'approve', trustProfile: 'home' });
+  await south.found({ name: 'valley', admission: 'approve', trustProfile: 'home' });
   const member = await start('shed', '127.0.1.2');
   const { token } = await north.invite({ role: 'member', uses: 1, expiresInMs: 3_600_000, label: null });
   await member.join({ mode: 'token', token, peers: [`127.0.1.1:${north.port}`] });
+  await north.verify('shed');
   const [hill, valley] = [await north.federation.card([]), await south.federation.card([`127.0.2.1:${BORDER}`])];
   const [toValley, toHill] = [await north.federation.read(valley), await south.federation.read(hill)];
   await north.federation.add({ ...toValley, exports: [] });
@@ -63,8 +64,8 @@ test('a member asks the other mesh for a job; both see one peer, and nothing of 
 
 test('C-60: a gateway without its lease sends no letter and begins no job; with the lease it goes on, over the same line', async () => {
   const [north, south] = [await start('north', '127.0.1.1'), await start('south', '127.0.2.1')];
-  await north.found({ name: 'hill', admission: 'approve', trustProfile: 'lab' });
-  await south.found({ name: 'valley', admission: 'approve', trustProfile: 'lab' });
+  await north.found({ name: 'hill', admission: 'approve', trustProfile: 'home' });
+  await south.found({ name: 'valley', admission: 'approve', trustProfile: 'home' });
   const [hill, valley] = [await north.federation.card([]), await south.federation.card([`127.0.2.1:${BORDER}`])];
   await south.federation.add({ ...(await south.federation.read(hill)), exports: ['echo'] });
   await north.federation.add({ ...(await north.federation.read(valley)), exports: [] });
@@ -97,7 +98,7 @@ test('C-60: a gateway without its lease sends no letter and begins no job; with 
 
 test('F-13: a new voter gets its seat though nothing passes the border, also where the first attempt fails', async () => {
   const [north, shed] = [await start('north', '127.0.1.1'), await start('shed', '127.0.1.2')];
-  await north.found({ name: 'hill', admission: 'approve', trustProfile: 'lab' });
+  await north.found({ name: 'hill', admission: 'approve', trustProfile: 'home' });
   const { token } = await north.invite({ role: 'member', uses: 1, expiresInMs: 3_600_000, label: null });
   await shed.join({ mode: 'token', token, peers: [`127.0.1.1:${north.port}`] });
   await north.federation.card([]);

@@ -110,7 +110,7 @@ describe('strangers on the LAN', () => {
 describe('a power cut', () => {
   it('between setting the old identity aside and writing a new one leaves no membership of somebody else', async () => {
     const founder = await start('founder');
-    await founder.found({ name: 'attic', admission: 'approve', trustProfile: 'lab' });
+    await founder.found({ name: 'attic', admission: 'approve', trustProfile: 'home' });
     const { token } = await founder.invite({ role: 'member', uses: 1, expiresInMs: 3_600_000, label: null });
     const path = folder();
     const device = await start('device', { stateDirectory: path });
@@ -125,7 +125,7 @@ describe('a power cut', () => {
   it('at any byte of the state files leaves a node that starts', async () => {
     const path = folder();
     const node = await start('one', { stateDirectory: path });
-    await node.found({ name: 'attic', admission: 'approve', trustProfile: 'lab' });
+    await node.found({ name: 'attic', admission: 'approve', trustProfile: 'home' });
     const { aid } = node.status().self;
     await node.invite({ role: 'member', uses: 1, expiresInMs: 3_600_000, label: null });
     await node.stop();
@@ -154,7 +154,7 @@ describe('the state folder', () => {
   it('is readable by its owner only, and so is every file in it', async () => {
     const path = join(folder(), 'state');
     const node = await start('one', { stateDirectory: path });
-    await node.found({ name: 'attic', admission: 'approve', trustProfile: 'lab' });
+    await node.found({ name: 'attic', admission: 'approve', trustProfile: 'home' });
     await node.invite({ role: 'member', uses: 1, expiresInMs: 3_600_000, label: null });
     expect(statSync(path).mode & 0o777).toBe(0o700);
     for (const name of readdirSync(path)) expect(statSync(join(path, name)).mode & 0o077, name).toBe(0);
@@ -163,7 +163,7 @@ describe('the state folder', () => {
   it('never shows a token or a key in its diary', async () => {
     const path = folder();
     const node = await start('one', { stateDirectory: path });
-    await node.found({ name: 'attic', admission: 'approve', trustProfile: 'lab' });
+    await node.found({ name: 'attic', admission: 'approve', trustProfile: 'home' });
     const { token } = await node.invite({ role: 'member', uses: 1, expiresInMs: 3_600_000, label: null });
     expect(readFileSync(join(path, 'events.jsonl'), 'utf8')).not.toContain(token.slice(5, 60));
     expect(JSON.stringify(node.status())).not.toContain(token.slice(5, 60));

@@ -123,7 +123,7 @@ async function until(condition: () => boolean): Promise<void> {
 
 async function pair(): Promise<{ founder: MeshNode; device: MeshNode; path: string }> {
   const founder = await start('founder');
-  await founder.found({ name: 'attic', admission: 'approve', trustProfile: 'lab' });
+  await founder.found({ name: 'attic', admission: 'approve', trustProfile: 'home' });
   const { token } = await founder.invite({ role: 'member', uses: 1, expiresInMs: 3_600_000, label: null });
   const path = folder();
   const device = await start('device', path);

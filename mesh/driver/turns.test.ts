@@ -43,16 +43,17 @@ async function pair(): Promise<{ founder: MeshNode; device: MeshNode; aid: strin
     const transport = counted(network.machine(name), () => {
       writes[name] += 1;
     });
-    const node = createMeshNode({ stateDirectory, binding: unbound, name, port: 0, listenHosts: [name], transport, levelFloor: 2 });
+    const node = createMeshNode({ stateDirectory, binding: unbound, name, port: 0, listenHosts: [name], transport });
     nodes.push(node);
     await node.start();
     return node;
   };
   const founder = await start('founder');
-  await founder.found({ name: 'attic', admission: 'token', trustProfile: 'lab' });
+  await founder.found({ name: 'attic', admission: 'token', trustProfile: 'home' });
   const { token } = await founder.invite({ role: 'member', uses: 1, expiresInMs: 3_600_000, label: null });
   const device = await start('device');
   await device.join({ mode: 'token', token, peers: [`founder:${founder.port}`] });
+  await founder.verify('device');
   const aid = founder.status().self.aid;
   const until = performance.now() + 5_000;
   let before = -1;
@@ -156,7 +157,7 @@ describe('what is commanded in one turn', () => {
     const node = createMeshNode({ stateDirectory, binding: unbound, name: 'founder', port: 0, listenHosts: ['127.0.0.1'], disk });
     nodes.push(node);
     await node.start();
-    await node.found({ name: 'attic', admission: 'token', trustProfile: 'lab' });
+    await node.found({ name: 'attic', admission: 'token', trustProfile: 'home' });
     const before = { confirmations, commit: node.status().mesh?.commitIndex ?? 0 };
     const invited = await Promise.all(
       Array.from({ length: 50 }, async (_, at) => node.invite({ role: 'member', uses: 1, expiresInMs: 3_600_000, label: String(at) })),

@@ -45,7 +45,7 @@ function done(node: WorldNode, id: number): unknown {
 beforeEach(() => {
   world = new World(crypto, 'evidence');
   founder = world.add('founder');
-  done(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'lab' } }));
+  done(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } }));
   // A life behind it, so that there is an earlier one.
   world.kill(founder);
   world.run(100);

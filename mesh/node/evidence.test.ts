@@ -49,7 +49,7 @@ interface Stage {
 function three(options: WorldNodeOptions = {}): Stage {
   const world = new World(crypto);
   const founder = world.add('founder');
-  reply(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'lab' } }));
+  reply(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } }));
   const kitchen = join(world, founder, 'kitchen', options);
   const attic = join(world, founder, 'attic');
   const all = [founder, kitchen, attic];

@@ -15,7 +15,7 @@ const crypto = createNodeCrypto();
 function founded(): { world: World; founder: WorldNode } {
   const world = new World(crypto);
   const founder = world.add('founder');
-  world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'lab' } });
+  world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } });
   return { world, founder };
 }
 

@@ -154,7 +154,7 @@ function strike(outlaw: Outlaw, founder: WorldNode, how: Attack): void {
 function stage(mode: 0 | 2): { world: World; founder: WorldNode; honest: WorldNode; call: () => Outlaw } {
   const world = new World(crypto);
   const founder = world.add('founder');
-  world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'lab' } });
+  world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } });
   const joined = (name: string): WorldNode => {
     const id = world.command(founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } });
     const reply = founder.replies.get(id);

@@ -24,7 +24,7 @@ function reply(node: WorldNode, id: number): unknown {
 
 function found(world: World, options: WorldNodeOptions = {}): WorldNode {
   const founder = world.add('founder', options);
-  reply(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'lab' } }));
+  reply(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } }));
   return founder;
 }
 

@@ -35,7 +35,7 @@ function tag(node: WorldNode): Uint8Array {
 
 function found(world: World, admission: 'approve' | 'open' = 'approve'): WorldNode {
   const founder = world.add('founder');
-  reply(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission, trustProfile: 'lab' } }));
+  reply(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission, trustProfile: 'home' } }));
   return founder;
 }
 

@@ -46,7 +46,7 @@ function nodes(on: WorldNode) {
 function three(): Stage {
   const world = new World(crypto);
   const founder = world.add('founder');
-  reply(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'lab' } }));
+  reply(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } }));
   const kitchen = join(world, founder, 'kitchen');
   const attic = join(world, founder, 'attic');
   const all = [founder, kitchen, attic];

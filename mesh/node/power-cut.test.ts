@@ -15,7 +15,7 @@ const invitation = { kind: 'invite', options: { role: 'member', uses: 1, expires
 
 function pair(world: World): readonly [WorldNode, WorldNode] {
   const founder = world.add('founder');
-  done(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'lab' } }));
+  done(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } }));
   const { token } = done(founder, world.command(founder, invitation)) as Invitation;
   const device = world.add('device');
   world.command(device, { kind: 'join', options: { mode: 'token', token, peers: [] } });

@@ -37,7 +37,7 @@ class Stage {
 
   constructor(admission: 'approve' | 'closed' = 'approve') {
     this.founder = this.world.add('founder');
-    this.ask(this.founder, { kind: 'found', options: { name: 'attic', admission, trustProfile: 'lab' } });
+    this.ask(this.founder, { kind: 'found', options: { name: 'attic', admission, trustProfile: 'home' } });
   }
 
   ask(node: WorldNode, command: Parameters<World['command']>[1]): unknown {

@@ -118,7 +118,7 @@ describe('the repair of a lost quorum', () => {
     for (const node of [three, four]) world.kill(node);
     for (const node of [three, four]) world.start(node);
     world.run(15_000);
-    const late = world.add('late', { levelFloor: 2 });
+    const late = world.add('late');
     world.command(late, { kind: 'join', options: { mode: 'token', token: (say(four, INVITE) as Invitation).token, peers: [] } });
     world.hint(late, three, view(three).tag);
     world.run(10_000);

@@ -21,7 +21,7 @@ function done(node: WorldNode, id: number): unknown {
 function join(world: World, founder: WorldNode, name: string): WorldNode {
   const options = { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } as const;
   const { token } = done(founder, world.command(founder, { kind: 'invite', options })) as Invitation;
-  const device = world.add(name, { levelFloor: 2 });
+  const device = world.add(name);
   world.command(device, { kind: 'join', options: { mode: 'token', token, peers: [] } });
   world.hint(device, founder, tagOf(founder));
   world.runUntil(() => sees(founder, device) && sees(device, founder), 10_000);
@@ -30,7 +30,7 @@ function join(world: World, founder: WorldNode, name: string): WorldNode {
 
 /** A founder and members, all linked with all. */
 function meshOf(world: World, ...names: readonly string[]): readonly [WorldNode, ...WorldNode[]] {
-  const founder = world.add('founder', { levelFloor: 2 });
+  const founder = world.add('founder');
   done(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'lab' } }));
   const devices = names.map((name) => join(world, founder, name));
   for (const a of devices) for (const b of devices) if (a !== b) world.hint(a, b, tagOf(founder));

@@ -28,7 +28,7 @@ function decide(world: World, node: WorldNode, count: number): Invitation {
 }
 
 function join(world: World, host: WorldNode, name: string, token: string): WorldNode {
-  const node = world.add(name, { levelFloor: 2, snapshots: PACE });
+  const node = world.add(name, { snapshots: PACE });
   world.command(node, { kind: 'join', options: { mode: 'token', token, peers: [] } });
   world.hint(node, host, meshView(host).tag);
   return node;
@@ -70,6 +70,7 @@ describe('C-49: snapshots on nodes', () => {
     world.runUntil(() => all.every((node) => node.swarm!.status().nodes.length === 5 && meshView(node).commitIndex === meshView(one!).commitIndex), 60_000);
     for (const node of [observer!, late]) expect(node.events.map(({ code }) => code)).toContain('LEDGER_RESTORED');
     for (const node of all) expect(openInvitations(world, node)).toBe(openInvitations(world, one!));
+    valueOf(one!, world.command(one!, { kind: 'verify', who: 'late' }), world);
     decide(world, late, 1);
     for (const node of all) expect(openInvitations(world, node)).toBe(openInvitations(world, one!));
   });

@@ -23,7 +23,7 @@ function done(node: WorldNode, id: number): unknown {
 
 function pair(world: World): readonly [WorldNode, WorldNode] {
   const founder = world.add('founder');
-  done(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'lab' } }));
+  done(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } }));
   const invitation = { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } as const;
   const { token } = done(founder, world.command(founder, { kind: 'invite', options: invitation })) as Invitation;
   const device = world.add('device');

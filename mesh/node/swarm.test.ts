@@ -20,9 +20,9 @@ function refusalOf(node: WorldNode, id: number): string {
   return found?.kind === 'refused' ? found.refusal.code : `no refusal but ${JSON.stringify(found)}`;
 }
 
-function found(world: World, admission: 'approve' | 'closed' | 'token' | 'open' = 'approve', options: WorldNodeOptions = {}): WorldNode {
+function found(world: World, admission: 'approve' | 'closed' | 'token' | 'open' = 'approve', options: WorldNodeOptions = {}, trustProfile: 'home' | 'lab' = 'home'): WorldNode {
   const founder = world.add('founder', options);
-  reply(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission, trustProfile: 'lab' } }));
+  reply(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission, trustProfile } }));
   return founder;
 }
 
@@ -42,8 +42,8 @@ function request(world: World, device: WorldNode, expect: string | null = null):
   return world.command(device, { kind: 'join', options: { mode: 'request', mesh: null, expect, peers: [] } });
 }
 
-function linked(world: World): { founder: WorldNode; device: WorldNode; invitation: Invitation } {
-  const founder = found(world);
+function linked(world: World, trustProfile: 'home' | 'lab' = 'home'): { founder: WorldNode; device: WorldNode; invitation: Invitation } {
+  const founder = found(world, 'approve', {}, trustProfile);
   const invitation = invite(world, founder);
   const device = world.add('device');
   joinByToken(world, device, invitation.token);
@@ -74,7 +74,7 @@ describe('a mesh is founded and found', () => {
   it('a member does not found a second mesh', () => {
     const world = new World(crypto);
     const founder = found(world);
-    expect(refusalOf(founder, world.command(founder, { kind: 'found', options: { name: 'b', admission: 'approve', trustProfile: 'lab' } }))).toBe(
+    expect(refusalOf(founder, world.command(founder, { kind: 'found', options: { name: 'b', admission: 'approve', trustProfile: 'home' } }))).toBe(
       'RN-MESH-004',
     );
   });
@@ -82,7 +82,7 @@ describe('a mesh is founded and found', () => {
   it('a name that cannot be a name is refused with the reason', () => {
     const world = new World(crypto);
     const node = world.add('one');
-    expect(refusalOf(node, world.command(node, { kind: 'found', options: { name: '', admission: 'approve', trustProfile: 'lab' } }))).toBe('RN-MESH-028');
+    expect(refusalOf(node, world.command(node, { kind: 'found', options: { name: '', admission: 'approve', trustProfile: 'home' } }))).toBe('RN-MESH-028');
     expect(node.swarm!.status().state).toBe('unjoined');
   });
 
@@ -138,7 +138,7 @@ describe('joining by invitation', () => {
     const world = new World(crypto);
     const founder = found(world);
     const other = world.add('other');
-    reply(other, world.command(other, { kind: 'found', options: { name: 'cellar', admission: 'approve', trustProfile: 'lab' } }));
+    reply(other, world.command(other, { kind: 'found', options: { name: 'cellar', admission: 'approve', trustProfile: 'home' } }));
     const expired = invite(world, founder);
     world.run(3_700_000);
     const revoked = invite(world, founder);
@@ -284,7 +284,7 @@ describe('joining by request', () => {
     const world = new World(crypto);
     const founder = found(world);
     const other = world.add('other');
-    reply(other, world.command(other, { kind: 'found', options: { name: 'cellar', admission: 'approve', trustProfile: 'lab' } }));
+    reply(other, world.command(other, { kind: 'found', options: { name: 'cellar', admission: 'approve', trustProfile: 'home' } }));
     const device = world.add('device');
     world.hint(device, founder, tagOf(founder));
     world.hint(device, other, tagOf(other));
@@ -607,7 +607,7 @@ describe('three nodes', () => {
 describe('trust', () => {
   it('starts at zero, grows slot by slot while the link lives, and never jumps', () => {
     const world = new World(crypto);
-    const { founder, device } = linked(world);
+    const { founder, device } = linked(world, 'lab');
     expect(trustOf(founder, device)).toMatchObject({ score: 0, level: 0 });
     let last = 0;
     for (let minute = 0; minute < 20; minute += 1) {
@@ -624,7 +624,7 @@ describe('trust', () => {
 
   it('survives a restart of the observer', () => {
     const world = new World(crypto);
-    const { founder, device } = linked(world);
+    const { founder, device } = linked(world, 'lab');
     world.run(600_000);
     const before = trustOf(founder, device).score;
     world.kill(founder);
@@ -636,7 +636,7 @@ describe('trust', () => {
 
   it('is explained line by line and exported for an offline checker, with what both have signed', () => {
     const world = new World(crypto);
-    const { founder, device } = linked(world);
+    const { founder, device } = linked(world, 'lab');
     const explain = (): { lines: string[]; exported: unknown } =>
       reply(founder, world.command(founder, { kind: 'explain-trust', who: 'device' })) as { lines: string[]; exported: unknown };
     const check = (): unknown => checkTrustExport(crypto, JSON.parse(JSON.stringify(explain().exported)));

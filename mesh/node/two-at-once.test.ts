@@ -11,7 +11,7 @@ const crypto = createNodeCrypto();
 it('H-24: a peer that opens two connections at once does not get two different heads signed for one frame', () => {
   const world = new World(crypto, 'two at once');
   const founder = world.add('founder');
-  world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'lab' } });
+  world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } });
   const reply = founder.replies.get(world.command(founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } }));
   const member = world.add('member');
   const { token } = (reply?.kind === 'done' ? reply.value : null) as Invitation;

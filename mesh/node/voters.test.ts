@@ -137,7 +137,7 @@ describe('a mesh of several voters', () => {
   test('C-48: newcomers that vote may speak as often as that takes', () => {
     const world = new World(crypto);
     // Ten seconds as learners (C-17), and not held up by the few frames a second of newcomers.
-    const nodes = meshOfNodes(world, 3, 3, { levelFloor: 0, grownWithinMs: 12_000 });
+    const nodes = meshOfNodes(world, 3, 3, { verified: false, grownWithinMs: 12_000 });
     const { term } = meshView(nodes[0]!);
     world.run(60_000);
     for (const node of nodes) expect(meshView(node)).toMatchObject({ leader: 'node-1', term });
@@ -146,7 +146,7 @@ describe('a mesh of several voters', () => {
 
   test('C-37: the small side of a split is read-only within 3.5 s, and answers what it was asked in the moment of the split', () => {
     const world = new World(crypto);
-    const nodes = meshOfNodes(world, 5, 5);
+    const nodes = meshOfNodes(world, 5, 5, { timing: 'lan' });
     const [leader, follower, ...rest] = nodes;
     const asked = [leader!, follower!].map((node) => ({ node, id: world.command(node, invite) }));
     // Whoever is cut off hears nothing, and nobody tells him so.
@@ -354,7 +354,7 @@ describe('a mesh of several voters', () => {
 
   test('gives and takes votes, never the last one, and says what is in the way', () => {
     const world = new World(crypto);
-    const nodes = meshOfNodes(world, 2, 1);
+    const nodes = meshOfNodes(world, 2, 1, { verified: false });
     const [one, two] = nodes;
     expect(refusalTo(world, one!, world.command(one!, { kind: 'remove-voter', who: 'node-1' }))).toMatch(/only voter/);
     expect(refusalTo(world, one!, world.command(one!, { kind: 'add-voter', who: 'node-1', witness: false }))).toMatch(/a voter already/);
@@ -378,7 +378,7 @@ describe('a mesh of several voters', () => {
     world.runUntil(() => [two!, three!].every((node) => node.swarm!.status().nodes.length === 2), 30_000);
     // Nobody is left whom the genesis names: a newcomer follows the log to those who vote now (C-35).
     const { token } = valueOf(two!, world.command(two!, invite), world) as Invitation;
-    const late = world.add('late', { levelFloor: 2 });
+    const late = world.add('late');
     world.command(late, { kind: 'join', options: { mode: 'token', token, peers: [] } });
     world.hint(late, two!, meshView(two!).tag);
     world.runUntil(() => late.swarm!.status().nodes.length === 3 && meshView(late).voters === 2, 30_000);

@@ -12,7 +12,7 @@ function weather(seed: string): { world: World; nodes: WorldNode[]; hurt: Record
   const world = new World(crypto, seed);
   const rng = createRng(`weather/${seed}`);
   const founder = world.add('founder');
-  world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'lab' } });
+  world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } });
   const { tag } = founder.swarm!.status().mesh!;
   const nodes = [founder];
   for (const name of ['a', 'b', 'c', 'd']) {

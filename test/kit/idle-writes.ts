@@ -10,7 +10,7 @@ import { HOUR, type Millis, MINUTE, SECOND } from '#core/time/time.ts';
 import { EventRing } from '#mesh/driver/event-ring.ts';
 import { NodeState } from '#mesh/driver/node-state.ts';
 import type { Invitation } from '#mesh/node/state/views.ts';
-import { World, type WorldNode, type WorldNodeOptions } from '#test/kit/small-world.ts';
+import { World, type WorldNode } from '#test/kit/small-world.ts';
 
 /** Counted per hour. */
 export interface IdleWrites {
@@ -45,20 +45,18 @@ export function measureIdleWrites(
 ): IdleWrites {
   const counter = new Counter();
   const world = new World(crypto, 'idle');
-  // Votes take trust, and that takes hours.
-  const options: WorldNodeOptions = voters > 1 ? { levelFloor: 2 } : {};
-  const founder = world.add('founder', options);
+  const founder = world.add('founder');
   const state = new NodeState(folder, crypto, counter.calls);
   const ring = new EventRing(folder, counter.calls);
   founder.onPersist = (records) => state.persist(records);
-  world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: voters > 1 ? 'home' : 'lab' } });
+  world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } });
   const id = world.command(founder, { kind: 'invite', options: { role: 'member', uses: peers, expiresInMs: 24 * HOUR, label: null } });
   const reply = founder.replies.get(id);
   if (reply?.kind !== 'done') throw new Error('no invitation');
   const { token } = reply.value as Invitation;
   const devices: WorldNode[] = [];
   for (let index = 1; index <= peers; index += 1) {
-    const device = world.add(`device-${index}`, options);
+    const device = world.add(`device-${index}`);
     devices.push(device);
     // Nobody dials a device but voters, whose word everybody needs: links lead to the founder, which is the one that is measured.
     if (index >= voters) world.unreachable.add(device.address.host);

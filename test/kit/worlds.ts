@@ -5,16 +5,19 @@ import type { World, WorldNode, WorldNodeOptions } from '#test/kit/small-world.t
 /** What may be different in a mesh of a test. */
 export interface MeshOfNodesOptions extends WorldNodeOptions {
   readonly admission?: AdmissionMode;
+  readonly timing?: 'lan';
+  /** False leaves the others invited. */
+  readonly verified?: boolean;
   /** How long the second and further votes may take. */
   readonly grownWithinMs?: number;
 }
 
 /** A mesh of so many machines, the first of them its founder; the first `voters` of them vote. */
 export function meshOfNodes(world: World, count: number, voters: number, options: MeshOfNodesOptions = {}): readonly WorldNode[] {
-  const { admission = 'token', grownWithinMs = 60_000, ...node } = options;
-  const [founder, ...others] = Array.from({ length: count }, (_, index) => world.add(`node-${index + 1}`, { levelFloor: 2, ...node }));
+  const { admission = 'token', grownWithinMs = 60_000, verified = options.supportedVersion !== 1, timing, ...node } = options;
+  const [founder, ...others] = Array.from({ length: count }, (_, index) => world.add(`node-${index + 1}`, node));
   if (founder === undefined) throw new Error('a mesh has a founder');
-  world.command(founder, { kind: 'found', options: { name: 'attic', admission, trustProfile: 'lab' } });
+  world.command(founder, { kind: 'found', options: { name: 'attic', admission, trustProfile: 'home', timing } });
   const invited = world.command(founder, { kind: 'invite', options: { role: 'member', uses: count, expiresInMs: 3_600_000, label: null } });
   const { token } = valueOf(founder, invited) as Invitation;
   for (const node of others) {
@@ -23,6 +26,10 @@ export function meshOfNodes(world: World, count: number, voters: number, options
   }
   const nodes = [founder, ...others];
   world.runUntil(() => nodes.every((node) => node.swarm?.status().nodes.filter(({ liveness }) => liveness === 'up').length === count), 30_000);
+  if (verified) {
+    for (const { name } of others) valueOf(founder, world.command(founder, { kind: 'verify', who: name }), world);
+    world.run(100);
+  }
   for (const node of others.slice(0, voters - 1)) valueOf(founder, world.command(founder, { kind: 'add-voter', who: node.name, witness: false }), world);
   world.runUntil(() => nodes.every((node) => node.swarm?.status().mesh?.voters === voters), grownWithinMs);
   return nodes;

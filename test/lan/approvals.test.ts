@@ -25,7 +25,7 @@ const lan = useLan(
   () => NAMES.map((name) => ({ name, programs: { robonet: robonetProgram() } })),
   async () => {
     const [one, ...others] = NAMES.map((name) => lan.host(name));
-    await found(one!, { trustProfile: 'lab', admission: 'token' });
+    await found(one!, { admission: 'token' });
     await adopt(one!, others);
     await waitForMembers(one!, NAMES, lan.evidence);
     for (const name of VOTERS.slice(1)) await robonetOk(one!, ['voters', 'add', name]);

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import type { Host } from './lab/host/host.ts';
 import type { Snapshot } from './lab/host/snapshot.ts';
 import { Terminal, keys } from './lab/terminal.ts';
-import { statusOf } from './stage/documents.ts';
+import { robonetOk, statusOf } from './stage/documents.ts';
 import { useLan } from './stage/lan.ts';
 import { expectHealthy, fingerprintOf, found, waitForMembers } from './stage/mesh.ts';
 import { laptopPrograms, provisionProgram } from './stage/programs.ts';
@@ -95,20 +95,22 @@ test('PHYS-03 choosing: arrow, space and enter make exactly the marked one of tw
   await expectUntouched(lan.host(picked.passedOver), before.get(picked.passedOver)!);
 });
 
-test('PHYS-03 choosing: --via a newcomer, which may not have decisions made yet, is refused with the reason, and the host is unchanged', async () => {
+test('PHYS-03 choosing: --via a member that cannot invite is refused with the reason, and the host is unchanged', async () => {
   const [visitor, member, blank] = [lan.host('visitor'), lan.host(picked.chosen), lan.host(picked.passedOver)];
+  await robonetOk(lan.host('laptop'), ['policy', 'admission', 'closed']);
   await visitor.powerOn();
   const snapshot = await blank.snapshot();
   const run = await provision(visitor, [asAdmin(blank), '--via', asAdmin(member), '--accept-new', '--yes']);
+  await robonetOk(lan.host('laptop'), ['policy', 'admission', 'approve']);
   expect(run.result.code, run.result.stderr).toBe(1);
   expect(run.of(blank).error?.code).toBe('RN-PROV-023');
-  expect(run.of(blank).error?.message).toMatch(/carried out from trust level T2 on, it is at T[01] here; run it at a voter/);
+  expect(run.of(blank).error?.message).toMatch(/the mesh is closed/);
   expect(run.of(blank).error?.retry, 'waiting does not help').toBe('never');
   expect(await changesSince(blank, snapshot)).toBe('');
 });
 
-test('PHYS-03 choosing: a machine that runs no agent colonizes through the voter named with --via', async () => {
-  const [visitor, member, blank] = [lan.host('visitor'), lan.host('laptop'), lan.host(picked.passedOver)];
+test('PHYS-03 choosing: a machine that runs no agent colonizes through the newly provisioned member named with --via', async () => {
+  const [visitor, member, blank] = [lan.host('visitor'), lan.host(picked.chosen), lan.host(picked.passedOver)];
   const without = await provision(visitor, [asAdmin(blank), '--accept-new', '--yes']);
   expect(without.result.code, without.result.stderr).toBe(69);
   expect(without.result.stdout).toContain('RN-PROV-022');
@@ -118,6 +120,7 @@ test('PHYS-03 choosing: a machine that runs no agent colonizes through the voter
   expect(run.of(blank).result).toBe('joined');
   expect(run.of(blank).fingerprint).toBe(await fingerprintOf(blank));
   await waitForMembers(member, ['laptop', ...candidates], lan.evidence);
+  expect((await statusOf(blank)).self.access?.admission).toBe('verified');
   expect((await statusOf(blank)).mesh?.id).toBe((await statusOf(member)).mesh?.id);
   expect(visitor.has('/usr/local/bin/robonet')).toBe(false);
 });

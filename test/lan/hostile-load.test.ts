@@ -21,7 +21,7 @@ import { record } from './lab/report.ts';
 import { waitFor } from './lab/wait-for.ts';
 import { eventsOf, statusOf } from './stage/documents.ts';
 import { useLan } from './stage/lan.ts';
-import { adopt, agentPid, earnLevel1, expectHealthy, found, invite, waitForMembers } from './stage/mesh.ts';
+import { adopt, agentPid, expectHealthy, found, invite, waitForMembers } from './stage/mesh.ts';
 import { robonetProgram } from './stage/programs.ts';
 import { type AttackOrder, attackKinds } from './stage/stranger/attack.ts';
 import { handshakesIn } from './stage/stranger/recorded.ts';
@@ -34,7 +34,6 @@ const facesOf = (kind: AttackOrder['kind']): readonly string[] =>
   Array.from({ length: FACES_EACH }, (_, index) => `10.77.0.${100 + attackKinds.indexOf(kind) * FACES_EACH + index}`);
 const programs = (): { readonly robonet: string } => ({ robonet: robonetProgram() });
 const CONTROL_PORT = 7_499;
-/** A member of T1 may send twenty frames a second. */
 const PINGS_PER_WINDOW = 6;
 const BETWEEN_PINGS_MS = 50;
 /** Between two windows: what was under way is over. */
@@ -73,7 +72,7 @@ const lan = useLan(
   () => [{ name: 'victim', programs: programs() }, { name: 'friend', programs: programs() }, ...attackKinds.map((name) => ({ name, programs: programs() }))],
   async () => {
     const [victim, friend] = [lan.host('victim'), lan.host('friend')];
-    await found(victim, { trustProfile: 'lab' });
+    await found(victim);
     await adopt(victim, [friend]);
     await Promise.all(
       attackKinds.map((kind) =>
@@ -182,10 +181,8 @@ function processorMs(): number {
   return (Number(fields[11]) + Number(fields[12])) * 10;
 }
 
-test('the friend has earned a rate at which round trips can be measured', async () => {
-  expect(await agentPid(lan.host('victim')), 'the victim was not restarted').toBe(pid);
-  await earnLevel1([lan.host('victim'), lan.host('friend')], lan.evidence);
-  pid = await agentPid(lan.host('victim'));
+test('the victim was not restarted', async () => {
+  expect(await agentPid(lan.host('victim'))).toBe(pid);
 });
 
 for (const kind of attackKinds) {

@@ -33,7 +33,7 @@ const lan = useLan(
   async () => {
     const [one, ...others] = all();
     for (const host of all()) await host.writeFile('/etc/robonet/config.yaml', `labels: { room: ${host.name} }\n`);
-    await found(one!, { trustProfile: 'lab', admission: 'token' });
+    await found(one!, { admission: 'token' });
     await adopt(one!, others);
     await waitForMembers(one!, NAMES, lan.evidence);
     // The mesh gives votes by itself, and may have been quicker.
@@ -147,7 +147,7 @@ test('MESH-07 30 % loss, then a one-way link: at most one other leader in two mi
   const leader = await leaderNow();
   const bad = all().find((host) => host !== leader)!;
   const watchers = all().filter((host) => host !== bad);
-  const words = ['run', '--detach', '--repeatable', '--needs', 'trust=0', '--prefer', `room=${bad.name}`, '--', 'sleep', '240'];
+  const words = ['run', '--detach', '--repeatable', '--prefer', `room=${bad.name}`, '--', 'sleep', '240'];
   const task = (await leader.check(['robonet', ...words])).trim();
   const taskNow = async (): Promise<TaskView> => (await apiOf(leader).call('task-read', { task, offset: 0, waitMs: 0 })).task;
   expect(await taskNow()).toMatchObject({ node: { name: bad.name }, attempt: 1 });

@@ -15,7 +15,7 @@ const lan = useLan(
   () => ['one', 'two', 'laptop'].map((name) => ({ name, programs: { robonet: robonetProgram() } })),
   async () => {
     const [one, two] = [lan.host('one'), lan.host('two')];
-    await found(one, { trustProfile: 'lab', admission: 'token' });
+    await found(one, { admission: 'token' });
     await adopt(one, [two]);
     await waitForMembers(one, ['one', 'two'], lan.evidence);
     await robonetOk(one, ['voters', 'add', 'two']);

@@ -26,8 +26,8 @@ const lan = useLan(
     const [hilltop, southgate, doorstep, woodshed] = ['hilltop', ...VALLEY].map((name) => lan.host(name));
     await lan.lab.cut(hilltop!, southgate!);
     await lan.lab.cut(hilltop!, woodshed!);
-    await found(hilltop!, { name: 'hill', trustProfile: 'lab', admission: 'token' });
-    await found(southgate!, { name: 'valley', trustProfile: 'lab', admission: 'token' });
+    await found(hilltop!, { name: 'hill', admission: 'token' });
+    await found(southgate!, { name: 'valley', admission: 'token' });
     await adopt(southgate!, [doorstep!, woodshed!]);
     await waitForMembers(southgate!, VALLEY, lan.evidence);
   },

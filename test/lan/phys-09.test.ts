@@ -37,7 +37,7 @@ function stage(changes: FactChanges): void {
 
 /** Where the laptop has a command run, and what speaks against the pi. */
 async function placed(): Promise<{ readonly on: string; readonly healthOfPi: number | undefined }> {
-  const { node, placement } = await robonetOk<TaskView & { readonly placement: PlacementView }>(lan.host('laptop'), ['run', '--needs', 'trust=0', 'true']);
+  const { node, placement } = await robonetOk<TaskView & { readonly placement: PlacementView }>(lan.host('laptop'), ['run', 'true']);
   return { on: node.name, healthOfPi: placement.candidates.find(({ name }) => name === 'pi')?.merits['health'] };
 }
 

@@ -21,7 +21,7 @@ const lan = useLan(
   () => [...MEMBERS.map((name) => ({ name, programs: programs() })), { name: 'spare', programs: programs(), off: true }],
   async () => {
     const [laptop, ...others] = MEMBERS.map((name) => lan.host(name));
-    await found(laptop!, { trustProfile: 'lab' });
+    await found(laptop!);
     await adopt(laptop!, others);
     await waitForMembers(laptop!, MEMBERS, lan.evidence);
     for (const { name } of others) await robonetOk(laptop!, ['voters', 'add', name]);

@@ -49,7 +49,7 @@ function founder(state: string): { readonly child: ChildProcess; readonly lines:
     await node.start();
     const tell = (what) => console.log(JSON.stringify(what));
     tell({ aid: node.status().self.aid, incarnation: node.status().self.incarnation });
-    if (node.status().mesh === null) await node.found({ name: 'attic', admission: 'approve', trustProfile: 'lab' });
+    if (node.status().mesh === null) await node.found({ name: 'attic', admission: 'approve', trustProfile: 'home' });
     for (;;) {
       await node.invite({ role: 'member', uses: 1, expiresInMs: 3_600_000, label: null });
       tell({ committed: node.status().mesh.commitIndex });

@@ -25,11 +25,10 @@ const lan = useLan(
     const [attic, ...others] = NAMES.map((name) => lan.host(name));
     for (const host of [attic!, ...others])
       await host.writeFile('/etc/robonet/config.yaml', `labels: { room: ${host.name} }\ntasks_per_user: ${String(CAP)}\nhardware_binding: none\n`);
-    await found(attic!, { trustProfile: 'lab', admission: 'token' });
+    await found(attic!, { admission: 'token' });
     await adopt(attic!, others);
     await waitForMembers(attic!, NAMES, lan.evidence);
-    // Voters are trusted from the beginning; a newcomer may say six things a second.
-    for (const { name } of others) await robonetOk(attic!, ['voters', 'add', name]);
+    for (const { name } of others) await robonetOk(attic!, ['node', 'verify', name]);
   },
 );
 
@@ -39,7 +38,7 @@ const order: RunRequest = {
   timeoutMs: 600_000,
   memoryBytes: null,
   input: false,
-  needs: 'trust=0',
+  needs: '',
   prefers: '',
   on: null,
   owner: 'ann',
@@ -55,7 +54,7 @@ const waiting = (tasks: readonly TaskView[]): readonly TaskView[] =>
   tasks.filter(({ state }) => state === 'waiting').sort((a, b) => (a.position ?? 0) - (b.position ?? 0));
 
 async function detached(options: readonly string[], command: string): Promise<string> {
-  return (await lan.host('attic').check(['robonet', 'run', '--detach', '--needs', 'trust=0', ...options, '--', 'sh', '-c', command])).trim();
+  return (await lan.host('attic').check(['robonet', 'run', '--detach', ...options, '--', 'sh', '-c', command])).trim();
 }
 
 async function taskOf(id: string): Promise<TaskView> {
@@ -123,7 +122,7 @@ test('TASK-09 of 500 tasks none is lost, everybody sees its place, an urgent one
   expect(before.length).toBeGreaterThan(TASKS / 4);
   expect(before.map(({ position }) => position)).toEqual(before.map((_, at) => at + 1));
   const askedAt = Date.now(); // the machines of this LAN have one clock
-  const urgent = await robonetOk<TaskView>(lan.host('attic'), ['run', '--needs', 'trust=0', '--priority', 'urgent', 'true'], { env: { SUDO_USER: 'ann' } });
+  const urgent = await robonetOk<TaskView>(lan.host('attic'), ['run', '--priority', 'urgent', 'true'], { env: { SUDO_USER: 'ann' } });
   // All places of this person are taken by the first tasks, until one of them ends.
   const first = await Promise.all(ids.slice(0, CAP).map(taskOf));
   const freeAt = Math.min(...first.map(({ startedAt, tookMs }) => startedAt + (tookMs ?? Infinity)));
@@ -177,7 +176,7 @@ test('TASK-09 a full queue says when to try again, and what waits survives a res
   }
   expect(refusals[0]).toMatch(/retry after \d/);
   const variables = Object.entries(environment).flatMap(([name, value]) => ['--env', `${name}=${value}`]);
-  const refused = await robonetRefused(lan.host('attic'), ['run', '--needs', 'trust=0', '--detach', ...variables, 'true'], { env: { SUDO_USER: 'ann' } });
+  const refused = await robonetRefused(lan.host('attic'), ['run', '--detach', ...variables, 'true'], { env: { SUDO_USER: 'ann' } });
   expect(refused.code).toBe('RN-TASK-009');
   const before = await places();
   expect(before).toHaveLength(accepted);

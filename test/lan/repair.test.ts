@@ -15,7 +15,7 @@ const NAMES = ['one', 'two'] as const;
 const lan = useLan(
   () => NAMES.map((name) => ({ name, programs: { robonet: robonetProgram() } })),
   async () => {
-    await found(lan.host('one'), { trustProfile: 'lab', admission: 'token' });
+    await found(lan.host('one'), { admission: 'token' });
     await adopt(lan.host('one'), [lan.host('two')]);
     for (const name of NAMES) await waitForMembers(lan.host(name), NAMES, lan.evidence);
   },

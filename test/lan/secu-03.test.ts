@@ -133,7 +133,9 @@ test('SECU-03 an entry that was edited, dropped, moved or became unreadable is n
     // What was earned meanwhile is less than two slots; who is frozen has earned nothing.
     expect(trust!.score, name).toBeLessThanOrEqual(before.trust!.score * Math.exp(-meddling.debt) + (meddling.class === 'B3' ? 0.001 : 0.05));
     if (meddling.class === 'B3') expect(told.value.data['level'], name).toBe(trust!.level);
-    expect([...trust!.may], name).toEqual([...LEVEL_PERMISSIONS[trust!.level].actions]);
+    // Only the serious break suspends the rights from admission.
+    if (meddling.class === 'B3') expect([...trust!.may], name).toEqual([...LEVEL_PERMISSIONS[trust!.level].actions]);
+    else expect(trust!.may, name).toContain('receive-workloads');
     // From below T4 the graver class takes all work away that a newcomer may not have.
     expect(before.trust!.level, name).toBeLessThan(4);
     if (meddling.class === 'B3')

@@ -30,7 +30,7 @@ const lan = useLan(
     // What the identity is bound to is on the copied disk: else the copy would not even open it (PHYS-08).
     stageBoard(lan.host('pi').path(FACTS), 'raspberry-pi-4b');
     await lan.host('pi').writeFile('/etc/robonet/config.yaml', `facts: ${FACTS}\n`);
-    await found(lan.host('laptop'), { trustProfile: 'lab' });
+    await found(lan.host('laptop'));
     await adopt(lan.host('laptop'), [lan.host('pi'), lan.host('bystander')]);
     for (const observer of members) await waitForMembers(lan.host(observer), members, lan.evidence);
     identity = (await statusOf(lan.host('pi'))).self.aid;

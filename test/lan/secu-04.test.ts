@@ -19,7 +19,7 @@ const members = ['laptop', 'pi'];
 const lan = useLan(
   () => members.map((name) => ({ name, programs: { robonet: robonetProgram() } })),
   async () => {
-    await found(lan.host('laptop'), { trustProfile: 'lab' });
+    await found(lan.host('laptop'));
     await adopt(lan.host('laptop'), [lan.host('pi')]);
     await waitForMembers(lan.host('laptop'), members, lan.evidence);
   },

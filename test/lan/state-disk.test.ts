@@ -29,7 +29,7 @@ const lan = useLan(
     { name: 'friend', programs: programs() },
   ],
   async () => {
-    await found(lan.host('box'), { trustProfile: 'lab' });
+    await found(lan.host('box'));
     await adopt(lan.host('box'), [lan.host('friend')]);
     await waitForMembers(lan.host('friend'), members, lan.evidence);
     const { self } = await statusOf(lan.host('box'));

@@ -51,10 +51,9 @@ const lan = useLan(
     }
     // As a service, the agent has given up the rights that it would need to confine anything by itself.
     await lan.host('cellar').check(['robonet', 'agent', 'install']);
-    await found(attic!, { trustProfile: 'lab', admission: 'token' });
+    await found(attic!, { admission: 'token' });
     await adopt(attic!, others);
     await waitForMembers(attic!, NAMES, lan.evidence);
-    // A voter is trusted from the beginning: else nobody could ask anybody but the founder for the first minutes.
     await robonetOk(attic!, ['voters', 'add', 'shed']);
   },
 );
@@ -101,7 +100,7 @@ describe('a command', () => {
 
   test('TASK-03 says why there, and goes there again', async () => {
     const choices = [];
-    for (let round = 0; round < 3; round += 1) choices.push(await run(lan.host('attic'), ['--needs', 'trust=0', '--prefer', 'room=shed'], ['true']));
+    for (let round = 0; round < 3; round += 1) choices.push(await run(lan.host('attic'), ['--prefer', 'room=shed'], ['true']));
     expect(choices.map(({ node }) => node.name)).toEqual(['shed', 'shed', 'shed']);
     expect(choices[0]?.placement).toMatchObject({ fitting: 3, deciding: 'what was preferred' });
     expect(choices[0]?.placement.candidates.map(({ name }) => name)).toHaveLength(3);
@@ -127,10 +126,10 @@ describe('a command', () => {
 
   test('TASK-01 a registered skill runs where it is registered, without rights; also on the best two, each result as it comes', async () => {
     const attic = lan.host('attic');
-    const { node, stdout } = await run(attic, ['--needs', 'trust=0', '--skill', 'who'], ['-u']);
+    const { node, stdout } = await run(attic, ['--skill', 'who'], ['-u']);
     expect([node.name, stdout]).toEqual(['cellar', expect.stringMatching(/^6\d{4}\n$/)]);
     expect((await robonetRefused(attic, ['run', '--skill', 'gret'])).message).toContain('did you mean skill=greet?');
-    const where = ['--nodes', '2', '--spread', 'room', '--needs', 'trust=0', '--prefer', 'room=shed,room=cellar'];
+    const where = ['--nodes', '2', '--spread', 'room', '--prefer', 'room=shed,room=cellar'];
     const both = await attic.check(['robonet', 'run', ...where, '--follow', '--skill', 'greet', '--', 'is here']);
     expect(both.match(/^\w+ is here$/gm)?.sort()).toEqual(['CELLAR is here', 'SHED is here']);
   });
@@ -153,8 +152,6 @@ describe('a command', () => {
       '--all',
       '--canary',
       '1',
-      '--needs',
-      'trust=0',
       '--timeout',
       '20s',
       '--',
@@ -258,7 +255,7 @@ table inet wall {\n chain in {\n type filter hook input priority 0\n tcp dport 2
     // systemd would tell it what others run here.
     const onBus = `[ -w /run/dbus/system_bus_socket ] && echo others; ${script}`;
     const shed = await run(lan.host('attic'), ['--on', 'shed', ...file], ['sh', '-c', script], 'over there\n');
-    const cellar = await run(lan.host('attic'), ['--needs', 'room=cellar,cores=1,trust=0', ...file], ['sh', '-c', onBus], 'over there\n');
+    const cellar = await run(lan.host('attic'), ['--needs', 'room=cellar,cores=1', ...file], ['sh', '-c', onBus], 'over there\n');
     for (const { code, exitCode, stdout, stderr } of [shed, cellar]) {
       expect([code, exitCode, stdout], stderr).toEqual([7, 7, expect.stringMatching(/^6\d{4}\nattic\nover there\n$/)]);
       expect(stderr.match(/ermission denied|No such file/g), stderr).toHaveLength(2);

@@ -112,16 +112,6 @@ export async function quickTime(hosts: readonly Host[], until: () => Promise<unk
   await runWith('');
 }
 
-/** Two members of a mesh with the trust profile `lab` spend together until each holds the other at T1. */
-export async function earnLevel1(pair: readonly [Host, Host], evidence: () => Promise<string>): Promise<void> {
-  await quickTime(pair, () =>
-    waitFor('both hold each other at T1', { withinMs: SEEN_WITHIN_MS, evidence }, async () => {
-      const levels = await Promise.all(pair.map(async (host) => (await statusOf(host)).nodes.find(({ self }) => !self)?.trust?.level ?? 0));
-      return levels.every((level) => level >= 1);
-    }),
-  );
-}
-
 /** Fingerprint a host shows on its own screen. */
 export async function fingerprintOf(host: Host): Promise<string> {
   return (await statusOf(host)).self.fingerprint;

@@ -9,7 +9,7 @@ const RESETS = 150;
 
 it('H-29: of two dials at once one is kept, whichever of their frames comes first', () => {
   const crypto = new KeyRegistry().port();
-  const world = new World({ seed: 'dial races', cryptoOf: () => crypto, memories: false, levelFloor: 4, choosesVoters: false });
+  const world = new World({ seed: 'dial races', cryptoOf: () => crypto, memories: false, choosesVoters: false });
   const { machines } = found(world, 2);
   const { network } = world;
   network.jitter = createRng('dial races');

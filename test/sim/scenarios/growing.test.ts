@@ -11,7 +11,7 @@ const votes = ({ run }: Machine): boolean => run?.swarm.status().self.voter === 
 
 function worldOf(seed: string, choosesVoters: boolean): World {
   const registry = new KeyRegistry();
-  return new World({ seed, cryptoOf: () => registry.port(), choosesVoters, levelFloor: choosesVoters ? 0 : 2 });
+  return new World({ seed, cryptoOf: () => registry.port(), choosesVoters });
 }
 
 /** A mesh on its way from one voter to three, at the moment in which everybody knows of two. */

@@ -22,7 +22,7 @@ function invitationOf(world: World, voter: Machine): string {
 it.each([2, 3])('A-47, M-24: with %i voters and jitter every newcomer is admitted once, in its first run, and nobody holds anything against it', (voters) => {
   for (let seed = 1; seed <= WORLDS; seed += 1) {
     const crypto = new KeyRegistry().port();
-    const world = new World({ seed: String(seed), cryptoOf: () => crypto, memories: false, levelFloor: 2, choosesVoters: false });
+    const world = new World({ seed: String(seed), cryptoOf: () => crypto, memories: false, choosesVoters: false });
     const { tag, machines } = found(world, voters, voters);
     for (const { events } of machines) events.length = 0;
     world.network.jitter = createRng(`jitter/${seed}`);
