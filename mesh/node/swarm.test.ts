@@ -20,7 +20,12 @@ function refusalOf(node: WorldNode, id: number): string {
   return found?.kind === 'refused' ? found.refusal.code : `no refusal but ${JSON.stringify(found)}`;
 }
 
-function found(world: World, admission: 'approve' | 'closed' | 'token' | 'open' = 'approve', options: WorldNodeOptions = {}, trustProfile: 'home' | 'lab' = 'home'): WorldNode {
+function found(
+  world: World,
+  admission: 'approve' | 'closed' | 'token' | 'open' = 'approve',
+  options: WorldNodeOptions = {},
+  trustProfile: 'home' | 'lab' = 'home',
+): WorldNode {
   const founder = world.add('founder', options);
   reply(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission, trustProfile } }));
   return founder;

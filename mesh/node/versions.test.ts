@@ -45,7 +45,8 @@ test('the first raise needs every member online and upgraded, and survives snaps
   expect(refusalTo(world, first, world.command(first, finalize))).toMatch(/node-4 is offline$/);
   install(world, member, 2);
   valueOf(first, world.command(first, { ...finalize, dryRun: true }), world);
-  expect(valueOf(member, world.command(member, finalize), world)).toEqual({ from: 1, to: 2 });
+  const follower = nodes.find((node) => node.name !== meshOf(first).leader)!;
+  expect(valueOf(follower, world.command(follower, finalize), world)).toEqual({ from: 1, to: 2 });
   for (let count = 0; count < 10; count += 1) valueOf(first, world.command(first, invite), world);
   install(world, member, 2);
   expect(nodes.map((node) => meshOf(node).version)).toEqual([2, 2, 2, 2]);

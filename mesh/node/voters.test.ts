@@ -354,12 +354,12 @@ describe('a mesh of several voters', () => {
 
   test('gives and takes votes, never the last one, and says what is in the way', () => {
     const world = new World(crypto);
-    const nodes = meshOfNodes(world, 2, 1, { verified: false });
+    const nodes = meshOfNodes(world, 2, 1);
     const [one, two] = nodes;
     expect(refusalTo(world, one!, world.command(one!, { kind: 'remove-voter', who: 'node-1' }))).toMatch(/only voter/);
     expect(refusalTo(world, one!, world.command(one!, { kind: 'add-voter', who: 'node-1', witness: false }))).toMatch(/a voter already/);
-    // What takes nobody's power away is one thing; who gets some, or loses it, a person at another voter has to approve.
-    approved(world, one!, two!, { kind: 'add-voter', who: 'node-2', witness: false });
+    // A verified member may have a vote at once; taking one away needs a person at another voter.
+    valueOf(two!, world.command(two!, { kind: 'add-voter', who: 'node-2', witness: false }), world);
     world.runUntil(() => nodes.every((node) => meshView(node).voters === 2), 60_000);
     expect(refusalTo(world, two!, world.command(two!, { kind: 'leave' }))).toMatch(/voters remove/);
     approved(world, two!, one!, { kind: 'remove-voter', who: 'node-2' });

@@ -103,7 +103,7 @@ export const SWARM_LIMITS = {
   invitationUsesMax: 100,
   /** Peer records are offered to the disk this often (protocol.md §2.10). */
   flushMs: MINUTE,
-  /** … and only this often while no link carried more frames than an idle mesh makes: up to 50, and 130 where members are reached through others. */
+  /** … and only this often while no link carried more frames than an idle mesh makes: up to 50, 130 where members are reached through others, and 200 more for the leader's heartbeats. */
   flushIdleMs: 5 * MINUTE,
-  idleFramesPerMinuteMax: 150,
+  idleFramesPerMinuteMax: 350,
 } as const;
