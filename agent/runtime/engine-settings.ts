@@ -3,6 +3,7 @@
  * Node's own modules included, which would cost every start 15 to 35 ms (docs/adr/0019-wire-goals-and-the-floor.md).
  */
 import { setFlagsFromString } from 'node:v8';
+import { BUFFER_COLLECTION_FLAG } from '#core/node/buffer-collection.ts';
 
 export const LONG_RUN_FLAGS: readonly string[] = [
   // When many large messages begin to come in, most of their objects outlive the first, small nursery. From then on the engine would make all like
@@ -10,6 +11,7 @@ export const LONG_RUN_FLAGS: readonly string[] = [
   '--no-allocation-site-pretenuring',
   // A shape is many small verbs of reader and writer. They disappear into it whatever its size, but not within the usual budget (920).
   '--max-inlined-bytecode-size-cumulative=4000',
+  BUFFER_COLLECTION_FLAG,
 ];
 
 /** Set them, for whatever is compiled from now on. */

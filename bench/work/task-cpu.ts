@@ -8,7 +8,7 @@ import { processorMs } from '#bench/processor-time.ts';
 import { median } from '#bench/statistics.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
 import { Lab } from '#test/lan/lab/lab.ts';
-import { robonetOk } from '#test/lan/stage/documents.ts';
+import { allowOlderDocuments, robonetOk } from '#test/lan/stage/documents.ts';
 import { adopt, found, waitForMembers } from '#test/lan/stage/mesh.ts';
 import { robonetProgram } from '#test/lan/stage/programs.ts';
 
@@ -18,6 +18,7 @@ const SANDBOXES = [
   { sandbox: 'with systemd', kind: 'booted' },
 ] as const;
 const [, , released = '', rounds = '5'] = process.argv;
+allowOlderDocuments();
 const lab = await Lab.up((text) => void process.stderr.write(`${text}\n`));
 try {
   const [current, previous] = await Promise.all([startMesh('new', robonetProgram()), startMesh('old', released)]);

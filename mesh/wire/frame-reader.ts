@@ -6,7 +6,7 @@
  */
 import { type Refused, refused } from './decoded.ts';
 import { type Checksum, FRAME_VERSION, type Frame, MAGIC } from './header.ts';
-import { BATCH_BYTES_MAX, HEADER_BYTES, HEADER_BYTES_COVERED, PAYLOAD_BYTES_MAX_PRE_AUTH } from './limits.ts';
+import { HEADER_BYTES, HEADER_BYTES_COVERED, PAYLOAD_BYTES_MAX_MEMBER, PAYLOAD_BYTES_MAX_PRE_AUTH } from './limits.ts';
 
 /**
  * An incremental reader.
@@ -166,4 +166,4 @@ const EMPTY = new Uint8Array(0);
 /** Frames up to here are never in a buffer that is used again. */
 const REUSED_BYTES_MIN = HEADER_BYTES + PAYLOAD_BYTES_MAX_PRE_AUTH;
 /** A larger buffer is not kept: an idle link holds at most this. */
-const REUSED_BYTES_MAX = 2 * BATCH_BYTES_MAX;
+const REUSED_BYTES_MAX = HEADER_BYTES + PAYLOAD_BYTES_MAX_MEMBER;

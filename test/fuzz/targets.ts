@@ -12,6 +12,7 @@ import { repairTargets } from './targets/repair.ts';
 import { storeTargets } from './targets/store.ts';
 import { rmpTargets } from './targets/rmp.ts';
 import { storageTargets } from './targets/storage.ts';
+import { streamTargets } from './targets/streams.ts';
 import { trustTargets } from './targets/trust.ts';
 import { wireTargets } from './targets/wire.ts';
 
@@ -25,6 +26,7 @@ export const fuzzTargets: readonly FuzzTarget[] = [
   ...admissionTargets,
   ...repairTargets,
   ...storeTargets,
+  ...streamTargets,
   ...approvalTargets,
   ...trustTargets,
   ...membershipTargets,

@@ -81,7 +81,7 @@ export class Dispatcher {
   /** Begins at once where there is room, else it waits; a fault where nobody could ever take it, or the queue is full. */
   async submit(asked: Asked, { owner, priority, repeatable }: SchedulingOptions): Promise<{ readonly choice: Choice; readonly task: Task }> {
     const { order, wish } = asked;
-    const choice = fitting(this.#parts.peers.mesh.status(), wish, order.command.join('\0'));
+    const choice = fitting(this.#parts.peers.status(), wish, order.command.join('\0'));
     const task = newTask(order, this.#parts.peers.self);
     this.#asked.set(order.id, { ...asked, task });
     const job = { id: order.id, owner, priority, wish: JSON.stringify(wish), repeatable, bytes: JSON.stringify(asked).length };

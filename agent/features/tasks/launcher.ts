@@ -32,12 +32,12 @@ export class Launcher {
 
   /** The best nodes for it, with how busy they are. */
   place(constraints: PlacementConstraints, command: readonly string[], mayBeHere = true): Promise<Choice> {
-    return place(this.#peers.mesh.status(), constraints, command.join('\0'), this.#askBusy(mayBeHere));
+    return place(this.#peers.status(), constraints, command.join('\0'), this.#askBusy(mayBeHere));
   }
 
   /** The same for several nodes at one time. */
   placeSet(constraints: SetConstraints): Promise<Choice> {
-    return placeSet(this.#peers.mesh.status(), constraints, this.#askBusy(true));
+    return placeSet(this.#peers.status(), constraints, this.#askBusy(true));
   }
 
   #askBusy(mayBeHere: boolean): AskBusy {

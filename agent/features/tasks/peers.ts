@@ -19,6 +19,7 @@ export class Peers {
   readonly streams: StreamClient;
   /** Set when the agent stops; nothing is retried after that. */
   isClosed = false;
+  #current: StatusView | null = null;
   #seen: { readonly status: StatusView; readonly at: Millis } | null = null;
 
   constructor(mesh: TaskMesh, streams: StreamClient) {
@@ -31,6 +32,16 @@ export class Peers {
     const at = performance.now();
     if (this.#seen === null || at - this.#seen.at > LATELY_MS) this.#seen = { status: this.mesh.status(), at };
     return this.#seen.status;
+  }
+
+  /** The current status, shared by the steps of one synchronous run. */
+  status(): StatusView {
+    if (this.#current === null) {
+      this.#current = this.mesh.status();
+      this.#seen = { status: this.#current, at: performance.now() };
+      queueMicrotask(() => (this.#current = null));
+    }
+    return this.#current;
   }
 
   /** This node. */

@@ -1,6 +1,6 @@
 /** Keeps task results for up to 24 hours, one file each. Results are not synced: a power cut can lose one, but another node has a copy. */
-import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
-import { readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { closeSync, openSync, readdirSync, readSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import type { Log } from '#core/log/log.ts';
@@ -13,6 +13,8 @@ import { isOver, Task, type TaskView } from './task.ts';
 import { Transcript } from './transcript.ts';
 
 const FILE = /^([0-9a-f]{16})\.task$/;
+/** For a small result the thread pool costs more than the write. */
+const DIRECT_WRITE_BYTES_MAX = 16 * 1024;
 const HEAD_BYTES_MAX = 128 * 1024;
 
 export class ResultStore {
@@ -27,6 +29,8 @@ export class ResultStore {
   readonly #kept = new Map<string, TaskView>();
   /** The one that was read last: whoever reads a result does so piece by piece. */
   #opened: Promise<Task | undefined> = Promise.resolve(undefined);
+  /** An upper bound of the stored output, corrected by each sweep. */
+  #bytes = 0;
   readonly #writing = new Set<Promise<void>>();
 
   constructor(folder: string, log: Log) {
@@ -70,6 +74,7 @@ export class ResultStore {
   async #open(id: string): Promise<Task | undefined> {
     const view = this.#kept.get(id);
     if (view === undefined) return undefined;
+    if (view.outputBytes === 0) return new Task(view);
     try {
       const bytes = await readFile(this.#path(id));
       const transcript = new Transcript();
@@ -104,8 +109,10 @@ export class ResultStore {
     if (this.#fresh.get(view.id) !== task) return; // it was begun anew meanwhile, or forgotten
     const path = this.#path(view.id);
     try {
-      await writeFile(`${path}.new`, Buffer.concat([utf8(lineOf(view)), task.transcript.read(0, view.outputBytes)]), { mode: 0o600 });
-      await rename(`${path}.new`, path);
+      const bytes = Buffer.concat([utf8(lineOf(view)), task.transcript.read(0, view.outputBytes)]);
+      if (bytes.length <= DIRECT_WRITE_BYTES_MAX) writeFileSync(`${path}.new`, bytes, { mode: 0o600 });
+      else await writeFile(`${path}.new`, bytes, { mode: 0o600 });
+      renameSync(`${path}.new`, path);
       this.#kept.set(view.id, view);
       this.#fresh.delete(view.id);
       this.#running.remove(view.id);
@@ -113,7 +120,8 @@ export class ResultStore {
     } catch (error) {
       this.#log('warning', `the result of task ${view.id} is kept in memory only: ${messageOf(error)}`);
     }
-    this.sweep(Date.now());
+    this.#bytes += view.outputBytes;
+    if (this.#kept.size + this.#fresh.size > LIMITS.keptMax || this.#bytes > LIMITS.keptBytesMax) this.sweep(Date.now());
   }
 
   /** As if it had never been here. */
@@ -134,6 +142,7 @@ export class ResultStore {
       if (count <= LIMITS.keptMax && bytes <= LIMITS.keptBytesMax && now - startedAt - Math.min(tookMs ?? 0, LIMITS.timeoutMsMax) <= LIMITS.keptMs) continue;
       this.forget(id);
     }
+    this.#bytes = bytes;
   }
 
   #path(id: string): string {

@@ -1,6 +1,7 @@
 /** Runs commands in the sandbox of this machine, as many at one time as it can bear; everything that a command started ends with it. */
-import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
+import { type ChildProcess, type ChildProcessByStdio, spawn } from 'node:child_process';
 import { availableParallelism, loadavg } from 'node:os';
+import type { Readable, Writable } from 'node:stream';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
@@ -59,9 +60,14 @@ export class Runner {
     if (this.#running.size >= this.slots) throw new Fault('RN-TASK-005', `${String(this.slots)} commands run here already`);
     const confined = sandbox({ ...order, command: commandFor(order, this.#skills) });
     const [program = '', ...words] = confined.argv;
-    let child: ChildProcessWithoutNullStreams;
+    let child: ChildProcessByStdio<Writable | null, Readable, Readable>;
     try {
-      child = spawn(program, words, { cwd: confined.cwd, env: confined.environment, stdio: 'pipe', detached: true });
+      child = spawn(program, words, {
+        cwd: confined.cwd,
+        env: confined.environment,
+        stdio: [order.input ? 'pipe' : 'ignore', 'pipe', 'pipe'],
+        detached: true,
+      }) as typeof child;
     } catch (error) {
       confined.cleanUp(); // longer than the system takes, for one
       throw new Fault('RN-TASK-003', `the command cannot be started: ${messageOf(error)}`);
@@ -90,8 +96,7 @@ export class Runner {
     };
     child.stdout.on('data', take(1));
     child.stderr.on('data', take(2));
-    child.stdin.on('error', () => undefined); // it does not read to the end: its business
-    if (!order.input) child.stdin.end();
+    child.stdin?.on('error', () => undefined); // it does not read to the end: its business
     child.on('exit', () => {
       running.hasExited = true;
       confined.cleanUp();

@@ -21,8 +21,8 @@ export function cgroupSandbox(inner: Sandbox, places: readonly GroupPlace[]): Sa
     const groups = places.map(({ folder }) => join(folder, name));
     const confined = inner(order);
     const cleanUp = (): void => {
-      confined.cleanUp();
-      for (const group of groups) remove(group);
+      // The kernel removes only a group without processes.
+      confined.cleanUp(groups.map(remove).every(Boolean));
     };
     const refusal = refusalOf(() => {
       for (const group of groups) make(group, memoryOf(order));
@@ -65,12 +65,9 @@ function make(group: string, memoryBytes: number): void {
   for (const [file, value] of Object.entries(limits)) if (existsSync(join(group, file))) writeFileSync(join(group, file), String(value));
 }
 
-/** As soon as its last process has gone. */
-function remove(group: string): void {
-  if (
-    refusalOf(() => {
-      rmdirSync(group);
-    }) === 'EBUSY'
-  )
-    setTimeout(remove, RETRY_MS, group).unref();
+/** Returns whether the group was removed now. A busy one is removed when its last process has exited. */
+function remove(group: string): boolean {
+  const refusal = refusalOf(() => rmdirSync(group));
+  if (refusal === 'EBUSY') setTimeout(remove, RETRY_MS, group).unref();
+  return refusal === undefined;
 }

@@ -22,8 +22,8 @@ export interface Confined {
   readonly environment: Readonly<Record<string, string>>;
   /** Ask everything that it has started to end, and end it a moment later; `group` is the process that was started, and leads a group. */
   stop(group: number): void;
-  /** It has ended: nothing that it started may go on. */
-  cleanUp(): void;
+  /** Call after the command has exited: kills what it left running, unless `isEmpty` says that there is nothing. */
+  cleanUp(isEmpty?: boolean): void;
 }
 
 /** How commands are confined here. */

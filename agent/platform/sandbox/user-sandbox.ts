@@ -1,7 +1,8 @@
 /** The sandbox where there is no systemd: each command at one time has a user of its own, with limits on its processes. What that user runs is what the command has started. */
-import { chownSync, mkdtempSync, readdirSync, readFileSync, rmdir } from 'node:fs';
+import { chownSync, mkdtempSync, readdirSync, readFileSync, rmdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { refusalOf } from './group-places.ts';
 import { SANDBOX_LIMITS as LIMITS } from './limits.ts';
 import { carryOut, memoryOf, PATH, type Sandbox, wordsOf } from './sandbox.ts';
 
@@ -85,18 +86,15 @@ export function userSandbox(first = USER_FIRST): Sandbox {
           () => undefined,
         );
       },
-      cleanUp: () => {
+      cleanUp: (isEmpty = false) => {
         hasEnded = true;
-        endAll(
-          () => true,
-          () => {
-            // Most commands leave nothing, and that takes no further process.
-            rmdir(folder, (error) => {
-              if (error === null) free();
-              else carryOut([...become, '/bin/sh', '-c', CLEAR, 'sh', folder], free);
-            });
-          },
-        );
+        const removeFolder = (): void => {
+          // Most commands leave no files, which saves a process.
+          if (refusalOf(() => rmdirSync(folder)) === undefined) free();
+          else carryOut([...become, '/bin/sh', '-c', CLEAR, 'sh', folder], free);
+        };
+        if (isEmpty) removeFolder();
+        else endAll(() => true, removeFolder);
       },
     };
   };

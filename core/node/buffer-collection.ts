@@ -1,0 +1,6 @@
+/**
+ * Makes V8 run a minor collection after every 8 MB of new buffers. By default that threshold is 64 MB, where a full collection
+ * starts first: bulk transfers then spend most of their CPU time marking the heap, and hold 60 MB of dead buffers. Set at run time,
+ * the flag does not change the size of the young generation.
+ */
+export const BUFFER_COLLECTION_FLAG = '--scavenger-max-new-space-capacity-mb=4';

@@ -1,0 +1,43 @@
+/** Target of streams: any sequence of segments from a client. */
+import { RmpReader } from '#core/msgpack/reader.ts';
+import { RmpWriter } from '#core/msgpack/writer.ts';
+import { Multiplexer } from '#mesh/streams/multiplexer.ts';
+import { endOf, SEGMENT, SEGMENT_CODEC } from '#mesh/streams/segment.ts';
+import type { FuzzTarget } from '#scripts/fuzz/target.ts';
+import { promise } from '../promises.ts';
+
+function conversation(): Uint8Array {
+  const all = new RmpWriter();
+  let offset = 0;
+  for (const kind of [SEGMENT.MESSAGE, SEGMENT.MESSAGE, SEGMENT.END, SEGMENT.CREDIT, SEGMENT.CANCEL]) {
+    const segment = { stream: 1, kind, offset, received: offset, limit: 40_000, data: Uint8Array.of(1, 2) };
+    const one = new RmpWriter();
+    SEGMENT_CODEC.write(one, segment);
+    all.bin(one.written());
+    offset = endOf(segment);
+  }
+  return all.copy();
+}
+
+const segments: FuzzTarget = {
+  name: 'stream-segments',
+  promise: 'an echo server never sends more data than it received',
+  bytesMax: 2_048,
+  seeds: () => [conversation()],
+  run: (input) => {
+    const server = new Multiplexer(0);
+    let balance = 0;
+    for (const reader = new RmpReader(input); !reader.atEnd;) {
+      const segment = SEGMENT_CODEC.read(new RmpReader(reader.bin() ?? new Uint8Array(0)));
+      if (segment === undefined) return false;
+      balance += segment.data.length;
+      server.receive('client', 'read', segment, 0);
+      for (const stream of server.takeChanged()) for (let message; (message = server.read(stream));) server.write(stream, message);
+      for (const sent of server.poll(0)) balance -= sent.segment.data.length;
+      promise(balance >= 0, 'data was duplicated');
+    }
+    return true;
+  },
+};
+
+export const streamTargets: readonly FuzzTarget[] = [segments];
