@@ -28,8 +28,8 @@ test('§3.6: a leader that keeps approvals out of the log is not followed any mo
   const { world, nodes, phase, valueOf } = await meshWith([
     {
       file: 'mesh/node/approvals/approver.ts',
-      from: 'if (this.#proposed.has(number)) continue;',
-      to: `if (this.#proposed.has(number) || (${LIAR} && state.order.operation === 'drill')) continue;`,
+      from: 'if (this.#proposed.has(number) ||',
+      to: `if (this.#proposed.has(number) || (${LIAR} && state.order.operation === 'drill') ||`,
     },
   ]);
   const [one, two, three] = nodes;

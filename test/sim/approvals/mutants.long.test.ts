@@ -139,7 +139,7 @@ const MUTANTS: readonly Mutant[] = [
     name: 'everybody takes its turn at once',
     changes: [
       [
-        'turn.ts',
+        'rollout-step.ts',
         '(target) => outcomeOf(running, target) === undefined',
         '(target) => bytesEqual(target, knows.self) && outcomeOf(running, target) === undefined',
       ],
@@ -158,8 +158,8 @@ const MUTANTS: readonly Mutant[] = [
     rule: 'Q-13',
     name: 'a machine forgets that it has acted',
     changes: [
-      ['turn.ts', "if (acted !== undefined) return { kind: 'acted', state: acted };", ''],
-      ['turn.ts', 'index <= knows.fence.index', 'index < knows.fence.index'],
+      ['rollout-step.ts', "if (acted !== undefined) return { kind: 'acted', state: acted };", ''],
+      ['rollout-step.ts', 'index <= knows.fence.index', 'index < knows.fence.index'],
     ],
     seed: 0,
     checkers: ['in-turn-and-once'],
