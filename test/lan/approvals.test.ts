@@ -37,13 +37,13 @@ const lan = useLan(
   },
 );
 
-/** Ask at one node, and wait until another one sees it waiting. */
+/** Ask at one node without an operator key, and wait until another one sees it waiting. */
 async function ask(
   at: Host,
   seenBy: Host,
   words: readonly string[],
 ): Promise<{ readonly command: CommandView; readonly ended: Promise<Answer<{ readonly error?: ErrorDocument }>> }> {
-  const ended = robonet<{ readonly error?: ErrorDocument }>(at, words);
+  const ended = robonet<{ readonly error?: ErrorDocument }>(at, words, { env: { ROBONET_OPERATOR_KEY: '/nonexistent' } });
   const { value: command } = await waitFor(`${seenBy.name} sees what is asked`, { withinMs: 10_000, evidence: lan.evidence }, async () => {
     const { approvals } = await robonetOk<{ readonly approvals: readonly CommandView[] }>(seenBy, ['requests']);
     const found = approvals.find(({ phase, asksHere }) => phase === 'open' && asksHere !== null);

@@ -3,9 +3,8 @@
  * with a laptop as witness the same costs nothing. Where the other one is only cut off, two never lead.
  */
 import { expect, test } from 'vitest';
-import type { CommandView } from '#mesh/ledger/command-view.ts';
 import { waitFor } from './lab/wait-for.ts';
-import { nodesOf, robonet, robonetOk, robonetRefused, statusOf } from './stage/documents.ts';
+import { nodesOf, robonetOk, robonetRefused, statusOf } from './stage/documents.ts';
 import { useLan } from './stage/lan.ts';
 import { apiOf, expectOneLeaderDuring } from './stage/leaders.ts';
 import { adopt, found, waitForMembers } from './stage/mesh.ts';
@@ -76,16 +75,7 @@ test('MESH-08 with a laptop as witness either may be lost, and the witness does 
   const [one, two, laptop] = [lan.host('one'), lan.host('two'), lan.host('laptop')];
   await adopt(one, [laptop]);
   await waitForMembers(one, ['one', 'two', 'laptop'], lan.evidence);
-  const added = robonet(one, ['voters', 'add', 'laptop', '--witness']);
-  // A newcomer gets its vote from a person at the other voter, too.
-  await waitFor('the other voter has approved', { withinMs: 20_000, evidence: lan.evidence }, async () => {
-    const { approvals } = await robonetOk<{ readonly approvals: readonly CommandView[] }>(two, ['requests']);
-    const open = approvals.find(({ phase, asksHere }) => phase === 'open' && asksHere !== null);
-    if (open !== undefined) await robonetOk(two, ['approve', open.id.slice(0, 8)]);
-    else if (!approvals.some(({ operation }) => operation === 'voter-add')) throw new Error(JSON.stringify(approvals));
-    return true;
-  });
-  expect((await added).result.code).toBe(0);
+  await robonetOk(one, ['voters', 'add', 'laptop', '--witness']);
   await votersAre(3);
   const { leader } = (await statusOf(two)).mesh!;
   const [dies, stays] = leader === 'one' ? [one, two] : [two, one];

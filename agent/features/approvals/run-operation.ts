@@ -12,7 +12,7 @@ import { approved, dryRun, outlook } from './approval.ts';
 
 type Operations = Declared<'operations'>;
 
-interface Run<Name extends keyof Operations & string> extends OperationRequest {
+interface Run<Name extends Extract<keyof Operations, string>> extends OperationRequest {
   readonly name: Name;
   readonly input: InputOf<Operations[Name]>;
   /** Completes "Would ...", for example "install the plugin thermo on pi-attic". */
@@ -20,7 +20,7 @@ interface Run<Name extends keyof Operations & string> extends OperationRequest {
 }
 
 /** The command declares `operationOptions`. Returns the finished request, or null after a dry run; throws if it was denied or failed. */
-export async function runOperation<Name extends keyof Operations & string>(
+export async function runOperation<Name extends Extract<keyof Operations, string>>(
   invocation: Invocation,
   context: VerbContext,
   { what, ...run }: Run<Name>,
