@@ -100,7 +100,9 @@ test('the agent has the TPM group, limits memory, and reports its sensors', asyn
 test('a schedule takes the zone set since the agent started, and keeps it', async () => {
   const board = lan.host('kitchen-board');
   await board.check(['ln', '-sf', '/usr/share/zoneinfo/Asia/Kolkata', '/etc/localtime']);
-  await board.check(['robonet', 'do', 'every day at 8:30 check the temperature', '--yes']);
+  const request = ['robonet', 'do', 'every day at 8:30 check the temperature'];
+  const { id } = JSON.parse(await board.check([...request, '--plan', '--json']));
+  await board.check([...request, '--confirm', id]);
   await board.check(['ln', '-sf', '/usr/share/zoneinfo/UTC', '/etc/localtime']);
   await board.check(['systemctl', 'restart', 'robonet']);
   const { schedules } = JSON.parse(await board.check(['robonet', 'schedule', '--json']));
