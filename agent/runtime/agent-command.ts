@@ -1,7 +1,7 @@
 /** `robonet agent`: the node itself, in the foreground, until a signal. */
 import { isAbsolute, resolve } from 'node:path';
 import { forgetEnd, rememberEnd } from '#agent/api/last-end.ts';
-import { seedReport } from '#agent/features/onboarding/seed/report.ts';
+import { seedReport } from '#agent/platform/seed-report.ts';
 import { loadConfig } from '#agent/platform/config/load-config.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { RUN_DIRECTORY, STATE_DIRECTORY } from '#agent/platform/paths.ts';

@@ -5,7 +5,7 @@ import { Light } from '#agent/features/onboarding/face/light.ts';
 import { CardWatch } from '#agent/features/onboarding/reports/card-watch.ts';
 import { shareReports } from '#agent/features/onboarding/reports/reports.ts';
 import { Newcomer } from '#agent/features/onboarding/seed/newcomer.ts';
-import { seedReport } from '#agent/features/onboarding/seed/report.ts';
+import { seedReport } from '#agent/platform/seed-report.ts';
 import { destroyWish, openWish } from '#agent/features/onboarding/seed/wish.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';

@@ -9,7 +9,7 @@ import { SECOND, type Millis } from '#core/time/time.ts';
 import { parseToken } from '#mesh/admission/token.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { JoinOptions } from '#mesh/node/state/views.ts';
-import type { SeedReport } from './report.ts';
+import type { SeedReport } from '#agent/platform/seed-report.ts';
 
 /** How often is looked whether the wish has come true, or was refused, and how long a refusal that may pass is left alone. */
 const LOOK_MS: Millis = 2 * SECOND;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { LastEnd } from '#agent/api/last-end.ts';
 import type { Discovery } from '#agent/features/discovery/discovery.ts';
 import type { FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
-import { seedReport } from '#agent/features/onboarding/seed/report.ts';
+import { seedReport } from '#agent/platform/seed-report.ts';
 import { seedFindings, sensorFindings } from '#agent/features/status/doctor/board.ts';
 import { commandsFinding } from '#agent/features/status/doctor/commands.ts';
 import { type Attempt, type DiskFacts, examine } from '#agent/features/status/doctor/examine.ts';
