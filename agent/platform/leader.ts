@@ -88,7 +88,11 @@ async function runCampaign(campaign: Campaign): Promise<void> {
       const id = signal.aborted ? null : eligibleId(campaign);
       if (id !== null) {
         const lease = await store.lease(campaign.ttlMs);
-        await leadIfElected(campaign, id, lease).finally(async () => lease.release());
+        try {
+          await leadIfElected(campaign, id, lease);
+        } finally {
+          await lease.release();
+        }
         retryMs = RETRY_MS_MIN;
       }
     } catch (error) {

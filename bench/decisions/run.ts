@@ -31,7 +31,7 @@ export interface DecisionOptions {
 }
 
 /** Servers run for months: their code is compiled, their caches are filled. */
-const WARM_MS = 6_000;
+const WARM_MS = 8_000;
 const IDLE_MS = 5_000;
 /** For a leader that was frozen to become a follower. */
 const THAW_MS = 2_000;
@@ -56,7 +56,7 @@ export async function runDecisions({ rounds, inFlight, measureMs, say }: Decisio
 }
 
 async function measure(system: DecisionRow['system'], voters: Deciders, inFlight: readonly number[], ms: number): Promise<DecisionRow> {
-  await voters.load(64, WARM_MS);
+  for (const count of [64, 1]) await voters.load(count, WARM_MS);
   const loads = [];
   for (const count of inFlight) {
     const before = processorMs(voters.pids);

@@ -25,7 +25,7 @@ test('the examples of the guide print what it shows, on either node', async () =
 
 test('one of several contenders gets a lock, and a key with a time to live expires', async () => {
   const tries = await Promise.all([voter, member, member].map((agent) => agent.robonet(['kv', 'put', 'lock', 'x', '--if-revision', '0', '--ttl', '1h'])));
-  expect(tries.map(({ code }) => code).sort()).toEqual([0, 1, 1]);
+  expect(tries.map(({ code }) => code).sort((a, b) => a - b)).toEqual([0, 1, 1]);
   expect(tries.find(({ code }) => code === 1).err).toContain('"lock" already exists at revision');
   await kv('put', 'lock', 'x', '--ttl', '1s');
   await eventually(async () => expect((await kv('get', 'lock')).err).toContain('there is no key "lock"'));
