@@ -10,6 +10,7 @@ import { useLan } from '../stage/lan.ts';
 import { agentPid, waitForMembers } from '../stage/mesh.ts';
 import { provisionProgram, robonetProgram } from '../stage/programs.ts';
 import { asAdmin, provision, waitForNoTrace } from '../stage/provisioning.ts';
+import { expectNobodyQuarantined } from '../stage/sentinel.ts';
 
 const lan = useLan(() => [
   { name: 'laptop', kind: 'booted', ownsKey: 'admin', programs: { provision: provisionProgram() } },
@@ -82,6 +83,8 @@ test('undo refuses to remove the only voter while no member can take its vote', 
   for (const flags of [['--dry-run'], []]) expect((await run('--undo', asAdmin(attic), ...flags)).of(attic).error?.code).toBe('RN-PROV-080');
   await robonetOk(attic, ['invite']);
 });
+
+test('Sentinel quarantined nobody', () => expectNobodyQuarantined(lan));
 
 test('undo hands the last vote over and leaves no trace', async () => {
   const [attic, shed] = [lan.host('attic'), lan.host('shed')];

@@ -4,6 +4,7 @@ import { useLan } from '#test/lan/stage/lan.ts';
 import { found } from '#test/lan/stage/mesh.ts';
 import { laptopPrograms } from '#test/lan/stage/programs.ts';
 import { asAdmin, passwordFile, provision } from '#test/lan/stage/provisioning.ts';
+import { expectNobodyQuarantined } from '../stage/sentinel.ts';
 
 const lan = useLan(
   () => [
@@ -43,3 +44,5 @@ test('a scan finds the hosts, and one without zstd joins', async () => {
   expect(await laptop.check(['provision', '--scan'])).toMatch(/candidate +near .*Raspberry Pi/);
   expect((await provision(laptop, [asAdmin(near), '--transport', 'builtin'])).of(near).result).toBe('joined');
 });
+
+test('Sentinel quarantined nobody', () => expectNobodyQuarantined(lan));

@@ -4,6 +4,7 @@ import { eventsOf } from '../stage/documents.ts';
 import { useLan } from '../stage/lan.ts';
 import { adopt, found, waitForMembers } from '../stage/mesh.ts';
 import { robonetProgram } from '../stage/programs.ts';
+import { expectNobodyQuarantined } from '../stage/sentinel.ts';
 
 const lan = useLan(() => [
   { name: 'laptop', programs: { robonet: robonetProgram() } },
@@ -46,3 +47,5 @@ test('a task is listed as interrupted after both machines lost power', async () 
   for (const name of names.toReversed()) await lan.host(name).powerOn();
   for (const name of names) await eventually(`robonet tasks | grep -E "${id} +interrupted"`, name);
 });
+
+test('Sentinel quarantined nobody', () => expectNobodyQuarantined(lan));

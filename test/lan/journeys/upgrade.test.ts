@@ -9,6 +9,7 @@ import { useLan } from '../stage/lan.ts';
 import { invite } from '../stage/mesh.ts';
 import { laptopPrograms } from '../stage/programs.ts';
 import { PORTABLE_CONFIG, RELEASED_STATE, storedData } from '../stage/released.ts';
+import { expectNobodyQuarantined } from '../stage/sentinel.ts';
 
 const expected = JSON.parse(readFileSync(join(RELEASED_STATE, 'expected.json'), 'utf8'));
 const PATIENT = { timeout: 90_000, interval: 500 };
@@ -37,3 +38,5 @@ test('state written by the last release opens whole, and the mesh keeps deciding
   await expect.poll(async () => (await atticSeen()).rotation, PATIENT).toBe(1);
   expect((await eventsOf(laptop)).filter(({ code }) => ['STATE_DEGRADED', 'LEDGER_DIVERGED'].includes(code))).toEqual([]);
 });
+
+test('Sentinel quarantined nobody', () => expectNobodyQuarantined(lan));

@@ -7,6 +7,7 @@ import { useLan } from '../stage/lan.ts';
 import { apiOf, write } from '../stage/leaders.ts';
 import { provisionProgram, robonetProgram } from '../stage/programs.ts';
 import { asAdmin, provision } from '../stage/provisioning.ts';
+import { expectNobodyQuarantined } from '../stage/sentinel.ts';
 
 const lan = useLan(() => [
   { name: 'laptop', ownsKey: 'admin', programs: { robonet: robonetProgram(), provision: provisionProgram() } },
@@ -79,3 +80,5 @@ test('the leader loses power: writes go on, and one command forgets it', async (
   await robonetOk(lan.host('laptop'), ['node', 'forget', leader], asUser);
   expect((await statusAt('laptop')).nodes.map(({ name }) => name)).not.toContain(leader);
 });
+
+test('Sentinel quarantined nobody', () => expectNobodyQuarantined(lan));
