@@ -237,9 +237,9 @@ export const meshFaults = {
   },
   'RN-MESH-030': {
     title: 'this node is not permitted to do that',
-    why: 'Its role and its trust on the mesh do not reach that far yet.',
+    why: 'Its admission, role and trust do not allow it.',
     effect: 'Nothing was changed.',
-    next: 'Run the command on a voter, or wait until this node is trusted.',
+    next: 'Run the command that the message names, or repeat this one on a voter. `robonet node NAME` shows what a node may do.',
     retry: 'never',
     exit: EXIT.notPermitted,
   },

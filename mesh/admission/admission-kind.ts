@@ -1,7 +1,7 @@
 /** What the log says the owner allows each member. The same on every node; mesh/trust/rights.ts adds local evidence. */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import { type Aid, fingerprintOf } from '#mesh/hcth/identity-text.ts';
-import { type AdmissionKind, GRANTS } from '#mesh/trust/rights.ts';
+import { type AdmissionKind, GRANTS } from '#mesh/wire/access-names.ts';
 import type { GrantChange } from './entries.ts';
 import type { AdmissionWay, MembershipRecord } from './membership-record.ts';
 import { effectiveRole, type Member, memberOf, type Registry, tokenOf } from './registry.ts';

@@ -7,7 +7,7 @@ import { encodeFields, Fields, readFields } from '#mesh/hcth/fields.ts';
 import type { Aid } from '#mesh/hcth/identity-text.ts';
 import { HCTH_LIMITS } from '#mesh/hcth/limits.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
-import { type Grant, GRANTS, RIGHTS_POLICIES, type RightsPolicy } from '#mesh/trust/rights.ts';
+import { type Grant, GRANTS, RIGHTS_POLICIES, type RightsPolicy } from '#mesh/wire/access-names.ts';
 import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 import { ADMISSION_MODES, type AdmissionMode, type Role, ROLES } from './roles.ts';
 import { TOKEN_ID_BYTES } from './token.ts';

@@ -7,7 +7,7 @@ import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { Established } from '#mesh/hcth/establishment.ts';
 import { type Aid, aidText, type AidText, fingerprintOf, parseAid, parseFingerprint } from '#mesh/hcth/identity-text.ts';
-import type { AdmissionKind, Grant } from '#mesh/trust/rights.ts';
+import type { AdmissionKind, Grant } from '#mesh/wire/access-names.ts';
 import type { Mesh } from './genesis.ts';
 import type { BanCause, BannedBindingKind } from './entries.ts';
 import type { AdmissionWay, VoterKeys } from './membership-record.ts';

@@ -78,7 +78,21 @@ describe('the vector of a whole ledger', () => {
     });
     expect(effects).toEqual(ledger.entries.slice(1).map(({ effect }) => effect));
     expect(new Set(effects)).toEqual(
-      new Set(['invited', 'admitted', 'void', 'suspended', 'confirmed', 'renamed', 'setting', 'promoted', 'token-revoked', 'removed', 'scored']),
+      new Set([
+        'invited',
+        'admitted',
+        'void',
+        'suspended',
+        'confirmed',
+        'renamed',
+        'setting',
+        'promoted',
+        'token-revoked',
+        'removed',
+        'scored',
+        'verified',
+        'granted',
+      ]),
     );
   });
 

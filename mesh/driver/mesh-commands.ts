@@ -4,7 +4,7 @@ import type { PushedRelease } from '#mesh/ledger/push-args.ts';
 import type { FollowPlan, RepairPlan } from '#mesh/node/state/repair-views.ts';
 import type { Command } from '#mesh/node/state/step.ts';
 import type { AdmissionMode, AdmissionRequest, ClosedView, Invitation, InvitationShown, InviteOptions, NodeView, Ordered } from '#mesh/node/state/views.ts';
-import type { Grant, RightsPolicy } from '#mesh/trust/rights.ts';
+import type { Grant, RightsPolicy } from '#mesh/wire/access-names.ts';
 import type { NamedIdentity, TrustExplanation } from './mesh-node.ts';
 
 export abstract class MeshCommands {

@@ -30,7 +30,8 @@ import type { HealReport } from '#mesh/node/log/heal-report.ts';
 import type { FollowPlan, RepairPlan } from '#mesh/node/state/repair-views.ts';
 import type { TrustAccount } from '#mesh/node/state/trust-explanation.ts';
 import type { RpcMethod } from '#mesh/wire/rpc-method.ts';
-import type { Access, Grant, RightsPolicy } from '#mesh/trust/rights.ts';
+import type { Access } from '#mesh/trust/rights.ts';
+import type { Grant, RightsPolicy } from '#mesh/wire/access-names.ts';
 
 import type { Approvals } from './approvals.ts';
 import type { Federation } from './federation.ts';

@@ -4,7 +4,7 @@ import type { AdmissionMode } from '#mesh/admission/roles.ts';
 import { LOG_QUORUM, OPERATIONS, type OperationName, type Risk } from '#mesh/approvals/catalogue.ts';
 import { neededFor } from '#mesh/approvals/state.ts';
 import { quorumOf } from '#mesh/consensus/config/configuration.ts';
-import type { RightsPolicy } from '#mesh/trust/rights.ts';
+import type { RightsPolicy } from '#mesh/wire/access-names.ts';
 import { electorateOf, type Ledger } from './ledger.ts';
 
 /** One command that takes approval. */

@@ -19,7 +19,7 @@ import type { SiteKeys, SiteKeysEvent } from '#mesh/federation/site-keys.ts';
 import type { Asked, InboundRequest, Mark, Site, Sites } from '#mesh/federation/sites.ts';
 import type { Established } from '#mesh/hcth/establishment.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
-import { ADMISSION_KINDS, GRANTS } from '#mesh/trust/rights.ts';
+import { ADMISSION_KINDS, GRANTS } from '#mesh/wire/access-names.ts';
 import type { Ledger } from './ledger.ts';
 import type { Approvers } from './approvers.ts';
 

@@ -3,7 +3,8 @@ import { TRUST_LEVELS } from './levels.ts';
 import { PeerTrust } from './peer-trust.ts';
 import { LEVEL_PERMISSIONS } from './permissions.ts';
 import { TRUST_PROFILES } from './profiles.ts';
-import { ADMISSION_KINDS, GRANTS, hasAccess, permittedActions, type RightsBasis, rightsFrom } from './rights.ts';
+import { hasAccess, permittedActions, type RightsBasis, rightsFrom } from './rights.ts';
+import { ADMISSION_KINDS, GRANTS } from '#mesh/wire/access-names.ts';
 
 const VERIFIED: RightsBasis = { admission: 'verified', grants: GRANTS, policy: 'admission', suspended: null, level: 0, earnedLevel: 0, levelMax: 4 };
 const held = (basis: Partial<RightsBasis>) => Object.entries(rightsFrom({ ...VERIFIED, ...basis })).flatMap(([right, has]) => (has ? [right] : []));

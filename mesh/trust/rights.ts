@@ -1,17 +1,7 @@
 /** A member's effective rights: those from its admission together with those from its earned trust level. */
+import type { AdmissionKind, Grant, RightsPolicy } from '#mesh/wire/access-names.ts';
 import type { TrustLevel } from './levels.ts';
 import { LEVEL_PERMISSIONS, type TrustAction } from './permissions.ts';
-
-export const ADMISSION_KINDS = ['verified', 'invited', 'unattended'] as const;
-export type AdmissionKind = (typeof ADMISSION_KINDS)[number];
-
-/** Sensitive data that the owner can allow a named member to receive before it has earned the trust for it. */
-export const GRANTS = ['private-prompts', 'audio', 'secrets'] as const;
-export type Grant = (typeof GRANTS)[number];
-
-/** Where everyday rights come from: `strict` ignores admission and uses the trust level alone. */
-export const RIGHTS_POLICIES = ['admission', 'strict'] as const;
-export type RightsPolicy = (typeof RIGHTS_POLICIES)[number];
 
 /** Who may call a method: any member, one with the right `read` or `work`, or (`site`) one with `work` or a vote. */
 export type Access = 'member' | 'read' | 'work' | 'site';

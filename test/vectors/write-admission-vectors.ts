@@ -136,6 +136,9 @@ function ledger(): unknown {
   commit(sign('bob', {}));
   commit({ kind: 'setting', admission: 'closed' });
   commit({ kind: 'scores', report: scoresWith({ meshId: home.mesh.id }) });
+  commit({ kind: 'verify', aid: aidOf('dee'), by: aidOf('ada') });
+  commit({ kind: 'grant', member: aidOf('dee'), grants: ['audio', 'secrets'] });
+  commit({ kind: 'rights-policy', policy: 'strict' });
   return {
     rule: 'A-23',
     meshId: hex(home.mesh.id),

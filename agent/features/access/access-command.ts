@@ -9,7 +9,7 @@ import { nearest } from '#core/terminal/suggest.ts';
 import { printable } from '#core/terminal/table.ts';
 import { versionRefusal } from '#mesh/ledger/entry-versions.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
-import { GRANTS, RIGHTS_POLICIES } from '#mesh/trust/rights.ts';
+import { GRANTS, RIGHTS_POLICIES } from '#mesh/wire/access-names.ts';
 
 /** `robonet node verify NODE`. */
 export async function verify(invocation: Invocation, context: VerbContext): Promise<undefined> {

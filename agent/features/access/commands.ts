@@ -2,7 +2,7 @@ import { agentSilent, nodeArgument, notApproved, refused } from '#agent/cli/opti
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption } from '#core/node/command-line/verb.ts';
-import { GRANTS, RIGHTS_POLICIES } from '#mesh/trust/rights.ts';
+import { GRANTS, RIGHTS_POLICIES } from '#mesh/wire/access-names.ts';
 
 export const commands: readonly CommandGroup[] = [
   {

@@ -3,7 +3,7 @@ import type { Contract } from '#agent/platform/contract.ts';
 import { nodeReference } from '#agent/platform/inputs.ts';
 import type { NamedIdentity } from '#mesh/driver/mesh-node.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
-import { GRANTS, RIGHTS_POLICIES } from '#mesh/trust/rights.ts';
+import { GRANTS, RIGHTS_POLICIES } from '#mesh/wire/access-names.ts';
 
 export const contract = {
   api: {

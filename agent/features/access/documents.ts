@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { aid, documentOf, fingerprint, name } from '#agent/platform/documents/shared.ts';
-import { GRANTS, RIGHTS_POLICIES } from '#mesh/trust/rights.ts';
+import { GRANTS, RIGHTS_POLICIES } from '#mesh/wire/access-names.ts';
 
 const node = z.strictObject({ aid, fingerprint, name });
 

@@ -23,7 +23,7 @@ import { type QuestionName, questionOf, QUESTIONS } from './registry.ts';
 
 const ANSWERERS: Readonly<Record<QuestionName, Answerer>> = { inventory, health, temperature, disk, memory, load, processes, ping, security, ports, logs };
 
-/** What members ask: the first from T1 on, the second from T2 on. */
+/** What members ask: the first needs the right `read`, the second `work`. */
 export const PUBLIC_VERB = 'question?';
 export const PRIVATE_VERB = 'question';
 
@@ -70,7 +70,7 @@ export class Questions {
     const { name, bytesMax } = decodeMessage(asked, body);
     const question = questionOf(name);
     if (question === undefined) throw new Fault('RN-TASK-003', `this node knows no question "${name}"`);
-    if (question.isPrivate && verb === PUBLIC_VERB) throw new Fault('RN-TASK-003', `"${name}" is answered to members from T2 on`);
+    if (question.isPrivate && verb === PUBLIC_VERB) throw new Fault('RN-TASK-003', `"${name}" is answered only to members that may start work`);
     return packAnswer(await this.#own(question), bytesMax);
   }
 

@@ -1,6 +1,6 @@
 /** A node in a document: what it has, how it is, and how far it is trusted. */
 import * as z from 'zod';
-import { ADMISSION_KINDS, GRANTS } from '#mesh/trust/rights.ts';
+import { ADMISSION_KINDS, GRANTS } from '#mesh/wire/access-names.ts';
 import { aid, count, fingerprint, flag, level, millis, name, text, wall } from './shared.ts';
 
 /** What a node has. */

@@ -14,7 +14,7 @@ import type { SiteOrder } from '#mesh/federation/site-order.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import type { Address } from '#mesh/membership/address-policy.ts';
 import type { RpcMethod } from '#mesh/wire/rpc-method.ts';
-import type { Grant, RightsPolicy } from '#mesh/trust/rights.ts';
+import type { Grant, RightsPolicy } from '#mesh/wire/access-names.ts';
 import type { WriteTicket } from '#mesh/consensus/node/log-effects.ts';
 import type { StoreRequest } from '#mesh/store/host.ts';
 import type { AdmissionMode, Capabilities, Condition, EventRecord, FoundOptions, InviteOptions, JoinOptions } from './views.ts';

@@ -7,7 +7,8 @@ import type { TimingProfile } from '#mesh/consensus/config/timing.ts';
 import type { BreakClass } from '#mesh/hcth/breaks.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { TrustAction } from '#mesh/trust/permissions.ts';
-import type { AdmissionKind, Grant, Rights, SuspensionCause } from '#mesh/trust/rights.ts';
+import type { Rights, SuspensionCause } from '#mesh/trust/rights.ts';
+import type { AdmissionKind, Grant } from '#mesh/wire/access-names.ts';
 import type { RepairAdvice } from './repair-views.ts';
 
 /** How the mesh sees a member, as far as this node has heard; `stopped` and `left` are the member's own words. */
