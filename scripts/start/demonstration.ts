@@ -61,7 +61,7 @@ async function switchOff(laptop: Host, pi: Host): Promise<void> {
     const { mesh, nodes } = await statusOf(pi);
     return (mesh?.leader ?? laptop.name) !== laptop.name && nodes.some(({ name, liveness }) => name === laptop.name && liveness === 'down');
   });
-  await show(pi, 'robonet', 'invite');
+  await show(pi, 'robonet', 'kv', 'put', 'garden/pump', 'on');
   // `status` exits with 1 while a node is offline.
   await perform(pi, ['robonet', 'status']);
 }

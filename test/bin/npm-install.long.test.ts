@@ -28,7 +28,7 @@ test('a tarball from npm pack installs commands that provision a host', { timeou
   const prefix = join(folder, 'global');
   const tarball = (await run(checkout, 'npm', 'pack', '--silent', '--pack-destination', folder)).trim();
   await run(folder, 'npm', 'install', '--global', '--prefix', prefix, join(folder, tarball));
-  expect(await provisionFrom(prefix, 'bin')).toMatch(/^attic +online/m);
+  expect(await provisionFrom(prefix, 'bin')).toMatch(/^attic +\S+ +online/m);
 });
 
 test('npm install from git installs commands that provision a host', { timeout: 900_000 }, async () => {
@@ -36,5 +36,5 @@ test('npm install from git installs commands that provision a host', { timeout: 
   mkdirSync(prefix);
   await run(prefix, 'npm', 'init', '--yes');
   await run(prefix, 'npm', 'install', `git+file://${checkout}`);
-  expect(await provisionFrom(prefix, 'node_modules/.bin')).toMatch(/^attic +online/m);
+  expect(await provisionFrom(prefix, 'node_modules/.bin')).toMatch(/^attic +\S+ +online/m);
 });

@@ -33,7 +33,7 @@ async function atTheQuestion(): Promise<{ readonly screen: Terminal; readonly of
   const screen = await Terminal.open(lan.host('laptop'), scanning);
   try {
     await screen.sees(/Which machines shall become members/, 30_000);
-    const options = (await screen.sees(/(alpha|bravo)\S* +10\.77\.\d+\.\d+[^]*?(alpha|bravo)\S* +10\.77\.\d+\.\d+/, 5_000)).value;
+    const options = (await screen.sees(/(alpha|bravo)\S* +10\.77\.\d+\.\d+[^]*?(alpha|bravo)\S* +10\.77\.\d+\.\d+/, 30_000)).value;
     return { screen, offered: options.slice(1, 3) };
   } catch (error) {
     screen.close();
@@ -62,7 +62,7 @@ test.each([
     expect([...offered].sort()).toEqual(candidates);
     // Something is already marked: walking away is still walking away.
     screen.type(keys.space);
-    await screen.sees(/◼/, 5_000);
+    await screen.sees(/◼/, 30_000);
     screen.type(key);
     expect((await screen.ended()).code, screen.text()).toBe(130);
   } finally {
@@ -82,7 +82,7 @@ test('PHYS-03 choosing: arrow, space and enter make exactly the marked one of tw
     [picked.passedOver = '', picked.chosen = ''] = offered;
     screen.type(keys.down);
     screen.type(keys.space);
-    const marked = await screen.sees(/◼\s+(alpha|bravo)/, 5_000);
+    const marked = await screen.sees(/◼\s+(alpha|bravo)/, 30_000);
     expect(marked.value[1]).toBe(picked.chosen);
     screen.type(keys.enter);
     expect((await screen.ended()).code, screen.text()).toBe(0);

@@ -23,7 +23,7 @@ test('npm start: a normal user provisions four Pis, uses them, and switches the 
     expect(outputOf('pi-kitchen$ robonet status')).toMatch(new RegExp(`^${name} +online`, 'm'));
   }
   expect(outputOf('laptop$ sha256sum')).toContain('video.bin: OK');
-  expect(outputOf('pi-kitchen$ robonet invite')).toBeDefined();
+  expect(outputOf('pi-kitchen$ robonet kv put')).toMatch(/revision/);
   expect(outputOf('pi-kitchen$ robonet status')).toMatch(/5 nodes, 4 online; leader pi-/);
   expect(stdout.split('\n').length).toBeLessThanOrEqual(100);
 });
