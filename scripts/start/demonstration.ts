@@ -34,7 +34,7 @@ async function demonstrate(): Promise<void> {
 
   step(4, 'Running a command everywhere, and asking a question');
   await show(laptop, 'robonet', 'run', '--all', '--', 'hostname');
-  await show(laptop, 'robonet', 'do', 'which nodes have more than 100 MB of memory?');
+  await show(laptop, 'robonet', 'do', 'how much memory is free?');
   if (pi !== undefined) await copyFile(pi, laptop);
   if (pi !== undefined && members.length >= 3) await switchOff(laptop, pi);
 

@@ -18,7 +18,7 @@ test('npm start: a normal user provisions four Pis, uses them, and switches the 
   expect(outputOf('laptop$ provision')).toMatch(/unreachable +locked-box/);
   for (const name of pis) {
     expect(outputOf('laptop$ provision')).toMatch(new RegExp(`^${name} +\\S+ +joined`, 'm'));
-    expect(outputOf('laptop$ robonet run')).toMatch(new RegExp(`${name}\\W+${name}`));
+    expect(outputOf('laptop$ robonet run')).toMatch(new RegExp(`^${name}$`, 'm'));
     expect(outputOf('laptop$ robonet do')).toContain(name);
     expect(outputOf('pi-kitchen$ robonet status')).toMatch(new RegExp(`^${name} +online`, 'm'));
   }
