@@ -31,7 +31,7 @@ export async function scanAndChoose(invocation: Invocation, context: VerbContext
     signal: context.signal,
     onRows: (rows) => {
       if (bench.live.enabled) bench.live.show(['', ...scanLines(rows, output.notePalette), '', output.notePalette.dim('looking …')]);
-      else
+      else if (!invocation.flag('yes') || output.verbose)
         for (const row of rows) {
           // Without a terminal a line appears when a machine is first seen to be something, and again when that changes.
           if (shown.get(row.address) !== row.standing && row.standing !== 'unreachable') output.note(scanPlainLine(row));
