@@ -145,9 +145,10 @@ class Watch {
       return;
     }
     this.#say(key, row, 'adopting', 'is made a member');
+    const decision = decide(row, this.#welcome);
     const outcome = await colonizeHost(this.#bench.reach.bind(host), {
       images: findAgentImages(this.#invocation.text('agents') ?? null),
-      sponsor,
+      sponsor: decision.kind === 'adopt' && decision.invited === null ? sponsor.unattended() : sponsor,
       found: null,
       escrow: this.#invocation.flag('escrow') ? new EscrowStore(escrowFolder(this.#context.env)) : null,
       dryRun: false,

@@ -14,7 +14,7 @@ export const statusSchema = z.object({
   state: z.string(),
   stateReason: z.string().nullish(),
   self: z.object({ fingerprint: z.string(), name: z.string(), aid: z.string(), address: z.string().nullish() }),
-  mesh: z.object({ id: z.string(), name: z.string() }).nullable(),
+  mesh: z.object({ version: z.number().optional(), id: z.string(), name: z.string() }).nullable(),
 });
 export type AgentStatus = z.infer<typeof statusSchema>;
 

@@ -19,6 +19,7 @@ export class Sponsor {
   readonly port: number;
   readonly #session: Session;
   readonly #program: string;
+  #isUnattended = false;
 
   private constructor(session: Session, program: string, status: AgentStatus, address: string | null, port: number) {
     this.where = session.where;
@@ -41,6 +42,13 @@ export class Sponsor {
     return new Sponsor(session, program, reply.value, options.address ?? null, Number(port));
   }
 
+  /** For hosts that a policy chose and nobody named: they are not verified, and get rights only as they earn trust. */
+  unattended(): Sponsor {
+    const sponsor = new Sponsor(this.#session, this.#program, this.status, this.address, this.port);
+    sponsor.#isUnattended = true;
+    return sponsor;
+  }
+
   get meshId(): string {
     return this.status.mesh?.id ?? '';
   }
@@ -51,6 +59,7 @@ export class Sponsor {
 
   async invite(label: string, signal?: AbortSignal, lifeMs: Millis = invitationMsDefault): Promise<AgentInvitation> {
     const argv = ['invite', '--role', 'member', '--uses', '1', '--expires', `${String(Math.ceil(lifeMs / SECOND))}s`, '--label', label];
+    if (this.#isUnattended && (this.status.mesh?.version ?? 1) >= 2) argv.push('--unattended');
     const reply = await this.#ask(argv, invitationSchema, signal);
     if (reply.kind === 'refused')
       throw new Fault('RN-PROV-023', `${this.where} made no invitation for ${label}: ${reply.message}`, {
@@ -82,6 +91,7 @@ export class Sponsor {
 
   /** Vouch for the member with this fingerprint. Returns why that was refused, or null. */
   async verify(fingerprint: string, signal?: AbortSignal): Promise<string | null> {
+    if (this.#isUnattended) return 'it was adopted by policy';
     const reply = await this.#ask(['node', 'verify', fingerprint], z.object({ type: z.literal('node-verified') }), signal);
     return reply.kind === 'refused' ? reply.message : null;
   }

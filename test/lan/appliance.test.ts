@@ -110,6 +110,7 @@ test('a new machine becomes a member once, of two appliances; one that refuses i
   for (const each of appliances) each.child.kill('SIGTERM');
   await Promise.all(appliances.map(({ ended }) => ended));
   expect(joined()).toHaveLength(1);
+  expect(await robonetOk(laptop, ['node', attic!.name])).toMatchObject({ access: { admission: 'unattended' } });
   await shelf.reboot();
   await waitForRoleAt('shelf');
   await robonetOk(shelf, ['colonize', 'off']);
