@@ -7,6 +7,7 @@ import { describe, expect, test } from 'vitest';
 import { checkCycles } from '#scripts/tidy/cycles.ts';
 import { checkLimits, checkLinks, checkRules } from '#scripts/tidy/documents.ts';
 import { checkFloors } from '#scripts/tidy/floors.ts';
+import { checkFolderCycles } from '#scripts/tidy/folder-cycles.ts';
 import { type Finding, readTree } from '#scripts/tidy/source-tree.ts';
 import { checkLockfile, checkTraces } from '#scripts/tidy/traces.ts';
 import { checkConstructs, checkPurity } from '#scripts/tidy/words.ts';
@@ -31,6 +32,9 @@ describe('the repository keeps its own rules', () => {
   });
   test('no file re-exports another', () => {
     expectTidy(checkConstructs(tree), 100);
+  });
+  test('there is no cycle between folders', () => {
+    expectTidy(checkFolderCycles(tree), 60);
   });
   test('links in documents lead somewhere', () => {
     expectTidy(

@@ -22,7 +22,7 @@ export async function apiPage(): Promise<string> {
     "*Role* is the lowest operator role that may call the method; `local` means only on the node's own socket. `?` marks an optional field.",
   ];
   for (const feature of features) {
-    const { api, rpc } = await contractOf(feature);
+    const { api, rpc, streams: channels, topics, operations } = await contractOf(feature);
     if (api === undefined && rpc === undefined) continue;
     const methods = Object.entries(api ?? {}).map(([name, { summary, streams, input, role, risk }]) => [
       `\`${name}\``,
@@ -40,6 +40,15 @@ export async function apiPage(): Promise<string> {
     ]);
     lines.push('', `## ${feature.name}`, ...markdownTable(['Method', 'Purpose', 'Input', 'Role', 'Risk'], methods));
     lines.push(...markdownTable(['Call between members', 'Purpose', 'Input', 'Output', 'Access'], calls));
+    for (const [heading, specs] of [
+      ['Stream', channels],
+      ['Topic', topics],
+    ] as const) {
+      const rows = Object.entries<{ summary: string; access: string }>(specs ?? {}).map(([name, { summary, access }]) => [`\`${name}\``, summary, access]);
+      lines.push(...markdownTable([heading, 'Purpose', 'Access'], rows));
+    }
+    const approved = Object.entries(operations ?? {}).map(([name, { summary, input, risk }]) => [`\`${name}\``, summary, fieldsOf(input), risk]);
+    lines.push(...markdownTable(['Approved operation', 'Purpose', 'Input', 'Risk class'], approved));
   }
   return `${lines.join('\n')}\n`;
 }
