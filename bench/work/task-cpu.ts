@@ -1,7 +1,8 @@
 /**
  * `task-cpu.ts RELEASED_PROGRAM ROUNDS`, in the lab: CPU time of the submitting and the executing agent per `true`, through the
- * same API calls for this build and the last release. The command and the sandbox's tools are not counted.
+ * same API calls for this build and the last release. The command, the sandbox's tools and the agents' idle load are not counted.
  */
+import { setTimeout as delay } from 'node:timers/promises';
 import { createClient } from '#agent/api/client.ts';
 import { isOver } from '#agent/features/tasks/task.ts';
 import { processorMs } from '#bench/processor-time.ts';
@@ -52,11 +53,14 @@ async function measure(laptop: Host, executor: Host): Promise<number> {
   const client = createClient(laptop.path('/run/robonet/agent.sock'));
   const command = { command: ['true'], environment: {}, timeoutMs: 60_000, memoryBytes: null, input: false };
   const scheduling = { needs: '', prefers: '', on: executor.name, owner: 'bench', priority: 'normal', repeatable: false, dryRun: false } as const;
-  const before = processorMs(pids);
+  const [before, startedAt] = [processorMs(pids), performance.now()];
   for (let count = 0; count < TASKS; count += 1) {
     let { task } = await client.call('run', { ...command, ...scheduling });
     while (task !== null && !isOver(task)) ({ task } = await client.call('task-read', { task: task.id, offset: task.outputBytes, waitMs: 10_000 }));
     if (task?.exitCode !== 0) throw new Error(`a task ended as ${JSON.stringify(task)}`);
   }
-  return (processorMs(pids) - before) / TASKS;
+  const after = processorMs(pids);
+  await delay(performance.now() - startedAt);
+  const idleMs = processorMs(pids) - after;
+  return (after - before - idleMs) / TASKS;
 }

@@ -1,6 +1,16 @@
+import { setFlagsFromString } from 'node:v8';
+
 /**
  * Makes V8 run a minor collection after every 8 MB of new buffers. By default that threshold is 64 MB, where a full collection
  * starts first: bulk transfers then spend most of their CPU time marking the heap, and hold 60 MB of dead buffers. Set at run time,
  * the flag does not change the size of the young generation.
  */
 export const BUFFER_COLLECTION_FLAG = '--scavenger-max-new-space-capacity-mb=4';
+
+let isSet = false;
+
+/** Call when bulk data starts to flow. Setting any flag invalidates the code cache, so programs do not set it at start. */
+export function collectBuffersEarly(): void {
+  if (!isSet) setFlagsFromString(BUFFER_COLLECTION_FLAG);
+  isSet = true;
+}

@@ -3,12 +3,11 @@ import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { open, rename, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { setFlagsFromString } from 'node:v8';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { BUFFER_COLLECTION_FLAG } from '#core/node/buffer-collection.ts';
+import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -40,7 +39,7 @@ export async function fetchFile(
   const { output, signal } = context;
   const { size, version } = await new Retry().run(() => client.call('files.stat', { node, path }, { signal, timeoutMs: LIMITS.patienceMs }), signal);
   const download = async (write: (chunk: Uint8Array) => Promise<void> | void): Promise<void> => {
-    setFlagsFromString(BUFFER_COLLECTION_FLAG);
+    collectBuffersEarly();
     const tell = progress(context);
     let received = 0;
     for await (const chunk of client.stream('files.download', { node, path, offset: 0, version }, { signal })) {

@@ -13,7 +13,7 @@ const EVERYBODY_READS = 0o004;
 /** No stored files: what the kernel tells there depends on who asks. */
 const KERNEL = new Set(['proc', 'sys', 'dev']);
 
-const READ_BYTES = 4 * STREAM_LIMITS.chunkBytes;
+const READ_BYTES = 2 * STREAM_LIMITS.chunkBytes;
 const readAt = promisify(read);
 
 /** One version of a file, from an offset to its end. */

@@ -3,6 +3,7 @@ import { randomInt } from 'node:crypto';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
+import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { STREAM_LIMITS as LIMITS } from '#mesh/streams/limits.ts';
 import { Multiplexer, type Outcome, type StreamState, type Transmission } from '#mesh/streams/multiplexer.ts';
@@ -118,6 +119,7 @@ export class Streams {
   }
 
   #receive(from: string, method: string | null, segment: Segment): Receipt {
+    if (segment.offset + segment.received > LIMITS.creditBytesMax) collectBuffersEarly();
     this.#schedule();
     return this.#multiplexer.receive(from, method, segment, performance.now());
   }
