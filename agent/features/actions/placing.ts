@@ -41,7 +41,10 @@ mv -nT -- "$new" "$place"; [ ! -e "$new" ] || no "$path is there by now"`;
 export function placeFile({ run, hasSystemd }: Machine, staging: StagingArea): Performer {
   const withRights = (words: readonly string[], timeoutMs: number): Promise<Ran> => {
     const command = ['/bin/sh', '-c', SCRIPT, 'sh', ...words];
-    return run(hasSystemd ? ['systemd-run', '--quiet', '--pipe', '--wait', '--collect', '--', ...literalWords(command)] : command, timeoutMs);
+    return run(
+      hasSystemd ? ['systemd-run', '--quiet', '--pipe', '--wait', '--collect', '--description=roboNet file put', '--', ...literalWords(command)] : command,
+      timeoutMs,
+    );
   };
   const faultOf = ([path = '', digest = '', mode = '']: readonly string[]): string | undefined =>
     !PATH.test(path) || path.split('/').some((name) => name === '.' || name === '..')

@@ -65,7 +65,11 @@ export class RunningRecords {
     this.#enqueue(view.id, async (path) => {
       await writeFile(path, JSON.stringify(view), { mode: 0o600, flush: true });
       const folder = await open(this.#folder, 'r');
-      await folder.sync().finally(() => folder.close());
+      try {
+        await folder.sync();
+      } finally {
+        await folder.close();
+      }
     });
   }
 

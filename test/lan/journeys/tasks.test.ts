@@ -45,6 +45,8 @@ test('a task is listed as interrupted after both machines lost power', async () 
   for (const name of names) await eventually(`test -s /var/lib/robonet/tasks/${id}.running`, name);
   for (const name of names) await lan.host(name).powerCut();
   for (const name of names.toReversed()) await lan.host(name).powerOn();
+  // This host has no service manager.
+  await sh('robonet agent start');
   for (const name of names) await eventually(`robonet tasks | grep -E "${id} +interrupted"`, name);
 });
 
