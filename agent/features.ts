@@ -13,6 +13,7 @@ import { members } from './features/members/feature.ts';
 import { onboarding } from './features/onboarding/feature.ts';
 import { plans } from './features/plans/feature.ts';
 import { queries } from './features/queries/feature.ts';
+import { secrets } from './features/secrets/feature.ts';
 import { status } from './features/status/feature.ts';
 import { tasks } from './features/tasks/feature.ts';
 import { update } from './features/update/feature.ts';
@@ -25,6 +26,7 @@ export const features: readonly Feature[] = [
   discovery,
   status,
   approvals,
+  secrets,
   voters,
   members,
   access,

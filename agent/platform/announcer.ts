@@ -1,6 +1,7 @@
 /** Merges what each feature says about this node into the one announcement that members receive. */
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { Capabilities, Condition } from '#mesh/node/state/views.ts';
+import type { LiveSettings } from './config/live-settings.ts';
 import type { EffectiveSettings } from './config/load-config.ts';
 
 export interface Announcement {
@@ -18,9 +19,12 @@ export class Announcer {
   readonly #parts = new Map<string, Announcement>();
   #isStarted = false;
 
-  constructor(node: Pick<MeshNode, 'announceSelf'>, settings: EffectiveSettings) {
+  constructor(node: Pick<MeshNode, 'announceSelf'>, live: LiveSettings) {
     this.#node = node;
-    this.#settings = settings;
+    this.#settings = live.settings;
+    live.onChange(/^(?:name$|labels\.|folders\.|skills\.)/, () => {
+      if (this.#isStarted) this.#send();
+    });
   }
 
   /** Announcing waits for all background services, so that a draining node never appears to be in service. */
@@ -49,7 +53,7 @@ export class Announcer {
     ]);
     this.#node.announceSelf({
       name,
-      capabilities: { ...machine, skills: [...all], labels, ...(drain === undefined ? {} : { drain }) },
+      capabilities: { ...machine, skills: [...all], labels: { ...labels }, ...(drain === undefined ? {} : { drain }) },
       conditions: parts.flatMap((part) => part.conditions ?? []),
     });
   }

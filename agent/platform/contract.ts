@@ -80,6 +80,8 @@ export interface Contract {
   readonly streams?: Readonly<Record<string, StreamSpec>>;
   readonly topics?: Readonly<Record<string, TopicSpec>>;
   readonly operations?: Readonly<Record<string, OperationSpec>>;
+  /** Set with `robonet config set FEATURE.NAME`, read with `platform.config`. Each field is JSON, and is optional or has a default. */
+  readonly settings?: z.ZodObject;
   readonly errors?: Readonly<Record<string, FaultEntry>>;
   /** Event and problem codes, for `robonet explain`. */
   readonly events?: Readonly<Record<string, string>>;

@@ -6,6 +6,8 @@ import type { VerbSpec } from '#core/node/command-line/verb.ts';
 import type { DriverClock } from '#mesh/driver/clock.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { Announcement } from './announcer.ts';
+import type { FeatureConfig, LiveSettings } from './config/live-settings.ts';
+import type { Redactor } from './config/redactor.ts';
 import type {
   Access,
   ApiCaller,
@@ -127,7 +129,11 @@ export interface BindingView {
 export interface AgentEnvironment {
   readonly features: readonly Feature[];
   readonly node: MeshNode;
+  /** The agent's own settings. They change in place, so read a value when it is needed. */
   readonly settings: EffectiveSettings;
+  readonly liveSettings: LiveSettings;
+  /** Masks the secrets that were read on this node. `log` already does. */
+  readonly redactor: Redactor;
   readonly stateDirectory: string;
   readonly runDirectory: string;
   readonly clock: DriverClock;
@@ -140,6 +146,7 @@ export interface AgentEnvironment {
 /** Everything a service may use. */
 export interface Platform extends AgentEnvironment {
   readonly members: Members;
+  readonly config: FeatureConfig;
   /** Requests a declared operation. Commands use `runOperation` of the approvals feature instead. */
   readonly approvals: Operations;
   readonly rpc: RpcClient;

@@ -42,9 +42,10 @@ async function runUntilStopped(features: readonly Feature[], invocation: Invocat
     port: invocation.number('port'),
     facts: absolute(invocation.text('facts')),
     name: invocation.text('name'),
+    log_level: logLevels.find((level) => level === invocation.text('logLevel')),
   });
-  const threshold = logLevels.find((level) => level === invocation.text('logLevel')) ?? settings.log_level;
-  const log = createLog({ threshold, env, isTerminal: process.stderr.isTTY });
+  const sink = { env, isTerminal: process.stderr.isTTY };
+  const log = createLog({ ...sink, threshold: settings.log_level });
   const stopped = new AbortController();
   let fatal: unknown;
   const notifier = createNotifier(env, log);
@@ -53,7 +54,8 @@ async function runUntilStopped(features: readonly Feature[], invocation: Invocat
     stateDirectory: absolute(invocation.text('stateDir')) ?? STATE_DIRECTORY,
     runDirectory,
     features,
-    log,
+    // The agent filters by its current log_level.
+    log: createLog({ ...sink, threshold: 'debug' }),
     fatal: (error) => {
       fatal ??= error;
       stopped.abort();

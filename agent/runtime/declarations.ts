@@ -4,7 +4,9 @@ import type { Feature } from '#agent/platform/feature.ts';
 import { catalogue } from '#core/errors/catalogue.ts';
 import type { FaultEntry } from '#core/errors/fault-entry.ts';
 
-interface Declaration<Section extends keyof Contract> {
+type NamedSection = Exclude<keyof Contract, 'settings'>;
+
+interface Declaration<Section extends NamedSection> {
   readonly feature: Feature;
   readonly spec: NonNullable<Contract[Section]>[string];
 }
@@ -18,7 +20,7 @@ export async function contractOf(feature: Feature): Promise<Contract> {
 }
 
 /** A prefixed name identifies its feature; an unprefixed one is searched for in list order. */
-export async function findDeclaration<Section extends keyof Contract>(
+export async function findDeclaration<Section extends NamedSection>(
   features: readonly Feature[],
   section: Section,
   name: string,

@@ -39,11 +39,11 @@ export class FeatureHost {
 
   /** Construct before the node starts: it may call a handler at once, for example to finish a reboot. */
   constructor(environment: AgentEnvironment) {
-    const { node, features, settings } = environment;
+    const { node, features, liveSettings } = environment;
     this.#environment = environment;
     this.#nodeStarted = new Promise((resolve) => (this.#onNodeStarted = resolve));
     this.#members = new Members(node);
-    this.#announcer = new Announcer(node, settings);
+    this.#announcer = new Announcer(node, liveSettings);
     this.#rpc = new PeerRpc(node, this.#members, (method) => this.#route('rpc', method));
     this.#streams = new PeerStreams(node.streams, this.#members, (name) => this.#route('streams', name));
     this.#topics = new PeerTopics(node.topics, async (name) => (await findDeclaration(features, 'topics', name))?.spec, environment.log);
@@ -88,6 +88,7 @@ export class FeatureHost {
       store,
       leader: createLeader({ node, store, log, signal: this.#stopping.signal, campaigns: this.#campaigns }),
       directory,
+      config: this.#environment.liveSettings.forFeature(feature.name),
       members: this.#members,
       approvals: this.#operations,
       rpc: this.#rpc,

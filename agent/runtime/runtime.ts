@@ -4,8 +4,11 @@ import { serveApi } from '#agent/api/server.ts';
 import { chooseBinding } from '#agent/features/hardware/binding/choose-binding.ts';
 import { openFacts } from '#agent/features/hardware/facts/facts-root.ts';
 import { checkClockRate } from '#agent/platform/config/clock-rate.ts';
+import { LiveSettings } from '#agent/platform/config/live-settings.ts';
+import { Redactor } from '#agent/platform/config/redactor.ts';
 import type { AgentEnvironment, BindingView } from '#agent/platform/feature.ts';
 import { SOCKET_NAME } from '#agent/platform/paths.ts';
+import { isLogged } from '#core/log/log.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
@@ -15,7 +18,7 @@ import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import { FeatureHost } from './feature-host.ts';
 import { type Stop, stopAll } from './stop-all.ts';
 
-export interface AgentOptions extends Omit<AgentEnvironment, 'node' | 'clock' | 'binding'> {
+export interface AgentOptions extends Omit<AgentEnvironment, 'node' | 'clock' | 'binding' | 'liveSettings' | 'redactor'> {
   readonly createNode?: typeof createMeshNode;
 }
 
@@ -41,7 +44,13 @@ export async function startAgent(options: AgentOptions): Promise<Agent> {
 }
 
 async function startParts({ createNode = createMeshNode, ...options }: AgentOptions, stops: Stop[]): Promise<Omit<Agent, 'stop'>> {
-  const { settings, stateDirectory, log, fatal } = options;
+  const { stateDirectory, fatal } = options;
+  const redactor = new Redactor();
+  const log = redactor.wrap((level, text, data) => {
+    if (isLogged(level, settings.log_level)) options.log(level, text, data);
+  });
+  const liveSettings = new LiveSettings(options.settings, stateDirectory, log);
+  const settings: AgentEnvironment['settings'] = liveSettings.settings;
   let binding: BindingView = { kind: 'none', reason: 'not read', facts: {} };
   const node = createNode({
     stateDirectory,
@@ -57,7 +66,16 @@ async function startParts({ createNode = createMeshNode, ...options }: AgentOpti
       return chosen.binding;
     },
   });
-  const host = new FeatureHost({ ...options, node, clock: createSystemClock(settings.clock_rate), binding: () => binding });
+  const host = new FeatureHost({
+    ...options,
+    settings,
+    liveSettings,
+    redactor,
+    log,
+    node,
+    clock: createSystemClock(settings.clock_rate),
+    binding: () => binding,
+  });
   await node.start();
   stops.push(() => node.stop());
   checkClockRate(settings, node.status());

@@ -19,6 +19,8 @@ export interface EffectiveSettings extends Settings {
   readonly name: string;
   /** The file read, or null where there was none. */
   readonly source: string | null;
+  /** The keys that the file or a flag sets, even if to the default. */
+  readonly explicit?: readonly string[];
 }
 
 /** What the command line may override. */
@@ -26,12 +28,14 @@ export interface Overrides {
   readonly port?: number | undefined;
   readonly facts?: string | undefined;
   readonly name?: string | undefined;
+  readonly log_level?: Settings['log_level'] | undefined;
 }
 
 /** Read the file at `path` (required) or at the usual place (optional) and apply the overrides. */
 export async function loadConfig(path: string | undefined, overrides: Overrides): Promise<EffectiveSettings> {
   const text = readText(path ?? CONFIG_PATH, path !== undefined);
-  const settings = text === undefined ? defaults() : await parse(text, path ?? CONFIG_PATH);
+  const explicit = Object.entries(overrides).flatMap(([key, value]) => (value === undefined ? [] : [key]));
+  const settings = text === undefined ? defaults() : await parse(text, path ?? CONFIG_PATH, explicit);
   const facts = overrides.facts ?? settings.facts;
   // Staged facts that are not there would make a machine without any: no board, no memory, no disk.
   if (facts !== undefined && !(existsSync(facts) && statSync(facts).isDirectory()))
@@ -40,6 +44,8 @@ export async function loadConfig(path: string | undefined, overrides: Overrides)
     });
   return {
     ...settings,
+    ...(explicit.length === 0 ? {} : { explicit }),
+    log_level: overrides.log_level ?? settings.log_level,
     port: overrides.port ?? settings.port,
     name: overrides.name ?? settings.name ?? nodeNameOf(hostname()),
     ...(facts === undefined ? {} : { facts }),
@@ -48,12 +54,12 @@ export async function loadConfig(path: string | undefined, overrides: Overrides)
 }
 
 // The parser and the schema are loaded only where there is something to read: both are large.
-async function parse(text: string, path: string): Promise<Settings> {
+async function parse(text: string, path: string, explicit: string[]): Promise<Settings> {
   const { parseConfig } = await import('#agent/platform/config/read-config.ts');
-  return parseConfig(text, path);
+  return parseConfig(text, path, explicit);
 }
 
-function defaults(): Settings {
+export function defaults(): Settings {
   return {
     port: MESH_PORT,
     interfaces: [],

@@ -4,9 +4,13 @@ import { Fault } from '#core/errors/fault.ts';
 import { formatProblems } from '#core/node/user-files/problem.ts';
 import { readSettings } from '#core/node/user-files/read-settings.ts';
 
-/** Settings of a file's text; `path` is for messages only. Throws a fault that lists every problem. */
-export function parseConfig(text: string, path: string): Settings {
-  const reading = readSettings(text, settingsSchema);
+/** Settings of a file's text; `path` is for messages only. Throws a fault that lists every problem. Adds the file's keys to `explicit`. */
+export function parseConfig(text: string, path: string, explicit: string[] = []): Settings {
+  const prepare = (plain: unknown): unknown => {
+    explicit.push(...Object.keys(plain ?? {}));
+    return plain;
+  };
+  const reading = readSettings(text, settingsSchema, { prepare });
   if (reading.kind === 'settings') return reading.settings;
   throw new Fault('RN-AGENT-005', formatProblems(path, reading.problems));
 }

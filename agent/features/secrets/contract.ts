@@ -1,0 +1,73 @@
+import * as z from 'zod';
+import type { Contract } from '#agent/platform/contract.ts';
+import { nodeReference } from '#agent/platform/inputs.ts';
+import { errors } from './errors.ts';
+import { READERS_MAX, SECRET_BYTES_MAX } from './limits.ts';
+
+const name = z.string().regex(/^[A-Za-z0-9][\w.-]{0,62}$/, 'expected up to 63 letters, digits and . _ -; the value goes on standard input');
+const key = z.base64url().length(43);
+const reader = z.object({ aid: z.string().max(64), key });
+
+export const envelope = z.object({
+  ephemeralKey: key,
+  ciphertext: z.base64url().max(2 * SECRET_BYTES_MAX),
+  readers: z
+    .array(reader.extend({ wrappedKey: z.base64url().max(100) }))
+    .min(1)
+    .max(READERS_MAX),
+});
+export type Envelope = z.infer<typeof envelope>;
+export type Reader = z.infer<typeof reader>;
+
+export const secretView = z.strictObject({
+  name: z.string(),
+  setAt: z.number().describe('milliseconds since 1970'),
+  nodes: z.array(z.string()).describe('the nodes that can read it'),
+  dependants: z.array(z.string()).describe('what has read it, and on which node'),
+});
+export type SecretView = z.infer<typeof secretView>;
+
+const requested = z.object({ request: z.string() });
+
+export const contract = {
+  errors,
+  api: {
+    'secrets.list': { summary: 'All secrets, without their values.', role: 'viewer', risk: 'read', input: z.strictObject({}), output: z.array(secretView) },
+    'secrets.readers': {
+      summary: 'The public keys to encrypt a secret for: of the named nodes, of all, or else of its current readers.',
+      role: 'admin',
+      risk: 'read',
+      input: z.strictObject({ name, nodes: z.array(nodeReference).max(READERS_MAX), all: z.boolean() }),
+      output: z.array(reader.extend({ name: z.string() })),
+    },
+    'secrets.set': { summary: 'Store an encrypted secret.', role: 'admin', risk: 'high', input: z.strictObject({ name, envelope }), output: requested },
+    'secrets.revoke': { summary: 'Delete a secret.', role: 'admin', risk: 'high', input: z.strictObject({ name }), output: requested },
+  },
+  rpc: {
+    'secrets.key': {
+      summary: "This node's public key for secrets, and whether it trusts the caller with secrets.",
+      access: 'work',
+      input: z.object({}),
+      output: z.object({ key, trustsCaller: z.boolean() }),
+    },
+  },
+} as const satisfies Contract;
+
+export interface Secrets {
+  /**
+   * Decrypts a secret on this node; `platform.redactor` masks it from then on. `dependant` is a stable label such as `service web`.
+   * It needs a quorum to rule out a revocation, unless `allowStale` is set.
+   */
+  read(name: string, dependant: string, options?: { readonly allowStale?: boolean }): Promise<string>;
+  /** Identities of the nodes that can read it; empty if it does not exist. */
+  readers(name: string): readonly string[];
+}
+
+declare module '#agent/platform/contract.ts' {
+  interface Contracts {
+    secrets: typeof contract;
+  }
+  interface Provided {
+    secrets: Secrets;
+  }
+}

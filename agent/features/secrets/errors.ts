@@ -1,0 +1,21 @@
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { defineErrors } from '#core/errors/fault.ts';
+
+export const errors = defineErrors({
+  'RN-SECRET-001': {
+    title: 'the secret does not exist',
+    why: 'It was never set, or it has been revoked.',
+    effect: 'Nothing was started or changed.',
+    next: 'See `robonet secret list`, or store it with `robonet secret set NAME --on NODE`.',
+    retry: 'never',
+    exit: EXIT.badInput,
+  },
+  'RN-SECRET-002': {
+    title: 'the node may not read the secret',
+    why: 'A secret is encrypted only for the nodes chosen when it was set. A node must be named, be allowed secrets, or have reached trust level T2.',
+    effect: 'Nothing was started or changed.',
+    next: 'Run `robonet secret set NAME` with --on for each node that needs it.',
+    retry: 'never',
+    exit: EXIT.notPermitted,
+  },
+});

@@ -1,0 +1,48 @@
+/** Chooses the nodes that may read a secret, and collects their public keys. */
+import type { Platform } from '#agent/platform/feature.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import type { Reader } from './contract.ts';
+import { errors } from './errors.ts';
+
+interface Choice {
+  readonly nodes: readonly NodeView[];
+  /** Naming a node in an approved command allows it this secret whatever its trust. */
+  readonly areNamed: boolean;
+  /** Keys from stored secrets, for nodes that are offline. */
+  readonly known: readonly Reader[];
+}
+
+export async function collectReaders({ node, members, rpc }: Platform, { nodes, areNamed, known }: Choice): Promise<(Reader & { name: string })[]> {
+  const isStrict = node.policy().rights === 'strict';
+  const isAllowed = async ({ self, access }: NodeView): Promise<boolean> => {
+    if (access?.rights.receivesSecrets === true || (areNamed && !isStrict && access?.rights.host === true)) return true;
+    if (!self) return false;
+    // A node does not know the trust that it has earned with others.
+    const peer = members.online().find((other) => !other.self);
+    return peer === undefined ? members.list().length === 1 : (await rpc.call(peer.aid, 'secrets.key', {})).trustsCaller;
+  };
+  const allowed = await Promise.all(nodes.map(isAllowed));
+  const refused = nodes.filter((_, index) => allowed[index] !== true).map(({ name }) => name);
+  if (refused.length > 0)
+    throw new Fault(errors['RN-SECRET-002'], `not trusted with secrets yet: ${refused.join(', ')}`, {
+      next:
+        areNamed || isStrict
+          ? `See \`robonet trust ${refused[0] ?? ''}\`.`
+          : `Allow them this secret by name: ${nodes.map(({ name }) => `--on ${name}`).join(' ')}`,
+    });
+  return Promise.all(
+    nodes.map(async ({ aid, name }) => {
+      try {
+        return { aid, name, key: (await rpc.call(aid, 'secrets.key', {})).key };
+      } catch (error) {
+        const key = known.find((reader) => reader.aid === aid)?.key;
+        if (key !== undefined) return { aid, name, key };
+        throw new Fault(errors['RN-SECRET-002'], `${name} did not give its key: ${messageOf(error)}`, {
+          next: 'A node must be online for its first secret. Start it, or name the others with --on.',
+        });
+      }
+    }),
+  );
+}

@@ -1,0 +1,83 @@
+import { createPrivateKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import * as z from 'zod';
+import type { Platform, Service } from '#agent/platform/feature.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { ensureDirectory, replaceFile } from '#core/node/disk.ts';
+import { envelope, type Secrets } from './contract.ts';
+import { errors } from './errors.ts';
+import { publicKeyOf, unseal } from './envelope.ts';
+import { collectReaders } from './readers.ts';
+
+const usesPrefix = (aid: string, name: string): string => `nodes/${aid}/${name}/`;
+
+export function start(platform: Platform): Service<'secrets'> {
+  const { store, members, clock, redactor, directory, log } = platform;
+  const secrets = store.at('approved/', envelope.extend({ setAt: z.number() }));
+  const readers = (name: string): readonly string[] => secrets.local.get(name)?.value.readers.map(({ aid }) => aid) ?? [];
+  const readingMembers = (name: string): ReturnType<typeof members.list> => members.list().filter(({ aid }) => readers(name).includes(aid));
+  const dependants = (name: string): readonly string[] =>
+    members.list().flatMap((member) => {
+      const prefix = usesPrefix(member.aid, name);
+      return store.local.list(prefix).entries.map(({ key }) => `${key.slice(prefix.length)} on ${member.name}`);
+    });
+
+  const read: Secrets['read'] = async (name, dependant, { allowStale = false } = {}) => {
+    const entry = allowStale ? secrets.local.get(name) : await secrets.get(name);
+    if (entry === undefined) throw new Fault(errors['RN-SECRET-001'], `${dependant} needs the secret ${name}, which was revoked or never set`);
+    const self = members.self();
+    const value = readers(name).includes(self.aid) ? unseal(name, entry.value, nodeKey(directory)) : undefined;
+    if (value === undefined) throw new Fault(errors['RN-SECRET-002'], `${dependant} needs the secret ${name}, which was not set for ${self.name}`);
+    redactor.add(value);
+    const use = usesPrefix(self.aid, name) + dependant;
+    if (store.local.get(use) === undefined)
+      store.put(use, true).catch((error: unknown) => log('warning', `the use of secret ${name} was not recorded: ${messageOf(error)}`));
+    return value;
+  };
+
+  return {
+    provides: { read, readers },
+    api: {
+      'secrets.list': async () =>
+        (await secrets.list('')).entries.map(({ key, value }) => ({
+          name: key,
+          setAt: value.setAt,
+          nodes: readingMembers(key)
+            .map(({ name }) => name)
+            .sort(),
+          dependants: dependants(key),
+        })),
+      'secrets.readers': async ({ name, nodes: named, all }) => {
+        const known = (await secrets.list('')).entries.flatMap(({ value }) => value.readers);
+        const ids = named.length > 0 ? named.map((reference) => members.find(reference).aid) : readers(name);
+        const nodes = members.list().filter(({ aid }) => all || ids.includes(aid) || members.list().length === 1);
+        if (nodes.length === 0) throw new Fault('RN-CLI-001', `say which nodes need ${name}`, { next: 'Add --on NODE for each of them, or --all.' });
+        return collectReaders(platform, { nodes, areNamed: !all, known });
+      },
+      'secrets.set': async ({ name, envelope: sealed }) => {
+        const value = { ...sealed, setAt: clock.now().wall };
+        const { request } = await store.requestApproval({ writes: [{ kind: 'put', key: `approved/${name}`, value }] }, `set the secret ${name}`);
+        return { request };
+      },
+      'secrets.revoke': async ({ name }) => {
+        const uses = members.list().map(({ aid }) => ({ kind: 'delete-prefix', prefix: usesPrefix(aid, name) }) as const);
+        const { request } = await store.requestApproval({ writes: [{ kind: 'delete', key: `approved/${name}` }, ...uses] }, `revoke the secret ${name}`);
+        return { request };
+      },
+    },
+    rpc: {
+      'secrets.key': (_, { from }) => ({ key: publicKeyOf(nodeKey(directory)), trustsCaller: members.find(from).access?.rights.receivesSecrets === true }),
+    },
+  };
+}
+
+function nodeKey(directory: string): KeyObject {
+  const path = join(directory, 'node.key');
+  if (!existsSync(path)) {
+    ensureDirectory(directory);
+    replaceFile(path, Buffer.from(generateKeyPairSync('x25519').privateKey.export({ type: 'pkcs8', format: 'pem' })));
+  }
+  return createPrivateKey(readFileSync(path));
+}
