@@ -9,22 +9,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { cpus, totalmem } from 'node:os';
 import { parseArgs } from 'node:util';
-import { runColonize } from './colonize/run.ts';
-import { measureFloor } from './decisions/floor.ts';
-import { runDecisions } from './decisions/run.ts';
-import { runFootprint } from './footprint/run.ts';
-import { joinLine, runJoins } from './joins/run.ts';
-import { runMembership } from './membership/run.ts';
-import { runStorage } from './storage/run.ts';
-import { colonizeTable, decisionTable, dispatchTable, footprintTable, membershipTable, scatterTable, storageTable, wireTable, workTable } from './tables.ts';
-import { runUseCases, useCaseTable } from './use-cases.ts';
-import { runWire } from './wire/run.ts';
-import { runTaskCpu, runTransfer } from './work/comparisons.ts';
-import { runDispatch } from './work/dispatch.ts';
-import { runWork } from './work/run.ts';
-import { runScatter } from './work/scatter.ts';
+import type { SuiteOptions } from './suite.ts';
+import { suites } from './suites.ts';
 
-const SUITES = ['use-cases', 'wire', 'colonize', 'footprint', 'storage', 'work', 'transfer', 'task-cpu', 'membership', 'joins', 'decisions'] as const;
+const SUITES = Object.keys(suites);
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -44,65 +32,30 @@ if (unknown.length > 0) {
   process.stderr.write(`bench: unknown suite ${unknown.join(', ')}; there are ${SUITES.join(', ')}\n`);
   process.exit(64);
 }
-const wanted = positionals.length === 0 ? SUITES : SUITES.filter((suite) => positionals.includes(suite));
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
-const print = (text: string): void => void process.stdout.write(`${text}\n`);
 const results: Record<string, unknown> = {
   at: new Date().toISOString(),
   machine: { cpu: cpus()[0]?.model ?? 'unknown', cores: cpus().length, memoryGb: Math.round(totalmem() / 1e9), node: process.version },
 };
 
-for (const suite of wanted) {
-  if (suite === 'wire') {
-    const rows = await runWire({ isBrief: values.brief, rounds: Number(values.rounds), warmUpMs: 3_000, measureMs: 1_000, say });
-    results[suite] = rows;
-    print(wireTable(rows));
-  } else if (suite === 'use-cases') {
-    const rows = runUseCases(values.files?.split(',') ?? []);
-    results[suite] = rows;
-    print(useCaseTable(rows));
-  } else if (suite === 'colonize') {
-    const rows = await runColonize({ hostCounts: values.hosts.split(',').map(Number), say });
-    results[suite] = rows;
-    print(colonizeTable(rows));
-  } else if (suite === 'work') {
-    const [rows, dispatch] = [runWork(), await runDispatch({ hosts: 5, rounds: Number(values.rounds), say })];
-    const scatter = await runScatter({ nodes: Number(values.nodes), rounds: Number(values.rounds), say });
-    results[suite] = { rows, dispatch, scatter };
-    print(workTable(rows) + dispatchTable(dispatch) + scatterTable(scatter));
-  } else if (suite === 'joins') {
-    const rows = await runJoins(values.joiners.split(',').map(Number), say);
-    results[suite] = rows;
-    print(rows.map(joinLine).join('\n'));
-  } else if (suite === 'transfer' || suite === 'task-cpu') {
-    const { figures, table } = await (suite === 'transfer' ? runTransfer : runTaskCpu)(Number(values.rounds));
-    results[suite] = figures;
-    print(table);
-  } else if (suite === 'membership') {
-    const idleSeconds = Number(values['idle-seconds'] ?? 30);
-    const rows = await runMembership({ agents: values.agents.split(',').map(Number), rounds: Number(values.rounds), idleSeconds, say });
-    results[suite] = rows;
-    print(membershipTable(rows));
-  } else if (suite === 'decisions') {
-    const rows = await runDecisions({ rounds: Number(values.rounds), inFlight: [1, 64, 256], measureMs: 3_000, say });
-    results[suite] = rows;
-    print(decisionTable(rows) + measureFloor());
-  } else if (suite === 'storage') {
-    const rows = runStorage({ nodes: [{ peers: 1 }, { peers: 5 }, { peers: 20 }, { peers: 20, voters: 3 }], say });
-    results[suite] = rows;
-    print(storageTable(rows));
-  } else {
-    const rows = await runFootprint({
-      robonet: 'dist/robonet-linux-x64',
-      arm64: 'dist/robonet-linux-arm64',
-      node: process.execPath,
-      starts: 15,
-      idleSeconds: Number(values['idle-seconds'] ?? 60),
-      say,
-    });
-    results[suite] = rows;
-    print(footprintTable(rows));
-  }
+const numbers = (list: string): readonly number[] => list.split(',').map(Number);
+const options: SuiteOptions = {
+  rounds: Number(values.rounds),
+  brief: values.brief,
+  hosts: numbers(values.hosts),
+  agents: numbers(values.agents),
+  joiners: numbers(values.joiners),
+  nodes: Number(values.nodes),
+  files: values.files?.split(',') ?? [],
+  idleSeconds: values['idle-seconds'] === undefined ? undefined : Number(values['idle-seconds']),
+  say,
+};
+
+for (const [name, run] of Object.entries(suites)) {
+  if (positionals.length > 0 && !positionals.includes(name)) continue;
+  const { figures, table } = await run(options);
+  results[name] = figures;
+  process.stdout.write(`${table}\n`);
 }
 
 mkdirSync('dist', { recursive: true });

@@ -1,0 +1,23 @@
+/** What a benchmark suite receives and returns. */
+
+export interface SuiteOptions {
+  readonly rounds: number;
+  /** Smaller sizes, so that a suite finishes in about a minute. */
+  readonly brief: boolean;
+  readonly hosts: readonly number[];
+  readonly agents: readonly number[];
+  readonly joiners: readonly number[];
+  readonly nodes: number;
+  readonly files: readonly string[];
+  readonly idleSeconds: number | undefined;
+  /** Reports progress. */
+  readonly say: (line: string) => void;
+}
+
+export interface SuiteResult {
+  /** Written to dist/bench.json. */
+  readonly figures: unknown;
+  readonly table: string;
+}
+
+export type Suite = (options: SuiteOptions) => Promise<SuiteResult> | SuiteResult;

@@ -1,0 +1,43 @@
+/** Every benchmark suite by name. */
+import { runColonize } from '#bench/colonize/run.ts';
+import { measureFloor } from '#bench/decisions/floor.ts';
+import { runDecisions } from '#bench/decisions/run.ts';
+import { runFootprint } from '#bench/footprint/run.ts';
+import { joinLine, runJoins } from '#bench/joins/run.ts';
+import { runMembership } from '#bench/membership/run.ts';
+import { runStorage } from '#bench/storage/run.ts';
+import { runWire } from '#bench/wire/run.ts';
+import { runTaskCpu, runTransfer } from '#bench/work/comparisons.ts';
+import { runDispatch } from '#bench/work/dispatch.ts';
+import { runWork } from '#bench/work/run.ts';
+import { runScatter } from '#bench/work/scatter.ts';
+import type { Suite, SuiteResult } from './suite.ts';
+import { colonizeTable, decisionTable, dispatchTable, footprintTable, membershipTable, scatterTable, storageTable, wireTable, workTable } from './tables.ts';
+import { runUseCases, useCaseTable } from './use-cases.ts';
+
+export const suites: Readonly<Record<string, Suite>> = {
+  'use-cases': ({ files }) => tabulate(runUseCases(files), useCaseTable),
+  wire: async ({ brief, rounds, say }) => tabulate(await runWire({ isBrief: brief, rounds, warmUpMs: 3_000, measureMs: 1_000, say }), wireTable),
+  colonize: async ({ hosts, say }) => tabulate(await runColonize({ hostCounts: hosts, say }), colonizeTable),
+  footprint: async ({ idleSeconds = 60, say }) =>
+    tabulate(
+      await runFootprint({ robonet: 'dist/robonet-linux-x64', arm64: 'dist/robonet-linux-arm64', node: process.execPath, starts: 15, idleSeconds, say }),
+      footprintTable,
+    ),
+  storage: ({ say }) => tabulate(runStorage({ nodes: [{ peers: 1 }, { peers: 5 }, { peers: 20 }, { peers: 20, voters: 3 }], say }), storageTable),
+  work: async ({ nodes, rounds, say }) => {
+    const [rows, dispatch] = [runWork(), await runDispatch({ hosts: 5, rounds, say })];
+    const scatter = await runScatter({ nodes, rounds, say });
+    return { figures: { rows, dispatch, scatter }, table: workTable(rows) + dispatchTable(dispatch) + scatterTable(scatter) };
+  },
+  transfer: ({ rounds }) => runTransfer(rounds),
+  'task-cpu': ({ rounds }) => runTaskCpu(rounds),
+  membership: async ({ agents, rounds, idleSeconds = 30, say }) => tabulate(await runMembership({ agents, rounds, idleSeconds, say }), membershipTable),
+  joins: async ({ joiners, say }) => tabulate(await runJoins(joiners, say), (rows) => rows.map(joinLine).join('\n')),
+  decisions: async ({ rounds, say }) =>
+    tabulate(await runDecisions({ rounds, inFlight: [1, 64, 256], measureMs: 3_000, say }), (rows) => decisionTable(rows) + measureFloor()),
+};
+
+function tabulate<Rows>(rows: Rows, render: (rows: Rows) => string): SuiteResult {
+  return { figures: rows, table: render(rows) };
+}
