@@ -80,6 +80,7 @@ const SIGNED: Readonly<Record<string, { readonly good: number; readonly bad: num
   [LABELS.request]: approvalsOf('request'),
   [LABELS.decision]: approvalsOf('commit', 'veto'),
   [LABELS.outcome]: approvalsOf('outcome'),
+  'HCTH1:endorse': approvalsOf('endorsement'),
   [LABELS.seats]: { good: letters.seats.length, bad: letters.seatsRefused.length },
   [LABELS.backing]: { good: letters.backing.accepted.length, bad: letters.backing.refused.length },
   'HCTH1:log': { good: byHand.objects.filter(({ label }) => label === 'HCTH1:log').length, bad: byHand.objects.length },
@@ -103,7 +104,16 @@ const HASHED: Readonly<Record<string, number>> = {
 };
 
 /** Signed, and not sent: a file for people, what a node keeps for itself, snapshots and approvals as long as no node runs those machines. */
-const STAYS: ReadonlySet<string> = new Set([LABELS.trustExport, LABELS.seal, LABELS.record, LABELS.request, LABELS.decision, LABELS.outcome, 'HCTH1:snap']);
+const STAYS: ReadonlySet<string> = new Set([
+  LABELS.trustExport,
+  LABELS.seal,
+  LABELS.record,
+  LABELS.request,
+  LABELS.decision,
+  LABELS.outcome,
+  'HCTH1:endorse',
+  'HCTH1:snap',
+]);
 
 /** Labels of what never leaves the node; its own tests read back what they wrote. */
 const LOCAL: readonly string[] = ['HCTH1:hw', 'HCTH1:identity-file'];

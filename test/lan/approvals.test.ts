@@ -149,7 +149,8 @@ describe('evictions', () => {
   test('SECU-12 an edited log and a deleted one are pointed out by the others, and the record outlives the node that acted', async () => {
     const [one, two, four, five] = ['one', 'two', 'four', 'five'].map((name) => lan.host(name));
     const records = await recordsOf(four!, LEDGER);
-    const at = Math.floor(records.length / 2);
+    // A signed entry, not one of the short records of term and vote.
+    const at = records.findIndex((bytes, index) => index >= records.length / 2 && bytes.length > 150);
     await writeRecords(four!, LEDGER, records.with(at, records[at]!.with(40, records[at]![40]! ^ 1)));
     await five!.check(['rm', LEDGER]);
     await Promise.all([four!, five!].map((host) => host.check(['robonet', 'agent', 'start'])));
