@@ -14,6 +14,7 @@ import { onboarding } from './features/onboarding/feature.ts';
 import { plans } from './features/plans/feature.ts';
 import { queries } from './features/queries/feature.ts';
 import { secrets } from './features/secrets/feature.ts';
+import { services } from './features/services/feature.ts';
 import { status } from './features/status/feature.ts';
 import { tasks } from './features/tasks/feature.ts';
 import { update } from './features/update/feature.ts';
@@ -34,6 +35,7 @@ export const features: readonly Feature[] = [
   onboarding,
   kv,
   tasks,
+  services,
   queries,
   files,
   actions,

@@ -9,4 +9,6 @@ export const SANDBOX_LIMITS = {
   memoryShareMax: 0.8,
   /** Processes and threads of one command. */
   processesMax: 128,
+  /** Devices in one grant, and writable folders in one grant. */
+  grantedPathsMax: 8,
 } as const;

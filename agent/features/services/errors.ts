@@ -1,0 +1,29 @@
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { defineErrors } from '#core/errors/fault.ts';
+
+export const errors = defineErrors({
+  'RN-SERVICE-001': {
+    title: 'the service does not exist',
+    why: 'No service has this name, or it was stopped.',
+    effect: 'Nothing was changed.',
+    next: 'Run `robonet service list`.',
+    retry: 'never',
+    exit: EXIT.badInput,
+  },
+  'RN-SERVICE-002': {
+    title: 'the service definition was refused',
+    why: 'It is invalid, exceeds a limit, or conflicts with an existing service.',
+    effect: 'Nothing was changed.',
+    next: 'See `robonet service run --help`.',
+    retry: 'never',
+    exit: EXIT.badInput,
+  },
+  'RN-SERVICE-003': {
+    title: 'the service is not healthy',
+    why: 'A replica cannot start, has exited, or fails its health check.',
+    effect: 'The definition is stored and the node keeps trying. An update does not continue to other replicas.',
+    next: 'Read `robonet service logs NAME`, then use `robonet service update` or `robonet service stop`.',
+    retry: 'never',
+    exit: EXIT.failed,
+  },
+});

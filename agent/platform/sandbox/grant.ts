@@ -1,0 +1,36 @@
+/** What the owner can allow a command beyond the default sandbox. */
+import * as z from 'zod';
+import { SANDBOX_LIMITS as LIMITS } from './limits.ts';
+
+/** The excluded characters have a meaning in systemd's properties. */
+const path = z
+  .string()
+  .max(200)
+  .overwrite((text) => text.replace(/\/+/g, '/').replace(/(?<=.)\/$/, ''))
+  .regex(/^(?:\/(?!\.{1,2}(?:\/|$))[^/\\:"'%\p{Cc}]+)+$/u, { error: 'expected an absolute path such as /srv/clips, without "..", quotes, \\, : or %' });
+
+export const grantSchema = z.strictObject({
+  user: z
+    .string()
+    .regex(/^[A-Za-z_][\w.-]{0,31}$/, { error: 'expected the name of an account, such as pi or root' })
+    .optional(),
+  devices: z
+    .array(path.regex(/^\/dev\/\S+$/, { error: 'expected a path under /dev, such as /dev/video0' }))
+    .max(LIMITS.grantedPathsMax)
+    .readonly()
+    .optional(),
+  write: z.array(path).max(LIMITS.grantedPathsMax).readonly().optional(),
+  workdir: path.optional(),
+});
+
+export type Grant = Readonly<z.infer<typeof grantSchema>>;
+
+/** For example "user pi, device /dev/video0". Empty if nothing is granted. */
+export function describeGrant({ user, devices = [], write = [], workdir }: Grant = {}): string {
+  return [
+    ...(user === undefined ? [] : [`user ${user}`]),
+    ...devices.map((device) => `device ${device}`),
+    ...write.map((folder) => `write access to ${folder}`),
+    ...(workdir === undefined ? [] : [`working directory ${workdir}`]),
+  ].join(', ');
+}
