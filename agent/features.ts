@@ -15,6 +15,7 @@ import { plans } from './features/plans/feature.ts';
 import { queries } from './features/queries/feature.ts';
 import { secrets } from './features/secrets/feature.ts';
 import { services } from './features/services/feature.ts';
+import { sentinel } from './features/sentinel/feature.ts';
 import { status } from './features/status/feature.ts';
 import { tasks } from './features/tasks/feature.ts';
 import { update } from './features/update/feature.ts';
@@ -31,6 +32,7 @@ export const features: readonly Feature[] = [
   voters,
   members,
   access,
+  sentinel,
   identity,
   onboarding,
   kv,

@@ -30,6 +30,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     const scatter = await runScatter({ nodes, rounds, say });
     return { figures: { rows, dispatch, scatter }, table: workTable(rows) + dispatchTable(dispatch) + scatterTable(scatter) };
   },
+  sentinel: async (options) => (await import('./sentinel/run.ts')).run(options),
   transfer: ({ rounds }) => runTransfer(rounds),
   'task-cpu': ({ rounds }) => runTaskCpu(rounds),
   membership: async ({ agents, rounds, idleSeconds = 30, say }) => tabulate(await runMembership({ agents, rounds, idleSeconds, say }), membershipTable),

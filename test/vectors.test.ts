@@ -4,6 +4,8 @@
  */
 import { resolve } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { reportSchema } from '#agent/features/sentinel/model.ts';
+import { pack, unpack } from '#agent/platform/payload.ts';
 import { concat, fromHex, hex, utf8 } from '#core/bytes/bytes.ts';
 import { genesisVoterKeys, makeMembershipRecord, verifyMembershipRecord } from '#mesh/admission/membership-record.ts';
 import { makeGenesis, verifyGenesis } from '#mesh/admission/genesis.ts';
@@ -21,7 +23,7 @@ import { labelled, LABELS } from '#mesh/hcth/labels.ts';
 import { LinkChain } from '#mesh/hcth/link-chain.ts';
 import { nextKeyText, parseNextKey } from '#mesh/hcth/next-key.ts';
 import { packObject } from '#mesh/hcth/packed-object.ts';
-import { type SignedObject, verifyObject } from '#mesh/hcth/signed-object.ts';
+import { type SignedObject, signObject, verifyObject } from '#mesh/hcth/signed-object.ts';
 import { makeStatement, statementTipAtBoot, verifyStatements } from '#mesh/hcth/statement-log.ts';
 import { MESSAGE_TYPE } from '#mesh/wire/message-type.ts';
 import { isTest, readTree } from '#scripts/tidy/source-tree.ts';
@@ -83,6 +85,7 @@ const SIGNED: Readonly<Record<string, { readonly good: number; readonly bad: num
   'HCTH1:endorse': approvalsOf('endorsement'),
   [LABELS.seats]: { good: letters.seats.length, bad: letters.seatsRefused.length },
   [LABELS.backing]: { good: letters.backing.accepted.length, bad: letters.backing.refused.length },
+  [LABELS.report]: { good: byHand.objects.filter(({ label }) => label === LABELS.report).length, bad: byHand.objects.length },
   'HCTH1:log': { good: byHand.objects.filter(({ label }) => label === 'HCTH1:log').length, bad: byHand.objects.length },
   'HCTH1:snap': { good: snapshots.accepted.length, bad: snapshots.refused.filter(({ gate }) => gate === 'signature').length },
 };
@@ -240,6 +243,8 @@ function made(label: string): SignedObject {
       const [signature] = outer.list('s', 1) as unknown as [ReadonlyMap<string, Uint8Array>];
       return { body: outer.blob('b', 4_096), sig: signature.get('s')! };
     }
+    case LABELS.report:
+      return signObject(crypto, seven, LABELS.report, pack({ target: 'rn1', incarnation: 3, release: 0, stage: 'normal', finding: null, at: 1 }));
     case LABELS.scores:
       return readScoreReport(
         makeScoreReport(crypto, seven, { meshId: bytes(byHand.meshId), by: aid, incarnation: 3, serial: 1, scores: [{ aid: other, score: 8_500 }] }),
@@ -322,6 +327,8 @@ function taken(label: string, object: SignedObject): boolean {
       const isOurs = hex(object.body.subarray(0, 64)) === hex(concat(seats.site, seats.digest));
       return isOurs && isBacked(crypto, seats, { line, to, challenge }, [{ seat: 0, sig: object.sig }]);
     }
+    case LABELS.report:
+      return verifyObject(crypto, established.signKey, LABELS.report, object) && reportSchema.safeParse(unpack(object.body)).success;
     case LABELS.scores: {
       const read = readScoreReport(packObject(object));
       return read !== undefined && verifyObject(crypto, established.signKey, LABELS.scores, read.object);

@@ -1,4 +1,5 @@
 /** Merges what each feature says about this node into the one announcement that members receive. */
+import { isDeepStrictEqual } from 'node:util';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { Capabilities, Condition } from '#mesh/node/state/views.ts';
 import type { LiveSettings } from './config/live-settings.ts';
@@ -34,7 +35,9 @@ export class Announcer {
   }
 
   set(feature: string, part: Announcement): void {
-    this.#parts.set(feature, part);
+    // Every announcement goes to every peer, whose Sentinel counts it.
+    if (isDeepStrictEqual(this.#parts.get(feature), part)) return;
+    this.#parts.set(feature, structuredClone(part));
     if (this.#isStarted) this.#send();
   }
 

@@ -70,12 +70,10 @@ export class PeerRpc implements RpcClient {
   }
 
   async #serve(access: Access, body: Uint8Array, from: string): Promise<Uint8Array> {
-    const envelope = unpack(body);
-    if (!isEnvelope(envelope)) throw new Fault('RN-AGENT-008', 'the request is malformed');
-    const [id, method, input, timeoutMs, traceId] = envelope;
+    const [id, method, input, timeoutMs, traceId] = this.#open(body, from);
     const controller = new AbortController();
     const run = async (): Promise<unknown> => {
-      const route = await this.#find(method);
+      const route = await this.#find(method, from);
       if (route.spec.access !== access) throw new Fault('RN-AGENT-008', `this request needs ${route.spec.access} access`);
       return route.invoke(validate(route.spec.input, input), { from, traceId, signal: controller.signal });
     };
@@ -97,14 +95,26 @@ export class PeerRpc implements RpcClient {
     }
   }
 
+  #open(body: Uint8Array, from: string): Envelope {
+    try {
+      const envelope = unpack(body);
+      if (isEnvelope(envelope)) return envelope;
+      throw new Fault('RN-AGENT-008', 'the request is malformed');
+    } catch (error) {
+      this.#node.monitor?.countInvalid(from, null);
+      throw error;
+    }
+  }
+
   #cancel(body: Uint8Array, from: string): Uint8Array {
     this.#serving.get(`${from} ${String(unpack(body))}`)?.abort();
     return new Uint8Array(0);
   }
 
-  async #find(method: string): Promise<Route<RpcMethodSpec, RpcContext>> {
+  async #find(method: string, from?: string): Promise<Route<RpcMethodSpec, RpcContext>> {
     const route = await this.#route(method);
     if (route !== undefined) return route;
+    if (from !== undefined) this.#node.monitor?.countInvalid(from, method);
     throw new Fault('RN-AGENT-008', `the agent on ${this.#members.self().name} does not support this request`, {
       next: 'Upgrade it with `robonet update --everywhere`.',
     });

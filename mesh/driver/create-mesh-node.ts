@@ -13,6 +13,7 @@ import type { Command, SelfFacts, SwarmInput } from '#mesh/node/state/step.ts';
 import type { EventRecord, FoundOptions, JoinOptions, StatusView } from '#mesh/node/state/views.ts';
 import type { Access } from '#mesh/trust/rights.ts';
 import { bytesMethod, type RpcMethod } from '#mesh/wire/rpc-method.ts';
+import type { Restriction } from '#mesh/node/state/traffic.ts';
 import { type Approvals, createApprovals } from './approvals.ts';
 import type { BorderKeeper } from './border-keeper.ts';
 import { changeKey, type Rotated } from './change-key.ts';
@@ -62,7 +63,12 @@ class RunningNode extends MeshCommands implements MeshNode {
       requestApproval: async (words, reason) => (await this.act('store-write', words, [], reason)).request ?? '',
       phaseOf: (request) => this.highRiskRequest(request).phase,
     });
-    this.streams = new Streams({ ask: this.ask.bind(this), serve: this.serve.bind(this), findMember: (who) => this.#loop.swarm?.findMember(who) });
+    this.streams = new Streams({
+      ask: this.ask.bind(this),
+      serve: this.serve.bind(this),
+      findMember: (who) => this.#loop.swarm?.findMember(who),
+      onMissing: (from, name) => this.monitor?.countInvalid(from, name),
+    });
     this.topics = new Topics(this.streams, () => this.status());
     this.onEvent(({ code, aid }) => {
       if (code === 'RESUMED' && aid !== null) this.streams.linked(aid);
@@ -82,6 +88,14 @@ class RunningNode extends MeshCommands implements MeshNode {
 
   get port(): number {
     return this.#lifecycle.port;
+  }
+
+  get monitor(): MeshNode['monitor'] {
+    return this.#loop.swarm?.monitor;
+  }
+
+  restrict(restrictions: ReadonlyMap<string, Restriction>): void {
+    this.#loop.input({ kind: 'restrict', restrictions });
   }
 
   announceSelf(facts: SelfFacts): void {

@@ -47,6 +47,7 @@ export class EffectLoop {
       if (this.swarm !== null) this.#perform(this.swarm.answer(call, shape, answer, this.#now()));
     },
     refuse: (call, code, text) => this.input({ kind: 'refuse', call, code, text }),
+    onInvalid: (from, method) => this.swarm?.monitor.countInvalid(from, method),
   });
   /** Null before the start, between incarnations and after a failed write. */
   swarm: Swarm | null = null;

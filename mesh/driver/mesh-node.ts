@@ -32,6 +32,8 @@ import type { TrustAccount } from '#mesh/node/state/trust-explanation.ts';
 import type { RpcMethod } from '#mesh/wire/rpc-method.ts';
 import type { Access } from '#mesh/trust/rights.ts';
 import type { Grant, RightsPolicy } from '#mesh/wire/access-names.ts';
+import type { PeerMonitor } from '#mesh/node/links/peer-monitor.ts';
+import type { Restriction } from '#mesh/node/state/traffic.ts';
 
 import type { Approvals } from './approvals.ts';
 import type { Federation } from './federation.ts';
@@ -106,6 +108,11 @@ export interface MeshNode {
   readonly topics: Topics;
 
   readonly approvals: Approvals;
+
+  /** Per-peer traffic counters and signed reports; undefined while the node is not running. */
+  readonly monitor: Omit<PeerMonitor, 'restrict'> | undefined;
+  /** Replaces the restrictions on peers, by identity. They last until the node's next incarnation. */
+  restrict(restrictions: ReadonlyMap<string, Restriction>): void;
 
   /** Other meshes. */
   readonly federation: Federation;

@@ -10,6 +10,8 @@ import type { Access } from '#mesh/trust/rights.ts';
 export interface ResponsePort {
   answer(call: number, shape: Shape<unknown>, answer: unknown): void;
   refuse(call: number, code: string, text: string): void;
+  /** A peer called an unknown method, or (null) sent a malformed request. */
+  onInvalid(from: string, method: string | null): void;
 }
 
 interface Served {
@@ -40,11 +42,17 @@ export class RpcServer {
   /** Whether the answer is there already; else it comes with a promise. */
   onCall({ call, verb: name, from, record, start, end }: IncomingCall): boolean {
     const served = this.#served.get(name);
-    if (served === undefined) return this.#refuse(call, 'UNKNOWN_VERB', `this node has no verb "${name}"`);
+    if (served === undefined) {
+      this.#port.onInvalid(from, name);
+      return this.#refuse(call, 'UNKNOWN_VERB', `this node has no verb "${name}"`);
+    }
     const { verb } = served;
     const reader = new RmpReader(record, start, end);
     const question = verb.request.read(reader);
-    if (question === undefined || !reader.atEnd) return this.#refuse(call, 'MALFORMED', `this is not what ${name} is asked; are both of one version?`);
+    if (question === undefined || !reader.atEnd) {
+      this.#port.onInvalid(from, null);
+      return this.#refuse(call, 'MALFORMED', `this is not what ${name} is asked; are both of one version?`);
+    }
     let answer: unknown;
     try {
       answer = served.handler(question, from);

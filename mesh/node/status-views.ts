@@ -177,7 +177,8 @@ export class StatusViews {
   #accessView(member: Member | undefined, peer: Peer | null): AccessView | null {
     if (member === undefined) return null;
     const basis = this.#deps.access.rightsBasis(peer);
-    const { admission, grants, suspended } = basis;
+    const { admission, grants } = basis;
+    const suspended = basis.suspended ?? (basis.isRestricted === true ? 'quarantine' : null);
     const rights = rightsFrom(basis);
     const remedy = rights.work && suspended === null ? null : remedyFor(basis, member);
     return { admission, rights, grants, suspended, isNew: suspended === null && basis.earnedLevel < 2 && peer?.trust.isClean === true, remedy };

@@ -18,9 +18,11 @@ import type { LocalIdentity } from '#mesh/session/host.ts';
 import type { StoreState } from '#mesh/store/state.ts';
 import type { Access } from '#mesh/trust/rights.ts';
 import type { RpcMethod } from '#mesh/wire/rpc-method.ts';
+import { PeerMonitor } from '#mesh/node/links/peer-monitor.ts';
 import { createLayers, type Layers } from './layers.ts';
 
 export class Swarm {
+  readonly monitor: PeerMonitor;
   readonly #node: NodeContext;
   readonly #layers: Layers;
 
@@ -28,6 +30,7 @@ export class Swarm {
     const node = new NodeContext(options, now);
     this.#node = node;
     this.#layers = createLayers(node);
+    this.monitor = new PeerMonitor(node, this.#layers.presence);
     this.#layers.audit.load();
     this.#layers.replica.load();
     this.#layers.members.load(now);
@@ -196,6 +199,9 @@ export class Swarm {
         break;
       case 'network-changed':
         this.#layers.connections.onNetworkChanged();
+        break;
+      case 'restrict':
+        this.monitor.restrict(input.restrictions);
         break;
       case 'neighbour':
         this.#layers.conflicts.onNeighbour(input.host, input.mac);

@@ -29,6 +29,8 @@ export interface RightsBasis {
   readonly grants: readonly Grant[];
   readonly policy: RightsPolicy;
   readonly suspended: SuspensionCause | null;
+  /** Sentinel has quarantined it. It loses earned rights too, but keeps its link speed, so that the log and the operator still reach it. */
+  readonly isRestricted?: boolean;
   /** The trust level, raised to T2 for a voter. */
   readonly level: TrustLevel;
   /** The trust level from history alone. */
@@ -43,7 +45,8 @@ const ADMISSION_LEVELS: Readonly<Record<AdmissionKind, { readonly calls: TrustLe
   unattended: { calls: 0, hosts: 0 },
 };
 
-export function rightsFrom({ admission, grants, policy, suspended, level, earnedLevel, levelMax }: RightsBasis): Rights {
+export function rightsFrom({ admission, grants, policy, suspended, level, earnedLevel, levelMax: roleMax, isRestricted }: RightsBasis): Rights {
+  const levelMax = isRestricted === true ? 0 : roleMax;
   const isOwnerHeard = policy === 'admission' && suspended === null;
   const given = ADMISSION_LEVELS[isOwnerHeard ? admission : 'unattended'];
   const calls = Math.min(levelMax, Math.max(level, given.calls));
@@ -52,7 +55,7 @@ export function rightsFrom({ admission, grants, policy, suspended, level, earned
     read: calls >= 1,
     host: Math.min(levelMax, Math.max(level, given.hosts)) >= 2,
     work: calls >= 2,
-    fullSpeed: levelMax > 0 && given.calls > 0,
+    fullSpeed: roleMax > 0 && given.calls > 0,
     receivesPrompts: receives('private-prompts'),
     receivesAudio: receives('audio'),
     receivesSecrets: receives('secrets'),
@@ -84,9 +87,11 @@ export function permittedActions(rights: Rights, level: TrustLevel): readonly Tr
 
 /** Why a member lacks an everyday right, and the command that resolves it. */
 export function remedyFor(
-  { admission, policy, suspended, levelMax }: RightsBasis,
+  { admission, policy, suspended, levelMax, isRestricted }: RightsBasis,
   { name, fingerprint }: { readonly name: string; readonly fingerprint: string },
 ): string {
+  if (isRestricted === true)
+    return `Sentinel has quarantined it; on another node, read \`robonet sentinel explain ${name}\`, then run \`robonet sentinel release ${name}\``;
   switch (suspended) {
     case 'token-reused':
       return `another machine showed its invitation too; if it is yours, run \`robonet approve ${fingerprint}\``;

@@ -183,7 +183,7 @@ function nodeProblems(node: NodeView, now: Millis): readonly Problem[] {
         'Look at its cable, its Wi-Fi reception and its power supply; `robonet doctor` there.',
       ),
     );
-  else if (!node.self && node.liveness === 'up' && node.link === 'failing')
+  else if (!node.self && node.liveness === 'up' && node.link === 'failing' && node.access?.suspended !== 'quarantine')
     problems.push(
       problem(
         'NODE_NOT_REACHED',

@@ -34,6 +34,8 @@ interface StreamPort {
   ask(aid: string, verb: SegmentMethod, segment: Segment, timeoutMs: Millis): Promise<Receipt>;
   serve(verb: SegmentMethod, handler: (segment: Segment, from: string) => Receipt, access: Access): void;
   findMember(aidOrName: string): StreamPeer | undefined;
+  /** A peer opened a stream that this node does not offer. */
+  onMissing(from: string, name: string): void;
 }
 
 /** The stream ends when the handler returns. If it throws, the client gets the error after the messages written so far. */
@@ -184,7 +186,10 @@ export class Streams {
       const name = opening.str(NAME_BYTES_MAX) ?? '';
       if (!this.#handlers.has(name)) await this.onUnknown?.(name);
       const served = this.#handlers.get(name);
-      if (served === undefined) throw new Fault('RN-MESH-173', `its agent does not offer ${name}`);
+      if (served === undefined) {
+        this.#port.onMissing(state.peer, name);
+        throw new Fault('RN-MESH-173', `its agent does not offer ${name}`);
+      }
       if (served.access !== state.method) throw new Fault('RN-MESH-030', `${name} needs ${served.access} access`);
       await served.handler(opening.rest(), handle);
       handle.end();

@@ -23,6 +23,7 @@ import { HandshakeMemory } from '#mesh/session/handshake-memory.ts';
 import type { HelloVerdict, PeerIdentity, PeerVerdict, Rejection } from '#mesh/session/host.ts';
 import type { Session } from '#mesh/session/session.ts';
 import type { Accept, HandshakePayload, Hello, HelloMode, ResumeBlock } from '#mesh/wire/message.ts';
+import { disconnectReason } from '#mesh/node/links/peer-monitor.ts';
 import type { Admissions } from './admissions.ts';
 import type { InvitationSecrets } from './invitation-secrets.ts';
 import type { Joining } from './joining.ts';
@@ -269,6 +270,7 @@ export class HandshakeChecks {
         ...rejection('EQUIVOCATION', `${this.#node.nameOf(peer.text)} is convicted of saying two things in one place`),
         evidence: this.#deps.evidence.shown(peer.text),
       };
+    if (standing?.restriction === 'disconnect') return rejection('RATE_LIMIT', disconnectReason(this.#node.nameOf(peer.text)));
     const pause = (standing?.pausedUntil ?? 0) - this.#node.now.mono;
     if (pause > 0)
       return {

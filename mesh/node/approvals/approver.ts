@@ -176,7 +176,11 @@ export class Approver {
   }
 
   #isDoubted(aid: Aid): boolean {
-    return this.#isDoubtedText(aidText(aid));
+    return this.#isRestricted(aid) || this.#isDoubtedText(aidText(aid));
+  }
+
+  #isRestricted(aid: Aid): boolean {
+    return this.#node.peers.get(aidText(aid))?.restriction != null;
   }
 
   #isDoubtedText(text: string): boolean {
@@ -223,7 +227,7 @@ export class Approver {
   #onDecision(from: string, body: Uint8Array): void {
     const { mesh } = this.#node;
     const decision = mesh === null ? undefined : unpackDecision(body.slice());
-    if (mesh === null || decision === undefined || !this.#collector.add(decision, mesh.electorate)) return;
+    if (mesh === null || decision === undefined || this.#isRestricted(decision.voter) || !this.#collector.add(decision, mesh.electorate)) return;
     this.#spread(decision, mesh, from);
     this.#consider(mesh);
   }

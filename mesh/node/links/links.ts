@@ -12,6 +12,7 @@ import { slotOf } from '#mesh/session/link.ts';
 import type { Session } from '#mesh/session/session.ts';
 import { GOSSIP_TOPIC, type LinkMessage } from '#mesh/wire/message.ts';
 import { isFarewellCode, type RefusalCode } from '#mesh/wire/refusal.ts';
+import { isWorkMessage, ORDERED_PING_ID_MIN } from '#mesh/node/state/traffic.ts';
 import type { MemberTracker } from './member-tracker.ts';
 import { MessageRouter } from './message-router.ts';
 import type { PeerAccess } from './peer-access.ts';
@@ -163,6 +164,7 @@ export class Links {
     if (peer === undefined) return;
     const explains = message.kind === 'gossip' && message.topic === GOSSIP_TOPIC.STATEMENT;
     if (peer.unexplained !== null && !explains) this.explanationDue.emit(peer);
+    if (!isWorkMessage(message)) peer.traffic.messages += 1;
     this.messages.route(message, peer, session, identity);
   }
 
@@ -170,6 +172,7 @@ export class Links {
     const peer = session.peer === null ? undefined : this.#node.peers.get(session.peer.text);
     if (peer === undefined || !session.recorded) return;
     if (this.isNewer(session) && UNREADABLE.has(code)) return;
+    peer.traffic.violations += 1;
     this.violated.emit(peer, why);
     this.#node.event(code, 'warning', `${this.#node.nameOf(peer.text)} broke the protocol: ${why}`, peer.text, session.source, { class: 'PV' });
   }
@@ -240,6 +243,8 @@ export class Links {
 
   #onOpeningEnded(context: Connection, ending: Ending): void {
     const { session, target } = context;
+    if (!session.initiator && session.peer === null)
+      for (const peer of this.#node.peers.values()) if (peer.linkedHost === session.remote.host) peer.traffic.bareConnections += 1;
     const code = ending.code !== null && !isFarewellCode(ending.code) ? ending.code : null;
     if (ending.reject?.code === 'RATE_LIMIT' && !ending.reject.sealed && ending.reject.retryAfterMs !== null && target !== null) {
       this.peerBusy.emit(session.remote);
@@ -279,7 +284,7 @@ export class Links {
     if (link === null || context === undefined) return null;
     const slot = slotOf(this.#node.now.mono);
     if (link.challenges.isDue(slot)) link.challenges.issue(slot, this.#node.entropy(16));
-    const id = this.#nextPing;
+    const id = this.#nextPing + (command === null ? 0 : ORDERED_PING_ID_MIN);
     this.#nextPing += 1;
     if (context.pings.size > 64) {
       for (const { command: asked } of context.pings.values())

@@ -59,6 +59,7 @@ export class PeerAccess {
       grants: member?.grants ?? [],
       policy: this.#node.mesh?.registry.strict === true ? 'strict' : 'admission',
       suspended: member?.suspended == null ? evidence : 'token-reused',
+      isRestricted: peer?.restriction != null,
       level: peer === null ? (member?.voter === true ? 2 : 0) : this.levelOf(peer),
       earnedLevel: peer === null ? 0 : this.earnedLevelOf(peer),
       levelMax: member === undefined ? 0 : roleLevelMax(effectiveRole(member)),
@@ -78,7 +79,7 @@ export class PeerAccess {
     const member = this.#node.mesh?.member(peer.text);
     if (member === undefined) return `${this.#node.nameOf(peer.text)} is not a member of this mesh`;
     const basis = this.rightsBasis(peer);
-    if (hasAccess(rightsFrom(basis), access, member.voter)) return null;
+    if (hasAccess(rightsFrom(basis), access, member.voter && peer.restriction === null)) return null;
     return `${member.name} may not ${access === 'read' ? 'query' : 'start work on'} other members: ${remedyFor(basis, member)}`;
   }
 

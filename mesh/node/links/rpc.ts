@@ -110,6 +110,8 @@ export class Rpc {
     // What takes approval is called by this node itself, when the mesh has approved it.
     const text = isOwn ? (method.startsWith(ROLLOUT_METHOD_PREFIX) ? `${method} takes the approval of the mesh` : null) : this.#refusal(session, peer, method);
     if (text !== null) {
+      if (isOwn) peer.traffic.malformed += 1;
+      else if (peer.restriction === null) peer.traffic.refused += 1;
       session.send({ kind: 'err', id, code: 'NOT_PERMITTED', text });
       return;
     }

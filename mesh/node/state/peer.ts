@@ -21,6 +21,7 @@ import { encodeHistory } from '#mesh/trust/history-codec.ts';
 import type { PeerTrust } from '#mesh/trust/peer-trust.ts';
 import type { SlotMeter } from '#mesh/trust/slot-meter.ts';
 import type { BreakClass } from '#mesh/hcth/breaks.ts';
+import { noTraffic, type Restriction, type Traffic } from './traffic.ts';
 import type { Capabilities, Condition } from './views.ts';
 
 /** Mutable state, owned by the swarm. */
@@ -79,6 +80,8 @@ export class Peer {
   commands: TokenBucket | null = null;
   /** Calls of it that handlers work on now. */
   served = 0;
+  traffic: Traffic = noTraffic();
+  restriction: Restriction | null = null;
   name: string | null = null;
   capabilities: Capabilities | null = null;
   conditions: readonly Condition[] = [];

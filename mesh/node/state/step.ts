@@ -17,6 +17,7 @@ import type { RpcMethod } from '#mesh/wire/rpc-method.ts';
 import type { Grant, RightsPolicy } from '#mesh/wire/access-names.ts';
 import type { WriteTicket } from '#mesh/consensus/node/log-effects.ts';
 import type { StoreRequest } from '#mesh/store/host.ts';
+import type { Restriction } from './traffic.ts';
 import type { AdmissionMode, Capabilities, Condition, EventRecord, FoundOptions, InviteOptions, JoinOptions } from './views.ts';
 
 /** Number of a connection, unique within one run. */
@@ -154,6 +155,7 @@ export type SwarmInput =
   | { readonly kind: 'listening'; readonly addresses: readonly Address[] }
   /** An interface came or went. */
   | { readonly kind: 'network-changed' }
+  | { readonly kind: 'restrict'; readonly restrictions: ReadonlyMap<string, Restriction> }
   /** The hardware behind an address, as asked for. */
   | { readonly kind: 'neighbour'; readonly host: string; readonly mac: string }
   /** A peer's record as the disk has it now; null where it has none. */

@@ -137,7 +137,7 @@ export class VoterSelection {
     const peer = this.#node.peers.get(member.text);
     // Voters of mesh version 1 would ask a person about such a vote.
     if (mesh.ledger.version < 2 || !isVerified(mesh.registry, member)) return false;
-    return this.#deps.requests.isUp(member.aid) && (peer === undefined || !this.#deps.access.isSuspended(peer));
+    return this.#deps.requests.isUp(member.aid) && (peer === undefined || (peer.restriction === null && !this.#deps.access.isSuspended(peer)));
   }
 
   #candidate(member: Member, mesh: MeshState, scoreMin: number): Candidate {

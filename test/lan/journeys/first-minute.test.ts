@@ -25,5 +25,6 @@ test('npm start: a normal user provisions four Pis, uses them, and switches the 
   expect(outputOf('laptop$ sha256sum')).toContain('video.bin: OK');
   expect(outputOf('pi-kitchen$ robonet kv put')).toMatch(/revision/);
   expect(outputOf('pi-kitchen$ robonet status')).toMatch(/5 nodes, 4 online; leader pi-/);
+  expect(outputOf('pi-kitchen$ robonet status')).not.toMatch(/sentinel/i);
   expect(stdout.split('\n').length).toBeLessThanOrEqual(100);
 });

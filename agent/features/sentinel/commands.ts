@@ -1,0 +1,73 @@
+import { agentSilent, nodeArgument, notApproved } from '#agent/cli/options.ts';
+import type { CommandGroup } from '#agent/platform/feature.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
+
+const noSuchNode = [EXIT.badInput, 'no such node'] as const;
+
+const subcommands: readonly VerbSpec[] = [
+  {
+    name: 'status',
+    summary: 'show how this node judges each peer',
+    examples: [
+      ['robonet sentinel status', 'one line per peer'],
+      ['robonet sentinel status --json', 'with all reports'],
+    ],
+    exits: [agentSilent],
+    run: async (invocation, context) => (await import('./sentinel-command.ts')).status(invocation, context),
+  },
+  {
+    name: 'explain',
+    summary: 'show what was seen of a node, who agrees and what happens next',
+    arguments: [nodeArgument],
+    examples: [
+      ['robonet sentinel explain attic-pi', 'after an alert'],
+      ['robonet sentinel explain attic-pi --json', 'with the signed evidence'],
+    ],
+    exits: [agentSilent, noSuchNode],
+    run: async (invocation, context) => (await import('./sentinel-command.ts')).explain(invocation, context),
+  },
+  {
+    name: 'release',
+    summary: "end a node's alert, quarantine or disconnect",
+    description: 'Its history is kept, and its baseline is learnt anew. Without --local this is a high-risk command.',
+    arguments: [nodeArgument],
+    options: [{ flags: '--local', text: "on this node only: needs no quorum, and ignores other observers' reports for an hour" }, dryRunOption],
+    examples: [
+      ['robonet sentinel release attic-pi', 'on all nodes'],
+      ['robonet sentinel release attic-pi --local', 'when the voters cannot be reached'],
+    ],
+    exits: [agentSilent, notApproved, noSuchNode],
+    run: async (invocation, context) => (await import('./sentinel-command.ts')).release(invocation, context),
+  },
+  {
+    name: 'mode',
+    summary: 'enforce restrictions, or only observe',
+    description: 'Applies to the whole mesh. This is a high-risk command.',
+    arguments: [{ form: '<mode>', text: 'whether Sentinel restricts members', choices: ['enforce', 'observe'] }],
+    options: [dryRunOption],
+    examples: [
+      ['robonet sentinel mode observe', 'raise alerts, but restrict nobody'],
+      ['robonet sentinel mode enforce', 'the default'],
+    ],
+    exits: [agentSilent, notApproved],
+    run: async (invocation, context) => (await import('./sentinel-command.ts')).setMode(invocation, context),
+  },
+];
+
+export const commands: readonly CommandGroup[] = [
+  {
+    topic: 'Approvals and security',
+    commands: [
+      {
+        name: 'sentinel',
+        summary: 'inspect and release members that behave unusually',
+        examples: [
+          ['robonet sentinel status', 'how this node judges each peer'],
+          ['robonet sentinel explain attic-pi', 'the evidence about one'],
+        ],
+        verbs: subcommands,
+      },
+    ],
+  },
+];

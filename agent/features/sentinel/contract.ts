@@ -1,0 +1,74 @@
+import * as z from 'zod';
+import type { Contract } from '#agent/platform/contract.ts';
+import { nodeReference } from '#agent/platform/inputs.ts';
+import type { Ordered } from '#mesh/node/state/views.ts';
+import { findingSchema, historySchema, modeSchema, stageSchema } from './model.ts';
+
+export const peerViewSchema = z.strictObject({
+  aid: z.string(),
+  name: z.string(),
+  stage: stageSchema.describe('in force on this node'),
+  withheld: z.enum(['observe', 'console', 'quorum', 'voters']).nullable().describe('the safeguard that prevents a quarantine'),
+  finding: findingSchema.nullable(),
+  messages: z.strictObject({ seen: z.number(), usualMax: z.number(), learningMinutesLeft: z.number() }).describe('control messages in the last 5 s'),
+  reports: z.array(
+    z.strictObject({
+      observer: z.string(),
+      stage: stageSchema,
+      finding: findingSchema.nullable(),
+      signed: z.strictObject({ body: z.string(), signature: z.string() }).nullable().describe("in hexadecimal; null for this node's own report"),
+    }),
+  ),
+  quorum: z.strictObject({ needed: z.number(), observers: z.array(z.string()) }),
+  weight: z.number().describe('of its own reports about others, from 0 to 1; starts at 0.5'),
+  next: z.string(),
+  undo: z.string().nullable(),
+  history: historySchema,
+});
+export type PeerView = z.infer<typeof peerViewSchema>;
+
+export const statusSchema = z.strictObject({
+  mode: modeSchema,
+  doubt: z.string().nullable().describe('why this node distrusts its own findings'),
+  peers: z.array(peerViewSchema),
+});
+export type SentinelStatus = z.infer<typeof statusSchema>;
+
+const target = z.strictObject({ node: nodeReference });
+const ordered = z.custom<Ordered<null>>();
+
+export const contract = {
+  api: {
+    'sentinel.status': { summary: "This node's judgement of every peer.", role: 'viewer', risk: 'read', input: z.strictObject({}), output: statusSchema },
+    'sentinel.explain': { summary: 'The evidence about one peer.', role: 'viewer', risk: 'read', input: target, output: peerViewSchema },
+    'sentinel.release': { summary: 'Release a member on all nodes.', role: 'admin', risk: 'high', input: target, output: ordered },
+    'sentinel.release-local': { summary: 'Release a peer on this node only.', role: 'admin', risk: 'write', input: target, output: ordered },
+    'sentinel.mode': { summary: 'Enforce, or only observe.', role: 'admin', risk: 'high', input: z.strictObject({ mode: modeSchema }), output: ordered },
+  },
+  rpc: {
+    'sentinel.report': {
+      summary: "The caller's signed report about a third member.",
+      access: 'member',
+      input: z.object({
+        body: z.custom<Uint8Array>((value) => value instanceof Uint8Array),
+        sig: z.custom<Uint8Array>((value) => value instanceof Uint8Array),
+      }),
+      output: z.null(),
+    },
+  },
+  events: {
+    SENTINEL_ALERT: 'a member behaves unusually; it keeps its rights',
+    SENTINEL_QUARANTINE: 'a member gets no work, starts none and approves nothing; the operator can still reach it',
+    SENTINEL_DISCONNECT: "a quorum of observers agreed to close a member's links for a time",
+    SENTINEL_NORMAL: 'an alert or restriction has ended',
+    SENTINEL_WITHHELD: 'a safeguard or the observe-only mode prevented a quarantine',
+    SENTINEL_DOUBT: 'the network or this node is the likely cause, so no alert escalates',
+    SENTINEL_REFUTED: "no quorum confirmed a member's accusation, and its reports lose weight",
+  },
+} as const satisfies Contract;
+
+declare module '#agent/platform/contract.ts' {
+  interface Contracts {
+    sentinel: typeof contract;
+  }
+}

@@ -1,0 +1,13 @@
+/** Watches each peer's traffic and responds in stages: alert, quarantine, disconnect (docs/internals/sentinel.md). */
+import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
+
+export const sentinel: Feature = {
+  name: 'sentinel',
+  requires: ['approvals', 'status'],
+  commands: () => commands,
+  contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  background: true,
+  service: () => import('./service.ts'),
+};

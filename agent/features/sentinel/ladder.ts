@@ -1,0 +1,46 @@
+/** The stage that one observer's own findings call for. Pure. */
+import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
+import type { Finding, PeerRecord } from './model.ts';
+
+type Ladder = PeerRecord['ladder'];
+
+export function emptyLadder(): Ladder {
+  return { stage: 'normal', finding: null, points: 0, quietWindows: 0, quarantines: 0 };
+}
+
+/** Advances by one window, in place. */
+export function advance(ladder: Ladder, finding: Finding | null, mayEscalate: boolean): void {
+  // An advisory finding neither replaces nor prolongs a more serious one.
+  if (finding === null || (finding.rule === 'advisory' && pointsFor(ladder.finding) > 0)) {
+    if (ladder.stage === 'normal') return;
+    ladder.quietWindows += 1;
+    if (windowsToRelease(ladder) <= 0) Object.assign(ladder, emptyLadder(), { quarantines: ladder.quarantines });
+    return;
+  }
+  ladder.finding = finding;
+  ladder.quietWindows = 0;
+  if (ladder.stage === 'normal') ladder.stage = 'alert';
+  else if (mayEscalate && ladder.stage !== 'disconnect') ladder.points += pointsFor(finding);
+  if (ladder.points < LIMITS.stagePoints) return;
+  ladder.points = 0;
+  if (ladder.stage === 'alert') ladder.quarantines += 1;
+  ladder.stage = ladder.stage === 'alert' ? 'quarantine' : 'disconnect';
+}
+
+export function pointsFor(finding: Finding | null): number {
+  if (finding === null || finding.rule === 'advisory') return 0;
+  // Each violation closes the link for longer, so they cannot come in every window.
+  if (finding.measure === 'violations') return LIMITS.stagePoints;
+  return finding.rule === 'hard' ? LIMITS.hardRulePoints : 1;
+}
+
+/** If the behaviour continues; null if there is no further stage for it. */
+export function windowsToEscalation({ stage, finding, points }: Ladder): number | null {
+  return stage === 'disconnect' || pointsFor(finding) === 0 ? null : Math.ceil((LIMITS.stagePoints - points) / pointsFor(finding));
+}
+
+/** If the behaviour has stopped. */
+export function windowsToRelease({ stage, quarantines, quietWindows }: Ladder): number {
+  const doublings = quarantines - (stage === 'disconnect' ? 0 : 1);
+  return (stage === 'alert' ? LIMITS.alertWindows : Math.min(LIMITS.holdWindowsMax, LIMITS.quarantineWindows * 2 ** doublings)) - quietWindows;
+}

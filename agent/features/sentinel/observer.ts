@@ -1,0 +1,145 @@
+/** One node's Sentinel: combines its own findings with other observers' reports into a stage for each peer. Pure. */
+import type { SignedObject } from '#mesh/hcth/signed-object.ts';
+import type { MeshSample } from '#mesh/node/links/peer-monitor.ts';
+import { advance, pointsFor } from './ladder.ts';
+import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
+import { isAtLeast, type Mode, type PeerRecord, type Report, type Stage } from './model.ts';
+import { PeerState } from './peer-state.ts';
+import { type Doubt, doubtOf, electorateOf, safeguardFor } from './safeguards.ts';
+
+export interface ObserverOutput {
+  /** Sign this and send it to the other members. */
+  report(report: Omit<Report, 'at'>): void;
+  /** The peer's stage or safeguard has changed. */
+  changed(peer: PeerState): void;
+  refuted(accuser: PeerState, target: PeerState): void;
+}
+
+export class Observer {
+  mode: Mode = 'enforce';
+  doubt: Doubt | null = null;
+  peers: readonly PeerState[] = [];
+  mesh: MeshSample | null = null;
+  readonly #output: ObserverOutput;
+  readonly #saved: Readonly<Record<string, PeerRecord>>;
+  #index = 0;
+  #unsettledUntil = 0;
+
+  constructor(output: ObserverOutput, saved: Readonly<Record<string, PeerRecord>> = {}) {
+    this.#output = output;
+    this.#saved = saved;
+  }
+
+  peer(aid: string): PeerState | undefined {
+    return this.peers.find(({ sample }) => sample.aid === aid);
+  }
+
+  /** Judges one window. `length` and `closedPorts` are as in the detector's `Window`. */
+  observe(mesh: MeshSample, length = 1, closedPorts = 0): void {
+    this.#index += 1;
+    this.#track(mesh);
+    const index = this.#index;
+    const window = { index, length, closedPorts, isUnsettled: index < this.#unsettledUntil };
+    this.doubt = doubtOf(this.peers, index, length);
+    for (const peer of this.peers) {
+      const { sample, record } = peer;
+      advance(record.ladder, peer.detector.judge(sample.traffic, sample.linkAgeMs !== null, window), this.doubt === null);
+      if (peer.testimonies.size > 0) this.#reviewTestimonies(peer);
+      this.#decide(peer, window.isUnsettled || index % LIMITS.reportWindows === 0);
+    }
+  }
+
+  /** Takes a report whose signature has been verified. */
+  receive(from: string, report: Report, signed: SignedObject): void {
+    const target = this.peer(report.target);
+    if (target === undefined || from === report.target || this.peer(from) === undefined || report.release < target.record.release) return;
+    // It cites a part of the target's chain that does not exist.
+    if (target.sample.linkAgeMs !== null && report.incarnation > target.sample.incarnation) return;
+    if (report.stage === 'normal') target.testimonies.delete(from);
+    else target.testimonies.set(from, { aloneWindows: 0, isScored: false, ...target.testimonies.get(from), report, signed, receivedAt: this.#index });
+    this.#decide(target);
+  }
+
+  /** `revision` identifies a mesh-wide release; null releases the peer on this node only. */
+  release(peer: PeerState, revision: number | null): void {
+    if (revision === null) peer.exemptUntil = this.#index + LIMITS.exemptWindows;
+    else peer.record.release = revision;
+    peer.release();
+    this.#decide(peer);
+  }
+
+  setMode(mode: Mode): void {
+    if (mode === this.mode) return;
+    this.mode = mode;
+    for (const peer of this.peers) this.#decide(peer);
+  }
+
+  #track(mesh: MeshSample): void {
+    this.mesh = mesh;
+    if (mesh.peers.length !== this.peers.length || mesh.peers.some(({ aid }, at) => aid !== this.peers[at]?.sample.aid))
+      this.peers = mesh.peers.map((sample) => this.peer(sample.aid) ?? new PeerState(sample, this.#saved[sample.aid]));
+    const inAMinute = this.#index + LIMITS.minute;
+    this.peers.forEach((peer, at) => {
+      peer.sample = mesh.peers[at] ?? peer.sample;
+      const { liveness, linkAgeMs, rttMs } = peer.sample;
+      const isUp = liveness === 'up';
+      if (isUp !== peer.wasUp || (linkAgeMs !== null && linkAgeMs < LIMITS.windowMs)) this.#unsettledUntil = inAMinute;
+      const isSlow = linkAgeMs !== null && rttMs !== null && rttMs > LIMITS.slowRttMs;
+      if (isSlow || liveness === 'suspect' || (peer.wasUp && liveness === 'down')) peer.degradedUntil = inAMinute;
+      peer.wasUp = isUp;
+    });
+  }
+
+  #decide(peer: PeerState, repeatsReport = false): void {
+    const { ladder, release } = peer.record;
+    if (ladder.stage !== peer.reported || (repeatsReport && ladder.stage !== 'normal')) {
+      peer.reported = ladder.stage;
+      this.#output.report({ target: peer.sample.aid, incarnation: peer.sample.incarnation, release, stage: ladder.stage, finding: ladder.finding });
+    }
+    if (this.mesh === null || (ladder.stage === 'normal' && peer.stage === 'normal' && peer.testimonies.size === 0)) return;
+    const wanted = this.#wantedStage(peer);
+    const safeguard = this.mode === 'observe' ? 'observe' : safeguardFor(peer, this.peers, this.mesh);
+    const withheld = isAtLeast(wanted, 'quarantine') ? safeguard : null;
+    const stage = withheld === null ? wanted : 'alert';
+    if (stage === peer.stage && withheld === peer.withheld) return;
+    peer.stage = stage;
+    peer.withheld = withheld;
+    this.#output.changed(peer);
+  }
+
+  /** A node's own findings go as far as a quarantine. A quorum also disconnects, and binds nodes that saw nothing. */
+  #wantedStage(peer: PeerState): Stage {
+    if (this.#hasQuorum(peer, 'disconnect')) return 'disconnect';
+    const own = peer.record.ladder.stage;
+    return own === 'disconnect' || this.#hasQuorum(peer, 'quarantine') ? 'quarantine' : own;
+  }
+
+  #hasQuorum({ testimonies, record: { ladder }, exemptUntil }: PeerState, stage: Stage): boolean {
+    if (this.mesh === null || testimonies.size === 0 || this.#index < exemptUntil) return false;
+    const { observers, needed } = electorateOf(this.mesh);
+    const agreeing = observers.filter(({ aid }) => {
+      const author = this.peer(aid);
+      if (author === undefined) return isAtLeast(ladder.stage, stage);
+      const report = testimonies.get(aid)?.report;
+      const isCredible = !author.isRestricted && (author.weight >= LIMITS.weightMin || pointsFor(ladder.finding) > 0);
+      return isCredible && report !== undefined && isAtLeast(report.stage, stage) && pointsFor(report.finding) > 0;
+    });
+    return agreeing.length >= needed;
+  }
+
+  /** Expires reports, and scores each accusation once. */
+  #reviewTestimonies(target: PeerState): void {
+    const isConfirmed = this.#hasQuorum(target, 'quarantine');
+    const looksHealthy = target.record.ladder.stage === 'normal' && target.sample.linkAgeMs !== null;
+    for (const [aid, testimony] of target.testimonies) {
+      const author = this.peer(aid);
+      if (author === undefined || this.#index - testimony.receivedAt > 3 * LIMITS.reportWindows) target.testimonies.delete(aid);
+      if (author === undefined || testimony.isScored || !isAtLeast(testimony.report.stage, 'quarantine')) continue;
+      if (looksHealthy) testimony.aloneWindows += 1;
+      if (!isConfirmed && testimony.aloneWindows < LIMITS.reportWindows) continue;
+      testimony.isScored = true;
+      author.record.accusations[isConfirmed ? 'confirmed' : 'refuted'] += 1;
+      if (!isConfirmed) this.#output.refuted(author, target);
+    }
+  }
+}

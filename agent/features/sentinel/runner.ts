@@ -1,0 +1,137 @@
+/** Connects the pure observer to the node: samples, restrictions, signed reports, events and the disk. */
+import { join } from 'node:path';
+import type { Platform } from '#agent/platform/feature.ts';
+import { pack, unpack } from '#agent/platform/payload.ts';
+import { validate } from '#agent/platform/validate.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { SignedObject } from '#mesh/hcth/signed-object.ts';
+import type { Restriction } from '#mesh/node/state/traffic.ts';
+import type { EventRecord } from '#mesh/node/state/views.ts';
+import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
+import { type Report, reportSchema } from './model.ts';
+import { Observer } from './observer.ts';
+import type { PeerState } from './peer-state.ts';
+import { loadRecords, saveRecords } from './record-file.ts';
+import { tcpResetsSent } from './tcp-resets.ts';
+import { describeDoubt, describeNext, describeState, findingOf, undoCommand } from './wording.ts';
+
+export const MODE_KEY = 'approved/mode';
+export const RELEASE_PREFIX = 'approved/release/';
+
+const STAGE_EVENTS = { normal: 'SENTINEL_NORMAL', alert: 'SENTINEL_ALERT', quarantine: 'SENTINEL_QUARANTINE', disconnect: 'SENTINEL_DISCONNECT' } as const;
+const DOUBT_EVENT_WINDOWS = 10 * LIMITS.minute;
+
+export class Runner {
+  readonly observer: Observer;
+  readonly #platform: Platform;
+  readonly #path: string;
+  #windows = 0;
+  /** The first save follows the learning time. */
+  #saveAt = (LIMITS.learningMinutes + 5) * LIMITS.minute;
+  #doubtEventAt = 0;
+  #sampledAt = performance.now();
+  #resets = tcpResetsSent();
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+    this.#path = join(platform.directory, 'peers.json');
+    this.observer = new Observer(
+      {
+        report: (report) => this.#send(report),
+        changed: (peer) => this.#onChanged(peer),
+        refuted: (accuser, { sample }) =>
+          this.#record(
+            accuser,
+            'SENTINEL_REFUTED',
+            'warning',
+            `${accuser.sample.name} accused ${sample.name}, but no quorum agrees; its weight is now ${accuser.weight.toFixed(2)}`,
+          ),
+      },
+      loadRecords(this.#path, platform.log),
+    );
+  }
+
+  /** Ends the current window. */
+  sample(): void {
+    const { node, clock } = this.#platform;
+    const { observer } = this;
+    const [now, resets] = [performance.now(), tcpResetsSent()];
+    const length = Math.max(1, (now - this.#sampledAt) / LIMITS.windowMs) * clock.rate;
+    const closedPorts = resets - this.#resets;
+    [this.#sampledAt, this.#resets] = [now, resets];
+    const mesh = node.monitor?.sample();
+    // The node has left its mesh.
+    if (mesh === null) observer.peers = [];
+    if (mesh == null) return;
+    // Before, for the mode; after, for the releases of peers that are new to the observer.
+    this.applyDecisions();
+    const known = observer.peers;
+    observer.observe(mesh, length, closedPorts);
+    if (observer.peers !== known) this.applyDecisions();
+    // A new incarnation of the node starts without restrictions.
+    if (observer.peers.some(({ isRestricted }) => isRestricted)) this.#restrict();
+    this.#windows += 1;
+    if (observer.doubt !== null && observer.doubt !== 'stall' && this.#windows >= this.#doubtEventAt) {
+      this.#doubtEventAt = this.#windows + DOUBT_EVENT_WINDOWS;
+      node.record({ code: 'SENTINEL_DOUBT', severity: 'notice', text: describeDoubt(observer.doubt) });
+    }
+    if (this.#windows >= this.#saveAt) this.save();
+  }
+
+  /** Applies the mode and the releases that the voters have approved. */
+  applyDecisions(): void {
+    const { store, node } = this.#platform;
+    if (node.monitor?.hasMesh !== true) return;
+    this.observer.setMode(store.local.get(MODE_KEY)?.value === 'observe' ? 'observe' : 'enforce');
+    for (const { key, revision } of store.local.list(RELEASE_PREFIX).entries) {
+      const peer = this.observer.peer(key.slice(RELEASE_PREFIX.length));
+      if (peer !== undefined && peer.record.release !== revision) this.observer.release(peer, revision);
+    }
+  }
+
+  receive(from: string, signed: SignedObject): void {
+    const { monitor } = this.#platform.node;
+    if (monitor?.verify(from, signed) !== true) {
+      monitor?.countInvalid(from, null);
+      throw new Fault('RN-AGENT-008', "the report's signature does not verify");
+    }
+    this.observer.receive(from, validate(reportSchema, unpack(signed.body)), signed);
+  }
+
+  save(): void {
+    const { peers } = this.observer;
+    this.#saveAt = this.#windows + LIMITS.saveWindows;
+    if (peers.length > 0) saveRecords(this.#path, Object.fromEntries(peers.map(({ sample, record }) => [sample.aid, record])), this.#platform.log);
+  }
+
+  #send(report: Omit<Report, 'at'>): void {
+    const { node, rpc, clock } = this.#platform;
+    const signed = node.monitor?.sign(pack({ ...report, at: clock.now().wall }));
+    if (signed === undefined) return;
+    for (const { sample } of this.observer.peers) {
+      // Open reports are repeated, and withdrawn ones expire, so a lost one does no harm.
+      if (sample.linkAgeMs !== null && sample.aid !== report.target) rpc.call(sample.aid, 'sentinel.report', signed).catch(() => undefined);
+    }
+  }
+
+  #restrict(): void {
+    const restrictions = new Map<string, Restriction>();
+    for (const { sample, stage } of this.observer.peers) if (stage === 'quarantine' || stage === 'disconnect') restrictions.set(sample.aid, stage);
+    this.#platform.node.restrict(restrictions);
+  }
+
+  #onChanged(peer: PeerState): void {
+    this.#restrict();
+    const code = peer.withheld === null ? STAGE_EVENTS[peer.stage] : 'SENTINEL_WITHHELD';
+    if (peer.stage === 'normal') this.#record(peer, code, 'notice', describeState(peer));
+    else this.#record(peer, code, 'warning', describeState(peer), `. Next: ${describeNext(peer, this.observer.doubt)}. Undo: \`${undoCommand(peer)}\``);
+  }
+
+  #record(peer: PeerState, code: string, severity: EventRecord['severity'], text: string, advice = ''): void {
+    const { node, clock } = this.#platform;
+    const { record, sample } = peer;
+    if (record.history.at(-1)?.text !== text) record.history = [...record.history, { at: clock.now().wall, text }].slice(-LIMITS.historyMax);
+    node.record({ code, severity, text: text + advice, data: { node: sample.aid, ...findingOf(peer) } });
+    this.#saveAt = 0;
+  }
+}

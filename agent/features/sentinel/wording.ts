@@ -1,0 +1,73 @@
+/** Sentinel's decisions in words, for events, problems and commands. */
+import { formatDuration } from '#core/terminal/duration.ts';
+import { windowsToEscalation, windowsToRelease } from './ladder.ts';
+import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
+import type { Finding, Stage } from './model.ts';
+import type { PeerState, Safeguard } from './peer-state.ts';
+import type { Doubt } from './safeguards.ts';
+
+const MEASURES: Readonly<Record<Finding['measure'], string>> = {
+  messages: 'control messages in 5 s',
+  methods: 'unknown methods in a minute',
+  malformed: 'malformed requests in a minute',
+  violations: 'protocol violations in 10 minutes',
+  refused: 'refused calls in 5 s',
+  ports: 'connections to closed ports in 5 s',
+};
+
+const STATES: Readonly<Record<Stage, string>> = {
+  normal: 'is back to normal',
+  alert: 'behaves unusually',
+  quarantine: 'is quarantined',
+  disconnect: 'is disconnected',
+};
+
+const SAFEGUARDS: Readonly<Record<Safeguard, string>> = {
+  observe: 'the mode is observe-only',
+  console: "that would cut off the operator's console",
+  quorum: 'the remaining voters would be below quorum',
+  voters: 'too many voters are quarantined already',
+};
+
+const DOUBTS: Readonly<Record<Doubt, string>> = {
+  links: 'most links are slow or failing',
+  suspects: 'several peers look unusual at once',
+  stall: 'this node has stalled',
+};
+
+export function describeFinding({ measure, seen, usualMax }: Finding): string {
+  return `${seen} ${MEASURES[measure]} (usual: 0 to ${usualMax})`;
+}
+
+export function describeDoubt(doubt: Doubt): string {
+  return `network or me, not them: ${DOUBTS[doubt]}, so this node escalates no alert`;
+}
+
+/** This node's finding, or else one from the quorum that binds it. */
+export function findingOf({ stage, record, testimonies }: PeerState): Finding | null {
+  return stage === 'normal' ? null : (record.ladder.finding ?? [...testimonies.values()][0]?.report.finding ?? null);
+}
+
+export function describeState(peer: PeerState): string {
+  const finding = findingOf(peer);
+  return `${peer.sample.name} ${STATES[peer.stage]}${finding === null ? '' : `: ${describeFinding(finding)}`}`;
+}
+
+export function describeNext({ stage, withheld, record: { ladder } }: PeerState, doubt: Doubt | null): string {
+  if (stage === 'normal') return 'nothing';
+  if (withheld !== null) return `Sentinel will not quarantine it, because ${SAFEGUARDS[withheld]}`;
+  if (stage !== 'alert' && (ladder.stage === 'normal' || ladder.stage === 'alert')) return 'release when the other observers withdraw their reports';
+  const release = formatDuration(windowsToRelease(ladder) * LIMITS.windowMs);
+  if (stage === 'disconnect') return `reconnect in ${release}`;
+  const ifItStops = `back to normal in ${release} if it stops`;
+  if (doubt !== null) return `${describeDoubt(doubt)}; ${ifItStops}`;
+  if (ladder.stage === 'disconnect') return `disconnect once a quorum agrees; ${ifItStops}`;
+  const windows = windowsToEscalation(ladder);
+  if (windows === null) return ifItStops;
+  const countdown = `in ${formatDuration(windows * LIMITS.windowMs)} if it continues`;
+  return `${stage === 'alert' ? `quarantine ${countdown}` : `disconnect ${countdown} and a quorum agrees`}; ${ifItStops}`;
+}
+
+export function undoCommand({ sample }: PeerState): string {
+  return `robonet sentinel release ${sample.name}`;
+}

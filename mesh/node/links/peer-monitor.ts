@@ -1,0 +1,116 @@
+/** Samples the peers' traffic counters and applies restrictions. The agent's Sentinel decides which. */
+import { type Millis, NEVER } from '#core/time/time.ts';
+import { admissionOf } from '#mesh/admission/admission-kind.ts';
+import { confirmedBy } from '#mesh/approvals/endorsement.ts';
+import { aidText } from '#mesh/hcth/identity-text.ts';
+import { LABELS } from '#mesh/hcth/labels.ts';
+import { type SignedObject, signObject, verifyObject } from '#mesh/hcth/signed-object.ts';
+import { type NodeContext, rejection } from '#mesh/node/state/node-context.ts';
+import { countUnknownMethod, noTraffic, type Restriction, type Traffic } from '#mesh/node/state/traffic.ts';
+import type { Liveness } from '#mesh/node/state/views.ts';
+import type { Presence } from './presence.ts';
+
+export interface MemberSample {
+  readonly aid: string;
+  readonly name: string;
+  readonly voter: boolean;
+  /** Verified or invited. */
+  readonly isOwnerAdmitted: boolean;
+}
+
+export interface PeerSample extends MemberSample {
+  /** The owner works from it: it created the mesh, or an admin's latest signed request came from it. */
+  readonly isConsole: boolean;
+  readonly liveness: Liveness;
+  /** Null without a link. */
+  readonly linkAgeMs: Millis | null;
+  readonly rttMs: Millis | null;
+  /** The incarnation that its chain has reached here; 0 if unknown. */
+  readonly incarnation: number;
+  /** Since the previous sample. */
+  readonly traffic: Traffic;
+}
+
+export interface MeshSample {
+  readonly self: MemberSample;
+  readonly quorum: number;
+  readonly peers: readonly PeerSample[];
+}
+
+export class PeerMonitor {
+  readonly #node: NodeContext;
+  readonly #presence: Presence;
+
+  constructor(node: NodeContext, presence: Presence) {
+    this.#node = node;
+    this.#presence = presence;
+  }
+
+  get hasMesh(): boolean {
+    return this.#node.mesh !== null;
+  }
+
+  /** Resets the counters. Null without a mesh. */
+  sample(): MeshSample | null {
+    const { mesh, now } = this.#node;
+    const self = this.#member(this.#node.self.text);
+    if (mesh === null || self === undefined) return null;
+    const signed = [...mesh.approvals.requests.values()].findLast((state) => confirmedBy(mesh.approvals, state) !== undefined);
+    const signedAt = signed && aidText(signed.request.host);
+    const peers: PeerSample[] = [];
+    for (const peer of this.#node.peers.values()) {
+      const member = this.#member(peer.text);
+      if (member === undefined) continue;
+      peers.push({
+        ...member,
+        isConsole: peer.text === signedAt || mesh.member(peer.text)?.record === null,
+        liveness: this.#presence.livenessOf(peer.text),
+        linkAgeMs: peer.session === null ? null : now.mono - peer.linkedAt,
+        rttMs: peer.rttMs,
+        incarnation: peer.boot?.incarnation ?? 0,
+        traffic: peer.traffic,
+      });
+      peer.traffic = noTraffic();
+    }
+    return { self, quorum: mesh.log.quorum, peers };
+  }
+
+  /** Counts a call to a method that this node lacks, or (null) a malformed request. */
+  countInvalid(aid: string, method: string | null): void {
+    const traffic = this.#node.peers.get(aid)?.traffic;
+    if (traffic === undefined) return;
+    if (method === null) traffic.malformed += 1;
+    else countUnknownMethod(traffic, method);
+  }
+
+  /** Replaces all restrictions. */
+  restrict(restrictions: ReadonlyMap<string, Restriction>): void {
+    for (const peer of this.#node.peers.values()) {
+      if (peer.restriction === 'disconnect') this.#node.dials.notBefore(peer.text, peer.pausedUntil);
+      peer.restriction = restrictions.get(peer.text) ?? null;
+      if (peer.restriction !== 'disconnect') continue;
+      const { session } = peer;
+      session?.refuse(rejection('RATE_LIMIT', disconnectReason(this.#node.nameOf(peer.text))));
+      if (session !== null) this.#node.touched.add(session);
+      this.#node.dials.notBefore(peer.text, NEVER);
+    }
+  }
+
+  sign(report: Uint8Array): SignedObject {
+    return signObject(this.#node.crypto, this.#node.self.signKey, LABELS.report, report);
+  }
+
+  verify(aid: string, report: SignedObject): boolean {
+    const key = this.#node.peers.get(aid)?.established?.signKey;
+    return key !== undefined && verifyObject(this.#node.crypto, key, LABELS.report, report);
+  }
+
+  #member(aid: string): MemberSample | undefined {
+    const member = this.#node.mesh?.member(aid);
+    return member && { aid, name: member.name, voter: member.voter, isOwnerAdmitted: admissionOf(member) !== 'unattended' };
+  }
+}
+
+export function disconnectReason(name: string): string {
+  return `Sentinel has disconnected ${name}; run \`robonet sentinel explain ${name}\` on another node`;
+}

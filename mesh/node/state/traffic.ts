@@ -1,0 +1,46 @@
+/** Counters of what a peer sends besides ordered work, and the restrictions that this node can put on a peer. */
+import { GOSSIP_TOPIC, type LinkMessage } from '#mesh/wire/message.ts';
+
+/** `quarantine` suspends a peer's rights on this node. `disconnect` also refuses its links. */
+export type Restriction = 'quarantine' | 'disconnect';
+
+export interface Traffic {
+  /** Probes and membership gossip. */
+  messages: number;
+  /** Calls refused for lack of a right or of the method. */
+  refused: number;
+  /** Requests that no version of the agent sends. */
+  malformed: number;
+  /** Authenticated violations of the link protocol. */
+  violations: number;
+  /** Connections from its address that ended without authenticating. */
+  bareConnections: number;
+  /** Distinct methods it called that this node lacks. */
+  readonly unknownMethods: string[];
+}
+
+/** Pings that a user ordered are numbered from here. */
+export const ORDERED_PING_ID_MIN = 2 ** 30;
+
+const UNKNOWN_METHODS_MAX = 64;
+const METHOD_LENGTH_MAX = 200;
+const WORK_KINDS: ReadonlySet<LinkMessage['kind']> = new Set(['raft', 'ckpt', 'err', 'cancel', 'pong']);
+const { STATEMENT, DECISION, OUTCOME, REQUEST, INVITATION, ENDORSEMENT } = GOSSIP_TOPIC;
+const WORK_TOPICS: ReadonlySet<number> = new Set([STATEMENT, DECISION, OUTCOME, REQUEST, INVITATION, ENDORSEMENT]);
+
+export function noTraffic(): Traffic {
+  return { messages: 0, refused: 0, malformed: 0, violations: 0, bareConnections: 0, unknownMethods: [] };
+}
+
+/** Whether messages like this one grow in number with the work that users order. */
+export function isWorkMessage(message: LinkMessage): boolean {
+  if (message.kind === 'ping') return message.id >= ORDERED_PING_ID_MIN;
+  return message.kind === 'gossip' ? WORK_TOPICS.has(message.topic) : WORK_KINDS.has(message.kind);
+}
+
+export function countUnknownMethod(traffic: Traffic, method: string): void {
+  traffic.refused += 1;
+  const { unknownMethods } = traffic;
+  if (method.length > METHOD_LENGTH_MAX) traffic.malformed += 1;
+  else if (unknownMethods.length < UNKNOWN_METHODS_MAX && !unknownMethods.includes(method)) unknownMethods.push(method);
+}
