@@ -1,6 +1,6 @@
 /** The `robonet` command line, assembled from the features. */
 import { commandTree } from '#agent/cli/command-tree.ts';
-import { socketOption } from '#agent/cli/connection.ts';
+import { contextOption, socketOption } from '#agent/cli/connection.ts';
 import { generalCommands } from '#agent/runtime/commands.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import type { ProgramSpec } from '#core/node/command-line/verb.ts';
@@ -11,7 +11,7 @@ export const robonetProgram: ProgramSpec = {
   name: 'robonet',
   version: buildIdentity.version,
   summary: 'Small computers on a LAN become one mesh, without a server, an account or the internet.',
-  options: [socketOption],
+  options: [socketOption, contextOption],
   examples: [
     ['robonet init home', 'found a mesh'],
     ['robonet join', 'become a member of the mesh in sight'],

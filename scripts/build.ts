@@ -1,6 +1,6 @@
 /**
  * `npm run build`: the executables of both programs for both architectures, with checksums, a bill of materials and licence notices.
- * `--only agent-x64[,…]` for a quick turn; `--packages` adds Debian packages of what is built, `--laptop` `provision` for laptops on other
+ * `--only agent-x64[,…]` for a quick turn; `--packages` adds Debian packages of what is built, `--laptop` both programs for laptops on other
  * systems; `--out DIR` builds elsewhere.
  */
 import { basename, resolve } from 'node:path';

@@ -1,8 +1,8 @@
 /**
- * The command line's side of the local API: typed calls over the UNIX socket; what went wrong in the agent arrives as the
+ * The command line's side of the local API: typed calls over the UNIX socket or an operator's connection; what went wrong in the agent arrives as the
  * same fault it was there. Never touches the agent's state itself.
  */
-import { type ClientRequest, type IncomingMessage, request } from 'node:http';
+import { type Agent, type ClientRequest, type IncomingMessage, request } from 'node:http';
 import { dirname } from 'node:path';
 import type { ApiCaller, CallOptions } from '#agent/platform/contract.ts';
 import { Fault, faultFromReport, isFault } from '#core/errors/fault.ts';
@@ -21,35 +21,69 @@ export interface ClientOptions extends CallOptions {
   readonly timeoutMs?: number;
 }
 
+/** A member that is reached over the network. */
+export interface Endpoint {
+  readonly member: string;
+  readonly meshId: string;
+  readonly agent: Agent;
+}
+
+export interface SentCall {
+  readonly method: string;
+  readonly input: unknown;
+}
+
 export interface AgentClient extends ApiCaller<ClientOptions> {
   readonly path: string;
+  /** Undefined if the client uses the local socket. */
+  remote(): Promise<Endpoint | undefined>;
+  /** The latest call that returned this high-risk request. */
+  originOf(request: string): SentCall | undefined;
   /** Past events (at most `limit`, oldest first), then new ones until the signal or the agent ends the stream. */
   follow(limit: number, onEvent: (event: EventRecord) => void, signal: AbortSignal): Promise<void>;
 }
 
-export function createClient(path: string): AgentClient {
+/** `connect` runs before the first call, and may choose a remote member instead of the socket. */
+export function createClient(path: string, connect?: () => Promise<Endpoint | undefined>): AgentClient {
+  let endpoint: Promise<Endpoint | undefined> | undefined;
+  const remote = async (): Promise<Endpoint | undefined> => (endpoint ??= connect?.());
+  const target = { path, remote };
+  const origins = new Map<string, SentCall>();
   const call = async (method: string, input: unknown, options: ClientOptions = {}): Promise<unknown> => {
-    for await (const result of exchange(path, `/v1/${method}`, input, { timeoutMs: options.body === undefined ? ANSWER_MS_MAX : 0, ...options })) return result;
+    for await (const result of exchange(target, `/v1/${method}`, input, { timeoutMs: options.body === undefined ? ANSWER_MS_MAX : 0, ...options })) {
+      const id = (result as { request?: unknown } | null)?.request;
+      if (typeof id === 'string') origins.set(id, { method, input });
+      return result;
+    }
     throw new Fault('RN-AGENT-009', "the agent's response is empty");
   };
-  const stream = (method: string, input: unknown, options: ClientOptions = {}): AsyncIterable<unknown> => exchange(path, `/v1/${method}`, input, options);
+  const stream = (method: string, input: unknown, options: ClientOptions = {}): AsyncIterable<unknown> => exchange(target, `/v1/${method}`, input, options);
   return {
     // The agent's contracts give these results their types.
     ...({ call, stream } as ApiCaller<ClientOptions>),
-    path,
+    ...target,
+    originOf: (id) => origins.get(id),
     async follow(limit, onEvent, signal) {
-      for await (const line of exchange(path, `/v1/events?limit=${String(limit)}`, undefined, { signal })) onEvent(eventOf(line as Record<string, unknown>));
+      for await (const line of exchange(target, `/v1/events?limit=${String(limit)}`, undefined, { signal })) onEvent(eventOf(line as Record<string, unknown>));
     },
   };
 }
 
 /** Yields the one result of a plain method, or each item of a streaming one. Without input it is a GET. */
-async function* exchange(path: string, url: string, input: unknown, { timeoutMs = 0, signal, body }: ClientOptions): AsyncIterable<unknown> {
+async function* exchange(
+  target: Pick<AgentClient, 'path' | 'remote'>,
+  url: string,
+  input: unknown,
+  { timeoutMs = 0, signal, body }: ClientOptions,
+): AsyncIterable<unknown> {
+  const remote = await target.remote();
+  if (remote !== undefined && signal?.aborted === true) throw new Fault('RN-CLI-003', 'interrupted');
+  const via = remote === undefined ? { socketPath: target.path, agent: false } : { agent: remote.agent };
   // Keep-alive lets the agent refuse an upload half-way without resetting the connection.
   const headers = body === undefined ? { 'content-type': 'application/json' } : { [INPUT_HEADER]: encodeField(input), connection: 'keep-alive' };
-  const sent = request({ socketPath: path, path: url, method: input === undefined ? 'GET' : 'POST', agent: false, headers });
+  const sent = request({ ...via, path: url, method: input === undefined ? 'GET' : 'POST', headers });
   const responded = new Promise<IncomingMessage>((resolve, reject) => {
-    sent.on('response', resolve).on('error', (error) => reject(connectionFault(error, path)));
+    sent.on('response', resolve).on('error', (error) => reject(remote === undefined ? connectionFault(error, target.path) : connectionLost(error, remote)));
   });
   let failure: unknown;
   const fail = (error: unknown): void => {
@@ -66,6 +100,7 @@ async function* exchange(path: string, url: string, input: unknown, { timeoutMs 
     yield* readResponse(await responded);
   } catch (error) {
     if (failure !== undefined || isFault(error)) throw failure ?? error;
+    if (remote !== undefined) throw connectionLost(error, remote);
     throw new Fault('RN-AGENT-001', `the agent went away while answering: ${messageOf(error)}`, {
       effect: 'Unknown: the agent may have stopped half way; its state on disk is consistent.',
     });
@@ -112,6 +147,14 @@ function resultOf(document: Readonly<Record<string, unknown>>): unknown {
   return document['result'];
 }
 
+function connectionLost(error: unknown, { member }: Endpoint): Fault {
+  if (isFault(error)) return error;
+  return new Fault('RN-AGENT-001', `the connection to ${member} was lost: ${messageOf(error)}`, {
+    effect: 'Work that had started may still finish.',
+    next: 'Check with `robonet status`, which uses another member if this one is down.',
+  });
+}
+
 function connectionFault(error: NodeJS.ErrnoException, path: string): Fault {
   switch (error.code) {
     case 'ENOENT':
@@ -128,6 +171,10 @@ function connectionFault(error: NodeJS.ErrnoException, path: string): Fault {
 
 /** With what ended it, where that is known: "start it" is no advice on a full disk. */
 function notRunning(path: string, what: string, cause: Error): Fault {
+  if (process.platform !== 'linux')
+    return new Fault('RN-AGENT-001', 'no mesh is selected, and the agent runs only on Linux', {
+      next: 'Run `provision --found NAME HOST` or `robonet context add HOST`.',
+    });
   const end = lastEnd(dirname(path));
   if (end === undefined) return new Fault('RN-AGENT-001', `the agent is not running: ${what}`, { cause });
   return new Fault('RN-AGENT-001', `the agent is not running: ${endWords(end)}`, { cause, next: end.next });

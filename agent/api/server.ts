@@ -6,7 +6,8 @@ import { once } from 'node:events';
 import { chmodSync, mkdirSync, rmSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { dirname } from 'node:path';
-import type { ApiRouter } from '#agent/platform/contract.ts';
+import type { Duplex } from 'node:stream';
+import type { ApiRouter, Caller } from '#agent/platform/contract.ts';
 import { validate } from '#agent/platform/validate.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -14,11 +15,14 @@ import { errorReport, messageOf } from '#core/node/command-line/report.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
 import { BODY_BYTES_MAX, EVENTS_MAX, STREAM_BACKLOG_BYTES_MAX, STREAMS_MAX } from './limits.ts';
 import { API_VERSION, encodeField, ERROR_TRAILER, INPUT_HEADER, STREAM_TYPES } from './protocol.ts';
+import { authorize } from './roles.ts';
 import { somebodyListens } from './socket.ts';
 
 /** Who may use the agent: its own user and group. */
 const SOCKET_MODE = 0o660;
 const DIRECTORY_MODE = 0o750;
+
+const callers = new WeakMap<Duplex, Caller>();
 
 export interface EventSource {
   recentEvents(limit: number): readonly EventRecord[];
@@ -34,6 +38,8 @@ export interface ApiServerOptions {
 
 /** A listening API; `close` ends streams and removes the socket. */
 export interface ApiServer {
+  /** Serves an operator's connection, within the operator's role. */
+  accept(stream: Duplex, caller: Caller): void;
   close(): Promise<void>;
 }
 
@@ -64,6 +70,10 @@ export async function serveApi(options: ApiServerOptions): Promise<ApiServer> {
     options.onProblem(`the local API's socket: ${error.message}`);
   });
   return {
+    accept: (connection, caller) => {
+      callers.set(connection, caller);
+      server.emit('connection', connection);
+    },
     close: () =>
       new Promise((resolve) => {
         for (const stream of streams) stream.end();
@@ -85,20 +95,22 @@ async function serve(request: IncomingMessage, response: ServerResponse, options
     stream(url, response, options.events, streams);
     return;
   }
-  const caller = new AbortController();
+  const disconnected = new AbortController();
   response.once('close', () => {
-    if (!response.writableFinished) caller.abort();
+    if (!response.writableFinished) disconnected.abort();
   });
   const method = request.method === 'POST' ? /^\/v1\/([\w.-]{1,64})$/.exec(url.pathname)?.[1] : undefined;
   const route = method === undefined ? undefined : await options.route(method);
   if (route === undefined) throw new Fault('RN-AGENT-008', `no method ${request.method ?? ''} ${url.pathname.slice(0, 80)}`);
+  const caller = callers.get(request.socket);
+  authorize(caller, method ?? '', route.spec);
   const header = request.headers[INPUT_HEADER];
   const input = validate(route.spec.input, typeof header === 'string' ? parseInput(Buffer.from(header, 'base64url')) : await readBody(request));
   // A handler that stops reading early must still be able to answer.
   const body = request.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>;
-  const result = await route.invoke(input, { signal: caller.signal, body });
+  const result = await route.invoke(input, { caller, signal: disconnected.signal, body });
   if (route.spec.streams === undefined) send(response, 200, { v: API_VERSION, result: result ?? null });
-  else await sendStream(response, route.spec.streams, result as AsyncIterable<unknown>, caller.signal);
+  else await sendStream(response, route.spec.streams, result as AsyncIterable<unknown>, disconnected.signal);
 }
 
 /** Headers go out with the first item, so an early error gets its HTTP status. A slow reader pauses the source. */

@@ -1,14 +1,20 @@
 /** How verbs reach the agent: its socket, and starting it where a verb may. */
 import { dirname } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { type AgentClient, createClient, SOCKET_PATH } from '#agent/api/client.ts';
 import { endWords, lastEnd } from '#agent/api/last-end.ts';
 import type { Api, OutputOf } from '#agent/platform/contract.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { OptionSpec } from '#core/node/command-line/verb.ts';
+import { type Environment, hasContexts } from '#mesh/driver/operator/user-folder.ts';
 
 /** The socket option of the whole program. */
 export const socketOption: OptionSpec = { flags: '--socket <path>', text: `the agent's socket (default: ${SOCKET_PATH})`, env: 'ROBONET_SOCKET' };
+
+export const contextOption: OptionSpec = { flags: '--context <name>', text: 'a mesh saved with `robonet context add`, or `local`', env: 'ROBONET_CONTEXT' };
+
+const clients = new WeakMap<Invocation, AgentClient>();
 
 const START_MS_MAX = 15_000;
 const POLL_MS = 100;
@@ -18,8 +24,26 @@ export function socketPath(invocation: Invocation): string {
   return invocation.text('socket') ?? SOCKET_PATH;
 }
 
+/** The local agent, or a member of the selected context. */
 export function clientFor(invocation: Invocation): AgentClient {
+  const client = clients.get(invocation) ?? selectClient(invocation.text('socket'), invocation.text('context'), invocation.env);
+  clients.set(invocation, client);
+  return client;
+}
+
+/** For commands that concern this computer itself. */
+export function localClient(invocation: Invocation): AgentClient {
+  if ((invocation.text('context') || 'local') !== 'local')
+    throw new Fault('RN-CLI-001', 'this command works only on the node itself', { next: 'Run it there, without --context.' });
   return createClient(socketPath(invocation));
+}
+
+function selectClient(socket: string | undefined, name: string | undefined, env: Environment): AgentClient {
+  return createClient(socket ?? SOCKET_PATH, async () => {
+    if (!name && (socket !== undefined || !hasContexts(env))) return undefined;
+    const context = await (await import('./select-context.ts')).selectContext(name || undefined, env);
+    return context === undefined ? undefined : (await import('#agent/api/remote.ts')).remoteEndpoint(context, env);
+  });
 }
 
 /** Wait until the agent answers; not for one that has ended since and will not be started again. */
@@ -38,7 +62,7 @@ export async function answering(client: AgentClient, signal: AbortSignal): Promi
         throw new Fault('RN-AGENT-017', `${silence}: ${endWords(end)}`, { cause: error, next: end.next });
       }
     }
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    await delay(POLL_MS);
   }
 }
 
@@ -49,7 +73,8 @@ export const COMPLETION = { timeoutMs: 500 } as const;
 export function completer(list: (client: AgentClient) => Promise<readonly string[]>): () => Promise<readonly string[]> {
   return async () => {
     try {
-      return await list(createClient(process.env['ROBONET_SOCKET'] ?? SOCKET_PATH));
+      const client = selectClient(process.env['ROBONET_SOCKET'], process.env['ROBONET_CONTEXT'], process.env);
+      return await Promise.race([list(client), delay(4 * COMPLETION.timeoutMs, [], { ref: false })]);
     } catch (error) {
       if (isFault(error)) return [];
       throw error;

@@ -127,7 +127,15 @@ export type StreamingMethod = { [Method in ApiMethod]: Api[Method] extends { str
 export type UnaryMethod = Exclude<ApiMethod, StreamingMethod>;
 export type Rpc = Declared<'rpc'>;
 
+/** An authenticated operator. */
+export interface Caller {
+  readonly name: string;
+  readonly role: Exclude<Role, 'local'>;
+}
+
 export interface ApiContext {
+  /** Absent on the node's own socket, which may call everything. The method's role has been checked. */
+  readonly caller?: Caller | undefined;
   /** Aborted when the caller disconnects. */
   readonly signal: AbortSignal;
   /** Raw bytes sent with the request; empty unless the caller passed a body. Throws if the upload is cut off. */
@@ -178,6 +186,8 @@ export interface Route<Spec, Context> {
 export type ApiRouter = (method: string) => Promise<Route<ApiMethodSpec, ApiContext> | undefined>;
 
 export interface CallOptions {
+  /** Inside the agent: call with this operator's role. */
+  readonly caller?: Caller | undefined;
   readonly signal?: AbortSignal;
   readonly body?: AsyncIterable<Uint8Array>;
 }

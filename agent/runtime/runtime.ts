@@ -86,6 +86,7 @@ async function startParts({ createNode = createMeshNode, ...options }: AgentOpti
   const socketPath = join(options.runDirectory, SOCKET_NAME);
   const api = await serveApi({ path: socketPath, route: host.route, events: node, onProblem: (text) => log('warning', text) });
   stops.push(() => api.close());
+  node.serveOperators((stream, { name, role }) => api.accept(stream, { name, role }));
   await host.ready();
   return { socketPath, node, host };
 }

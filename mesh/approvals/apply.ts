@@ -6,16 +6,16 @@ import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { Millis } from '#core/time/time.ts';
 import { aidText, fingerprintOf } from '#mesh/hcth/identity-text.ts';
-import { operationOf, operationsOf } from './catalogue.ts';
+import { ADMIN_QUORUM, operationOf, operationsOf } from './catalogue.ts';
 import { hasSay, partiesOf, verifyCertificate } from './certificate.ts';
 import { decodeDecisions, type DecisionSet, verifyDecision } from './decision.ts';
 import { type Electorate, voterOf } from './electorate.ts';
 import { decodeEndorsement, endorse } from './endorsement.ts';
 import { APPROVAL_LIMITS as LIMITS } from './limits.ts';
-import { changeOperators } from './operators.ts';
+import { adminCount, changeOperators } from './operators.ts';
 import { type Outcome, unpackOutcome, verifyOutcome } from './outcome.ts';
 import { quorumRange, quorumSettingFault } from './quorum.ts';
-import { readQuorumArgs } from './quorum-args.ts';
+import { type QuorumSetting, readQuorumArgs } from './quorum-args.ts';
 import { decodeRequestEntry, type RequestEntry, requestText, verifyRequest } from './request.ts';
 import { type Approvals, neededFor, openRequests, outcomeOf, requestByDigest, type RequestState } from './state.ts';
 
@@ -142,16 +142,23 @@ export function requestFault(
   const own = open.filter((state) => bytesEqual(state.request.initiator, request.initiator)).length;
   if (own >= LIMITS.pendingPerMemberMax)
     return `${own} requests of ${fingerprintOf(request.initiator)} wait already; ${LIMITS.pendingPerMemberMax} are allowed`;
-  return argsFault(approvals, order, voters);
+  return argsFault(approvals, order, electorate);
 }
 
-function argsFault(approvals: Approvals, order: RequestEntry['order'], voters: number): string | undefined {
+function argsFault(approvals: Approvals, order: RequestEntry['order'], electorate: Electorate): string | undefined {
   const operators = changeOperators(approvals.operators, order);
   if (typeof operators === 'string') return operators;
   if (order.operation !== 'quorum-set') return undefined;
   const setting = readQuorumArgs(order.args);
   if (setting === undefined) return 'the setting does not decode';
-  return setting.quorum === null ? undefined : quorumSettingFault(setting.quorum, voters);
+  return settingFault(approvals, setting, electorate);
+}
+
+function settingFault({ operators }: Approvals, { command, quorum }: QuorumSetting, { voters, version = 1 }: Electorate): string | undefined {
+  if (command !== ADMIN_QUORUM) return quorum === null ? undefined : quorumSettingFault(quorum, voters.length);
+  if (version < 2) return 'this setting needs mesh version 2; upgrade every node first';
+  const admins = adminCount(operators);
+  return (quorum ?? 0) > admins ? `the mesh has only ${admins} admin${admins === 1 ? '' : 's'}; add one with \`robonet operator add\`` : undefined;
 }
 
 function applyRequest(crypto: CryptoPort, approvals: Approvals, electorate: Electorate, asked: RequestEntry, entry: CommittedApproval): Outcomes {
@@ -176,7 +183,7 @@ function applyRequest(crypto: CryptoPort, approvals: Approvals, electorate: Elec
 export function neededForRequest(approvals: Approvals, order: RequestState['order'], voters: number): number | null {
   const needed = neededFor(approvals, order, voters);
   const setting = order.operation === 'quorum-set' ? readQuorumArgs(order.args) : undefined;
-  if (needed === null || setting === undefined) return needed;
+  if (needed === null || setting === undefined || setting.command === ADMIN_QUORUM) return needed;
   const present = operationsOf(setting.command).map(({ name }) => neededFor(approvals, { operation: name }, voters) ?? needed);
   return Math.max(needed, ...present, Math.min(setting.quorum ?? 0, quorumRange(voters).most));
 }
@@ -191,7 +198,7 @@ function applyCommit(crypto: CryptoPort, approvals: Approvals, electorate: Elect
   const verdict = verifyCertificate({ crypto, request, order, certificate: set, electorate, needed, requestedAt, index, at });
   if (verdict.kind === 'refused') return verdict.why;
   const setting = order.operation === 'quorum-set' ? readQuorumArgs(order.args) : undefined;
-  const outOfRange = setting?.quorum == null ? undefined : quorumSettingFault(setting.quorum, electorate.voters.length);
+  const outOfRange = setting === undefined ? undefined : settingFault(approvals, setting, electorate);
   if (outOfRange !== undefined) return outOfRange;
   const byLog = operationOf(order.operation)?.runs === 'by-log';
   const certified: RequestState = { ...state, phase: byLog ? 'done' : 'certified', decided: { set, term, index, at } };

@@ -102,8 +102,11 @@ const BY_NAME: ReadonlyMap<string, Operation> = new Map(OPERATIONS.map((operatio
 /** Not a command: how many voters must have an entry of the log before it counts, and elect who leads (protocol.md §3.3). */
 export const LOG_QUORUM = 'decisions';
 
+/** Not a command: how many different admins must sign a command that needs a person. */
+export const ADMIN_QUORUM = 'admins';
+
 /** What can have a quorum of its own: a command, all of one class, or the log itself. */
-export type CommandName = OperationName | Risk | typeof LOG_QUORUM;
+export type CommandName = OperationName | Risk | typeof LOG_QUORUM | typeof ADMIN_QUORUM;
 
 /** The commands that a name means: one, or all of a class; none where it is neither. */
 export function operationsOf(name: string): readonly Operation[] {
@@ -112,7 +115,7 @@ export function operationsOf(name: string): readonly Operation[] {
 
 /** The command or class of this name. */
 export function commandNameOf(name: string): CommandName | undefined {
-  return operationOf(name)?.name ?? RISKS.find((risk) => risk === name) ?? (name === LOG_QUORUM ? name : undefined);
+  return operationOf(name)?.name ?? RISKS.find((risk) => risk === name) ?? (name === LOG_QUORUM || name === ADMIN_QUORUM ? name : undefined);
 }
 
 /**

@@ -1,11 +1,12 @@
 /** A signature that confirms or cancels one request. It covers the request's digest, and so its mesh, command, arguments and targets. */
-import { bytesEqual, utf8 } from '#core/bytes/bytes.ts';
+import { bytesEqual, concat, utf8 } from '#core/bytes/bytes.ts';
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
 import { labelled } from '#mesh/hcth/labels.ts';
+import { ADMIN_QUORUM } from './catalogue.ts';
 import type { Electorate } from './electorate.ts';
-import { adminOf } from './operators.ts';
+import { adminCount, adminOf } from './operators.ts';
 import { requestText } from './request.ts';
 import { type Approvals, isPending, requestByDigest, type RequestState } from './state.ts';
 
@@ -19,8 +20,12 @@ export interface Endorsement {
   readonly signature: Uint8Array;
 }
 
+export function endorsementMessage(action: Endorsement['action'], digest: Uint8Array): Uint8Array {
+  return concat(LABEL, digest, utf8(action));
+}
+
 export function signEndorsement(crypto: CryptoPort, key: SignKey, action: Endorsement['action'], digest: Uint8Array): Endorsement {
-  return { action, digest, key: key.publicKey, signature: crypto.sign(key, LABEL, digest, utf8(action)) };
+  return { action, digest, key: key.publicKey, signature: crypto.sign(key, endorsementMessage(action, digest)) };
 }
 
 export function encodeEndorsement({ action, digest, key, signature }: Endorsement): Uint8Array {
@@ -50,7 +55,7 @@ export function endorse(crypto: CryptoPort, approvals: Approvals, electorate: El
   const issuerKey = action === 'cancel' ? electorate.keyOf(state.request.initiator) : undefined;
   if (admin === undefined && (issuerKey === undefined || !bytesEqual(issuerKey, key)))
     return action === 'cancel' ? 'only an admin or the node that issued a request can cancel it' : 'the key does not belong to an admin of this mesh';
-  if (!crypto.verify(key, signature, LABEL, digest, utf8(action))) return 'the signature is invalid';
+  if (!crypto.verify(key, signature, endorsementMessage(action, digest))) return 'the signature is invalid';
   const signer = { operator: admin?.name ?? null, key, signature };
   const id = requestText(state.request.id);
   if (action === 'cancel')
@@ -60,7 +65,18 @@ export function endorse(crypto: CryptoPort, approvals: Approvals, electorate: El
   return { ...state, confirmations: [...state.confirmations, signer] };
 }
 
-/** The name of a current admin who confirmed the request. */
-export function confirmedBy({ operators }: Approvals, { confirmations }: RequestState): string | undefined {
-  return confirmations.flatMap(({ key }) => adminOf(operators, key) ?? [])[0]?.name;
+/** How many admins must sign. It is never more than there are, so that revoking one locks nobody out. */
+export function adminsNeeded({ quorums, operators }: Approvals): number {
+  return Math.max(1, Math.min(quorums.get(ADMIN_QUORUM) ?? 1, adminCount(operators)));
+}
+
+/** The names of the current admins who signed the request. */
+export function signersOf({ operators }: Approvals, { confirmations }: RequestState): readonly string[] {
+  return confirmations.flatMap(({ key }) => adminOf(operators, key)?.name ?? []);
+}
+
+/** Their names, once enough of them have signed. */
+export function confirmedBy(approvals: Approvals, state: RequestState): string | undefined {
+  const names = signersOf(approvals, state);
+  return names.length >= adminsNeeded(approvals) ? names.join(' and ') : undefined;
 }

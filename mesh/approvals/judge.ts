@@ -9,9 +9,10 @@ import type { Aid } from '#mesh/hcth/identity-text.ts';
 import { operationOf, takesPerson } from './catalogue.ts';
 import { hasSay } from './certificate.ts';
 import { type Electorate, voterOf } from './electorate.ts';
-import { confirmedBy } from './endorsement.ts';
+import { adminsNeeded, confirmedBy, signersOf } from './endorsement.ts';
 import { APPROVAL_LIMITS as LIMITS } from './limits.ts';
 import type { RequestEntry } from './request.ts';
+import { stopsMesh } from './rollout.ts';
 import { type Approvals, openRequests, type RequestState } from './state.ts';
 
 /** What a voter knows of its own. */
@@ -52,13 +53,13 @@ export function judgeRequest(approvals: Approvals, electorate: Electorate, state
   if (knows.initiatorHeld) refuse.push('whoever asks is in quarantine or contested');
   if (knows.verdictOpen) refuse.push('a verdict against whoever asks, or against the leader, is open');
   const isConfirmed = confirmedBy(approvals, state) !== undefined;
-  if (!isConfirmed && knows.initiatorLevel !== null && knows.initiatorLevel < LEVEL_MIN)
+  if (signersOf(approvals, state).length === 0 && knows.initiatorLevel !== null && knows.initiatorLevel < LEVEL_MIN)
     refuse.push(`whoever asks is at T${knows.initiatorLevel}; T${LEVEL_MIN} is needed`);
   const lost = quorumLoss(electorate, state);
   if (lost?.says === 'refuse') refuse.push(...lost.why);
   if (refuse.length > 0) return { says: 'refuse', why: refuse };
   const ask = isResignation(state) && electorate.voters.length > 1 ? [] : [...(lost?.why ?? []), ...whyPerson(approvals, electorate, state, knows)];
-  return { says: ask.length === 0 || knows.personElsewhere || isConfirmed ? 'approve' : 'ask', why: ask };
+  return { says: ask.length === 0 || (knows.personElsewhere && adminsNeeded(approvals) === 1) || isConfirmed ? 'approve' : 'ask', why: ask };
 }
 
 /** The objection to a request that takes away more voters than the mesh can spare. It is the same on every node. */
@@ -67,7 +68,7 @@ export function quorumLoss(electorate: Electorate, entry: RequestEntry): VoterJu
   const spare = Math.floor((electorate.voters.length - 1) / 2);
   if (atOnce <= spare) return undefined;
   // With one or two voters none can be spared, but each must remain serviceable, so a person decides.
-  const says = electorate.voters.length <= 2 && atOnce === 1 ? 'ask' : 'refuse';
+  const says = (electorate.voters.length <= 2 && atOnce === 1) || stopsMesh(entry.order) ? 'ask' : 'refuse';
   return { says, why: [`${atOnce} voter${atOnce === 1 ? '' : 's'} would be away at once; ${spare} can be`] };
 }
 
@@ -91,6 +92,7 @@ function whyPerson(approvals: Approvals, electorate: Electorate, { order, reques
   const alive = operation?.against === true ? order.targets.filter((target) => !bytesEqual(target, request.initiator) && knows.isUp(target)).length : 0;
   if (alive > 0) ask.push('who is still there is put out by a person only');
   if (order.operation === 'policy-set') ask.push('whom the mesh lets in is decided by a person');
+  if (order.operation === 'quorum-set' && adminsNeeded(approvals) > 1) ask.push('one admin cannot change the approval policy');
   if (order.operation === 'voter-add' && !order.targets.every(knows.mayVote)) ask.push('who is not trusted that far yet gets a vote from a person only');
   const others = openRequests(approvals).filter(({ request: other }) => !bytesEqual(other.id, request.id)).length;
   if (others >= LIMITS.pendingApproveMax) ask.push(`${others} other requests wait`);

@@ -27,8 +27,12 @@ export function adminOf(operators: Operators, key: Uint8Array): Operator | undef
   return operator?.role === 'admin' ? operator : undefined;
 }
 
+export function adminCount(operators: Operators): number {
+  return [...operators.values()].filter(({ role }) => role === 'admin').length;
+}
+
 export function hasAdmin(operators: Operators): boolean {
-  return [...operators.values()].some(({ role }) => role === 'admin');
+  return adminCount(operators) > 0;
 }
 
 /** The arguments of `operator-add` and `operator-revoke`: [name, role, key]. */

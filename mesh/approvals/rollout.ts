@@ -5,7 +5,9 @@ import { LOG_QUORUM, type OperationName } from './catalogue.ts';
 import { type Electorate, voterOf } from './electorate.ts';
 import { decodeFeatureArgs } from './feature-args.ts';
 import { quorumRange } from './quorum.ts';
+import type { Order } from './request.ts';
 import { type Approvals, outcomeOf, type RequestState } from './state.ts';
+import { readWords } from './word-args.ts';
 
 /** Operations that may take their target offline. Only one voter runs one at a time. */
 const DISRUPTIVE: ReadonlySet<OperationName> = new Set(['reboot', 'shutdown', 'wipe', 'agent-restart', 'agent-push', 'package-update', 'drain']);
@@ -14,6 +16,13 @@ export type Blocker =
   | { readonly kind: 'request'; readonly earlier: RequestState }
   /** The step would lose quorum while these voters are offline. */
   | { readonly kind: 'quorum'; readonly offline: readonly Aid[] };
+
+/** The argument of a shutdown that includes every online voter. Its targets power off together, after the last one has reported. */
+export const WHOLE_MESH = 'all';
+
+export function stopsMesh({ operation, args }: Pick<Order, 'operation' | 'args'>): boolean {
+  return operation === 'shutdown' && readWords(args)?.join(' ') === WHOLE_MESH;
+}
 
 export function runsConcurrently({ version = 1 }: Electorate): boolean {
   return version >= 2;
@@ -41,7 +50,7 @@ export function blockerOf(approvals: Approvals, electorate: Electorate, state: R
     (subjectOf(other) === subjectOf(state) && remainingTargets(other).some((aid) => bytesEqual(aid, target)));
   const earlier = runningRequests(approvals).find((other) => (other.decided?.index ?? 0) < (state.decided?.index ?? 0) && conflicts(other));
   if (earlier !== undefined) return { kind: 'request', earlier };
-  const offline = runsConcurrently(electorate) ? votersAwaited(approvals, electorate, operation, target, isUp) : [];
+  const offline = runsConcurrently(electorate) && !stopsMesh(state.order) ? votersAwaited(approvals, electorate, operation, target, isUp) : [];
   return offline.length === 0 ? undefined : { kind: 'quorum', offline };
 }
 

@@ -4,15 +4,19 @@
  */
 import { isFault } from '#core/errors/fault.ts';
 import type { SwarmInput } from '#mesh/node/state/step.ts';
-import type { Address, Connection, Dialling, Listener, Transport } from '#mesh/transport/transport.ts';
+import type { Address, Connection, ConnectionEvents, Dialling, Listener, Transport } from '#mesh/transport/transport.ts';
 import { DRIVER_LIMITS as LIMITS } from './limits.ts';
 import { NeighbourTable } from './neighbour-table.ts';
+import type { OperatorGateway } from './operator/gateway.ts';
+import { hasPreface, PREFACE } from './operator/protocol.ts';
 
 /**
  * Accepted connections are numbered upwards from 1; dials bring the swarm's own, negative numbers.
- * Invariant: every number that the swarm was told of ends with one `closed` or `dial-failed`, unless it was dropped.
+ * Invariant: every number that the swarm was told of ends with one `closed`, `released` or `dial-failed`, unless it was dropped.
  */
 export class ConnectionPool {
+  /** Takes over the connections of operators' clients. */
+  operators: OperatorGateway | undefined;
   readonly #transport: Transport;
   readonly #input: (input: SwarmInput) => void;
   readonly #connections = new Map<number, Connection>();
@@ -136,12 +140,21 @@ export class ConnectionPool {
   };
 
   #attach(id: number, connection: Connection): void {
+    let isFirst = !connection.outgoing;
+    let operator: ConnectionEvents | undefined;
+    const release = (): void => {
+      if (this.#connections.delete(id)) this.#input({ kind: 'released', connection: id });
+    };
     connection.listen({
       bytes: (chunk) => {
-        if (this.#connections.get(id) === connection) this.#input({ kind: 'received', connection: id, bytes: chunk });
+        if (isFirst && hasPreface(chunk)) operator = this.operators?.accept(connection, release);
+        if (operator !== undefined) operator.bytes(isFirst ? chunk.subarray(PREFACE.length) : chunk);
+        else if (this.#connections.get(id) === connection) this.#input({ kind: 'received', connection: id, bytes: chunk });
+        isFirst = false;
       },
-      drained: () => this.#input({ kind: 'backlog', connection: id, bytes: 0 }),
+      drained: () => (operator === undefined ? this.#input({ kind: 'backlog', connection: id, bytes: 0 }) : operator.drained()),
       closed: (reason) => {
+        operator?.closed(reason);
         // A dropped one belongs to an earlier run, in which the same number meant another connection.
         if (this.#connections.get(id) !== connection) return;
         this.#connections.delete(id);

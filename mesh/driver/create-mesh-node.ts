@@ -26,6 +26,7 @@ import { MeshCommands } from './mesh-commands.ts';
 import type { MeshNodeOptions } from './mesh-node-options.ts';
 import type { AddressHint, MeshNode, RotationOrder } from './mesh-node.ts';
 import { NodeLifecycle } from './node-lifecycle.ts';
+import { OperatorGateway, type OperatorHandler } from './operator/gateway.ts';
 
 /** A node that has not been started. */
 export function createMeshNode(options: MeshNodeOptions): MeshNode {
@@ -37,6 +38,7 @@ class RunningNode extends MeshCommands implements MeshNode {
   readonly #lifecycle: NodeLifecycle;
   readonly #loop: EffectLoop;
   readonly #border: BorderKeeper;
+  readonly #operators: OperatorGateway;
   readonly federation: Federation;
   readonly approvals: Approvals = createApprovals((command) => this.command(command));
   readonly streams: Streams;
@@ -48,15 +50,21 @@ class RunningNode extends MeshCommands implements MeshNode {
     const env = environmentOf(options);
     const lifecycle = new NodeLifecycle(env, {
       onStep: (swarm) => this.store.observe(swarm.store),
-      onTurnEnd: () => this.#border.look(),
+      onTurnEnd: () => {
+        this.#border.look();
+        this.#operators.closeRevoked();
+      },
       onClose: () => {
         this.#border.close();
         this.store.close();
+        this.#operators.close();
       },
     });
     this.#env = env;
     this.#lifecycle = lifecycle;
     this.#loop = lifecycle.loop;
+    this.#operators = new OperatorGateway({ crypto: env.crypto, entropy: env.entropy, swarm: () => this.#loop.swarm });
+    this.#loop.pool.operators = this.#operators;
     this.store = new NodeStore({
       crypto: this.#env.crypto,
       request: (request) => this.command({ kind: 'store', request }),
@@ -96,6 +104,10 @@ class RunningNode extends MeshCommands implements MeshNode {
 
   restrict(restrictions: ReadonlyMap<string, Restriction>): void {
     this.#loop.input({ kind: 'restrict', restrictions });
+  }
+
+  serveOperators(handler: OperatorHandler): void {
+    this.#operators.handler = handler;
   }
 
   announceSelf(facts: SelfFacts): void {

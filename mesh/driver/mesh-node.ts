@@ -38,6 +38,7 @@ import type { Restriction } from '#mesh/node/state/traffic.ts';
 import type { Approvals } from './approvals.ts';
 import type { Federation } from './federation.ts';
 import type { NextKeyWhere } from './identity-keeper.ts';
+import type { OperatorHandler } from './operator/gateway.ts';
 import type { Streams } from './streams/streams.ts';
 import type { Topics } from './streams/topics.ts';
 import type { Store } from './store/store.ts';
@@ -108,6 +109,8 @@ export interface MeshNode {
   readonly topics: Topics;
 
   readonly approvals: Approvals;
+  /** Receives each connection on which an operator has authenticated. */
+  serveOperators(handler: OperatorHandler): void;
 
   /** Per-peer traffic counters and signed reports; undefined while the node is not running. */
   readonly monitor: Omit<PeerMonitor, 'restrict'> | undefined;

@@ -2,6 +2,7 @@
 import { votersOf } from '#mesh/admission/registry.ts';
 import type { AdmissionMode } from '#mesh/admission/roles.ts';
 import { LOG_QUORUM, OPERATIONS, type OperationName, type Risk } from '#mesh/approvals/catalogue.ts';
+import { adminsNeeded } from '#mesh/approvals/endorsement.ts';
 import { neededFor } from '#mesh/approvals/state.ts';
 import { quorumOf } from '#mesh/consensus/config/configuration.ts';
 import type { RightsPolicy } from '#mesh/wire/access-names.ts';
@@ -25,6 +26,8 @@ export interface PolicyView {
   readonly voters: number;
   /** Voters that must agree before anything at all is decided. */
   readonly decisions: number;
+  /** Admins who must sign a command that needs a person. Older agents omit it. */
+  readonly admins?: number;
   readonly commands: readonly CommandPolicy[];
 }
 
@@ -42,5 +45,5 @@ export function policyView(ledger: Ledger): PolicyView {
     return { name, risk, what, needed, set: approvals.quorums.has(name) || approvals.quorums.has(risk), person };
   });
   const decisions = quorumOf({ voters: votersOf(registry).map(({ text }) => text), learners: [], quorum: approvals.quorums.get(LOG_QUORUM) ?? null });
-  return { admission: registry.admission, rights: registry.strict ? 'strict' : 'admission', voters, decisions, commands };
+  return { admission: registry.admission, rights: registry.strict ? 'strict' : 'admission', voters, decisions, admins: adminsNeeded(approvals), commands };
 }

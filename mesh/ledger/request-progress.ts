@@ -4,6 +4,7 @@ import { isVerified } from '#mesh/admission/admission-kind.ts';
 import { operationOf } from '#mesh/approvals/catalogue.ts';
 import { neededForRequest } from '#mesh/approvals/apply.ts';
 import { voterOf } from '#mesh/approvals/electorate.ts';
+import { adminsNeeded } from '#mesh/approvals/endorsement.ts';
 import { judgeRequest } from '#mesh/approvals/judge.ts';
 import { type RequestEntry, requestText } from '#mesh/approvals/request.ts';
 import { blockerOf, remainingTargets } from '#mesh/approvals/rollout.ts';
@@ -22,6 +23,8 @@ export interface Preview {
   readonly voters: number;
   /** An admin must sign it, or a person must approve it on another voter. */
   readonly needsPerson: boolean;
+  /** How many admins must sign, if more than one. */
+  readonly admins?: number;
   /** What it would wait for after approval. */
   readonly waitingFor: string | null;
 }
@@ -55,7 +58,8 @@ export function previewOrder(ledger: Ledger, entry: RequestEntry, wall: Millis, 
     isProven: () => false,
     wall,
   });
-  const decidesAlone = voters === 1 && voterOf(electorate, request.host) !== undefined;
+  const admins = adminsNeeded(ledger.approvals);
+  const decidesAlone = admins === 1 && voters === 1 && voterOf(electorate, request.host) !== undefined;
   const steps = operationOf(order.operation)?.runs === 'in-turn' ? order.targets : [];
   const waits = steps.flatMap((target) => waitingFor(ledger, { ...state, order: { ...order, targets: [target] } }, isUp) ?? []);
   return {
@@ -63,6 +67,7 @@ export function previewOrder(ledger: Ledger, entry: RequestEntry, wall: Millis, 
     needed: neededForRequest(ledger.approvals, order, voters) ?? 0,
     voters,
     needsPerson: says !== 'approve' && !decidesAlone,
+    ...(admins > 1 && { admins }),
     waitingFor: waits[0] ?? null,
   };
 }

@@ -9,6 +9,7 @@ import type { MeshLog } from '#mesh/consensus/node/mesh-log.ts';
 import { packSnapshot } from '#mesh/consensus/snapshot/snapshot.ts';
 import type { Sites } from '#mesh/federation/sites.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
+import type { Ledger } from '#mesh/ledger/ledger.ts';
 import { policyView, type PolicyView } from '#mesh/ledger/policy-view.ts';
 import type { SplitAccount } from '#mesh/node/log/split-account.ts';
 import { NodeContext, type SwarmOptions } from '#mesh/node/state/node-context.ts';
@@ -81,6 +82,11 @@ export class Swarm {
   /** What the mesh demands before it lets machines in and lets commands run; null without a mesh. */
   policy(): PolicyView | null {
     return this.#node.mesh === null ? null : policyView(this.#node.mesh.ledger);
+  }
+
+  /** The committed state of the mesh; null without one. */
+  get ledger(): Ledger | null {
+    return this.#node.mesh?.ledger ?? null;
   }
 
   /** This node's copy of the key-value store; null without a mesh. */
@@ -175,6 +181,9 @@ export class Swarm {
         break;
       case 'closed':
         this.#node.contexts.get(input.connection)?.session.disconnected(input.why);
+        break;
+      case 'released':
+        this.#layers.connections.onReleased(input.connection);
         break;
       case 'backlog':
         this.#layers.connections.onBacklog(input.connection, input.bytes);

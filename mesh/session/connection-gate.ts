@@ -99,6 +99,12 @@ export class ConnectionGate {
     if (this.#halfOpen > 0) this.#halfOpen -= 1;
   }
 
+  /** Returns what {@link arrive} took from the caller's connection rate. */
+  refund({ source, machine }: Pick<Caller, 'source' | 'machine'>, now: Millis): void {
+    this.#sources.get(source)?.connections.charge(-1, now);
+    this.#sources.get(machineKey(machine))?.connections.charge(-1 / LIMITS.connectionsPerMachineFactor, now);
+  }
+
   /** An established connection ended. */
   closed(): void {
     if (this.#established > 0) this.#established -= 1;

@@ -3,6 +3,7 @@ import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { addContext, readContexts } from '#mesh/driver/operator/contexts.ts';
 import { findAgentImages } from '#provisioner/agents/agent-images.ts';
 import { escrowFolder, EscrowStore } from '#provisioner/escrow/escrow-store.ts';
 import { colonizeHost, type ColonizeOptions, type FleetHost } from '#provisioner/fleet/colonize-host.ts';
@@ -43,6 +44,7 @@ export async function colonize(hosts: readonly NamedHost[], invocation: Invocati
     signal: context.signal,
   };
   const outcomes: HostOutcome[] = [];
+  let saved: string | undefined;
   let sponsor: Sponsor | null = null;
   try {
     let rest = fleet;
@@ -80,10 +82,13 @@ export async function colonize(hosts: readonly NamedHost[], invocation: Invocati
       return outcome;
     });
     outcomes.push(...settled);
+    if (found !== null && sponsor !== null && !dryRun) saved = addContext(context.env, { id: sponsor.meshId, name: sponsor.meshName }, await sponsor.members());
   } finally {
     screen.close();
     for (const session of kept) await session.close();
   }
+  if (saved !== undefined)
+    output.note(printable(`Saved the mesh as the context ${saved}. Operate it from here with \`robonet status\`; \`robonet context\` lists your meshes.`));
   return finish(outcomes, { dryRun, mesh: sponsor === null ? null : { id: sponsor.meshId, name: sponsor.meshName, sponsor: sponsor.where } }, context);
 }
 
@@ -113,10 +118,10 @@ export async function undo(hosts: readonly NamedHost[], invocation: Invocation, 
   return finish(outcomes, { dryRun, mesh: null }, context);
 }
 
-/** The member that makes the invitations: named by `--via`, or the agent of this machine. */
+/** The member that makes the invitations: named by `--via`, or the one that `robonet` reaches from this machine. */
 export async function findSponsor(invocation: Invocation, context: VerbContext, bench: Workbench, kept: Session[]): Promise<Sponsor> {
   const via = invocation.text('via');
-  if (via === undefined) return await Sponsor.at(sessionHere(), {});
+  if (via === undefined) return await Sponsor.at(sessionHere(), { known: readContexts(context.env).contexts.flatMap(({ members }) => members) });
   const host = bench.reach.bind(hostOf(via));
   const session = await host.connect(context.signal);
   kept.push(session);

@@ -5,6 +5,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { printable } from '#core/terminal/table.ts';
+import { readContexts } from '#mesh/driver/operator/contexts.ts';
 import { scan, type ScanResult } from '#provisioner/discover/scan.ts';
 import type { HostRow } from '#provisioner/discover/sighting.ts';
 import { scanLines, scanPlainLine } from '#provisioner/screens/scan-table.ts';
@@ -27,6 +28,7 @@ export async function scanAndChoose(invocation: Invocation, context: VerbContext
     stay: typeof timeout === 'number',
     sweep: invocation.flag('sweep'),
     ownMeshTag: own.tag,
+    operatedMeshTags: readContexts(context.env).contexts.map(({ meshId }) => meshId.slice(0, 16)),
     memberArch: own.arch,
     signal: context.signal,
     onRows: (rows) => {
@@ -94,7 +96,9 @@ export function hostOfRow(row: HostRow, user: string | null): NamedHost {
 /** What the agent of this machine knows of its mesh: the tag to recognise members by, and their architectures. */
 async function ownMesh(): Promise<{ readonly tag: string | null; readonly arch: ReadonlyMap<string, string> }> {
   const here = sessionHere();
-  const [status, nodes] = await Promise.all(['status', 'nodes'].map((verb) => here.run({ argv: ['robonet', verb, '--json'], timeoutMs: 10_000 })));
+  const [status, nodes] = await Promise.all(
+    ['status', 'nodes'].map((verb) => here.run({ argv: ['robonet', verb, '--json'], timeoutMs: 10_000 }).catch(() => undefined)),
+  );
   const own = status === undefined ? null : readReply(status, statusSchema);
   const listed = nodes === undefined ? null : readReply(nodes, nodesSchema);
   return {

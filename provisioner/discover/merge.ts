@@ -25,14 +25,19 @@ interface Known {
 
 export class SightingMerge {
   readonly #known = new Map<string, Known>();
-  readonly #ownMeshTag: string | null;
+  readonly #ownMeshTags: ReadonlySet<string | null>;
   readonly #ownAddresses: ReadonlySet<string>;
   readonly #memberArch: ReadonlyMap<string, string>;
   dropped = 0;
 
   /** `ownMeshTag` tells members from foreign meshes; `ownAddresses` are not listed; `memberArch` is what our mesh knows, by fingerprint. */
-  constructor(options: { readonly ownMeshTag: string | null; readonly ownAddresses: readonly string[]; readonly memberArch?: ReadonlyMap<string, string> }) {
-    this.#ownMeshTag = options.ownMeshTag;
+  constructor(options: {
+    readonly ownMeshTag: string | null;
+    readonly operatedMeshTags?: readonly string[];
+    readonly ownAddresses: readonly string[];
+    readonly memberArch?: ReadonlyMap<string, string>;
+  }) {
+    this.#ownMeshTags = new Set([options.ownMeshTag, ...(options.operatedMeshTags ?? [])]);
     this.#ownAddresses = new Set(options.ownAddresses);
     this.#memberArch = options.memberArch ?? new Map();
   }
@@ -109,11 +114,11 @@ export class SightingMerge {
 
   #judge(agent: AgentProperties | null, banner: string | null, os: string | null, noSsh: Known['noSsh']): { standing: Standing; because: string } {
     if (agent !== null && agent.state === 'member')
-      return agent.meshTag !== null && agent.meshTag === this.#ownMeshTag
+      return agent.meshTag !== null && this.#ownMeshTags.has(agent.meshTag)
         ? { standing: 'member', because: 'a member of your mesh' }
         : { standing: 'foreign', because: `a member of the mesh ${agent.meshTag ?? 'unknown'}` };
     if (agent !== null && agent.state === 'lobby')
-      return agent.meshTag === null || agent.meshTag === this.#ownMeshTag
+      return agent.meshTag === null || this.#ownMeshTags.has(agent.meshTag)
         ? { standing: 'pending', because: pendingWords(agent) }
         : { standing: 'foreign', because: `waits for admission to the mesh ${agent.meshTag}` };
     if (agent !== null && agent.pending !== null) return { standing: 'pending', because: pendingWords(agent) };

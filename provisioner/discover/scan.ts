@@ -22,6 +22,8 @@ export interface ScanOptions {
   readonly stay: boolean;
   readonly sweep: boolean;
   readonly ownMeshTag: string | null;
+  /** Meshes that the user operates remotely; they are not foreign either. */
+  readonly operatedMeshTags?: readonly string[];
   /** Architectures of our members by fingerprint, as the local agent knows them. */
   readonly memberArch: ReadonlyMap<string, string>;
   /** Called with all rows whenever something changed. */
@@ -60,6 +62,7 @@ export async function scan(options: ScanOptions): Promise<ScanResult> {
   const used = interfaces.filter((verdict) => verdict.used);
   const merge = new SightingMerge({
     ownMeshTag: options.ownMeshTag,
+    operatedMeshTags: options.operatedMeshTags ?? [],
     memberArch: options.memberArch,
     ownAddresses: interfaces.flatMap((verdict) => verdict.ipv4.map(({ address }) => address)),
   });

@@ -27,6 +27,7 @@ export const nodesSchema = z.object({
       fingerprint: z.string(),
       name: z.string(),
       aid: z.string(),
+      address: z.string().nullish(),
       self: z.boolean(),
       liveness: z.string(),
       capabilities: z.object({ arch: z.string() }).nullish(),

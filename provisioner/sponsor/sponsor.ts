@@ -5,6 +5,8 @@
 import * as z from 'zod';
 import { Fault } from '#core/errors/fault.ts';
 import { HOUR, SECOND, type Millis } from '#core/time/time.ts';
+import type { KnownMember } from '#mesh/driver/operator/protocol.ts';
+import { addressText, parseAddress } from '#mesh/membership/address-policy.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
 import { invitationSchema, nodesSchema, readReply, statusSchema, type AgentInvitation, type AgentStatus, type Reply } from './agent-replies.ts';
 
@@ -31,7 +33,10 @@ export class Sponsor {
   }
 
   /** The member behind `session`; a fault that says what is missing when it is none. `session` must be allowed to use the agent's socket. */
-  static async at(session: Session, options: { readonly program?: string; readonly address?: string | null } = {}): Promise<Sponsor> {
+  static async at(
+    session: Session,
+    options: { readonly program?: string; readonly address?: string | null; readonly known?: readonly KnownMember[] } = {},
+  ): Promise<Sponsor> {
     const program = options.program ?? 'robonet';
     const reply = readReply(await session.run({ argv: [program, 'status', '--json'], timeoutMs: 30_000 }), statusSchema);
     if (reply.kind === 'refused') throw new Fault('RN-PROV-022', `no usable agent answers on ${session.where}: ${reply.message}`);
@@ -39,7 +44,9 @@ export class Sponsor {
     if (mesh === null || (state !== 'member' && state !== 'contested'))
       throw new Fault('RN-PROV-022', `the agent on ${session.where} is ${state}, not a member of a mesh`);
     const port = /:(\d{1,5})$/.exec(self.address ?? '')?.[1] ?? '7411';
-    return new Sponsor(session, program, reply.value, options.address ?? null, Number(port));
+    // With a saved context, the local command line answers for a remote member.
+    const remote = options.known?.some(({ aid }) => aid === self.aid) === true ? parseAddress(self.address ?? '', Number(port))?.host : undefined;
+    return new Sponsor(session, program, reply.value, options.address ?? remote ?? null, Number(port));
   }
 
   /** For hosts that a policy chose and nobody named: they are not verified, and get rights only as they earn trust. */
@@ -87,6 +94,15 @@ export class Sponsor {
     const reply = await this.#ask(['nodes'], nodesSchema, signal);
     if (reply.kind === 'refused') throw new Fault('RN-PROV-022', `${this.where} does not list its mesh: ${reply.message}`);
     return reply.value.nodes.find((node) => node.fingerprint === fingerprint) ?? null;
+  }
+
+  /** The members for an operator's context: this one, and those that it lists. */
+  async members(): Promise<readonly KnownMember[]> {
+    const { self } = this.status;
+    const reply = await this.#ask(['nodes'], nodesSchema).catch(() => undefined);
+    const others = reply?.kind === 'reply' ? reply.value.nodes.filter((node) => !node.self) : [];
+    const own = { ...self, address: this.address === null ? self.address : addressText({ host: this.address, port: this.port }) };
+    return [own, ...others].map(({ aid, name, address = null }) => ({ aid, name, address, establishment: null }));
   }
 
   /** Vouch for the member with this fingerprint. Returns why that was refused, or null. */

@@ -1,5 +1,5 @@
 /**
- * `provision` for laptops that run another system, made by pkg in its SEA mode (docs/adr/0001). pkg would download Node from a site of its own; here its
+ * `provision` and the `robonet` client for laptops that run another system, made by pkg in its SEA mode (docs/adr/0001). pkg would download Node from a site of its own; here its
  * cache is filled beforehand with bases from npm whose hashes are pinned in laptop-bases.json. They carry no agents inside: `agents.json` and the two
  * `.gz` files have to lie beside them.
  */
@@ -25,10 +25,11 @@ const formats: Readonly<Record<string, { readonly name: string; readonly magic: 
   macos: { name: 'Mach-O', magic: 0xcffa },
 };
 
-/** Build `provision` for every target in the `pkg` section of package.json. */
+/** Build both programs for every target in the `pkg` section of package.json. */
 export async function buildLaptop(options: {
   readonly root: string;
   readonly output: string;
+  readonly agentEntry: string;
   readonly provisionEntry: string;
   readonly progress: (line: string) => void;
 }): Promise<readonly Made[]> {
@@ -39,23 +40,26 @@ export async function buildLaptop(options: {
     );
   const bases = laptopBases.parse(JSON.parse(await readFile(join(root, 'scripts', 'executable', 'laptop-bases.json'), 'utf8')));
   const { pkg } = manifestWithTargets.parse(JSON.parse(await readFile(join(root, 'package.json'), 'utf8')));
-  const program = await bundle(root, options.provisionEntry);
+  const programs = Object.entries({ provision: await bundle(root, options.provisionEntry), robonet: await bundle(root, options.agentEntry) });
   const made: Made[] = [];
   for (const target of pkg.targets) {
     const laptop = bases[target];
     if (laptop === undefined) throw new Error(`package.json names the pkg target ${target}, which laptop-bases.json does not pin; nothing was built for it`);
     const generator = laptop.generator === 'pinned' ? await pinnedNodePackage(root, 'x64') : laptop.generator;
-    const path = join(output, laptop.output);
-    const key = inputKey({ target, text: program.text, base: laptop.base.integrity, generator: generator.integrity });
-    const file = await madeFrom(path, key, async () => {
-      progress(`building ${laptop.output} with pkg`);
-      await seedCache(target, laptop.base, progress);
-      await seedCache(`node${generator.version}-linux-x64`, generator, progress);
-      await runPkg(root, target, program.text, path);
-    });
-    checkFormat(await readFile(path), target, laptop.output);
-    made.push(file);
-    if (target.includes('macos')) progress(`${laptop.output} is not signed; on the Mac run once: codesign --sign - ${laptop.output}`);
+    for (const [command, program] of programs) {
+      const name = laptop.output.replace('provision', command);
+      const path = join(output, name);
+      const key = inputKey({ target, text: program.text, base: laptop.base.integrity, generator: generator.integrity });
+      const file = await madeFrom(path, key, async () => {
+        progress(`building ${name} with pkg`);
+        await seedCache(target, laptop.base, progress);
+        await seedCache(`node${generator.version}-linux-x64`, generator, progress);
+        await runPkg(root, target, program.text, path);
+      });
+      checkFormat(await readFile(path), target, name);
+      made.push(file);
+      if (target.includes('macos')) progress(`${name} is not signed; on the Mac run once: codesign --sign - ${name}`);
+    }
   }
   return made;
 }
@@ -83,10 +87,10 @@ async function seedCache(target: string, base: NodePackage, progress: (line: str
 async function runPkg(root: string, target: string, text: string, output: string): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'robonet-laptop-'));
   try {
-    await writeFile(join(folder, 'provision.cjs'), text);
+    await writeFile(join(folder, 'program.cjs'), text);
     const pkg = join(root, 'node_modules', '@yao-pkg', 'pkg', 'lib-es5', 'bin.js');
     const result = join(folder, target.includes('-win-') ? 'result.exe' : 'result');
-    await run(process.execPath, [pkg, 'provision.cjs', '--sea', '--targets', target, '--output', result], {
+    await run(process.execPath, [pkg, 'program.cjs', '--sea', '--targets', target, '--output', result], {
       cwd: folder,
       env: { ...process.env, HOME: pkgHome() },
     });

@@ -12,6 +12,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { MINUTE } from '#core/time/time.ts';
+import { WHOLE_MESH } from '#mesh/approvals/rollout.ts';
 
 const POLL_MS = 500;
 /** A machine that says that it goes off is gone within this. */
@@ -54,7 +55,11 @@ export async function preview(client: AgentClient, request: Omit<ActRequest, 'dr
   return {
     ...plan,
     summary: `${verb} ${plan.targets.map(({ name }) => name).join(', ')}`,
-    outlook: await outlook(client, { kind: 'act', operation, words: request.words, targets: plan.targets.map(({ aid }) => aid) }, context),
+    outlook: await outlook(
+      client,
+      { kind: 'act', operation, words: plan.wholeMesh === true ? [WHOLE_MESH] : request.words, targets: plan.targets.map(({ aid }) => aid) },
+      context,
+    ),
   };
 }
 
@@ -82,11 +87,11 @@ export async function carryOut(client: AgentClient, request: Omit<ActRequest, 'd
   } catch (error) {
     // This very machine goes last, and takes the agent with it.
     if (!isFault(error, 'RN-AGENT-001') || plan.targets.at(-1)?.aid !== self.aid) throw error;
-    output.note(`this node has its turn now; what came of it: \`robonet audit ${shortId({ id: number })}\``);
+    output.note(`${printable((await client.remote())?.member ?? 'this node')} has its turn now; what came of it: \`robonet audit ${shortId({ id: number })}\``);
     return EXIT.ok;
   }
   const command = await client.call('request', { request: number });
-  const stays = plan.action === 'shutdown' ? await stillThere(client, on, context) : [];
+  const stays = plan.action === 'shutdown' && !(plan.wholeMesh === true && on.includes(self.aid)) ? await stillThere(client, on, context) : [];
   output.document('action', { action: plan.action, command, stays });
   output.line(...command.outcomes.map(({ name, why }) => printable(`${name}: ${why === '' ? 'done' : why}`)));
   for (const name of stays) output.note(`${output.notePalette.bad('still there')} ${printable(name)}`);

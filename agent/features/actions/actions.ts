@@ -6,6 +6,7 @@ import type { Transfers } from '#agent/features/files/transfers.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
+import { stopsMesh } from '#mesh/approvals/rollout.ts';
 import { readWords } from '#mesh/approvals/word-args.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import { copyFolder } from './copying.ts';
@@ -13,7 +14,7 @@ import { type Machine, thisMachine } from './machine.ts';
 import { placeFile } from './placing.ts';
 import { updatePackages } from './packages.ts';
 import type { Performer, Ready } from './performer.ts';
-import { reboot, shutdown } from './power.ts';
+import { reboot, shutdown, shutDownWithMesh } from './power.ts';
 import { wordsFault } from './orderable.ts';
 import { type ActionName, actionOf, ACTIONS } from './registry.ts';
 import { restartService } from './services.ts';
@@ -25,7 +26,7 @@ const asked = z.strictObject({ name: z.string().max(32), words: z.array(z.string
 const ready = z.strictObject({ can: z.boolean(), text: z.string().max(500) });
 
 export interface ActionsOptions {
-  readonly mesh: Pick<MeshNode, 'status' | 'record'>;
+  readonly mesh: Pick<MeshNode, 'status' | 'record' | 'highRiskRequest'>;
   readonly stateDirectory: string;
   readonly runDirectory: string;
   readonly staging: StagingArea;
@@ -37,9 +38,11 @@ export interface ActionsOptions {
 
 export class Actions {
   readonly #performers: Readonly<Record<ActionName, Performer>>;
+  readonly #shutDownWithMesh: () => string;
 
   constructor({ mesh, stateDirectory, runDirectory, staging, transfers, folders, machine = thisMachine() }: ActionsOptions) {
     const placer = placeFile(machine, staging);
+    this.#shutDownWithMesh = () => shutDownWithMesh(machine, mesh);
     this.#performers = {
       reboot: reboot(machine, mesh, join(stateDirectory, 'reboot')),
       shutdown: shutdown(machine, mesh),
@@ -53,6 +56,7 @@ export class Actions {
   /** It is this node's turn: the mesh has approved it, and the node has believed that. */
   async act(operation: string, args: Uint8Array, isAfter: boolean, from: string): Promise<Uint8Array> {
     const action = ACTIONS.find((one) => one.operation === operation);
+    if (operation === 'shutdown' && stopsMesh({ operation, args })) return utf8(this.#shutDownWithMesh());
     const words = readWords(args);
     const fault = action === undefined ? `nobody knows ${operation} here` : words === undefined ? 'its words do not decode' : wordsFault(action, words);
     if (action === undefined || words === undefined || fault !== undefined) throw new Fault('RN-ACT-003', fault ?? '');

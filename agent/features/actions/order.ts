@@ -4,6 +4,7 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { operationOf } from '#mesh/approvals/catalogue.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
+import { WHOLE_MESH } from '#mesh/approvals/rollout.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { type Actions, LOOK_VERB, lookMessage } from './actions.ts';
@@ -44,6 +45,8 @@ export interface ActAnswer {
   readonly needed: number | null;
   readonly voters: number;
   readonly person: boolean;
+  /** A shutdown of every online voter. */
+  readonly wholeMesh?: boolean;
   /** Number of the request; null for a dry run. */
   readonly request: string | null;
 }
@@ -68,7 +71,11 @@ export async function order(mesh: Mesh, actions: Actions, { action: typed, words
   const targets = able.toSorted((a, b) => turnOf(a.node) - turnOf(b.node) || (a.node.name < b.node.name ? -1 : 1));
   const { needed = null, person = false } = policy.commands.find(({ name }) => name === action.operation) ?? {};
   const { what = action.summary, risk = 'none' } = operationOf(action.operation) ?? {};
+  const online = status.nodes.filter(({ voter, self, liveness }) => voter && (self || liveness === 'up'));
+  const wholeMesh =
+    action.name === 'shutdown' && (status.mesh?.version ?? 1) >= 2 && online.length > 1 && online.every(({ aid }) => able.some(({ node }) => node.aid === aid));
   const plan = {
+    ...(wholeMesh && { wholeMesh }),
     action: action.name,
     what: words.length === 0 ? what : `${what} (${words.join(' ')})`,
     risk,
@@ -81,7 +88,7 @@ export async function order(mesh: Mesh, actions: Actions, { action: typed, words
   if (dryRun) return { ...plan, request: null };
   const { request } = await mesh.act(
     action.operation,
-    words,
+    wholeMesh ? [WHOLE_MESH] : words,
     targets.map(({ node }) => node.aid),
     reason,
   );

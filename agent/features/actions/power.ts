@@ -17,6 +17,9 @@ const COMMAND_MS_MAX = 60 * SECOND;
 /** How long a machine that goes off waits for the log to have its word. */
 const TOLD_MS_MAX = 30 * SECOND;
 
+/** Time for every node and the waiting command to learn that the shutdown of the mesh is complete. */
+const SETTLE_MS = 3 * SECOND;
+
 type Mesh = Pick<MeshNode, 'status' | 'record'>;
 
 /** Why this node cannot go now; undefined where it can. Of one or two voters a person has decided that it may. */
@@ -73,32 +76,50 @@ export function reboot(machine: Machine, mesh: Mesh, note: string): Performer {
   };
 }
 
-/** Its word comes before it goes: afterwards nobody could ask it. */
+/** The node reports first, because it cannot once it is off. */
 export function shutdown(machine: Machine, mesh: Mesh): Performer {
-  const isTold = (): boolean =>
-    !mesh
-      .status()
-      .approvals.some(
-        ({ operation, phase, targets, outcomes }) =>
-          operation === 'shutdown' &&
-          phase === 'certified' &&
-          targets.some(({ aid }) => aid === mesh.status().self.aid && !outcomes.some((outcome) => outcome.aid === aid)),
-      );
-  const goOff = async (): Promise<void> => {
-    const deadline = performance.now() + TOLD_MS_MAX;
-    do await pause(POLL_MS);
-    while (!isTold() && performance.now() < deadline);
-    const { code, text } = await machine.run(machine.hasSystemd ? ['systemctl', 'poweroff'] : ['poweroff'], COMMAND_MS_MAX);
-    if (code !== 0 && code !== null) throw new Fault('RN-ACT-003', lastLine(text));
-  };
   return {
     look: () => look(machine, 'poweroff', mesh),
     act: async () => {
       await quorumStays(mesh);
-      goOff().catch((error: unknown) => {
-        mesh.record({ code: 'SHUTDOWN_FAILED', severity: 'warning', text: `this machine was to go off and did not: ${messageOf(error)}` });
+      return powerOffAfter(machine, mesh, async () => {
+        const deadline = performance.now() + TOLD_MS_MAX;
+        do await pause(POLL_MS);
+        while (unreportedShutdown(mesh) !== undefined && performance.now() < deadline);
       });
-      return 'going off';
     },
   };
+}
+
+/** Stays on until every target has reported, so that the log keeps its quorum. If the request is cancelled, no node powers off. */
+export function shutDownWithMesh(machine: Machine, mesh: Mesh & Pick<MeshNode, 'highRiskRequest'>): string {
+  const id = unreportedShutdown(mesh);
+  if (id === undefined) throw new Fault('RN-ACT-003', 'the shutdown is no longer pending');
+  return powerOffAfter(machine, mesh, async () => {
+    const deadline = performance.now() + LIMITS.patienceMs;
+    while (mesh.highRiskRequest(id).phase === 'certified' && performance.now() < deadline) await pause(POLL_MS);
+    if (mesh.highRiskRequest(id).phase !== 'done') throw new Fault('RN-ACT-003', 'the shutdown was cancelled, or another node did not report');
+    await pause(SETTLE_MS);
+  });
+}
+
+/** The id of the approved shutdown whose outcome for this node is not in the log yet. */
+function unreportedShutdown(mesh: Mesh): string | undefined {
+  const { approvals, self } = mesh.status();
+  const isSelf = ({ aid }: { readonly aid: string }): boolean => aid === self.aid;
+  return approvals.find(
+    ({ operation, phase, targets, outcomes }) => operation === 'shutdown' && phase === 'certified' && targets.some(isSelf) && !outcomes.some(isSelf),
+  )?.id;
+}
+
+function powerOffAfter(machine: Machine, mesh: Mesh, wait: () => Promise<void>): string {
+  const powerOff = async (): Promise<void> => {
+    await wait();
+    const { code, text } = await machine.run(machine.hasSystemd ? ['systemctl', 'poweroff'] : ['poweroff'], COMMAND_MS_MAX);
+    if (code !== 0 && code !== null) throw new Fault('RN-ACT-003', lastLine(text));
+  };
+  powerOff().catch((error: unknown) => {
+    mesh.record({ code: 'SHUTDOWN_FAILED', severity: 'warning', text: `this machine was to go off and did not: ${messageOf(error)}` });
+  });
+  return 'going off';
 }

@@ -6,7 +6,9 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { isPending } from '#mesh/approvals/state.ts';
+import { aidText } from '#mesh/hcth/identity-text.ts';
 import { cancel, shortId } from './approval.ts';
+import { describeOrder } from './intent.ts';
 import { currentAdmin, sign } from './signing.ts';
 
 const CANCEL_WAIT_MS = 10_000;
@@ -16,16 +18,30 @@ export async function answerRequest(invocation: Invocation, context: VerbContext
   const { output, signal } = context;
   const before = await client.call('request', { request: invocation.argument(0) ?? '' }, { signal });
   const admin = before.phase === 'open' ? await currentAdmin(client, context) : null;
-  if (!approves && (before.phase === 'certified' || (admin !== null && !(await client.call('status', {}, { signal })).self.voter)))
+  const isRemote = (await client.remote()) !== undefined;
+  if (!approves && (before.phase === 'certified' || (admin !== null && (isRemote || !(await client.call('status', {}, { signal })).self.voter))))
     return cancelRequest(invocation, context);
   const signs = approves && admin !== null && !before.operators.includes(admin.name);
+  if (isRemote && !signs) {
+    const why =
+      before.phase === 'open'
+        ? admin === null
+          ? 'can be answered only by an admin'
+          : 'has your signature; another admin must approve it'
+        : 'does not wait for approval';
+    throw new Fault('RN-MESH-074', `request ${shortId(before)} ${why}`);
+  }
   const answer = { request: before.id, approves, reason: invocation.text('reason') ?? '' };
   if (invocation.flag('dryRun')) {
     if (before.phase !== 'open') throw new Fault('RN-MESH-074', `request ${shortId(before)} does not wait for approval`);
     if (!signs && !(await client.call('status', {}, { signal })).self.voter) throw new Fault('RN-MESH-074', 'this node has no vote; answer on a voter');
     return sayWould(context, `${approves ? 'approve' : 'deny'} what ${before.by.name} asks for: ${before.what}`);
   }
-  if (signs) await sign(client, admin, 'confirm', before.id);
+  if (signs)
+    await sign(client, admin, 'confirm', before.id, (order) => {
+      output.note(printable(`Signing: ${describeOrder(order)}`));
+      return order.operation === before.operation && order.targets.map(aidText).join() === before.targets.map(({ aid }) => aid).join();
+    });
   const view = await (signs ? client.call('request', { request: before.id }) : client.call('answer', answer, { signal }));
   output.document('answered', { approves, command: view });
   output.line(printable(`${approves ? 'approved' : 'denied'}: ${view.what} (${shortId(view)}, asked by ${view.by.name}).`));

@@ -10,6 +10,7 @@ import { isPending } from '#mesh/approvals/state.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
 import { failureWords, nextOf } from './command-words.ts';
+import { compareOrder, describeOrder } from './intent.ts';
 import { type Admin, currentAdmin, predatesOperators, sign } from './signing.ts';
 
 const POLL_MS = 100;
@@ -22,9 +23,14 @@ type Previewed = InputOf<Api['approvals.preview']>;
 
 /** Runs the checks of the real command, and says what it would need and wait for. */
 export async function outlook(client: AgentClient, command: Previewed, context: VerbContext): Promise<string> {
-  const { needsPerson, waitingFor } = await client.call('approvals.preview', command, { signal: context.signal });
+  const { needsPerson, waitingFor, admins = 1 } = await client.call('approvals.preview', command, { signal: context.signal });
   const isCovered = !needsPerson || (await currentAdmin(client, context)) !== null;
-  const approval = isCovered ? 'No further approval is needed.' : 'An admin, or a person on another voter, must approve it.';
+  const approval =
+    needsPerson && admins > 1
+      ? `${String(admins)} different admins must sign it.`
+      : isCovered
+        ? 'No further approval is needed.'
+        : 'An admin, or a person on another voter, must approve it.';
   return waitingFor === null ? approval : `${approval} It must wait for ${waitingFor}.`;
 }
 
@@ -39,8 +45,7 @@ export async function dryRun(client: AgentClient, command: Previewed, context: V
 export async function approved<Value>(client: AgentClient, { request, value }: Ordered<Value>, context: VerbContext, patienceMs = Infinity): Promise<Value> {
   if (request === null) return value;
   const { output, signal } = context;
-  const admin = await currentAdmin(client, context);
-  if (admin !== null && !signal.aborted) await sign(client, admin, 'confirm', request);
+  const admin = await confirm(client, request, context);
   const beganAt = performance.now();
   let told = '';
   let [steps, stepAt] = [0, beganAt];
@@ -64,6 +69,26 @@ export async function approved<Value>(client: AgentClient, { request, value }: O
   }
 }
 
+/** Signs if the user is an admin whose key is available, and the request is the one that the command asked for. */
+async function confirm(client: AgentClient, request: string, context: VerbContext): Promise<Admin | null> {
+  const origin = client.originOf(request);
+  const admin = await currentAdmin(client, context);
+  if (admin === null || context.signal.aborted) return admin;
+  try {
+    await sign(client, admin, 'confirm', request, (order) => {
+      const verdict = compareOrder(order, origin);
+      if (verdict === 'unverified') context.output.note(printable(`Signing: ${describeOrder(order)}`));
+      return verdict !== 'different';
+    });
+    return admin;
+  } catch (error) {
+    if (isFault(error, 'RN-CLI-003')) await withdraw(client, request, null, context);
+    if (!isFault(error, 'RN-MESH-130')) throw error;
+    context.output.note(`Not signing: ${error.message}.`);
+    return null;
+  }
+}
+
 async function withdraw(client: AgentClient, request: string, admin: Admin | null, { output }: VerbContext): Promise<string> {
   const result = await cancel(client, request, admin, INTERRUPT_WAIT_MS).catch((error: unknown) => {
     if (!isFault(error)) throw error;
@@ -76,7 +101,7 @@ async function withdraw(client: AgentClient, request: string, admin: Admin | nul
 /** Cancels as the admin, or else as the issuing node, and describes the result. */
 export async function cancel(client: AgentClient, request: string, admin: Admin | null, waitMs: number): Promise<string> {
   try {
-    await (admin === null ? client.call('approvals.cancel', { request }) : sign(client, admin, 'cancel', request));
+    await (admin === null ? client.call('approvals.cancel', { request }) : sign(client, admin, 'cancel', request, () => true));
   } catch (error) {
     if (!predatesOperators(error)) throw error;
     await client.call('answer', { request, approves: false, reason: 'taken back' });
@@ -97,7 +122,7 @@ export function shortId({ id }: Pick<CommandView, 'id'>): string {
 
 function progressWords(view: CommandView): string {
   if (view.phase === 'open')
-    return `Waiting for approval (${String(view.given)} of ${String(view.needed)} voters). Run \`robonet approve ${shortId(view)}\` as an admin or on another voter. Ctrl-C cancels.`;
+    return `Waiting for approval (${String(view.given)} of ${String(view.needed)} voters). Run \`robonet approve ${shortId(view)}\` as ${view.operators?.length > 0 ? 'another' : 'an'} admin or on another voter. Ctrl-C cancels.`;
   const done = view.outcomes.length === 0 ? 'Approved.' : `Done on ${view.outcomes.map(({ name }) => name).join(', ')}.`;
   return printable(view.waitingFor == null ? `${done} Running on ${nextOf(view) ?? '-'}.` : `${done} Waiting for ${view.waitingFor}. Ctrl-C cancels.`);
 }

@@ -6,6 +6,7 @@ import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption } from '#core/node/command-line/verb.ts';
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
 import { ADMISSION_MODES } from '#mesh/admission/roles.ts';
+import { contextCommand } from './context-commands.ts';
 import { operatorCommand } from './operator-commands.ts';
 
 const tooFew = [EXIT.tryAgain, 'too few voters can be reached'] as const;
@@ -36,6 +37,7 @@ export const commands: readonly CommandGroup[] = [
     topic: 'Approvals and security',
     commands: [
       operatorCommand,
+      contextCommand,
       {
         name: 'drill',
         summary: 'try out a command that takes approval: it changes nothing',
@@ -60,12 +62,13 @@ export const commands: readonly CommandGroup[] = [
             summary: 'how many voters must approve a command, or all of a class, or agree to any decision',
             description: 'From a majority to all. The change takes as many approvals as the command took before, and as many as it will take.',
             arguments: [
-              { form: '<command>', text: 'a command or a class, as `robonet policy` lists them, or `decisions`' },
+              { form: '<command>', text: 'a command or a class, as `robonet policy` lists them, `decisions`, or `admins` (signatures that confirm a command)' },
               { form: '<count>', text: 'how many; "default" for as many as the mesh asks for by itself' },
             ],
             options: [dryRunOption],
             examples: [
               ['robonet policy quorum membership 4', 'of five voters four must agree before anybody is removed or barred'],
+              ['robonet policy quorum admins 2', 'two different admins must sign whatever needs a person'],
               ['robonet policy quorum reboot default', 'as before'],
               ['robonet policy quorum decisions 4', 'of five voters four must have what is decided, or it is not'],
             ],

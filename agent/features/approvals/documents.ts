@@ -10,6 +10,10 @@ export const documents = {
   'operator-key': documentOf('operator-key', { path: text.describe('of the private key'), key: text.describe('the public key') }).describe('`operator key`'),
   'operator-added': documentOf('operator-added', { operator }).describe('`operator add`'),
   'operator-revoked': documentOf('operator-revoked', { operator }).describe('`operator revoke`'),
+  contexts: documentOf('contexts', { current: text, contexts: z.array(z.strictObject({ name: text, meshId: text, members: z.array(text) })) }).describe(
+    '`context list`',
+  ),
+  context: documentOf('context', { action: z.enum(['add', 'use', 'remove']), name: text }).describe('`context add`, `context use`, `context remove`'),
   answered: documentOf('answered', { approves: flag, command }).describe('`approve REQUEST`, `deny REQUEST`, `requests cancel`'),
   drill: documentOf('drill', { command }).describe('`drill`'),
   policy: documentOf('policy', {
@@ -17,6 +21,7 @@ export const documents = {
     rights: z.enum(['admission', 'strict']),
     voters: count.describe('voters that have a say'),
     decisions: count.describe('voters that must agree before anything is decided'),
+    admins: count.optional().describe('admins who must sign a command that needs a person'),
     commands: z.array(
       z.strictObject({
         name: text,

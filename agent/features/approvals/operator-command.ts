@@ -1,7 +1,7 @@
 /** `robonet operator`: the people who may confirm high-risk commands. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
@@ -41,6 +41,8 @@ export async function addOperator(invocation: Invocation, context: VerbContext):
   await recordOperator(client, operator, context);
   context.output.document('operator-added', { operator });
   context.output.line(`Added the operator ${operator.name} as ${role}.`);
+  const { self } = await client.call('status', {}, { signal: context.signal });
+  context.output.note(printable(`To connect from another computer: robonet context add ${self.address ?? self.name} --fingerprint ${self.fingerprint}`));
   return undefined;
 }
 
@@ -53,7 +55,14 @@ export async function revokeOperator(invocation: Invocation, context: VerbContex
   if (operator.role === 'admin' && operators.filter(({ role }) => role === 'admin').length === 1)
     context.output.note('This is the last admin. Without one, high-risk commands need `robonet approve` on a voter.');
   if (invocation.flag('dryRun')) return dryRun(client, { kind: 'operator-revoke', operator }, context, `revoke the operator ${operator.name}`);
-  await approved(client, await client.call('approvals.revoke-operator', operator), context);
+  const own = (await client.remote()) === undefined ? null : loadOperatorKey(context.env);
+  try {
+    await approved(client, await client.call('approvals.revoke-operator', operator), context);
+  } catch (error) {
+    // Revoking one's own key closes the connection. A refused login shows that it worked.
+    const isOwn = own !== null && formatPublicKey(own.key.publicKey) === operator.key;
+    if (!isOwn || !isFault(await client.call('approvals.operators', {}).catch((refusal: unknown) => refusal), 'RN-MESH-131')) throw error;
+  }
   context.output.document('operator-revoked', { operator });
   context.output.line(`Revoked the operator ${printable(operator.name)}.`);
   return undefined;

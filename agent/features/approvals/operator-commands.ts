@@ -5,8 +5,9 @@ const list: NonNullable<VerbSpec['run']> = async (invocation, context) => (await
 
 export const operatorCommand: VerbSpec = {
   name: 'operator',
-  summary: 'manage the people who may confirm high-risk commands',
-  description: "An operator is a person's key, kept in ~/.config/robonet/operator.key or the file named by ROBONET_OPERATOR_KEY.",
+  summary: 'manage the people who may operate the mesh',
+  description:
+    "An operator is a person's key, kept in ~/.config/robonet/operator.key or the file named by ROBONET_OPERATOR_KEY. It is an OpenSSH Ed25519 key: `ssh-keygen -p -f FILE` sets a passphrase, and `ssh-add FILE` keeps it in the SSH agent.",
   examples: [['robonet operator list', 'names, roles and public keys']],
   exits: [agentSilent],
   run: list,
@@ -23,10 +24,14 @@ export const operatorCommand: VerbSpec = {
       summary: 'add an operator',
       arguments: [
         { form: '<name>', text: 'the name shown in the audit' },
-        { form: '[key]', text: 'from `robonet operator key`; default: your own' },
+        { form: '[key]', text: 'from `robonet operator key`, or an ssh-ed25519 public key; default: your own' },
       ],
       options: [
-        { flags: '--role <role>', text: 'only an admin (the default) confirms high-risk commands', choices: ['admin', 'user', 'viewer'] },
+        {
+          flags: '--role <role>',
+          text: 'a viewer reads, a user also runs tasks, an admin (the default) does everything',
+          choices: ['admin', 'user', 'viewer'],
+        },
         dryRunOption,
       ],
       examples: [
@@ -41,7 +46,7 @@ export const operatorCommand: VerbSpec = {
       summary: 'revoke an operator on every node',
       arguments: [{ form: '<name>', text: "the operator's name or public key" }],
       options: [dryRunOption],
-      examples: [['robonet operator revoke guest', 'the key confirms nothing from now on']],
+      examples: [['robonet operator revoke guest', 'every node refuses the key from now on']],
       exits: [agentSilent, notApproved],
       run: async (invocation, context) => (await import('./operator-command.ts')).revokeOperator(invocation, context),
     },

@@ -97,7 +97,7 @@ test.each([
 test('a damaged key file is reported and kept', async () => {
   const { path } = JSON.parse((await as('other', a, ['operator', 'key', '--json'])).out);
   writeFileSync(path, 'garbage');
-  expect(await as('other', a, ['operator', 'key'])).toMatchObject({ code: 65, err: expect.stringContaining('not an unencrypted Ed25519') });
+  expect(await as('other', a, ['operator', 'key'])).toMatchObject({ code: 65, err: expect.stringContaining('not an Ed25519 key') });
   expect(readFileSync(path, 'utf8')).toBe('garbage');
 });
 

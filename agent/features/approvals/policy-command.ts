@@ -8,7 +8,7 @@ import type { Parsed } from '#core/terminal/parsed.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { ADMISSION_MODES } from '#mesh/admission/roles.ts';
-import { commandNameOf, LOG_QUORUM, OPERATIONS } from '#mesh/approvals/catalogue.ts';
+import { ADMIN_QUORUM, commandNameOf, LOG_QUORUM, OPERATIONS } from '#mesh/approvals/catalogue.ts';
 
 /** `robonet policy`. */
 export async function showPolicy(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
@@ -17,6 +17,7 @@ export async function showPolicy(invocation: Invocation, { output, signal }: Ver
   const { admission, voters, decisions, commands } = policy;
   output.line(
     `admission: ${admission}; ${String(voters)} voter${voters === 1 ? '' : 's'}, ${String(decisions)} must agree to a decision; rights: ${policy.rights}`,
+    ...((policy.admins ?? 1) > 1 ? [`${String(policy.admins)} different admins must sign a command that needs a person`] : []),
     '',
   );
   const rows = commands.map(({ name, risk, what, needed, set, person }) => [
@@ -42,7 +43,7 @@ export async function setQuorum(invocation: Invocation, context: VerbContext, pa
   if (count.kind === 'problem') throw new Fault('RN-CLI-001', count.problem);
   const command = commandNameOf(typed);
   if (command === undefined) {
-    const suggestion = nearest(typed, [LOG_QUORUM, ...new Set(OPERATIONS.flatMap(({ name, risk }) => [name, risk]))]);
+    const suggestion = nearest(typed, [LOG_QUORUM, ADMIN_QUORUM, ...new Set(OPERATIONS.flatMap(({ name, risk }) => [name, risk]))]);
     throw new Fault(
       'RN-MESH-075',
       `no command and no class is called '${printable(typed)}'${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`,
@@ -50,7 +51,12 @@ export async function setQuorum(invocation: Invocation, context: VerbContext, pa
   }
   const quorum = count.value;
   const words = quorum === null ? 'as many as the mesh asks for by itself' : `${String(quorum)} voters`;
-  const what = command === LOG_QUORUM ? `every decision takes the agreement of ${words}` : `${command} takes the approval of ${words}`;
+  const what =
+    command === ADMIN_QUORUM
+      ? `a command that needs a person takes the signatures of ${String(quorum ?? 1)} of the admins`
+      : command === LOG_QUORUM
+        ? `every decision takes the agreement of ${words}`
+        : `${command} takes the approval of ${words}`;
   if (invocation.flag('dryRun')) return dryRun(clientFor(invocation), { kind: 'set-quorum', command, quorum }, context, `change the policy: ${what}`);
   const client = clientFor(invocation);
   await approved(client, await client.call('set-quorum', { command, quorum }), context);

@@ -1,17 +1,19 @@
 /** Signs requests with the invoking user's operator key. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { hex } from '#core/bytes/bytes.ts';
-import type { SignKey } from '#core/crypto/crypto.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
-import { encodeEndorsement, type Endorsement, signEndorsement } from '#mesh/approvals/endorsement.ts';
-import { decodeRequestEntry } from '#mesh/approvals/request.ts';
-import { formatPublicKey, loadOperatorKey } from '#mesh/driver/operator-key.ts';
+import { encodeEndorsement, type Endorsement, endorsementMessage } from '#mesh/approvals/endorsement.ts';
+import { decodeRequestEntry, type Order } from '#mesh/approvals/request.ts';
+import { formatPublicKey, loadOperatorKey, operatorSigner } from '#mesh/driver/operator-key.ts';
+import type { Signer } from '#mesh/driver/operator/signer.ts';
+import { describeOrder } from './intent.ts';
 
 export interface Admin {
   readonly name: string;
-  readonly key: SignKey;
+  /** May ask for the key's passphrase. */
+  unlock(): Promise<Signer>;
 }
 
 /** The user, if their key is an admin's in this mesh. An unusable key file is reported, and approval at the voters still works. */
@@ -20,7 +22,7 @@ export async function currentAdmin(client: AgentClient, { output, env }: VerbCon
     const key = loadOperatorKey(env)?.key;
     if (key === undefined) return null;
     const operator = (await client.call('approvals.operators', {})).find((each) => each.key === formatPublicKey(key.publicKey));
-    return operator?.role === 'admin' ? { name: operator.name, key } : null;
+    return operator?.role === 'admin' ? { name: operator.name, unlock: () => operatorSigner(env) } : null;
   } catch (error) {
     if (isFault(error, 'RN-MESH-130')) output.note(`Not signing: ${error.message}.`);
     else if (!predatesOperators(error)) throw error;
@@ -33,11 +35,22 @@ export function predatesOperators(error: unknown): boolean {
   return isFault(error, 'RN-AGENT-008') || isFault(error, 'RN-MESH-110');
 }
 
-export async function sign(client: AgentClient, { key }: Admin, action: Endorsement['action'], request: string): Promise<void> {
-  const crypto = createNodeCrypto();
+/** `isIntended` sees the order that the signature would cover. */
+export async function sign(
+  client: AgentClient,
+  admin: Admin,
+  action: Endorsement['action'],
+  request: string,
+  isIntended: (order: Order) => boolean,
+): Promise<void> {
   const { entry } = await client.call('approvals.entry', { request });
-  const decoded = decodeRequestEntry(crypto, new Uint8Array(Buffer.from(entry, 'base64url')))?.request;
-  if (decoded === undefined || hex(decoded.id) !== request) throw new Fault('RN-AGENT-009', 'the agent returned a different request to sign');
-  const endorsement = Buffer.from(encodeEndorsement(signEndorsement(crypto, key, action, decoded.digest))).toString('base64url');
-  await client.call('approvals.endorse', { endorsement });
+  const decoded = decodeRequestEntry(createNodeCrypto(), new Uint8Array(Buffer.from(entry, 'base64url')));
+  if (decoded === undefined || hex(decoded.request.id) !== request) throw new Fault('RN-MESH-134', 'the agent returned a different request to sign');
+  const { digest, meshId } = decoded.request;
+  const expectedMesh = (await client.remote())?.meshId ?? (await client.call('status', {})).mesh?.id;
+  if (hex(meshId) !== expectedMesh) throw new Fault('RN-MESH-134', 'the request to sign belongs to another mesh');
+  if (!isIntended(decoded.order)) throw new Fault('RN-MESH-134', `the request to sign is not what you asked for: ${describeOrder(decoded.order)}`);
+  const signer = await admin.unlock();
+  const endorsement = encodeEndorsement({ action, digest, key: signer.publicKey, signature: await signer.sign(endorsementMessage(action, digest)) });
+  await client.call('approvals.endorse', { endorsement: Buffer.from(endorsement).toString('base64url') });
 }

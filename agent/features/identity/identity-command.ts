@@ -1,5 +1,5 @@
 /** `identity …`: this node's identity, its next key, rotating and recovering it. */
-import { clientFor } from '#agent/cli/connection.ts';
+import { localClient } from '#agent/cli/connection.ts';
 import { closedWords } from '#agent/cli/node-text.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -18,7 +18,7 @@ const ROTATE_MS_MAX = 30_000;
 
 /** `robonet identity show`. */
 export async function showIdentity(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
-  const identity = await clientFor(invocation).call('identity', {}, { signal });
+  const identity = await localClient(invocation).call('identity', {}, { signal });
   output.document('identity', identity);
   output.line(
     ...renderPairs([
@@ -51,7 +51,7 @@ function nextKeyWords({ nextKey }: IdentityView, { palette }: Output): string {
 export async function rotateIdentity(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const given = givenKey(invocation);
   const dryRun = invocation.flag('dryRun');
-  const client = clientFor(invocation);
+  const client = localClient(invocation);
   const request = { nextKey: given?.text ?? null, recovery: false, document: null, dryRun };
   const done = await client.call('rotate', request, { signal: context.signal, timeoutMs: ROTATE_MS_MAX });
   if (dryRun)
@@ -66,7 +66,7 @@ export async function rotateIdentity(invocation: Invocation, context: VerbContex
 export async function recoverIdentity(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const given = givenKey(invocation);
   if (given === null) throw new Fault('RN-CLI-001', 'a recovery needs the next key: --next-key FILE');
-  const client = clientFor(invocation);
+  const client = localClient(invocation);
   const own = await client.call('identity', {}, { signal: context.signal });
   const document = documentFor(invocation, given, own.aid);
   const dryRun = invocation.flag('dryRun');
@@ -138,7 +138,7 @@ export async function exportNextKey(invocation: Invocation, context: VerbContext
     throw new Fault('RN-CLI-001', '--delete is for standard output; a file is read back, and the copy here goes by itself');
   if (invocation.flag('dryRun'))
     return sayWould(context, `write the next key to ${toPipe ? 'standard output' : file}${keep ? '' : ', and delete the copy on this device'}`);
-  const client = clientFor(invocation);
+  const client = localClient(invocation);
   const document = await client.call('export-next-key', {}, { signal });
   const { nextKey: where } = await client.call('identity', {}, { signal });
   if (toPipe) {
@@ -178,7 +178,7 @@ export async function forgetNextKey(invocation: Invocation, context: VerbContext
   const how = invocation.flag('escrowed') ? 'escrowed' : 'exported';
   const place = invocation.text('place') ?? 'a place that a person knows';
   if (invocation.flag('dryRun')) return sayWould(context, 'delete the copy of the next key on this device');
-  await clientFor(invocation).call('forget-next-key', { digest, how, place }, { signal: context.signal });
+  await localClient(invocation).call('forget-next-key', { digest, how, place }, { signal: context.signal });
   context.output.document('next-key', { digest, how, place });
   context.output.line(`the next key is no longer on this device: ${how} (${printable(place)}).`);
   return undefined;
@@ -186,7 +186,7 @@ export async function forgetNextKey(invocation: Invocation, context: VerbContext
 
 /** `robonet identity document [NODE]`. */
 export async function printDocument(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
-  const document = await clientFor(invocation).call('identity-document', { node: invocation.argument(0) ?? null }, { signal });
+  const document = await localClient(invocation).call('identity-document', { node: invocation.argument(0) ?? null }, { signal });
   output.document('identity-document', document);
   output.line(JSON.stringify(document, undefined, 1));
   output.note('no secret: with the next key of this identity it lets another device take it over (`robonet identity recover --identity FILE`)');

@@ -1,6 +1,6 @@
 /** `init`, `join`, `leave`: this node's way into and out of a mesh. */
 import { type AgentClient, SOCKET_PATH } from '#agent/api/client.ts';
-import { clientFor, socketPath } from '#agent/cli/connection.ts';
+import { localClient, socketPath } from '#agent/cli/connection.ts';
 import { outlook } from '#agent/features/approvals/approval.ts';
 import { firstAdmin, recordOperator } from '#agent/features/approvals/operator-command.ts';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
@@ -61,7 +61,7 @@ export async function initMesh(invocation: Invocation, context: VerbContext): Pr
 /** For a dry run: what comes before, and the refusal that the real run would meet. */
 async function firstSteps(invocation: Invocation, context: VerbContext): Promise<readonly string[]> {
   try {
-    const { mesh, state } = await clientFor(invocation).call('status', {}, { signal: context.signal });
+    const { mesh, state } = await localClient(invocation).call('status', {}, { signal: context.signal });
     if (mesh !== null)
       throw new Fault('RN-MESH-004', state === 'member' ? `this node belongs to the mesh "${mesh.name}"` : `this node is ${state} of the mesh "${mesh.name}"`);
   } catch (error) {
@@ -184,7 +184,7 @@ async function untilMember(client: AgentClient, waitMs: number, { output, signal
 
 /** `robonet leave`. */
 export async function leaveMesh(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const client = clientFor(invocation);
+  const client = localClient(invocation);
   const before = await client.call('status', {}, { signal: context.signal });
   const name = before.mesh?.name;
   const votersLost = invocation.flag('votersLost');

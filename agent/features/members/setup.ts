@@ -1,6 +1,6 @@
 /** `init` and `join` first install the agent, so that the node survives a reboot and its user needs no sudo afterwards. */
 import { type AgentClient, SOCKET_PATH } from '#agent/api/client.ts';
-import { answering, clientFor } from '#agent/cli/connection.ts';
+import { answering, localClient } from '#agent/cli/connection.ts';
 import { describeStep, type ServiceStep } from '#agent/service/plan.ts';
 import { hasSystemd, NO_SYSTEMD_NOTE, perform, requireRoot, setupPlan } from '#agent/service/service.ts';
 import { shareSocket } from '#agent/service/socket-group.ts';
@@ -10,7 +10,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 
 /** Empty with `--no-start`, with another socket, and on a node that already has a mesh. */
 export async function setupSteps(invocation: Invocation, { signal }: VerbContext): Promise<readonly ServiceStep[]> {
-  const client = clientFor(invocation);
+  const client = localClient(invocation);
   const mayInstall = invocation.flag('start') && client.path === SOCKET_PATH;
   try {
     const { mesh } = await client.call('status', {}, { signal });
@@ -25,7 +25,7 @@ export async function setupSteps(invocation: Invocation, { signal }: VerbContext
 /** A client of the running agent, which is installed and started first if necessary. */
 export async function installedAgent(invocation: Invocation, context: VerbContext): Promise<AgentClient> {
   const { output, signal } = context;
-  const client = clientFor(invocation);
+  const client = localClient(invocation);
   const steps = await setupSteps(invocation, context);
   if (steps.length > 0) output.note(hasSystemd() ? 'setting up the service robonet, which starts at every boot' : NO_SYSTEMD_NOTE);
   for (const warning of await perform(steps, (step) => output.detail(describeStep(step)))) output.note(warning);

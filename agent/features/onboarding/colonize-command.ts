@@ -3,7 +3,7 @@ import { applianceFacts, findProvision, lastReports, tryOptions } from '#agent/f
 import { planOff, planOn } from '#agent/features/onboarding/colonize/plan.ts';
 import { colonizes } from '#agent/platform/peers/colonize-skill.ts';
 import { requireRoot } from '#agent/service/service.ts';
-import { clientFor } from '#agent/cli/connection.ts';
+import { localClient } from '#agent/cli/connection.ts';
 import { changed } from '#agent/features/onboarding/service-command.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -13,7 +13,7 @@ const HERE = { on: 'on', off: 'off; `robonet colonize on --help` says how to beg
 
 /** `robonet colonize`. */
 export async function showRole(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
-  const status = await clientFor(invocation).call('status', {}, { signal });
+  const status = await localClient(invocation).call('status', {}, { signal });
   const nodes = status.nodes.filter((node) => node.liveness === 'up' && colonizes(node)).map(({ name }) => name);
   const facts = applianceFacts();
   const here = facts.isActive ? 'on' : facts.isEnabled ? 'failing' : 'off';
@@ -36,7 +36,7 @@ export async function switchOn(invocation: Invocation, context: VerbContext): Pr
   const steps = planOn(applianceFacts(), executable, words);
   if (steps.length > 0 && !invocation.flag('dryRun')) {
     requireRoot();
-    const { state, self } = await clientFor(invocation).call('status', {}, { signal });
+    const { state, self } = await localClient(invocation).call('status', {}, { signal });
     if (state === 'member' && !self.voter && !words.some((word) => word.startsWith('--via')))
       output.note('this node has no vote: it can invite machines once the mesh trusts it, and until then with --via VOTER');
     output.note('trying the options, by a look at the LAN that adopts nobody');

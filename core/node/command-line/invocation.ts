@@ -5,11 +5,17 @@ import { assert } from '#core/errors/assert.ts';
 export class Invocation {
   /** All positional arguments in order, a variadic one flattened. */
   readonly arguments: readonly string[];
+  readonly env: Readonly<Record<string, string | undefined>>;
   readonly #options: ReadonlyMap<string, unknown>;
 
-  constructor(positional: readonly unknown[], options: Readonly<Record<string, unknown>>) {
+  constructor(positional: readonly unknown[], options: Readonly<Record<string, unknown>>, env: Invocation['env'] = {}) {
+    this.env = env;
     this.arguments = positional.flat().filter((value) => typeof value === 'string');
     this.#options = new Map(Object.entries(options));
+  }
+
+  withEnv(env: Invocation['env']): Invocation {
+    return new Invocation(this.arguments, Object.fromEntries(this.#options), env);
   }
 
   /** The positional argument at `index`, where given. */

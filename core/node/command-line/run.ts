@@ -44,7 +44,7 @@ export async function runProgram(spec: ProgramSpec, io: ProgramIo): Promise<numb
     if (choice?.verb.run === undefined) {
       return withoutVerb(spec, help === '' ? command.helpInformation() : help, output, io);
     }
-    const { invocation } = choice;
+    const invocation = choice.invocation.withEnv(io.env);
     const mistaken = foreignFault(choice.verb, invocation.arguments, io.argv);
     if (mistaken !== undefined) throw mistaken;
     output = outputFor(io, {

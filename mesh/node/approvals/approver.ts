@@ -7,7 +7,7 @@ import { hasSay } from '#mesh/approvals/certificate.ts';
 import { DecisionCollector } from '#mesh/approvals/collector.ts';
 import { type Decision, encodeDecisions, makeDecision, packDecision, unpackDecision } from '#mesh/approvals/decision.ts';
 import { voterOf } from '#mesh/approvals/electorate.ts';
-import { confirmedBy } from '#mesh/approvals/endorsement.ts';
+import { adminsNeeded, confirmedBy } from '#mesh/approvals/endorsement.ts';
 import { judgeRequest, type VoterJudgement } from '#mesh/approvals/judge.ts';
 import { hasAdmin } from '#mesh/approvals/operators.ts';
 import { requestText } from '#mesh/approvals/request.ts';
@@ -125,7 +125,7 @@ export class Approver {
     const { request, order } = state;
     if (voterOf(electorate, self.aid) === undefined || !hasSay(order, self.aid, electorate) || this.#ownWord(state, mesh) !== undefined) return;
     const isOwn = bytesEqual(request.host, self.aid);
-    if (isOwn && this.#deps.requests.isPersonal(request.id)) return this.#say(state, true, true, 'asked here', mesh);
+    if (isOwn && adminsNeeded(mesh.approvals) === 1 && this.#deps.requests.isPersonal(request.id)) return this.#say(state, true, true, 'asked here', mesh);
     const { says, why }: VoterJudgement = judgeRequest(mesh.approvals, electorate, state, {
       self: self.aid,
       // Whoever asks writes down the host, too: only this node itself needs no trust.

@@ -170,6 +170,14 @@ export class Connections {
     return false;
   }
 
+  /** An operator's login does not count against the connection rate of strangers. */
+  onReleased(id: ConnectionId): void {
+    const context = this.#node.contexts.get(id);
+    if (context === undefined) return;
+    this.#node.gate.refund(context, this.#node.now.mono);
+    context.session.disconnected('an operator logged in');
+  }
+
   onConnected(id: ConnectionId, remote: Address, local: Address | null): void {
     const dial = this.#pendingDials.get(id);
     this.#pendingDials.delete(id);

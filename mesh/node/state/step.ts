@@ -132,6 +132,7 @@ export type SwarmInput =
       readonly mac?: string | null;
     }
   | { readonly kind: 'received'; readonly connection: ConnectionId; readonly bytes: Uint8Array }
+  | { readonly kind: 'released'; /** An operator has authenticated on it, and the driver serves it from now on. */ readonly connection: ConnectionId }
   | { readonly kind: 'closed'; readonly connection: ConnectionId; readonly why: string }
   /** Bytes the transport still holds unsent for a connection. */
   | { readonly kind: 'backlog'; readonly connection: ConnectionId; readonly bytes: number }
