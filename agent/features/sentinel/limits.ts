@@ -38,6 +38,8 @@ export const SENTINEL_LIMITS = {
   holdWindowsMax: 17_280,
   /** Open reports are sent again after this many windows, and expire after three times as many. */
   reportWindows: 6,
+  /** Traffic is ignored for this many windows after a release, since it may have been sent or queued before. */
+  graceWindows: 4,
   /** After a local release, other observers' reports are ignored for this many windows (1 hour). */
   exemptWindows: 720,
   /** A report from an observer with less weight counts only if this node sees the anomaly too. */

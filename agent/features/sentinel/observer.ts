@@ -43,7 +43,7 @@ export class Observer {
     this.doubt = doubtOf(this.peers, index, length);
     for (const peer of this.peers) {
       const { sample, record } = peer;
-      advance(record.ladder, peer.detector.judge(sample.traffic, sample.linkAgeMs !== null, window), this.doubt === null);
+      if (index > peer.graceUntil) advance(record.ladder, peer.detector.judge(sample.traffic, sample.linkAgeMs !== null, window), this.doubt === null);
       if (peer.testimonies.size > 0) this.#reviewTestimonies(peer);
       this.#decide(peer, window.isUnsettled || index % LIMITS.reportWindows === 0);
     }
@@ -64,6 +64,7 @@ export class Observer {
   release(peer: PeerState, revision: number | null): void {
     if (revision === null) peer.exemptUntil = this.#index + LIMITS.exemptWindows;
     else peer.record.release = revision;
+    peer.graceUntil = this.#index + LIMITS.graceWindows;
     peer.release();
     this.#decide(peer);
   }

@@ -31,6 +31,7 @@ export class PeerState {
   wasUp = false;
   degradedUntil = 0;
   exemptUntil = 0;
+  graceUntil = 0;
 
   constructor(sample: PeerSample, record?: PeerRecord) {
     this.sample = sample;

@@ -109,3 +109,13 @@ test('a peer that stays just below the limit at most doubles its baseline in a d
   world.run(24 * HOUR, [(link) => (link.traffic.messages = usualMessagesMax(baseline))]);
   expect(baseline.mean - before).toBeCloseTo(0.7, 2);
 });
+
+test('traffic that was under way at a release raises no alert, but later traffic does', () => {
+  const world = new World(2);
+  world.run(4, [fuzz(1)]);
+  world.observers[0].release(world.observers[0].peer('1'), 1);
+  world.run(4, [fuzz(1)]);
+  expect(stages(world, 1)).toBe('normal -');
+  world.run(1, [fuzz(1)]);
+  expect(stages(world, 1)).toBe('alert -');
+});
