@@ -29,6 +29,7 @@ export const serviceSpec = z.strictObject({
     .min(4 * 1024 * 1024, { error: 'expected at least 4M' })
     .optional(),
   grant: grantSchema.optional(),
+  generation: z.int().min(0).optional().describe('change it to restart the replicas'),
 });
 export type ServiceSpec = Readonly<z.infer<typeof serviceSpec>>;
 

@@ -1,8 +1,20 @@
 /** Long-running commands that the mesh places, checks, restarts and moves. */
+import { existsSync } from 'node:fs';
 import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
 
 export const services: Feature = {
   name: 'services',
-  requires: [],
+  requires: ['approvals', 'secrets'],
+  commands: () => commands,
   contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  service: () => import('./service.ts'),
+  background: ({ store, directory }, wake) => {
+    const check = (): void => {
+      if (store.local.list('trusted/', { limit: 1 }).entries.length > 0 || existsSync(directory)) wake();
+    };
+    check();
+    return store.onChange('trusted/', check);
+  },
 };

@@ -1,6 +1,6 @@
 /** A control group for each command around another sandbox, where no systemd makes one: its limits hold for all its processes together. */
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
 import { SANDBOX_LIMITS as LIMITS } from './limits.ts';
@@ -21,6 +21,8 @@ export function cgroupSandbox(inner: Sandbox, places: readonly GroupPlace[]): Sa
     const groups = places.map(({ folder }) => join(folder, name));
     const confined = inner(order);
     const cleanUp = (): void => {
+      // A granted account's processes cannot be found by their user.
+      if (order.grant?.user !== undefined) groups.forEach(killMembers);
       // The kernel removes only a group without processes.
       confined.cleanUp(groups.map(remove).every(Boolean));
     };
@@ -63,6 +65,12 @@ function make(group: string, memoryBytes: number): void {
     'cpu.shares': 205,
   };
   for (const [file, value] of Object.entries(limits)) if (existsSync(join(group, file))) writeFileSync(join(group, file), String(value));
+}
+
+function killMembers(group: string): void {
+  refusalOf(() => {
+    for (const pid of readFileSync(join(group, 'cgroup.procs'), 'utf8').split('\n').map(Number)) if (pid > 0) refusalOf(() => process.kill(pid, 'SIGKILL'));
+  });
 }
 
 /** Returns whether the group was removed now. A busy one is removed when its last process has exited. */

@@ -25,12 +25,3 @@ export const grantSchema = z.strictObject({
 
 export type Grant = Readonly<z.infer<typeof grantSchema>>;
 
-/** For example "user pi, device /dev/video0". Empty if nothing is granted. */
-export function describeGrant({ user, devices = [], write = [], workdir }: Grant = {}): string {
-  return [
-    ...(user === undefined ? [] : [`user ${user}`]),
-    ...devices.map((device) => `device ${device}`),
-    ...write.map((folder) => `write access to ${folder}`),
-    ...(workdir === undefined ? [] : [`working directory ${workdir}`]),
-  ].join(', ');
-}

@@ -1,6 +1,7 @@
 /** A sandbox runs a command without privileges, within resource limits, and can stop every process that it started. */
 import { spawn } from 'node:child_process';
 import { totalmem } from 'node:os';
+import type { Grant } from './grant.ts';
 import { SANDBOX_LIMITS as LIMITS } from './limits.ts';
 
 export interface SandboxCommand {
@@ -13,6 +14,10 @@ export interface SandboxCommand {
   readonly memoryBytes: number | null;
   /** Read from the start of standard input into the working directory. */
   readonly files?: readonly { readonly name: string; readonly bytes: number; readonly isExecutable: boolean }[] | undefined;
+  /** The caller has checked that it is approved. */
+  readonly grant?: Grant | undefined;
+  /** Approved environment variables that must not appear in any argument list. */
+  readonly secrets?: Readonly<Record<string, string>> | undefined;
 }
 
 /** A command in a sandbox, ready to be started. */
@@ -20,6 +25,8 @@ export interface Confined {
   readonly argv: readonly string[];
   readonly cwd: string;
   readonly environment: Readonly<Record<string, string>>;
+  /** Call with the id of the process that was started. */
+  started?(group: number): void;
   /** Ask everything that it has started to end, and end it a moment later; `group` is the process that was started, and leads a group. */
   stop(group: number): void;
   /** Call after the command has exited: kills what it left running, unless `isEmpty` says that there is nothing. */
@@ -39,15 +46,32 @@ const TAKE_FILES = `while [ "$1" != -- ]; do
   chmod "$3" "./$2"; shift 3
 done; shift; exec "$@"`;
 
+/** Runs inside the sandbox, where alone it is certain what the command can open. */
+const CHECK_GRANT = `fail() { echo "robonet: $1" >&2; exit 77; }
+while [ "$1" != -- ]; do
+  [ -e "$2" ] || fail "$2 does not exist on this node, or only another --user can reach it"
+  case $1 in
+    device) [ -r "$2" ] || [ -w "$2" ] || fail "cannot open $2; add --user with an account that can";;
+    write) [ -w "$2" ] || fail "cannot write to $2; add --user $(stat -Lc %U "$2"), or make it writable for a group other than root";;
+    workdir) cd "$2" || fail "cannot enter $2; add --user with an account that can";;
+  esac; shift 2
+done; shift; exec "$@"`;
+
+/** A prefix that checks the granted paths and enters the working directory. */
+export function grantWords({ devices = [], write = [], workdir }: Grant = {}): readonly string[] {
+  const checks = [...devices.flatMap((path) => ['device', path]), ...write.flatMap((path) => ['write', path]), ...(workdir === undefined ? [] : ['workdir', workdir])];
+  return checks.length === 0 ? [] : ['/bin/sh', '-c', CHECK_GRANT, 'sh', ...checks, '--'];
+}
+
 /** The words with which a command begins, behind whatever takes its rights away. */
-export function wordsOf({ command, files = [] }: SandboxCommand): readonly string[] {
-  if (files.length === 0) return [...SHELL, ...command];
+export function wordsOf({ command, files = [], grant }: SandboxCommand): readonly string[] {
+  if (files.length === 0) return [...SHELL, ...grantWords(grant), ...command];
   const announced = files.flatMap(({ name, bytes, isExecutable }) => [String(bytes), name, isExecutable ? '700' : '600']);
-  return [...SHELL, '/bin/sh', '-c', TAKE_FILES, 'sh', ...announced, '--', ...command];
+  return [...SHELL, ...grantWords(grant), '/bin/sh', '-c', TAKE_FILES, 'sh', ...announced, '--', ...command];
 }
 
 /** The most that a command may take here. */
-export function memoryOf({ memoryBytes }: SandboxCommand): number {
+export function memoryOf({ memoryBytes }: Pick<SandboxCommand, 'memoryBytes'>): number {
   return Math.min(memoryBytes ?? Infinity, Math.floor(totalmem() * (memoryBytes === null ? LIMITS.memoryShareDefault : LIMITS.memoryShareMax)));
 }
 

@@ -3,38 +3,25 @@
  * every right; systemd is asked as root, which the agent still is by name.
  */
 import { createHash } from 'node:crypto';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { RUN_DIRECTORY } from '#agent/platform/paths.ts';
 import { literalWords } from '#core/node/systemd-words.ts';
 import { SECOND } from '#core/time/time.ts';
 import { SANDBOX_LIMITS as LIMITS } from './limits.ts';
-import { carryOut, type Confined, memoryOf, PATH, type Sandbox, wordsOf, type SandboxCommand } from './sandbox.ts';
+import { carryOut, type Confined, PATH, type Sandbox, wordsOf, type SandboxCommand } from './sandbox.ts';
+import { refusalOf } from './group-places.ts';
+import { unitOptions, writePasswd } from './systemd-unit.ts';
 
 const RETRY_MS = 200;
+/** Private to each unit, and removed with it. */
+const HOME = '/tmp';
+const PASSWD_FILE = join(RUN_DIRECTORY, 'task-passwd');
 
 const PROPERTIES = [
-  'DynamicUser=yes',
-  'ProtectHome=yes',
-  'PrivateDevices=yes',
-  // systemd tells everybody on the bus what runs, with its words and variables.
-  'InaccessiblePaths=-/run/dbus',
-  'ProtectProc=invisible',
-  'ProtectKernelTunables=yes',
-  'ProtectKernelModules=yes',
-  'ProtectKernelLogs=yes',
-  'ProtectControlGroups=yes',
-  'ProtectClock=yes',
-  'RestrictNamespaces=yes',
-  'RestrictRealtime=yes',
-  'LockPersonality=yes',
-  'CapabilityBoundingSet=',
-  'SystemCallArchitectures=native',
-  'SystemCallFilter=@system-service',
-  'SystemCallErrorNumber=EPERM',
-  'MemorySwapMax=0',
   `TasksMax=${String(LIMITS.processesMax)}`,
   'CPUWeight=20',
-  'LimitCORE=0',
   'OOMPolicy=continue',
-  'WorkingDirectory=/tmp',
   `TimeoutStopSec=${String(LIMITS.graceMs)}ms`,
 ];
 
@@ -43,6 +30,8 @@ export async function openSystemdSandbox(hasMemoryController: boolean): Promise<
   await new Promise<void>((resolve) => {
     carryOut(['systemctl', 'stop', 'robonet-task-*.service'], resolve);
   });
+  // Commands run without it, too.
+  refusalOf(() => writePasswd(PASSWD_FILE, HOME));
   return (order) => systemdSandbox(order, hasMemoryController);
 }
 
@@ -53,9 +42,9 @@ export function systemdSandbox(order: SandboxCommand, hasMemoryController: boole
   const service = ['--quiet', '--pipe', '--wait', '--collect', '--service-type=exec', `--unit=${unit}`, '--description=a command of the mesh'];
   // Should the agent be killed, systemd still knows when to end it.
   const secondsMax = Math.ceil((order.timeoutMs + LIMITS.graceMs) / SECOND) + 5;
-  const properties = [...PROPERTIES, `MemoryMax=${String(memoryOf(order))}`, `RuntimeMaxSec=${String(secondsMax)}`];
-  if (!hasMemoryController) properties.push(`LimitDATA=${String(memoryOf(order))}`);
-  const variables = Object.entries(order.environment).map(([name, value]) => `--setenv=${name}=${value}`);
+  const properties = [...PROPERTIES, `RuntimeMaxSec=${String(secondsMax)}`];
+  const secretsFile = join(RUN_DIRECTORY, `${unit}.env`);
+  const options = unitOptions({ ...order, home: HOME, passwdFile: PASSWD_FILE, secretsFile, hasMemoryController, properties });
   const words = literalWords(wordsOf(order));
   let hasEnded = false;
   // Asked again until it is gone: a service that is only about to begin cannot be stopped yet.
@@ -63,12 +52,13 @@ export function systemdSandbox(order: SandboxCommand, hasMemoryController: boole
     if (!hasEnded) carryOut(['systemctl', 'stop', unit], () => setTimeout(stop, RETRY_MS));
   };
   return {
-    argv: ['systemd-run', ...service, ...properties.map((property) => `--property=${property}`), ...variables, '--', ...words],
+    argv: ['systemd-run', ...service, ...options, '--', ...words],
     cwd: '/',
     environment: { PATH, LANG: 'C.UTF-8' },
     stop,
     cleanUp: () => {
       hasEnded = true; // the control group went with the service, and all that was in it
+      if (order.secrets !== undefined) rmSync(secretsFile, { force: true });
     },
   };
 }

@@ -1,13 +1,15 @@
 /** The sandbox where there is no systemd: each command at one time has a user of its own, with limits on its processes. What that user runs is what the command has started. */
-import { chownSync, mkdtempSync, readdirSync, readFileSync, rmdirSync } from 'node:fs';
+import { chownSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, unlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { accountSandbox } from './account-sandbox.ts';
+import { DYNAMIC_UIDS, findAccount, loginVariables, SANDBOX_USER } from './accounts.ts';
+import { becomeSandboxUser, withUserName, withVariables } from './become.ts';
 import { refusalOf } from './group-places.ts';
 import { SANDBOX_LIMITS as LIMITS } from './limits.ts';
 import { carryOut, memoryOf, PATH, type Sandbox, wordsOf } from './sandbox.ts';
 
-/** Numbers that no system gives to people or services (systemd's own for transient users). */
-const USER_FIRST = 61_184;
+const USER_FIRST: number = DYNAMIC_UIDS.first;
 const USERS = 1_024;
 const RETRY_MS = 50;
 /** In the folder's own name: a command may have shut it even to itself, and may have put links into it that root must not follow. */
@@ -41,11 +43,11 @@ function endProcesses(isMeant: (user: number) => boolean): boolean {
 export function userSandbox(first = USER_FIRST): Sandbox {
   const taken = new Set<number>();
   return (order) => {
+    if (order.grant?.user !== undefined) return accountSandbox(order, findAccount(order.grant.user));
     let user = first;
     while (taken.has(user)) user += 1;
     taken.add(user);
-    const id = String(user);
-    const become = ['setpriv', `--reuid=${id}`, `--regid=${id}`, '--clear-groups', '--no-new-privs', '--inh-caps=-all', '--bounding-set=-all'];
+    const become = becomeSandboxUser(user, order.grant);
     let hasEnded = false;
     let signalling = 0;
     const signal = (name: 'TERM' | 'KILL', after: () => void = () => undefined): void => {
@@ -71,12 +73,11 @@ export function userSandbox(first = USER_FIRST): Sandbox {
     const folder = mkdtempSync(join(tmpdir(), 'robonet-task-'));
     chownSync(folder, user, user);
     const limits = [`--nproc=${String(LIMITS.processesMax)}`, `--data=${String(memoryOf(order))}`, '--core=0'];
-    const variables = Object.entries(order.environment).map(([name, value]) => `${name}=${value}`);
+    const passwd = `${folder}.passwd`;
     return {
-      // Variables of others come after the rights have gone: LD_PRELOAD is one, too.
-      argv: ['prlimit', ...limits, ...become, 'env', ...variables, ...wordsOf(order)],
+      argv: [...withUserName(user, folder, passwd), 'prlimit', ...limits, ...become, ...withVariables(order.environment), ...wordsOf(order)],
       cwd: folder,
-      environment: { PATH, LANG: 'C.UTF-8', HOME: folder, TMPDIR: folder },
+      environment: { ...order.secrets, PATH, LANG: 'C.UTF-8', TMPDIR: folder, ...loginVariables({ name: SANDBOX_USER, home: folder }) },
       stop: () => {
         signal('TERM');
         setTimeout(
@@ -88,6 +89,7 @@ export function userSandbox(first = USER_FIRST): Sandbox {
       },
       cleanUp: (isEmpty = false) => {
         hasEnded = true;
+        refusalOf(() => unlinkSync(passwd));
         const removeFolder = (): void => {
           // Most commands leave no files, which saves a process.
           if (refusalOf(() => rmdirSync(folder)) === undefined) free();

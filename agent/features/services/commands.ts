@@ -1,0 +1,96 @@
+/** The service commands. Their handlers load only when they run. */
+import { nodeNames } from '#agent/cli/connection.ts';
+import { agentSilent, noSuitableNode, notApproved, parseCount } from '#agent/cli/options.ts';
+import { grantOptions } from '#agent/cli/workload-options.ts';
+import type { CommandGroup } from '#agent/platform/feature.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
+import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
+import { parseBytes } from '#core/terminal/size.ts';
+
+const parseWhole = (text: string): Parsed<number> => (/^\d{1,9}$/.test(text) ? parsed(Number(text)) : problem(`'${text}' is not a whole number`));
+
+const nameArgument: ArgumentSpec = { form: '<name>', text: 'the name of the service' };
+const commandArgument: ArgumentSpec = { form: '[command...]', text: 'after --, a program that stays in the foreground; no shell reads it', isForeign: true };
+const specOptions: readonly OptionSpec[] = [
+  { flags: '--replicas <number>', text: 'how many nodes run it (a new service: 1)', parse: parseWhole },
+  { flags: '--needs <list>', text: 'what a node must have, as with `robonet run` (repeatable)', repeatable: true },
+  { flags: '--on <node>', text: 'use only this node (repeatable)', repeatable: true, complete: nodeNames },
+  { flags: '--port <number>', text: 'check that it accepts connections on this port', parse: parseWhole },
+  { flags: '--health <path>', text: 'check that this HTTP path on --port returns 2xx or 3xx' },
+  { flags: '--env <name=value>', text: 'set an environment variable (repeatable)', repeatable: true },
+  { flags: '--memory <size>', text: "memory limit (a new service: half of the node's)", parse: parseBytes },
+  { flags: '--detach', text: 'do not wait until the replicas are healthy' },
+  dryRunOption,
+  ...grantOptions,
+];
+const deployExits: NonNullable<VerbSpec['exits']> = [[EXIT.failed, 'a replica is failing'], [EXIT.partlyFailed, 'too few nodes can run it'], noSuitableNode, notApproved];
+const unknown = [EXIT.badInput, 'no such service'] as const;
+
+const verbs: readonly VerbSpec[] = [
+  {
+    name: 'run',
+    summary: 'start a service and wait until it is healthy',
+    arguments: [nameArgument, commandArgument],
+    options: specOptions,
+    examples: [
+      ['robonet service run web --replicas 2 --port 8080 --health / -- busybox httpd -f -p 8080 -h /srv/www', 'a web server on two nodes'],
+      ['robonet service run cam --on door-pi --device /dev/video0 -- ustreamer', 'with access to a camera'],
+    ],
+    exits: deployExits,
+    run: async (invocation, context) => (await import('./deploy-command.ts')).runService(invocation, context),
+  },
+  {
+    name: 'list',
+    summary: 'show services and the health of their replicas',
+    arguments: [{ form: '[name]', text: 'only this service, with its definition' }],
+    examples: [['robonet service list', 'all services']],
+    exits: [unknown, agentSilent],
+    run: async (invocation, context) => (await import('./service-command.ts')).listServices(invocation, context),
+  },
+  {
+    name: 'logs',
+    summary: 'print the output of all replicas',
+    arguments: [nameArgument],
+    options: [
+      { flags: '-f, --follow', text: 'keep printing new lines' },
+      { flags: '--lines <number>', text: 'lines per replica', parse: parseCount, default: 100 },
+      { flags: '--on <node>', text: 'only this node, also if the service no longer runs there', complete: nodeNames },
+    ],
+    examples: [['robonet service logs web --follow', 'until Ctrl-C']],
+    exits: [[EXIT.partlyFailed, 'the log of a node cannot be read'], unknown, agentSilent],
+    run: async (invocation, context) => (await import('./service-command.ts')).showLogs(invocation, context),
+  },
+  {
+    name: 'update',
+    summary: 'change a service, one replica at a time',
+    description: 'What you leave out stays as it is. The update continues only while the updated replicas are healthy.',
+    arguments: [nameArgument, commandArgument],
+    options: [
+      { flags: '--restart', text: 'restart the replicas, for example after replacing the program or a secret' },
+      { flags: '--rollback', text: 'return to the previous version' },
+      { flags: '--unset <field>', text: 'remove needs, on, port, health, memory, grant, or a variable by its name (repeatable)', repeatable: true },
+      ...specOptions,
+    ],
+    examples: [
+      ['robonet service update web -- busybox httpd -f -p 8080 -h /srv/www-2', 'a new command'],
+      ['robonet service update web --replicas 3', 'scale without restarting'],
+      ['robonet service update web --rollback', 'undo the last update'],
+    ],
+    exits: [...deployExits, unknown],
+    run: async (invocation, context) => (await import('./deploy-command.ts')).updateService(invocation, context),
+  },
+  {
+    name: 'stop',
+    summary: 'stop all replicas and remove the service; its files stay',
+    arguments: [nameArgument],
+    options: [dryRunOption],
+    examples: [['robonet service stop web', 'to keep the definition, use `update --replicas 0` instead']],
+    exits: [[EXIT.tryAgain, 'a node is unreachable, and stops its replica when it is back'], unknown, agentSilent],
+    run: async (invocation, context) => (await import('./service-command.ts')).stopService(invocation, context),
+  },
+];
+
+export const commands: readonly CommandGroup[] = [
+  { topic: 'Run work', commands: [{ name: 'service', summary: 'keep a command running, and move it when its node fails', verbs }] },
+];

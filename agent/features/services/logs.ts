@@ -1,0 +1,46 @@
+/** Merges the logs of a service's replicas. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Api, ParsedInputOf } from '#agent/platform/contract.ts';
+import type { StreamClient } from '#agent/platform/streams.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { SECOND } from '#core/time/time.ts';
+import type { NodeLogLine } from './contract.ts';
+import { SERVICE_LIMITS as LIMITS } from './limits.ts';
+
+interface Source {
+  readonly aid: string;
+  readonly name: string;
+}
+
+/** `sources` is read again each round, so that following continues when a replica moves. */
+export async function* readLogs(
+  streams: StreamClient,
+  { name, lines, follow }: ParsedInputOf<Api['services.logs']>,
+  sources: () => readonly Source[],
+  signal: AbortSignal,
+): AsyncGenerator<NodeLogLine> {
+  const cursors = new Map<string, string>();
+  const failed = new Set<string>();
+  const read = async ({ aid, name: node }: Source): Promise<NodeLogLine[]> => {
+    const after = cursors.get(aid);
+    const query = after === undefined ? { name, lines } : { name, lines: LIMITS.logLinesMax, after };
+    const found: NodeLogLine[] = [];
+    try {
+      for await (const { cursor, ...line } of streams.open(aid, 'services.tail', query, { signal, idleTimeoutMs: 20 * SECOND })) {
+        cursors.set(aid, cursor);
+        found.push({ ...line, node, isError: false });
+      }
+      failed.delete(aid);
+    } catch (error) {
+      if (!isFault(error)) throw error;
+      if (!failed.has(aid)) found.push({ at: Date.now(), text: error.message, node, isError: true });
+      failed.add(aid);
+    }
+    return found;
+  };
+  for (;;) {
+    yield* (await Promise.all(sources().map(read))).flat().sort((a, b) => a.at - b.at);
+    if (!follow) return;
+    await sleep(SECOND, undefined, { signal });
+  }
+}

@@ -1,0 +1,64 @@
+/** `robonet service list`, `logs` and `stop`. */
+import { clientFor } from '#agent/cli/connection.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable, renderTable } from '#core/terminal/table.ts';
+import { MINUTE } from '#core/time/time.ts';
+import type { ServiceView } from './contract.ts';
+
+const COLUMNS = ['SERVICE', 'HEALTHY', 'NODE', 'PORT', 'VERSION', 'RESTARTS', 'STATE'].map((heading) => ({ heading }));
+
+export async function listServices(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const name = invocation.argument(0);
+  const services = await clientFor(invocation).call('services.list', { name }, { signal });
+  output.document('service-list', { services });
+  if (services.length === 0) output.note('No services. Start one with `robonet service run NAME -- COMMAND`.');
+  else output.line(...renderTable(COLUMNS, services.flatMap(rowsOf), output.palette.dim));
+  if (name !== undefined) output.line('', ...Object.entries(services[0]?.spec ?? {}).map(([field, value]) => printable(`${field}: ${JSON.stringify(value)}`)));
+  return undefined;
+}
+
+function rowsOf({ name, spec, version, replicas, unplaced }: ServiceView): string[][] {
+  const healthy = `${String(replicas.filter(({ state }) => state === 'healthy').length)}/${String(spec.replicas)}`;
+  const rows = replicas.map(({ node, version: running, restarts, state, detail }) => [
+    node,
+    String(spec.port ?? '-'),
+    running.slice(0, 7) + (running === version ? '' : ' (old)'),
+    String(restarts),
+    detail === null ? state : `${state}: ${detail}`,
+  ]);
+  if (unplaced !== null) rows.push(['-', '-', '-', '-', `pending: ${unplaced}`]);
+  if (rows.length === 0) rows.push(['-', '-', '-', '-', spec.replicas === 0 ? 'scaled to 0' : 'pending']);
+  return rows.map((row) => [name, healthy, ...row.map((cell) => printable(cell))]);
+}
+
+export async function showLogs(invocation: Invocation, { output, signal }: VerbContext): Promise<number> {
+  const query = { name: invocation.argument(0) ?? '', node: invocation.text('on'), lines: invocation.number('lines'), follow: invocation.flag('follow') };
+  let isComplete = true;
+  for await (const line of clientFor(invocation).stream('services.logs', query, { signal })) {
+    output.document('service-log', line);
+    if (line.isError) output.complain(printable(`no log from ${line.node}: ${line.text}`));
+    else output.line(printable(`${line.node} | ${line.text}`));
+    isComplete &&= !line.isError;
+    await output.drained(signal);
+  }
+  return isComplete ? EXIT.ok : EXIT.partlyFailed;
+}
+
+export async function stopService(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const name = invocation.argument(0) ?? '';
+  if (invocation.flag('dryRun')) {
+    const nodes = (await client.call('services.list', { name }, { signal })).flatMap(({ replicas }) => replicas.map(({ node }) => node));
+    return sayWould(context, printable(`remove ${name}${nodes.length === 0 ? '' : ` and stop it on ${nodes.join(', ')}`}`));
+  }
+  const { unconfirmed } = await client.call('services.stop', { name }, { signal, timeoutMs: MINUTE });
+  output.document('service-stop', { name, unconfirmed });
+  output.line(`Removed ${name}.`);
+  if (unconfirmed.length === 0) return EXIT.ok;
+  output.complain(printable(`It may still run on ${unconfirmed.join(', ')}. A node stops its replica when it reconnects.`));
+  return EXIT.tryAgain;
+}

@@ -1,0 +1,54 @@
+/** The accounts, groups and devices on this machine that a grant refers to. */
+import { spawnSync } from 'node:child_process';
+import { readdirSync, readFileSync, type Stats, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { Fault } from '#core/errors/fault.ts';
+import type { Grant } from './grant.ts';
+import { refusalOf } from './group-places.ts';
+import { PATH } from './sandbox.ts';
+
+/** systemd's range for dynamic users, which no distribution gives to accounts. */
+export const DYNAMIC_UIDS = { first: 61_184, last: 65_519 } as const;
+export const SANDBOX_USER = 'robonet-task';
+
+export interface Account {
+  readonly name: string;
+  readonly uid: number;
+  readonly gid: number;
+  readonly home: string;
+}
+
+export function findAccount(name: string): Account {
+  const { status, stdout } = spawnSync('getent', ['passwd', name], { encoding: 'utf8', env: { PATH }, timeout: 2_000 });
+  if (status !== 0) throw new Fault('RN-TASK-003', `this node has no user '${name}'`, { next: 'Create the account there, or give another --user.' });
+  const [, , uid, gid, , home = '/'] = stdout.split(':');
+  return { name, uid: Number(uid), gid: Number(gid), home };
+}
+
+export function loginVariables({ name, home }: Pick<Account, 'name' | 'home'>): Record<string, string> {
+  return { USER: name, LOGNAME: name, HOME: home };
+}
+
+/** This machine's /etc/passwd with entries for sandbox users. ssh, git and whoami fail without one. */
+export function passwdWith(uids: readonly number[], home: string): string {
+  const entries = uids.map((uid) => `${SANDBOX_USER}:x:${String(uid)}:${String(uid)}::${home}:/bin/sh\n`);
+  return `${readFileSync('/etc/passwd', 'utf8').trimEnd()}\n${entries.join('')}`;
+}
+
+/** The granted devices, with a folder such as /dev/snd replaced by its entries. */
+export function deviceNodes({ devices = [] }: Grant): readonly string[] {
+  return devices.flatMap((path) => (statOf(path)?.isDirectory() === true ? readdirSync(path).map((name) => join(path, name)) : [path]));
+}
+
+/** The groups that open the granted devices and folders, such as `video`. Never root's group. */
+export function grantedGroups(grant: Grant): readonly number[] {
+  const stats = [...deviceNodes(grant), ...(grant.write ?? [])].flatMap((path) => statOf(path) ?? []);
+  return [...new Set(stats.filter(({ gid, mode }) => gid !== 0 && ((mode >> 3) & ~mode & 0o6) !== 0).map(({ gid }) => gid))];
+}
+
+/** The command itself reports a missing path: the agent cannot see all of them. */
+function statOf(path: string): Stats | undefined {
+  let stats: Stats | undefined;
+  refusalOf(() => (stats = statSync(path)));
+  return stats;
+}

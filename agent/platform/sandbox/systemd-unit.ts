@@ -1,0 +1,80 @@
+/** The properties that the transient units of tasks and services share. */
+import { chmodSync, renameSync, writeFileSync } from 'node:fs';
+import { deviceNodes, DYNAMIC_UIDS, findAccount, grantedGroups, loginVariables, passwdWith, SANDBOX_USER } from './accounts.ts';
+import { memoryOf, type SandboxCommand } from './sandbox.ts';
+
+const ISOLATION = [
+  'DynamicUser=yes',
+  'PrivateDevices=yes',
+  // systemd tells everybody on the bus what runs, with its words and variables.
+  'InaccessiblePaths=-/run/dbus',
+  'ProtectProc=invisible',
+  'ProtectKernelTunables=yes',
+  'ProtectKernelModules=yes',
+  'ProtectKernelLogs=yes',
+  'ProtectControlGroups=yes',
+  'ProtectClock=yes',
+  'RestrictNamespaces=yes',
+  'RestrictRealtime=yes',
+  'LockPersonality=yes',
+  'CapabilityBoundingSet=',
+  'SystemCallArchitectures=native',
+  'SystemCallFilter=@system-service',
+  'SystemCallErrorNumber=EPERM',
+];
+
+interface Unit extends Pick<SandboxCommand, 'environment' | 'grant' | 'memoryBytes' | 'secrets'> {
+  /** The sandbox user's home folder, and the file from `writePasswd` that names it. */
+  readonly home: string;
+  readonly passwdFile: string;
+  /** Written if there are secrets; the caller removes it. Any user can read a unit's own variables. */
+  readonly secretsFile: string;
+  readonly hasMemoryController: boolean;
+  readonly properties: readonly string[];
+}
+
+/** Options for systemd-run. A granted account keeps the resource limits, but is not isolated. */
+export function unitOptions(unit: Unit): readonly string[] {
+  const { grant = {}, secrets = {}, home } = unit;
+  const account = grant.user === undefined ? undefined : findAccount(grant.user);
+  const properties = [
+    ...(account === undefined ? isolation(unit) : [`User=${account.name}`, 'PrivateTmp=yes']),
+    ...(grant.write ?? []).map((path) => `BindPaths=-"${path}"`),
+    ...grantedGroups(grant).map((gid) => `SupplementaryGroups=${String(gid)}`),
+    `WorkingDirectory=${home}`,
+    `MemoryMax=${String(memoryOf(unit))}`,
+    ...(unit.hasMemoryController ? [] : [`LimitDATA=${String(memoryOf(unit))}`]),
+    'MemorySwapMax=0',
+    'LimitCORE=0',
+    ...unit.properties,
+  ];
+  if (Object.keys(secrets).length > 0) {
+    const lines = Object.entries(secrets).map(([name, value]) => `${name}="${value.replace(/["\\`$]/g, '\\$&')}"\n`);
+    writeFileSync(unit.secretsFile, lines.join(''), { mode: 0o600 });
+    properties.push(`EnvironmentFile=${unit.secretsFile}`);
+  }
+  const variables = Object.entries({ ...loginVariables(account ?? { name: SANDBOX_USER, home }), ...unit.environment });
+  return [...properties.map((property) => `--property=${property}`), ...variables.map(([name, value]) => `--setenv=${name}=${value}`)];
+}
+
+function isolation({ grant = {}, passwdFile }: Unit): readonly string[] {
+  const { devices = [], write = [], workdir } = grant;
+  const readOnly = workdir === undefined || write.some((path) => `${workdir}/`.startsWith(`${path}/`)) ? [] : [workdir];
+  return [
+    ...ISOLATION,
+    // Only the tmpfs variant can hold the mount point of a granted folder.
+    `ProtectHome=${write.length + readOnly.length === 0 ? 'yes' : 'tmpfs'}`,
+    `BindReadOnlyPaths=-${passwdFile}:/etc/passwd`,
+    ...readOnly.map((path) => `BindReadOnlyPaths=-"${path}"`),
+    ...devices.map((path) => `BindPaths=-${path}`),
+    ...deviceNodes(grant).map((path) => `DeviceAllow=${path} rw`),
+  ];
+}
+
+/** Names every uid that systemd may choose. Without libnss-systemd, a dynamic user has no name. */
+export function writePasswd(file: string, home: string): void {
+  const uids = Array.from({ length: DYNAMIC_UIDS.last - DYNAMIC_UIDS.first + 1 }, (_, index) => DYNAMIC_UIDS.first + index);
+  writeFileSync(`${file}.new`, passwdWith(uids, home));
+  chmodSync(`${file}.new`, 0o644);
+  renameSync(`${file}.new`, file);
+}
