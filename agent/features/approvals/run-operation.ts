@@ -38,7 +38,7 @@ export async function runOperation<Name extends Extract<keyof Operations, string
   return client.call('request', { request });
 }
 
-async function confirm(signal: AbortSignal): Promise<void> {
+export async function confirm(signal: AbortSignal): Promise<void> {
   if (!process.stdin.isTTY) throw new Fault('RN-CLI-001', 'this command needs confirmation, and there is no terminal to ask', { next: 'Add --yes.' });
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
   // Ctrl-C and Ctrl-D reject the question.

@@ -73,7 +73,7 @@ export class ProcessSupervisor implements Supervisor {
     await Promise.all([...this.#running.keys()].map((name) => this.stop(name)));
   }
 
-  async #prepare({ name, spec: { command, env, grant, memoryBytes = null } }: Assignment, secrets: Readonly<Record<string, string>>): Promise<Launch> {
+  async #prepare({ name, spec: { command, env, grant, memoryBytes } }: Assignment, secrets: Readonly<Record<string, string>>): Promise<Launch> {
     const home = join(this.#homes, name);
     const account = grant?.user === undefined ? undefined : findAccount(grant.user);
     mkdirSync(home, { recursive: true, mode: 0o700 });
@@ -81,7 +81,7 @@ export class ProcessSupervisor implements Supervisor {
     const owner = statSync(home).uid;
     const uid = account?.uid ?? (owner >= FIRST_UID && owner <= DYNAMIC_UIDS.last ? owner : this.#unusedUid());
     if (uid !== owner) await new Promise<void>((resolve) => carryOut(['chown', '-hR', `${String(uid)}:${String(account?.gid ?? uid)}`, home], resolve));
-    const limits = ['prlimit', `--data=${String(memoryOf({ memoryBytes }))}`, '--core=0'];
+    const limits = ['prlimit', `--data=${String(memoryOf({ memoryBytes: memoryBytes ?? null }))}`, '--core=0'];
     const passwd = join(this.#runDirectory, `service-${name}.passwd`);
     const become =
       account === undefined

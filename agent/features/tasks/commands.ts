@@ -1,6 +1,7 @@
 /** The tasks commands. Their handlers load only when they run. */
 import { nodeNames } from '#agent/cli/connection.ts';
-import { agentSilent, nodeArgument, refused } from '#agent/cli/options.ts';
+import { agentSilent, nodeArgument, notApproved, operationOptions, refused } from '#agent/cli/options.ts';
+import { grantOptions } from '#agent/cli/workload-options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec, under } from '#core/node/command-line/verb.ts';
@@ -11,6 +12,12 @@ import { parseShare } from './waves.ts';
 
 const taskArgument: ArgumentSpec = { form: '<task>', text: 'its number; on the node that asked or ran it the first digits are enough' };
 const followOption: OptionSpec = { flags: '--follow', text: 'with --json: a document for each piece of output as it comes' };
+const skillArgument: ArgumentSpec = { form: '<skill>', text: 'a skill from the setting `skills`' };
+const skillNodesOption: OptionSpec = { flags: '--on <node>', text: 'only on this node (repeatable)', repeatable: true, complete: nodeNames };
+const outputOptions: readonly OptionSpec[] = [
+  { flags: '--output <path>', text: 'bring back this file or folder from its working directory (repeatable)', repeatable: true },
+  { flags: '--output-dir <folder>', text: 'save them here instead of the current folder; from many nodes, in a subfolder for each' },
+];
 const unknown = [EXIT.unavailable, 'the outcome is unknown, or the agent is not running'] as const;
 
 export const commands: readonly CommandGroup[] = [
@@ -60,8 +67,10 @@ export const commands: readonly CommandGroup[] = [
             { flags: '--env <name=value>', text: 'a variable for it (repeatable)', repeatable: true },
             { flags: '--no-input', text: 'leave standard input alone, for example in a loop that reads it' },
             { flags: '--memory <size>', text: "the most that it may take (default: half of the node's)", parse: parseBytes },
-            { flags: '--timeout <duration>', text: 'end it after so long', parse: parseDuration, default: 3_600_000, defaultText: '1h' },
+            { flags: '--timeout <duration>', text: 'stop it after this time, at most 24h', parse: parseDuration, default: 3_600_000, defaultText: '1h' },
           ]),
+          ...under('Result files', outputOptions),
+          ...grantOptions,
           ...under('When it has to wait, or its node is lost', [
             { flags: '--priority <level>', text: 'who goes first where there is no room for all (default: normal)', choices: PRIORITIES },
             { flags: '--repeatable', text: 'begin it again on another node where its own is lost; it gets neither files nor standard input' },
@@ -74,6 +83,7 @@ export const commands: readonly CommandGroup[] = [
           ['robonet run -- uname -a', 'anywhere'],
           ['robonet run --needs cores=4,memory=2G --why -- make -j4', 'where it fits, and why there'],
           ['robonet run --on attic-pi -- sh -c "dmesg | tail"', 'one node; a shell where one is wanted'],
+          ['robonet run --on door-pi --device /dev/video0 --output door.jpg -- fswebcam door.jpg', 'use a camera and fetch the picture'],
           ['robonet run --script cleanup.sh --all -- /srv/cache', 'a script from here, everywhere'],
           ['robonet run --needs ai-inference -- python3 - < classify.py', 'a program from standard input'],
           ['robonet run --file model.bin --file classify.py -- python3 classify.py model.bin', 'with files from here'],
@@ -97,7 +107,7 @@ export const commands: readonly CommandGroup[] = [
         name: 'task',
         summary: 'the output and exit code of a task, from any node, for a day',
         arguments: [taskArgument],
-        options: [followOption],
+        options: [followOption, ...outputOptions],
         examples: [
           ['robonet task 3fa9c2d10b6e77a4', 'again what `robonet run` showed; waits where it still runs'],
           ['robonet task cancel 3fa9c2d10b6e77a4', 'end it, with everything that it has started'],
@@ -113,6 +123,13 @@ export const commands: readonly CommandGroup[] = [
             exits: [[EXIT.tryAgain, 'a node that may run it could not be reached: it ends it when it is back'], [EXIT.badInput, 'no such task'], agentSilent],
             run: async (invocation, context) => (await import('./run-command.ts')).cancelTask(invocation, context),
           },
+          { name: 'grant', summary: 'give a skill a user, devices, folders or secrets', description: 'It replaces an earlier grant, and applies on the online nodes that have the skill. Whoever may run the skill chooses its arguments.', arguments: [skillArgument], options: [skillNodesOption, dryRunOption, ...grantOptions],
+            examples: [['robonet task grant snap --device /dev/video0 --write /srv/clips', '`robonet run --skill snap` then needs no approval']], exits: [notApproved, agentSilent],
+            run: async (invocation, context) => (await import('./grant-command.ts')).grantSkill(invocation, context) },
+          { name: 'revoke', summary: 'remove the grant of a skill', arguments: [skillArgument], options: [skillNodesOption, ...operationOptions], examples: [['robonet task revoke snap', 'later runs use the default sandbox']], exits: [notApproved, agentSilent],
+            run: async (invocation, context) => (await import('./grant-command.ts')).revokeSkill(invocation, context) },
+          { name: 'grants', summary: 'list the grants of skills', examples: [['robonet task grants', 'on all nodes']], exits: [[EXIT.tryAgain, 'a node did not respond'], agentSilent],
+            run: async (invocation, context) => (await import('./grant-command.ts')).listGrants(invocation, context) },
         ],
         run: async (invocation, context) => (await import('./run-command.ts')).showTask(invocation, context),
       },

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { party } from '#agent/platform/documents/results.ts';
 import { aid, count, documentOf, fingerprint, millis, name, text, wall } from '#agent/platform/documents/shared.ts';
+import { grantList } from './contract.ts';
 
 const heldTask = z.strictObject({ id: text, command: text, by: name.describe('node that asked for it') });
 
@@ -56,6 +57,8 @@ export const documents = {
     stderr: text.optional(),
     unreached: z.array(party).optional().describe('`task cancel`: who could not be told, and ends it when it is back'),
   }).describe('`run`, `task`, `task cancel`; `run --all --follow`: one for each node as it ends, then `task-results`'),
+  'task-grant': documentOf('task-grant', { skill: text, nodes: z.array(text) }).describe('`task grant`, `task revoke`'),
+  'task-grants': documentOf('task-grants', grantList.shape).describe('`task grants`'),
   'task-output': documentOf('task-output', { task: text, stream: z.enum(['stdout', 'stderr']), text }).describe(
     '`run --follow`, `task --follow`: one a line, then `task`',
   ),

@@ -1,5 +1,5 @@
 /** Gets a task to run on a node, this one or another, and keeps up with it there. Knows nothing of queues. */
-import { isFault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Choice } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
@@ -50,6 +50,8 @@ export class Launcher {
   /** True when it has begun there, or may have; false where there is no room; a fault where it surely has not begun for another reason. */
   async start({ aid, name, self }: NodeFacts, order: TaskOrder, task: Task): Promise<boolean> {
     const node: Party = { aid, name };
+    if (order.outputs !== undefined && !self && !this.#peers.streams.isSupportedBy(aid))
+      throw new Fault('RN-TASK-002', `the agent on ${name} is too old for --output`, { next: 'Run `robonet update --everywhere`.' });
     if (self) {
       try {
         await this.#server.start(order, node, task);

@@ -14,7 +14,9 @@ export const TASK_LIMITS = {
   /** How long a command may run where nobody says so, and at most; then its whole process tree is ended. */
   timeoutMsDefault: HOUR,
   timeoutMsMax: DAY,
-  /** The same for a command of another mesh. */
+  /** A grant for one run expires if the command has not started within this time. */
+  runGrantMs: HOUR,
+  /** How long a command of another mesh may run. */
   siteTimeoutMs: 10 * MINUTE,
   /** Output of one command that is stored. Further output goes only to an attached client, without limit. */
   outputBytesMax: 8 * 1024 * 1024,

@@ -1,5 +1,6 @@
 /** What a command that is to be run may consist of; checked where a person gives it, and again by the node that runs it. */
 import * as z from 'zod';
+import { grantSchema } from '#agent/platform/sandbox/grant.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 
 const plainText = z.string().refine((text) => !text.includes('\0'), { error: 'holds a zero byte' });
@@ -29,4 +30,14 @@ export const orderFields = {
     .max(LIMITS.filesMax)
     .readonly()
     .optional(),
+  outputs: z.array(z.string().regex(/^(?!\/|(?:.*\/)?\.\.(?:\/|$))\P{Cc}{1,200}$/u, { error: 'expected a path inside the working directory, such as out/result.csv' })).max(LIMITS.filesMax).readonly().optional(),
+  grantToken: z.string().max(64).optional(),
 };
+
+/** `secrets` maps an environment variable to the name of a secret. */
+export const privileges = z.strictObject({ grant: grantSchema, secrets: z.record(z.string().regex(/^[A-Za-z_]\w{0,63}$/), z.string().min(1).max(128)) });
+export type Privileges = z.infer<typeof privileges>;
+
+/** A grant holds for the command that the skill had when it was given. */
+export const skillGrant = z.object({ skill: z.string().max(64), command: commandWords, ...privileges.shape });
+export type SkillGrant = z.infer<typeof skillGrant>;

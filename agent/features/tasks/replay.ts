@@ -9,6 +9,7 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
+import type { ResultFiles } from './result-files.ts';
 
 const NAMES = { 1: 'stdout', 2: 'stderr' } as const satisfies Record<Stream, string>;
 
@@ -20,6 +21,7 @@ export interface Collected {
 }
 
 interface OutputListener {
+  readonly files: ResultFiles | undefined;
   readonly onData: (stream: 'stdout' | 'stderr', data: Uint8Array) => void;
   /** The task moved in the queue or, with `isAnew`, restarted on another node; its output then starts again. */
   readonly onMove: (task: TaskView, isAnew: boolean) => void;
@@ -31,29 +33,39 @@ async function readAll(
   client: AgentClient,
   first: TaskView,
   signal: AbortSignal,
-  { onData, onMove, drained }: OutputListener,
+  { onData, onMove, drained, files }: OutputListener,
 ): Promise<{ readonly task: TaskView; readonly truncated: boolean }> {
-  const newReader = (): TranscriptReader => new TranscriptReader((stream, data) => onData(NAMES[stream], data));
+  const newReader = (): TranscriptReader => new TranscriptReader((stream, data) => onData(NAMES[stream], stream === 1 && files !== undefined ? files.push(data) : data));
   let reader = newReader();
   let last = { task: first, truncated: false };
+  try {
   for await (const { task, output, truncated = false } of client.stream('tasks.output', { task: first.id, live: drained !== undefined }, { signal })) {
     const isAnew = task.attempt !== last.task.attempt;
     if (isAnew || task.position !== last.task.position) onMove(task, isAnew);
-    if (isAnew) reader = newReader();
+    if (isAnew) {
+reader = newReader();
+files?.end();
+}
     reader.push(Buffer.from(output, 'base64'));
     last = { task, truncated };
     await drained?.();
   }
-  return last;
+  } catch (error) {
+    files?.end();
+    throw error;
+  }
+  const { rest = new Uint8Array(0), isComplete = true } = files?.end() ?? {};
+  if (rest.length > 0) onData('stdout', rest);
+  return isComplete || exitOf(last.task) !== 0 ? last : { ...last, task: { ...last.task, exitCode: EXIT.failed, reason: 'its result files are missing or incomplete' } };
 }
 
 /** The whole of it at once. */
-export async function collect(client: AgentClient, first: TaskView, signal: AbortSignal): Promise<Collected> {
+export async function collect(client: AgentClient, first: TaskView, signal: AbortSignal, files?: ResultFiles): Promise<Collected> {
   const parts = { stdout: [] as Uint8Array[], stderr: [] as Uint8Array[] };
   const onMove = (_task: TaskView, isAnew: boolean): void => {
     if (isAnew) for (const part of Object.values(parts)) part.length = 0;
   };
-  const { task } = await readAll(client, first, signal, { onData: (stream, data) => parts[stream].push(data), onMove });
+  const { task } = await readAll(client, first, signal, { onData: (stream, data) => parts[stream].push(data), onMove, files });
   return { task, stdout: Buffer.concat(parts.stdout).toString(), stderr: Buffer.concat(parts.stderr).toString() };
 }
 
@@ -65,7 +77,7 @@ export async function replay(
   client: AgentClient,
   first: TaskView,
   { output, signal }: VerbContext,
-  { live, extra }: { live: boolean; extra: object },
+  { live, extra, files }: { live: boolean; extra: object; files?: ResultFiles | undefined },
 ): Promise<number> {
   const written = { stdout: '', stderr: '' };
   // Characters may be cut anywhere: each stream has a decoder that waits for the rest.
@@ -86,7 +98,8 @@ export async function replay(
     else written[stream] += text;
   };
   const drained = output.json && !live ? undefined : () => output.drained(signal);
-  const { task, truncated } = await readAll(client, first, signal, { onData, onMove, drained });
+  const { task, truncated } = await readAll(client, first, signal, { onData, onMove, drained, files });
+  for (const path of files?.saved ?? []) output.note(output.notePalette.dim(printable(`saved ${path}`)));
   output.document('task', { ...task, ...extra, ...(live ? {} : written) });
   if (truncated) output.complain(`the output is incomplete: only its first ${formatBytes(LIMITS.outputBytesMax)} are stored`);
   const code = exitOf(task) || (truncated ? EXIT.failed : EXIT.ok);

@@ -1,4 +1,5 @@
 /** `robonet run --all`: the same command on many nodes, at once or in waves, equal results together. */
+import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { AgentClient } from '#agent/api/client.ts';
 import { select } from '#agent/platform/peers/selection.ts';
@@ -17,6 +18,7 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { ResultFiles } from './result-files.ts';
 import { type SharedInput, spoolInput, teeInput } from './shared-input.ts';
 
 const START_MS_MAX = 60 * SECOND;
@@ -26,12 +28,14 @@ interface RunAllOptions {
   readonly files: readonly LocalFile[];
   /** Every node gets all of it, after the files. */
   readonly stdin?: Readable | undefined;
+  /** Result files go into a subfolder for each node. */
+  readonly outputFolder?: string | undefined;
   readonly dryRun: boolean;
   /** Each result is shown when it is there, instead of equal ones together at the end. */
   readonly live: boolean;
 }
 
-interface WaveOptions extends Pick<RunAllOptions, 'files' | 'live'> {
+interface WaveOptions extends Pick<RunAllOptions, 'files' | 'live' | 'outputFolder'> {
   readonly input: SharedInput | undefined;
 }
 
@@ -54,17 +58,17 @@ export async function runEverywhere(
   client: AgentClient,
   request: RunAllRequest,
   context: VerbContext,
-  { care, files, stdin, dryRun, live }: RunAllOptions,
+  { care, files, stdin, dryRun, live, outputFolder }: RunAllOptions,
 ): Promise<ExitCode> {
   const { signal } = context;
   const isCareful = care.canary !== null || care.batch !== null;
   if (!isCareful && care.failedMax !== null) throw new Fault('RN-TASK-003', '--max-failed needs --canary or --batch: all at once cannot be stopped half-way');
-  if (!isCareful && !dryRun) return report(await runWave(client, request, context, { files, live, input: stdin && teeInput(stdin) }), context, live);
+  if (!isCareful && !dryRun) return report(await runWave(client, request, context, { files, live, outputFolder, input: stdin && teeInput(stdin) }), context, live);
   const nodes = select(await client.call('status', {}, { signal }), request);
   // Who is away vouches for nobody: it comes last.
   const isThere = ({ self, liveness }: NodeView): boolean => self || liveness === 'up';
   const waves = wavesOf([...nodes.filter(isThere), ...nodes.filter((node) => !isThere(node))], care);
-  if (!dryRun) return report(await runWaves(client, request, context, { waves, care, files, live, input: stdin && spoolInput(stdin) }), context, live);
+  if (!dryRun) return report(await runWaves(client, request, context, { waves, care, files, live, outputFolder, input: stdin && spoolInput(stdin) }), context, live);
   const names = waves.map((wave) => wave.map(({ name }) => printable(name)).join(', '));
   sayWould(context, `run ${printable(request.command.join(' '))} on ${names.join('; then on ')}`);
   return EXIT.ok;
@@ -96,13 +100,14 @@ async function runWaves(
   return progress;
 }
 
-async function runWave(client: AgentClient, request: RunAllRequest, { output, signal }: VerbContext, { files, live, input }: WaveOptions): Promise<Progress> {
+async function runWave(client: AgentClient, request: RunAllRequest, { output, signal }: VerbContext, { files, live, input, outputFolder = '.' }: WaveOptions): Promise<Progress> {
   const { tasks, refused } = await client.call('run-all', request, { signal, timeoutMs: START_MS_MAX });
   const results = tasks.map(async (task) => {
     const copy = input?.() ?? null;
     // A task that has stopped reading must not hold up the input of the others.
     if (request.input) void sendInput(client, task.id, files, copy, (text) => output.complain(text)).then(() => copy?.destroy());
-    const result = await collectOrEnd(client, task, signal);
+    const resultFiles = request.outputs && new ResultFiles(task.id, request.outputs, join(outputFolder, task.node.name.replace(/[^\w-]/g, '_')));
+    const result = await collectOrEnd(client, task, signal, resultFiles);
     copy?.destroy();
     if (live) {
       output.document('task', { ...result.task, stdout: result.stdout, stderr: result.stderr });
@@ -146,9 +151,9 @@ function show(names: readonly string[], result: Collected, output: VerbContext['
   output.passOn('stderr', Buffer.from(result.stderr));
 }
 
-async function collectOrEnd(client: AgentClient, task: TaskView, signal: AbortSignal): Promise<Collected> {
+async function collectOrEnd(client: AgentClient, task: TaskView, signal: AbortSignal, files: ResultFiles | undefined): Promise<Collected> {
   try {
-    return await collect(client, task, signal);
+    return await collect(client, task, signal, files);
   } catch (error) {
     if (!signal.aborted) throw error;
     return { task: await endNow(client, task), stdout: '', stderr: '' };

@@ -1,7 +1,7 @@
 /** `robonet run`, `task`, `tasks`: a command where it fits, its result from anywhere. */
 import { userInfo } from 'node:os';
 import type { AgentClient } from '#agent/api/client.ts';
-import type { RunAnswer } from '#agent/features/tasks/tasks.ts';
+import type { RunAnswer, RunRequest } from '#agent/features/tasks/tasks.ts';
 import type { PlacementView } from '#agent/features/tasks/placement.ts';
 import { isInterrupted, isOver, type TaskView } from '#agent/features/tasks/task.ts';
 import { TASK_LIMITS as LIMITS } from '#agent/features/tasks/limits.ts';
@@ -18,6 +18,8 @@ import { formatDuration, formatRelative } from '#core/terminal/duration.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import { PRIORITIES } from '#mesh/queue/job.ts';
+import { grantOf, variablesOf } from '#agent/cli/workload-options.ts';
+import { ResultFiles } from './result-files.ts';
 
 const START_MS_MAX = 30 * SECOND;
 
@@ -40,29 +42,34 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
   const order = {
     command: [...(script === undefined ? [] : interpreterOf(script)), ...invocation.arguments],
     ...(skill === undefined ? {} : { command: [skill, ...invocation.arguments], isSkill: true }),
-    environment: environmentOf(invocation.texts('env')),
-    timeoutMs: invocation.number('timeout') ?? LIMITS.timeoutMsDefault,
+    environment: variablesOf(invocation, 'env'),
+    timeoutMs: timeoutOf(invocation),
     memoryBytes: invocation.number('memory') ?? null,
     input: reads || files.length > 0,
     ...given(files),
+    ...(invocation.texts('output').length === 0 ? {} : { outputs: invocation.texts('output') }),
     needs: [...invocation.texts('needs'), ...(skill === undefined ? [] : [`skill=${skill}`])].join(','),
   };
   const on = invocation.texts('on');
   const prefers = invocation.texts('prefer').join(',');
+  const granting = grantOf(invocation) === undefined && invocation.texts('secret').length === 0 ? undefined : await import('./grant-command.ts');
   if (isMany) {
     const wish = { command: order.command, needs: order.needs, prefers, spread };
     const set = size === undefined ? null : await client.call('place-set', { ...wish, size }, { signal, timeoutMs: START_MS_MAX });
     if (set !== null && invocation.flag('why')) output.note(...whyLines(set, output.notePalette.dim, set.candidates.length));
     const options = { files, stdin: reads ? process.stdin : undefined, dryRun: invocation.flag('dryRun'), live: invocation.flag('follow') };
     const { careOf, runEverywhere } = await import('#agent/features/tasks/run-all-command.ts');
-    return runEverywhere(client, { ...order, on: set?.candidates.map(({ aid }) => aid) ?? on, among: null }, context, { ...options, care: careOf(invocation) });
+    const nodes = set?.candidates.map(({ aid }) => aid) ?? on;
+    const grantToken = await granting?.grantRun(invocation, context, order, nodes);
+    if (grantToken === null) return EXIT.ok;
+    return runEverywhere(client, { ...order, ...(grantToken === undefined ? {} : { grantToken }), on: nodes, among: null }, context, { ...options, outputFolder: invocation.text('outputDir'), care: careOf(invocation) });
   }
   const [careful] = Object.entries({ '--canary': 'canary', '--batch': 'batch', '--max-failed': 'maxFailed' }).filter(
     ([, name]) => invocation.value(name) !== undefined,
   );
   if (careful !== undefined) throw new Fault('RN-TASK-003', `${careful[0]} goes with --all: one node is not done in parts`);
   if (on.length > 1) throw new Fault('RN-TASK-003', `${String(on.length)} nodes are named; add --all to run it on each of them`);
-  const request = {
+  let request: RunRequest = {
     ...order,
     prefers,
     on: on[0] ?? null,
@@ -71,6 +78,13 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
     repeatable,
     dryRun: invocation.flag('dryRun'),
   };
+  if (granting !== undefined) {
+    const { placement } = await client.call('run', { ...request, dryRun: true }, { signal, timeoutMs: START_MS_MAX });
+    const node = placement.candidates[0]?.aid ?? '';
+    const grantToken = await granting.grantRun(invocation, context, order, [node]);
+    if (grantToken === null) return EXIT.ok;
+    request = { ...request, on: node, grantToken };
+  }
   const answer = await client.call('run', request, { signal, timeoutMs: START_MS_MAX });
   if (invocation.flag('why')) output.note(...whyLines(answer.placement, output.notePalette.dim));
   const { task } = answer;
@@ -87,12 +101,13 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
     if (task.position !== null) output.note(output.notePalette.dim(waitWords(task)));
     return EXIT.ok;
   }
-  return watched(client, answer, task, context, invocation.flag('follow'));
+  return watched(client, answer, task, context, invocation);
 }
 
-async function watched(client: AgentClient, { placement }: RunAnswer, task: TaskView, context: VerbContext, live: boolean): Promise<number> {
+async function watched(client: AgentClient, { placement }: RunAnswer, task: TaskView, context: VerbContext, invocation: Invocation): Promise<number> {
+  const files = invocation.texts('output').length === 0 ? undefined : resultFilesOf(task, invocation);
   try {
-    return await replay(client, task, context, { live, extra: { placement } });
+    return await replay(client, task, context, { live: invocation.flag('follow'), extra: { placement }, files });
   } catch (error) {
     if (!context.signal.aborted) throw error;
     const ended = await endNow(client, task);
@@ -101,14 +116,14 @@ async function watched(client: AgentClient, { placement }: RunAnswer, task: Task
   }
 }
 
-function environmentOf(texts: readonly string[]): Readonly<Record<string, string>> {
-  return Object.fromEntries(
-    texts.map((text) => {
-      const at = text.indexOf('=');
-      if (at < 1) throw new Fault('RN-TASK-003', `'${text}' is not a variable; write --env NAME=value`);
-      return [text.slice(0, at), text.slice(at + 1)];
-    }),
-  );
+function timeoutOf(invocation: Invocation): number {
+  const timeoutMs = invocation.number('timeout') ?? LIMITS.timeoutMsDefault;
+  if (timeoutMs > LIMITS.timeoutMsMax) throw new Fault('RN-AGENT-008', '--timeout is at most 24h', { next: 'For longer work, use `robonet service run`.' });
+  return timeoutMs;
+}
+
+function resultFilesOf({ id }: TaskView, invocation: Invocation): ResultFiles {
+  return new ResultFiles(id, invocation.texts('output'), invocation.text('outputDir') ?? '.');
 }
 
 /** Candidates with their points, the best first. */
@@ -129,7 +144,7 @@ export function whyLines({ candidates, fitting, deciding }: PlacementView, dim: 
 export async function showTask(invocation: Invocation, context: VerbContext): Promise<number> {
   const client = clientFor(invocation);
   const { task } = await client.call('task-read', { task: invocation.argument(0) ?? '', offset: 0, waitMs: 0 }, { signal: context.signal });
-  return replay(client, task, context, { live: invocation.flag('follow'), extra: {} });
+  return replay(client, task, context, { live: invocation.flag('follow'), extra: {}, files: resultFilesOf(task, invocation) });
 }
 
 /** `robonet task cancel ID`. */

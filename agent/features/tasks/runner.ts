@@ -8,6 +8,9 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { LiveOutput } from './live-output.ts';
+import type { Access } from './grants.ts';
+import { withOutputs } from './result-files.ts';
+import { secretMask } from './secret-mask.ts';
 import { commandFor, type Skills } from './skills.ts';
 import { interrupted, type Task, type TaskEnd, type TaskOrder } from './task.ts';
 import type { Confined, Sandbox } from '#agent/platform/sandbox/sandbox.ts';
@@ -54,11 +57,11 @@ export class Runner {
   }
 
   /** Start it; a fault means that nothing has run. */
-  async start(order: TaskOrder, task: Task): Promise<void> {
+  async start(order: TaskOrder & Access, task: Task): Promise<void> {
     const sandbox = await this.ready();
     if (this.#running.has(order.id)) throw new Fault('RN-TASK-003', `task ${order.id} runs here already`);
     if (this.#running.size >= this.slots) throw new Fault('RN-TASK-005', `${String(this.slots)} commands run here already`);
-    const confined = sandbox({ ...order, command: commandFor(order, this.#skills) });
+    const confined = sandbox({ ...order, command: withOutputs(order, commandFor(order, this.#skills)) });
     const [program = '', ...words] = confined.argv;
     let child: ChildProcessByStdio<Writable | null, Readable, Readable>;
     try {
@@ -72,7 +75,11 @@ export class Runner {
       confined.cleanUp(); // longer than the system takes, for one
       throw new Fault('RN-TASK-003', `the command cannot be started: ${messageOf(error)}`);
     }
-    const pipes = [child.stdout, child.stderr];
+    if (child.pid !== undefined) confined.started?.(child.pid);
+    const secrets = Object.values(order.secrets ?? {});
+    const masked = (pipe: Readable): Readable => (secrets.length === 0 ? pipe : pipe.pipe(secretMask(secrets)));
+    const pipes = [masked(child.stdout), masked(child.stderr)] as const;
+    const flushed = secrets.length === 0 ? [] : pipes.map((pipe) => new Promise((resolve) => pipe.once('close', resolve)));
     const live: LiveOutput = new LiveOutput({
       pause: () => pipes.forEach((pipe) => pipe.pause()),
       resume: () => pipes.forEach((pipe) => pipe.resume()),
@@ -94,8 +101,8 @@ export class Runner {
       if (room > 0) task.write(stream, data.subarray(0, room));
       if (data.length > room) live.write(stream, data.subarray(Math.max(0, room)));
     };
-    child.stdout.on('data', take(1));
-    child.stderr.on('data', take(2));
+    pipes[0].on('data', take(1));
+    pipes[1].on('data', take(2));
     child.stdin?.on('error', () => undefined); // it does not read to the end: its business
     child.on('exit', () => {
       running.hasExited = true;
@@ -114,7 +121,7 @@ export class Runner {
       over(null, error);
     });
     child.on('close', (code) => {
-      void live.end().then(() => over(code));
+      void Promise.all(flushed).then(() => live.end()).then(() => over(code));
     });
   }
 

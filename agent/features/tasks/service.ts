@@ -5,14 +5,18 @@ import { type Platform, type Service, wireHandlers } from '#agent/platform/featu
 import { messageOf } from '#core/node/command-line/report.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { Drains } from './drains.ts';
+import type { Grants } from './grants.ts';
 import type { TaskMethod } from './messages.ts';
 import type { Tasks } from './tasks.ts';
 
 const METHODS = ['task.busy?', 'task.start', 'task.read?', 'task.write', 'task.cancel', 'task.dismiss', 'task.copy'] as const satisfies readonly TaskMethod[];
 
-export function start({ node, streams, settings, stateDirectory, announce, log }: Platform): Service<'tasks'> {
+export function start(platform: Platform): Service<'tasks'> {
+  const { node, streams, settings, stateDirectory, announce, log } = platform;
   const folder = join(stateDirectory, 'tasks');
   let loaded: Promise<Tasks> | null = null;
+  let grants: Promise<Grants> | undefined;
+  const loadGrants = (): Promise<Grants> => (grants ??= import('./grants.ts').then((module) => new module.Grants(platform)));
   const open = async (): Promise<Tasks> => {
     const [module, { openSandbox }] = await Promise.all([import('./tasks.ts'), import('#agent/platform/sandbox/this-machine.ts')]);
     return new module.Tasks({
@@ -20,6 +24,7 @@ export function start({ node, streams, settings, stateDirectory, announce, log }
       streams,
       folder,
       sandbox: openSandbox,
+      accessFor: async (order, from) => (await loadGrants()).accessFor(order, from),
       skills: settings.skills,
       isOpen: settings.tasks,
       runningPerOwnerMax: settings.tasks_per_user,
@@ -59,7 +64,14 @@ export function start({ node, streams, settings, stateDirectory, announce, log }
         yield null;
       },
     },
+    operations: {
+      'tasks.grant-run': async (run, { from }) => (await loadGrants()).grantRun(run, from),
+      'tasks.grant-skill': async ({ skill, ...privileges }) => (await loadGrants()).grantSkill(skill, privileges),
+      'tasks.revoke-skill': async ({ skill }) => (await loadGrants()).revokeSkill(skill),
+    },
+    rpc: { 'tasks.skill-grants': async () => (await loadGrants()).list() },
     api: {
+      'tasks.grants': async ({ on }, { signal }) => (await loadGrants()).gather(on, signal),
       async *'tasks.output'({ task, live }, { signal }) {
         yield* (await load()).output(task, live, signal);
       },

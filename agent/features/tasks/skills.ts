@@ -6,7 +6,7 @@ import type { TaskOrder } from './task.ts';
 export type Skills = Readonly<Record<string, readonly string[]>>;
 
 /** What is run here for this order. A skill that is not registered is never taken for a program of that name. */
-export function commandFor({ command, isSkill = false }: TaskOrder, skills: Skills): readonly string[] {
+export function commandFor({ command, isSkill = false }: Pick<TaskOrder, 'command' | 'isSkill'>, skills: Skills): readonly string[] {
   if (!isSkill) return command;
   const [name = '', ...words] = command;
   const registered = Object.hasOwn(skills, name) ? skills[name] : undefined;

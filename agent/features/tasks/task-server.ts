@@ -4,6 +4,7 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { STREAM_LIMITS } from '#mesh/streams/limits.ts';
 import { type ResponseOf, MESSAGES, type RequestOf, type TaskMethod } from './messages.ts';
+import type { Access } from './grants.ts';
 import { follow } from './follower.ts';
 import { notAnswered, type Peers } from './peers.ts';
 import type { Runner } from './runner.ts';
@@ -19,6 +20,8 @@ interface Parts {
   readonly withdraw: (id: string, reason: string) => boolean;
   /** It was asked for here and runs elsewhere: it is ended there. Who cannot be told. */
   readonly recall: (task: Task, reason: string) => Promise<readonly Party[]>;
+  /** What a task is granted. Throws if it claims a grant that it does not have. */
+  readonly accessFor?: ((order: TaskOrder, from: string) => Promise<Access>) | undefined;
   /** The owner lets others run commands here. */
   readonly isOpen: boolean;
   /** This node is taken out of service: nothing begins here any more, whoever asks. */
@@ -115,7 +118,8 @@ export class TaskServer {
     const { id, command } = order;
     if (task === undefined) await this.#makeRoom(order, by);
     const own = task ?? newTask(order, by);
-    await runner.start(order, own);
+    const access = order.isSkill === true || order.grantToken !== undefined ? await this.#parts.accessFor?.(order, by.aid) : undefined;
+    await runner.start({ ...order, ...access }, own);
     own.move({ state: 'running', node: peers.self, startedAt: Date.now(), position: null });
     if (task === undefined) {
       results.add(own);

@@ -24,6 +24,10 @@ export interface TaskOrder {
   readonly input: boolean;
   /** Their contents are the first bytes of standard input, one after the other; the command reads what comes behind them. */
   readonly files?: readonly GivenFile[] | undefined;
+  /** Files and folders in the working directory to send back. */
+  readonly outputs?: readonly string[] | undefined;
+  /** Claims a grant that was approved for this run. */
+  readonly grantToken?: string | undefined;
   /** From 1 on; more where the node before was lost. */
   readonly attempt: number;
 }

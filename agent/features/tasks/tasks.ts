@@ -13,6 +13,7 @@ import { missesOf } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
 import { attachInput, attachOutput, type TaskOutput } from './attach.ts';
 import { Dispatcher, type SchedulingOptions } from './dispatcher.ts';
+import type { Access } from './grants.ts';
 import { follow, giveUp } from './follower.ts';
 import { HandOver } from './hand-over.ts';
 import { Launcher } from './launcher.ts';
@@ -33,6 +34,8 @@ export interface TasksOptions {
   readonly folder: string;
   readonly sandbox: () => Promise<Sandbox>;
   readonly skills?: Skills;
+  /** What a task is granted. Throws if it claims a grant that it does not have. */
+  readonly accessFor?: ((order: TaskOrder, from: string) => Promise<Access>) | undefined;
   /** The owner lets others run commands here. */
   readonly isOpen: boolean;
   /** Tasks of one person that run at one time. */
@@ -86,7 +89,7 @@ export class Tasks {
   /** Recovered tasks whose node could not be reached. They are listed as unknown until it is back. */
   readonly #unconfirmed = new WeakSet<Task>();
 
-  constructor({ mesh, streams, folder, sandbox, skills, isOpen, isDraining, runningPerOwnerMax, log }: TasksOptions) {
+  constructor({ accessFor, mesh, streams, folder, sandbox, skills, isOpen, isDraining, runningPerOwnerMax, log }: TasksOptions) {
     this.#peers = new Peers(mesh, streams);
     this.runner = new Runner(sandbox, skills);
     this.#results = new ResultStore(folder, log);
@@ -99,6 +102,7 @@ export class Tasks {
       results,
       isOpen,
       isDraining,
+      accessFor,
       withdraw: (id, reason) => this.#dispatcher.withdraw(id, reason),
       recall: (task, reason) => this.#dispatcher.recall(task, reason),
     });

@@ -1,0 +1,112 @@
+/** The approved grants on this node: for a skill until revoked, or for one run. */
+import { createHash } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import type { Platform } from '#agent/platform/feature.ts';
+import { findAccount } from '#agent/platform/sandbox/accounts.ts';
+import type { SandboxCommand } from '#agent/platform/sandbox/sandbox.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { replaceFile } from '#core/node/disk.ts';
+import { TASK_LIMITS as LIMITS } from './limits.ts';
+import { type Privileges, type SkillGrant, skillGrant } from './order.ts';
+import { notAnswered } from './peers.ts';
+import { commandFor } from './skills.ts';
+import type { TaskOrder } from './task.ts';
+
+export type Access = Pick<SandboxCommand, 'grant' | 'secrets'>;
+
+interface RunIdentity {
+  /** Shown to approvers and in the audit. */
+  readonly command: string;
+  readonly digest: string;
+}
+
+/** The digest covers a random token that is not in the log, so only the requester can use the approval. */
+export function identifyRun({ grantToken, command, isSkill = false, environment, files = [], outputs = [] }: Omit<TaskOrder, 'id' | 'attempt'>): RunIdentity {
+  const variables = Object.entries(environment).map(([name, value]) => `${name}=${value}`).sort();
+  const covered = [grantToken, command, isSkill, variables, files.map(({ name, bytes }) => [name, bytes]), outputs];
+  return { command: [...command, ...variables].join(' ').slice(0, 300), digest: createHash('sha256').update(JSON.stringify(covered)).digest('hex') };
+}
+
+export class Grants {
+  readonly #platform: Platform;
+  readonly #path: string;
+  readonly #runs = new Map<string, Privileges & RunIdentity & { readonly from: string; usedBy?: string }>();
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+    this.#path = join(platform.directory, 'skill-grants.json');
+  }
+
+  list(): SkillGrant[] {
+    return existsSync(this.#path) ? skillGrant.array().parse(JSON.parse(readFileSync(this.#path, 'utf8'))) : [];
+  }
+
+  /** The skill grants of the named nodes, or of all. */
+  async gather(on: readonly string[], signal: AbortSignal): Promise<{ grants: (SkillGrant & { node: string })[]; unreached: string[] }> {
+    const { members, rpc } = this.#platform;
+    const nodes = on.length === 0 ? members.list() : on.map((name) => members.find(name));
+    const found = await Promise.all(nodes.map(async ({ aid, name }) => ({ name, grants: await rpc.call(aid, 'tasks.skill-grants', {}, { signal }).catch(notAnswered) })));
+    return {
+      grants: found.flatMap(({ name, grants }) => (grants ?? []).map((grant) => ({ ...grant, node: name }))),
+      unreached: found.filter(({ grants }) => grants === null).map(({ name }) => name),
+    };
+  }
+
+  grantRun(run: Privileges & RunIdentity, from: string): string {
+    if (run.grant.user !== undefined) findAccount(run.grant.user);
+    this.#runs.set(run.digest, { ...run, from });
+    setTimeout(() => this.#runs.delete(run.digest), LIMITS.runGrantMs).unref();
+    return 'granted for one run';
+  }
+
+  grantSkill(skill: string, { grant, secrets }: Privileges): string {
+    if (grant.user !== undefined) findAccount(grant.user);
+    this.#replace(skill, [{ skill, command: this.#commandOf(skill), grant, secrets }]);
+    return 'granted';
+  }
+
+  revokeSkill(skill: string): string {
+    this.#replace(skill, []);
+    return 'revoked';
+  }
+
+  async accessFor(order: TaskOrder, from: string): Promise<Access> {
+    const privileges = order.grantToken === undefined ? this.#forSkill(order) : this.#forRun(order, from);
+    if (privileges === undefined) return {};
+    const secrets: Record<string, string> = {};
+    for (const [variable, name] of Object.entries(privileges.secrets))
+      secrets[variable] = await (await this.#platform.use('secrets')).read(name, order.isSkill === true ? `skill ${order.command[0] ?? ''}` : 'task');
+    return { grant: privileges.grant, secrets };
+  }
+
+  #forRun(order: TaskOrder, from: string): Privileges {
+    const { command, digest } = identifyRun(order);
+    const run = this.#runs.get(digest);
+    const attempt = `${order.id}/${String(order.attempt)}`;
+    if (run?.from !== from || run.command !== command || (run.usedBy ??= attempt) !== attempt)
+      throw new Fault('RN-TASK-003', 'this node has no unused grant for this command', { next: 'Run the command again to request a new one.' });
+    return run;
+  }
+
+  #forSkill({ command: [name = ''], isSkill, environment, files = [], outputs = [] }: TaskOrder): Privileges | undefined {
+    const granted = isSkill === true ? this.list().find(({ skill }) => skill === name) : undefined;
+    if (granted === undefined) return undefined;
+    if (!isDeepStrictEqual(granted.command, this.#commandOf(name)))
+      throw new Fault('RN-TASK-003', `the command of skill ${name} has changed since its grant`, { next: `Run \`robonet task grant ${name}\` again, or revoke it.` });
+    // Each would let a caller use the privileges for something other than the skill.
+    if (Object.keys(environment).length + files.length > 0 || (outputs.length > 0 && granted.grant.workdir !== undefined))
+      throw new Fault('RN-TASK-003', `skill ${name} has a grant, so it accepts no --env or --file, and no --output from a granted working directory`, { next: 'Use arguments, standard input and standard output.' });
+    return granted;
+  }
+
+  #commandOf(skill: string): readonly string[] {
+    return commandFor({ command: [skill], isSkill: true }, this.#platform.settings.skills);
+  }
+
+  #replace(name: string, grants: readonly SkillGrant[]): void {
+    mkdirSync(this.#platform.directory, { recursive: true, mode: 0o700 });
+    replaceFile(this.#path, Buffer.from(JSON.stringify([...this.list().filter(({ skill }) => skill !== name), ...grants])));
+  }
+}

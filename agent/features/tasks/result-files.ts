@@ -1,0 +1,117 @@
+/**
+ * `--output`. The sandbox appends the files to standard output: a marker, then "SIZE MODE PATH\0" and the bytes of each file, then "\0".
+ * So they are read with the task's own rights, and share its flow control and storage.
+ */
+import { createHash } from 'node:crypto';
+import { closeSync, mkdirSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join, posix } from 'node:path';
+import { Fault } from '#core/errors/fault.ts';
+import { fileTrouble } from '#core/node/read-text-file.ts';
+import type { TaskOrder } from './task.ts';
+
+const HEADER_BYTES_MAX = 8_192;
+const SEND_FILES = String.raw`marker=$1; paths=$2; shift 2; "$@"; code=$?
+printf '\377%s' "$marker"; set -f; IFS='
+'
+for path in $paths; do
+  [ -e "./$path" ] || { echo "robonet: the command did not create $path" >&2; [ $code -ne 0 ] || code=1; continue; }
+  find -H "./$path" -type f -exec sh -ec 'for f; do s=$(stat -Lc %s "$f"); { printf "%s %s %s\0" $s $(stat -Lc %a "$f") "$f"; head -c $s; } < "$f"; done' sh {} + || exit 74
+done; printf '\0'; exit $code`;
+
+const markerOf = (id: string): string => createHash('sha256').update(`files ${id}`).digest('hex');
+
+export function withOutputs({ id, outputs }: Pick<TaskOrder, 'id' | 'outputs'>, command: readonly string[]): readonly string[] {
+  return outputs === undefined ? command : ['/bin/sh', '-c', SEND_FILES, 'sh', markerOf(id), outputs.join('\n'), ...command];
+}
+
+/** Separates a task's standard output from its files, and saves those under the wanted paths. A file appears only when complete. */
+export class ResultFiles {
+  readonly saved: string[] = [];
+  readonly #marker: Buffer;
+  readonly #wanted: readonly string[];
+  readonly #folder: string;
+  #phase: 'output' | 'files' | 'done' = 'output';
+  #pending: Buffer = Buffer.alloc(0);
+  #left = 0;
+  #file: { readonly path: string; readonly partial: string; readonly descriptor: number } | undefined;
+
+  constructor(id: string, wanted: readonly string[], folder: string) {
+    this.#marker = Buffer.from(`\u00FF${markerOf(id)}`, 'latin1');
+    this.#wanted = wanted.map((path) => posix.join('/', path, '/'));
+    this.#folder = folder;
+  }
+
+  /** Returns the part that is ordinary output. */
+  push(data: Uint8Array): Uint8Array {
+    this.#pending = Buffer.concat([this.#pending, data]);
+    const output = this.#phase === 'output' ? this.#takeOutput() : Buffer.alloc(0);
+    try {
+      while (this.#phase === 'files' && this.#takeFile());
+    } catch (error) {
+      throw new Fault('RN-TASK-003', `a result file cannot be saved in ${this.#folder}: ${fileTrouble(error)}`, { cause: error, effect: 'The command has run.', next: 'Give another --output-dir.' });
+    }
+    return this.#phase === 'done' ? Buffer.concat([output, this.#take(Infinity)]) : output;
+  }
+
+  /** Removes an incomplete file and gets ready for another attempt. */
+  end(): { readonly rest: Uint8Array; readonly isComplete: boolean } {
+    const rest = this.#take(Infinity);
+    const result = { rest: this.#phase === 'output' ? rest : Buffer.alloc(0), isComplete: this.#phase === 'done' || this.#wanted.length === 0 };
+    if (this.#file !== undefined) {
+      closeSync(this.#file.descriptor);
+      rmSync(this.#file.partial, { force: true });
+    }
+    [this.#phase, this.#left, this.#file] = ['output', 0, undefined];
+    return result;
+  }
+
+  #takeOutput(): Buffer {
+    const at = this.#pending.indexOf(this.#marker);
+    if (at !== -1) {
+      this.#phase = 'files';
+      return this.#take(at + this.#marker.length).subarray(0, at);
+    }
+    const last = this.#pending.lastIndexOf(0xff);
+    return this.#take(last !== -1 && this.#marker.includes(this.#pending.subarray(last)) ? last : Infinity);
+  }
+
+  /** Returns whether a file was completed. */
+  #takeFile(): boolean {
+    if (this.#left === 0) {
+      const end = this.#pending.indexOf(0);
+      if (end === -1 && this.#pending.length > HEADER_BYTES_MAX) throw new Error('its header is too long');
+      const header = this.#take(end + 1);
+      if (end === 0) this.#phase = 'done';
+      if (end <= 0) return false;
+      this.#open(header.toString('utf8', 0, end));
+    }
+    const bytes = this.#take(this.#left);
+    this.#left -= bytes.length;
+    if (this.#file !== undefined) writeFileSync(this.#file.descriptor, bytes);
+    if (this.#file !== undefined && this.#left === 0) {
+      const { descriptor, partial, path } = this.#file;
+      this.#file = undefined;
+      closeSync(descriptor);
+      renameSync(partial, path);
+      this.saved.push(path);
+    }
+    return this.#left === 0;
+  }
+
+  #open(header: string): void {
+    const [, size, mode = '', name] = /^(\d{1,15}) ([0-7]{1,4}) (.+)$/s.exec(header) ?? [];
+    if (name === undefined || name.split(/[/\\]/).includes('..')) throw new Error('its header is invalid');
+    this.#left = Number(size);
+    if (!this.#wanted.some((prefix) => posix.join('/', name, '/').startsWith(prefix))) return;
+    const path = join(this.#folder, name);
+    const partial = join(dirname(path), `.robonet-${String(process.pid)}.part`);
+    mkdirSync(dirname(path), { recursive: true });
+    this.#file = { path, partial, descriptor: openSync(partial, 'wx', Number.parseInt(mode, 8) & 0o777) };
+  }
+
+  #take(count: number): Buffer {
+    const taken = this.#pending.subarray(0, count);
+    this.#pending = this.#pending.subarray(taken.length);
+    return taken;
+  }
+}
