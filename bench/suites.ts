@@ -31,6 +31,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     return { figures: { rows, dispatch, scatter }, table: workTable(rows) + dispatchTable(dispatch) + scatterTable(scatter) };
   },
   sentinel: async (options) => (await import('./sentinel/run.ts')).run(options),
+  failover: async (options) => (await import('./failover/run.ts')).run(options),
   transfer: ({ rounds }) => runTransfer(rounds),
   'task-cpu': ({ rounds }) => runTaskCpu(rounds),
   membership: async ({ agents, rounds, idleSeconds = 30, say }) => tabulate(await runMembership({ agents, rounds, idleSeconds, say }), membershipTable),

@@ -24,7 +24,12 @@ const specOptions: readonly OptionSpec[] = [
   dryRunOption,
   ...grantOptions,
 ];
-const deployExits: NonNullable<VerbSpec['exits']> = [[EXIT.failed, 'a replica is failing'], [EXIT.partlyFailed, 'too few nodes can run it'], noSuitableNode, notApproved];
+const deployExits: NonNullable<VerbSpec['exits']> = [
+  [EXIT.failed, 'a replica is failing'],
+  [EXIT.partlyFailed, 'too few nodes can run it'],
+  noSuitableNode,
+  notApproved,
+];
 const unknown = [EXIT.badInput, 'no such service'] as const;
 
 const verbs: readonly VerbSpec[] = [

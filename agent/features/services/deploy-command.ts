@@ -36,7 +36,9 @@ export async function updateService(invocation: Invocation, context: VerbContext
   const { name, spec, previous, revision } = await viewOf(clientFor(invocation), invocation.argument(0) ?? '', context);
   const base = invocation.flag('rollback') ? previous : spec;
   if (base === null) throw new Fault(errors['RN-SERVICE-002'], `${name} has no previous version`, { next: 'Give the new command or options instead.' });
-  const kept = invocation.texts('unset').reduce<ServiceSpec>(without, { ...base, replicas: spec.replicas, ...(invocation.flag('restart') ? { generation: revision } : {}) });
+  const kept = invocation
+    .texts('unset')
+    .reduce<ServiceSpec>(without, { ...base, replicas: spec.replicas, ...(invocation.flag('restart') ? { generation: revision } : {}) });
   return deploy(invocation, context, withOptions(kept, invocation), revision);
 }
 
@@ -85,7 +87,9 @@ async function deploy(invocation: Invocation, context: VerbContext, spec: Servic
   const view = invocation.flag('detach') ? await viewOf(client, name, context) : await awaitRollout(client, name, version, context);
   const healthy = view.replicas.filter((replica) => replica.state === 'healthy' && replica.version === version).map(({ node }) => node);
   output.document('service-status', view);
-  output.line(printable(`${name}: ${String(healthy.length)} of ${String(spec.replicas)} replicas healthy${healthy.length > 0 ? ` on ${healthy.join(', ')}` : ''}`));
+  output.line(
+    printable(`${name}: ${String(healthy.length)} of ${String(spec.replicas)} replicas healthy${healthy.length > 0 ? ` on ${healthy.join(', ')}` : ''}`),
+  );
   if (view.unplaced === null) return EXIT.ok;
   output.complain(printable(`Some replicas wait for a suitable node: ${view.unplaced}`));
   return EXIT.partlyFailed;
@@ -96,7 +100,11 @@ async function awaitRollout(client: AgentClient, name: string, version: string, 
   const shown = new Set<string>();
   for (let progressAt = performance.now(); ; await sleep(POLL_MS, undefined, { signal })) {
     const view = await viewOf(client, name, context);
-    if (view.version !== version) throw new Fault(errors['RN-SERVICE-002'], `another command changed ${name}`, { effect: 'Its definition applies.', next: `Run \`robonet service list ${name}\`.` });
+    if (view.version !== version)
+      throw new Fault(errors['RN-SERVICE-002'], `another command changed ${name}`, {
+        effect: 'Its definition applies.',
+        next: `Run \`robonet service list ${name}\`.`,
+      });
     const updated = view.replicas.filter((replica) => replica.version === version && replica.state !== 'unreachable');
     for (const { node, state, detail } of updated) {
       if (state === 'failing') throw await failure(client, view, node, detail ?? '', context);
@@ -111,14 +119,17 @@ async function awaitRollout(client: AgentClient, name: string, version: string, 
     const isComplete = view.replicas.every((replica) => replica.version === version || replica.state === 'unreachable');
     const waitedMs = performance.now() - progressAt;
     if (view.unplaced !== null && isIdle && (isComplete || waitedMs > LIMITS.startupGraceMs)) return view;
-    if (waitedMs > STALLED_MS) throw new Fault(errors['RN-SERVICE-003'], `${name} makes no progress`, { next: `Run \`robonet service list ${name}\` and \`robonet status\`.` });
+    if (waitedMs > STALLED_MS)
+      throw new Fault(errors['RN-SERVICE-003'], `${name} makes no progress`, { next: `Run \`robonet service list ${name}\` and \`robonet status\`.` });
   }
 }
 
 async function failure(client: AgentClient, { name, previous }: ServiceView, node: string, detail: string, { output, signal }: VerbContext): Promise<Fault> {
   for await (const { text } of client.stream('services.logs', { name, node, lines: 10 }, { signal })) output.note(printable(`${node} | ${text}`));
   const undo = previous === null ? `robonet service stop ${name}` : `robonet service update ${name} --rollback`;
-  return new Fault(errors['RN-SERVICE-003'], printable(`${name} is failing on ${node}: ${detail}`), { next: `Correct it with \`robonet service update ${name}\`, or run \`${undo}\`.` });
+  return new Fault(errors['RN-SERVICE-003'], printable(`${name} is failing on ${node}: ${detail}`), {
+    next: `Correct it with \`robonet service update ${name}\`, or run \`${undo}\`.`,
+  });
 }
 
 async function viewOf(client: AgentClient, name: string, { signal }: VerbContext): Promise<ServiceView> {

@@ -7,5 +7,7 @@ export const documents = {
   'service-status': documentOf('service-status', serviceView.shape).describe('`service run`, `service update`'),
   'service-list': documentOf('service-list', { services: z.array(serviceView) }).describe('`service list`'),
   'service-log': documentOf('service-log', nodeLogLine.shape).describe('`service logs`, one for each line'),
-  'service-stop': documentOf('service-stop', { name: z.string(), unconfirmed: z.array(z.string()).describe('nodes on which it may still run') }).describe('`service stop`'),
+  'service-stop': documentOf('service-stop', { name: z.string(), unconfirmed: z.array(z.string()).describe('nodes on which it may still run') }).describe(
+    '`service stop`',
+  ),
 } as const;

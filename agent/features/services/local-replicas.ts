@@ -38,7 +38,9 @@ export class LocalReplicas {
     this.#secrets = secrets;
     this.#path = join(directory, 'replicas.json');
     this.#supervisor =
-      this.#confinement.kind === 'systemd' ? systemdSupervisor(runDirectory, this.#confinement.hasMemoryController) : new ProcessSupervisor(`${stateDirectory}-services`, runDirectory);
+      this.#confinement.kind === 'systemd'
+        ? systemdSupervisor(runDirectory, this.#confinement.hasMemoryController)
+        : new ProcessSupervisor(`${stateDirectory}-services`, runDirectory);
     try {
       if (existsSync(this.#path)) this.#saved = savedState.parse(JSON.parse(readFileSync(this.#path, 'utf8')));
     } catch (error) {
@@ -50,7 +52,8 @@ export class LocalReplicas {
   async resume(): Promise<void> {
     const { store, signal } = this.#platform;
     const deadline = performance.now() + LIMITS.startupGraceMs;
-    while (!signal.aborted && performance.now() < deadline && (await store.list('', { limit: 1 }).catch(() => null)) === null) await sleep(LIMITS.startingCheckMs);
+    while (!signal.aborted && performance.now() < deadline && (await store.list('', { limit: 1 }).catch(() => null)) === null)
+      await sleep(LIMITS.startingCheckMs);
     for (const each of this.#saved.assignments) this.#add(each);
     this.#isReady = true;
     this.sync();
@@ -92,13 +95,17 @@ export class LocalReplicas {
       this.#replicas.delete(first.name);
       this.sync();
     };
-    this.#replicas.set(first.name, new Replica(first, { supervisor: this.#supervisor, signal: this.#platform.signal, admit: (each) => this.#admit(each), onStopped }));
+    this.#replicas.set(
+      first.name,
+      new Replica(first, { supervisor: this.#supervisor, signal: this.#platform.signal, admit: (each) => this.#admit(each), onStopped }),
+    );
   }
 
   async #admit(wanted: Assignment): Promise<Record<string, string>> {
     const refusal = this.#refusal();
     if (refusal !== null) throw new Error(`this node runs no services: ${refusal}`);
-    if (!this.#records.isAllowed(wanted.name, wanted.spec) || !isSelected(this.#platform.members.self(), wanted.spec)) throw new Error('this version is not approved for this node');
+    if (!this.#records.isAllowed(wanted.name, wanted.spec) || !isSelected(this.#platform.members.self(), wanted.spec))
+      throw new Error('this version is not approved for this node');
     return this.#readSecrets(wanted);
   }
 

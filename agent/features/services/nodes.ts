@@ -47,7 +47,9 @@ export class Nodes {
     return [
       ...(node.access?.rights.host === false ? [`may not run work; see \`robonet node ${node.name}\``] : []),
       ...(terms.kind === 'problem' ? [] : terms.value.flatMap((term) => (term.what === 'trust' ? (term.miss(factsOf(node)) ?? []) : []))),
-      ...Object.values(spec.secrets).flatMap((name) => (this.#secrets.readers(name).includes(node.aid) ? [] : [`has no secret ${name}; see \`robonet secret set\``])),
+      ...Object.values(spec.secrets).flatMap((name) =>
+        this.#secrets.readers(name).includes(node.aid) ? [] : [`has no secret ${name}; see \`robonet secret set\``],
+      ),
     ];
   }
 
@@ -64,10 +66,12 @@ export class Nodes {
   /** Why each of these nodes gets no replica, or null if one of them can take it. */
   async whyNone(nodes: readonly NodeView[], spec: ServiceSpec, reports: Reports): Promise<string | null> {
     const reasons = await Promise.all(
-      nodes.filter((node) => isSelected(node, spec)).map(async (node) => {
-        const reason = this.obstacles(node, spec).join(', ') || (await reports(node.aid))?.refusal;
-        return reason === null ? null : `${node.name}: ${reason ?? 'no response; its agent may be too old for services'}`;
-      }),
+      nodes
+        .filter((node) => isSelected(node, spec))
+        .map(async (node) => {
+          const reason = this.obstacles(node, spec).join(', ') || (await reports(node.aid))?.refusal;
+          return reason === null ? null : `${node.name}: ${reason ?? 'no response; its agent may be too old for services'}`;
+        }),
     );
     return reasons.includes(null) ? null : reasons.slice(0, 8).join('; ') || 'each node runs at most one replica';
   }

@@ -48,6 +48,8 @@ export function plan({ count, version, replicas, free }: Situation): readonly Pl
   const isSteady = live.every((replica) => replica.isHealthy === true || (replica.standing === 'unfit' && replica.version !== version));
   const chosen = due.find(({ isHealthy }) => isHealthy === false) ?? (isSteady ? due[0] : undefined);
   return next
-    .map((replica) => (replica === chosen ? { node: (replica.standing === 'unfit' ? moved(replica) : replica).node, version } : { node: replica.node, version: replica.version }))
+    .map((replica) =>
+      replica === chosen ? { node: (replica.standing === 'unfit' ? moved(replica) : replica).node, version } : { node: replica.node, version: replica.version },
+    )
     .sort((a, b) => (a.node < b.node ? -1 : 1));
 }

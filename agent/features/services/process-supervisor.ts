@@ -127,7 +127,10 @@ export class ProcessSupervisor implements Supervisor {
     this.#logs.set(name, log);
     let partial = '';
     const append = (chunk: string): void => {
-      const lines = (partial + chunk).split('\n').slice(-LIMITS.logLinesMax - 1).map((line) => line.slice(0, LIMITS.logLineCharactersMax));
+      const lines = (partial + chunk)
+        .split('\n')
+        .slice(-LIMITS.logLinesMax - 1)
+        .map((line) => line.slice(0, LIMITS.logLineCharactersMax));
       partial = lines.pop() ?? '';
       for (const text of lines) log.push({ at: Date.now(), text, cursor: String((this.#sequence += 1)) });
       log.splice(0, log.length - LIMITS.logLinesMax);

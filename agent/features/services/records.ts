@@ -50,12 +50,17 @@ export class Records {
 
 /** Scaling keeps the version, and so restarts nothing. */
 export function versionOf(spec: ServiceSpec): string {
-  return createHash('sha256').update(canonical({ ...spec, replicas: undefined })).digest('hex').slice(0, 32);
+  return createHash('sha256')
+    .update(canonical({ ...spec, replicas: undefined }))
+    .digest('hex')
+    .slice(0, 32);
 }
 
 export function diffOf(before: Readonly<Record<string, unknown>>, after: Readonly<Record<string, unknown>>): string[] {
   const show = (value: unknown): string => canonical(value ?? '').replace(/^(?:""|\[\]|\{\})$/, '(none)');
-  return Object.keys(serviceSpec.shape).flatMap((field) => (show(before[field]) === show(after[field]) ? [] : [`${field}: ${show(before[field])} -> ${show(after[field])}`]));
+  return Object.keys(serviceSpec.shape).flatMap((field) =>
+    show(before[field]) === show(after[field]) ? [] : [`${field}: ${show(before[field])} -> ${show(after[field])}`],
+  );
 }
 
 function canonical(value: unknown): string {

@@ -34,7 +34,8 @@ export class Registry {
     const version = versionOf(spec);
     const diff = diffOf(before === undefined ? {} : this.#withNames(before), this.#withNames(spec));
     const needsApproval = !this.#records.isAllowed(name, spec);
-    if (before !== undefined && diff.length === 0 && !needsApproval) return { change: 'unchanged', diff, version: versionOf(before), needsApproval, request: null };
+    if (before !== undefined && diff.length === 0 && !needsApproval)
+      return { change: 'unchanged', diff, version: versionOf(before), needsApproval, request: null };
     const revision = existing?.revision ?? 0;
     if (ifRevision !== undefined && ifRevision !== revision)
       throw ifRevision === 0 ? refused(`${name} already exists with another definition`, `Use \`robonet service update ${name}\`.`) : conflict(name);
@@ -47,7 +48,11 @@ export class Registry {
     const write: Write<unknown> = { kind: 'put', key, value: { spec, previous } };
     const result = { change: before === undefined ? 'created' : 'updated', diff, version, needsApproval, request: null } as const;
     if (needsApproval && !dryRun) {
-      const writes: Write<unknown>[] = [write, ...this.#unusedApprovals(name, version), { kind: 'put', key: `${KEYS.approvals}${name}/${version}`, value: true }];
+      const writes: Write<unknown>[] = [
+        write,
+        ...this.#unusedApprovals(name, version),
+        { kind: 'put', key: `${KEYS.approvals}${name}/${version}`, value: true },
+      ];
       const summary = `service ${name} with ${JSON.stringify({ ...spec.grant, ...spec.secrets })}: ${spec.command.join(' ')}`;
       return { ...result, request: (await store.requestApproval({ checks, writes }, reason ?? summary)).request };
     }
@@ -80,12 +85,16 @@ export class Registry {
     const { local } = this.#records.definitions;
     const entry = local.get(name);
     if (entry !== undefined) return entry;
-    const near = nearest(name, local.list('').entries.map(({ key }) => key));
+    const near = nearest(
+      name,
+      local.list('').entries.map(({ key }) => key),
+    );
     throw new Fault(errors['RN-SERVICE-001'], `there is no service '${name}'${near === undefined ? '' : ` (did you mean ${near}?)`}`);
   }
 
   async #check(name: string, spec: ServiceSpec): Promise<void> {
-    if (spec.health !== undefined && spec.port === undefined) throw refused('a health path needs a port', 'Add --port with the port that the service listens on.');
+    if (spec.health !== undefined && spec.port === undefined)
+      throw refused('a health path needs a port', 'Add --port with the port that the service listens on.');
     if (Buffer.byteLength(JSON.stringify(spec)) > LIMITS.specBytesMax)
       throw refused(`the definition is larger than ${String(LIMITS.specBytesMax)} bytes`, 'Copy long scripts to the nodes with `robonet file put`.');
     if (this.#records.definitions.local.list('').entries.filter(({ key }) => key !== name).length >= LIMITS.servicesMax)

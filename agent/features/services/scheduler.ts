@@ -40,7 +40,13 @@ export class Scheduler {
     const specs = { ...stored?.value.versions, [version]: spec };
     const current = before.map((replica) => ({ ...replica, standing: this.#standing(replica.node, spec, specs[replica.version] ?? spec) }));
     const isPlaced = current.length >= spec.replicas && current.every(({ standing }) => standing === 'fit' || standing === 'away');
-    const free = isPlaced ? [] : await this.#free(spec, before.map(({ node }) => node), reports);
+    const free = isPlaced
+      ? []
+      : await this.#free(
+          spec,
+          before.map(({ node }) => node),
+          reports,
+        );
     const isSettled = current.every((replica) => (replica.standing === 'fit' ? replica.version === version : replica.standing !== 'forbidden'));
     if (isSettled && free.length === 0 && current.length <= spec.replicas) return;
 

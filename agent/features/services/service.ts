@@ -60,7 +60,12 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
 function failing({ replicas }: NodeReport): readonly Problem[] {
   return replicas
     .filter(({ state }) => state === 'failing')
-    .map(({ name, detail }) => ({ code: 'SERVICE_FAILING', severity: 'warning', text: `service ${name} is failing: ${detail ?? ''}`, next: `robonet service logs ${name}` }));
+    .map(({ name, detail }) => ({
+      code: 'SERVICE_FAILING',
+      severity: 'warning',
+      text: `service ${name} is failing: ${detail ?? ''}`,
+      next: `robonet service logs ${name}`,
+    }));
 }
 
 function degraded(records: Records, nodes: Nodes): readonly Problem[] {
@@ -73,7 +78,13 @@ function degraded(records: Records, nodes: Nodes): readonly Problem[] {
 
 function samples({ replicas }: NodeReport): readonly Sample[] {
   return replicas.flatMap(({ name: service, state, restarts }): Sample[] => [
-    { name: 'robonet_service_healthy', help: 'Whether the replica on this node is healthy.', type: 'gauge', value: Number(state === 'healthy'), labels: { service } },
+    {
+      name: 'robonet_service_healthy',
+      help: 'Whether the replica on this node is healthy.',
+      type: 'gauge',
+      value: Number(state === 'healthy'),
+      labels: { service },
+    },
     { name: 'robonet_service_restarts_total', help: 'Restarts of the replica on this node.', type: 'counter', value: restarts, labels: { service } },
   ]);
 }

@@ -23,7 +23,11 @@ const PROPERTIES = [
 ];
 
 /** journalctl gives a message with control characters as bytes, and one above 4 KB as null. */
-const journalEntry = z.object({ __CURSOR: z.string(), __REALTIME_TIMESTAMP: z.string(), MESSAGE: z.union([z.string(), z.array(z.int())]).catch('(line too long)') });
+const journalEntry = z.object({
+  __CURSOR: z.string(),
+  __REALTIME_TIMESTAMP: z.string(),
+  MESSAGE: z.union([z.string(), z.array(z.int())]).catch('(line too long)'),
+});
 
 const unitOf = (name: string): string => `robonet-service-${name}.service`;
 
@@ -56,7 +60,11 @@ export function systemdSupervisor(runDirectory: string, hasMemoryController: boo
     logs: async (name, lines, after) => {
       const range = [`--lines=${String(lines)}`, ...(after === undefined ? [] : [`--cursor=${after}`])];
       const text = await run('journalctl', ['--quiet', '--output=json', '--output-fields=MESSAGE', `--unit=${unitOf(name)}`, ...range]);
-      return text.split('\n').filter(Boolean).map(parseEntry).filter(({ cursor }) => cursor !== after);
+      return text
+        .split('\n')
+        .filter(Boolean)
+        .map(parseEntry)
+        .filter(({ cursor }) => cursor !== after);
     },
   };
 }

@@ -36,8 +36,16 @@ export const grantList = z.object({ grants: z.array(skillGrant.extend({ node: z.
 
 export const contract = {
   operations: {
-    'tasks.grant-run': { summary: 'Let one command run once with more than the sandbox allows.', risk: 'policy', input: privileges.extend({ command: z.string(), digest: z.string().length(64) }) },
-    'tasks.grant-skill': { summary: 'Let a skill run with more than the sandbox allows.', risk: 'policy', input: privileges.extend({ skill: skillGrant.shape.skill }) },
+    'tasks.grant-run': {
+      summary: 'Let one command run once with more than the sandbox allows.',
+      risk: 'policy',
+      input: privileges.extend({ command: z.string(), digest: z.string().length(64) }),
+    },
+    'tasks.grant-skill': {
+      summary: 'Let a skill run with more than the sandbox allows.',
+      risk: 'policy',
+      input: privileges.extend({ skill: skillGrant.shape.skill }),
+    },
     'tasks.revoke-skill': { summary: 'Return a skill to the default sandbox.', risk: 'policy', input: z.strictObject({ skill: skillGrant.shape.skill }) },
   },
   rpc: { 'tasks.skill-grants': { summary: 'The grants of the skills on this node.', access: 'work', input: z.object({}), output: z.array(skillGrant) } },
@@ -57,7 +65,13 @@ export const contract = {
     'tasks.input': { summary: 'The standard input of a running task.', access: 'work', input: z.object({ id: taskNumber }), upload: 'bytes', output: z.null() },
   },
   api: {
-    'tasks.grants': { summary: 'The grants of skills on the named nodes, or on all.', role: 'user', risk: 'read', input: z.strictObject({ on: z.array(nodeReference).max(1_000) }), output: grantList },
+    'tasks.grants': {
+      summary: 'The grants of skills on the named nodes, or on all.',
+      role: 'user',
+      risk: 'read',
+      input: z.strictObject({ on: z.array(nodeReference).max(1_000) }),
+      output: grantList,
+    },
     'tasks.output': {
       summary: 'Stream the state and output of a task until it ends. With `live`, the output has no size limit.',
       role: 'user',

@@ -18,8 +18,14 @@ const namesOf = (nodes: readonly Party[]): string => nodes.map(({ name }) => nam
 const idsOf = (nodes: readonly Party[]): readonly string[] => nodes.map(({ aid }) => aid);
 
 /** Returns the token to send with the order, or null after a dry run. */
-export async function grantRun(invocation: Invocation, context: VerbContext, order: Omit<TaskOrder, 'id' | 'attempt'> & { readonly needs: string }, on: readonly string[]): Promise<string | null> {
-  if (invocation.flag('repeatable')) throw new Fault('RN-TASK-003', 'a grant covers one run, so it cannot be --repeatable', { next: 'Grant it to a skill with `robonet task grant`.' });
+export async function grantRun(
+  invocation: Invocation,
+  context: VerbContext,
+  order: Omit<TaskOrder, 'id' | 'attempt'> & { readonly needs: string },
+  on: readonly string[],
+): Promise<string | null> {
+  if (invocation.flag('repeatable'))
+    throw new Fault('RN-TASK-003', 'a grant covers one run, so it cannot be --repeatable', { next: 'Grant it to a skill with `robonet task grant`.' });
   const nodes = await onlineNodes(invocation, context, order.needs, on);
   const grantToken = randomBytes(16).toString('hex');
   const input = { ...privilegesOf(invocation), ...identifyRun({ ...order, grantToken }) };

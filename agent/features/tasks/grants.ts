@@ -24,7 +24,9 @@ interface RunIdentity {
 
 /** The digest covers a random token that is not in the log, so only the requester can use the approval. */
 export function identifyRun({ grantToken, command, isSkill = false, environment, files = [], outputs = [] }: Omit<TaskOrder, 'id' | 'attempt'>): RunIdentity {
-  const variables = Object.entries(environment).map(([name, value]) => `${name}=${value}`).sort();
+  const variables = Object.entries(environment)
+    .map(([name, value]) => `${name}=${value}`)
+    .sort();
   const covered = [grantToken, command, isSkill, variables, files.map(({ name, bytes }) => [name, bytes]), outputs];
   return { command: [...command, ...variables].join(' ').slice(0, 300), digest: createHash('sha256').update(JSON.stringify(covered)).digest('hex') };
 }
@@ -47,7 +49,9 @@ export class Grants {
   async gather(on: readonly string[], signal: AbortSignal): Promise<{ grants: (SkillGrant & { node: string })[]; unreached: string[] }> {
     const { members, rpc } = this.#platform;
     const nodes = on.length === 0 ? members.list() : on.map((name) => members.find(name));
-    const found = await Promise.all(nodes.map(async ({ aid, name }) => ({ name, grants: await rpc.call(aid, 'tasks.skill-grants', {}, { signal }).catch(notAnswered) })));
+    const found = await Promise.all(
+      nodes.map(async ({ aid, name }) => ({ name, grants: await rpc.call(aid, 'tasks.skill-grants', {}, { signal }).catch(notAnswered) })),
+    );
     return {
       grants: found.flatMap(({ name, grants }) => (grants ?? []).map((grant) => ({ ...grant, node: name }))),
       unreached: found.filter(({ grants }) => grants === null).map(({ name }) => name),
@@ -94,10 +98,14 @@ export class Grants {
     const granted = isSkill === true ? this.list().find(({ skill }) => skill === name) : undefined;
     if (granted === undefined) return undefined;
     if (!isDeepStrictEqual(granted.command, this.#commandOf(name)))
-      throw new Fault('RN-TASK-003', `the command of skill ${name} has changed since its grant`, { next: `Run \`robonet task grant ${name}\` again, or revoke it.` });
+      throw new Fault('RN-TASK-003', `the command of skill ${name} has changed since its grant`, {
+        next: `Run \`robonet task grant ${name}\` again, or revoke it.`,
+      });
     // Each would let a caller use the privileges for something other than the skill.
     if (Object.keys(environment).length + files.length > 0 || (outputs.length > 0 && granted.grant.workdir !== undefined))
-      throw new Fault('RN-TASK-003', `skill ${name} has a grant, so it accepts no --env or --file, and no --output from a granted working directory`, { next: 'Use arguments, standard input and standard output.' });
+      throw new Fault('RN-TASK-003', `skill ${name} has a grant, so it accepts no --env or --file, and no --output from a granted working directory`, {
+        next: 'Use arguments, standard input and standard output.',
+      });
     return granted;
   }
 

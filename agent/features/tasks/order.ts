@@ -30,7 +30,11 @@ export const orderFields = {
     .max(LIMITS.filesMax)
     .readonly()
     .optional(),
-  outputs: z.array(z.string().regex(/^(?!\/|(?:.*\/)?\.\.(?:\/|$))\P{Cc}{1,200}$/u, { error: 'expected a path inside the working directory, such as out/result.csv' })).max(LIMITS.filesMax).readonly().optional(),
+  outputs: z
+    .array(z.string().regex(/^(?!\/|(?:.*\/)?\.\.(?:\/|$))\P{Cc}{1,200}$/u, { error: 'expected a path inside the working directory, such as out/result.csv' }))
+    .max(LIMITS.filesMax)
+    .readonly()
+    .optional(),
   grantToken: z.string().max(64).optional(),
 };
 

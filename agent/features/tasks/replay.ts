@@ -35,28 +35,31 @@ async function readAll(
   signal: AbortSignal,
   { onData, onMove, drained, files }: OutputListener,
 ): Promise<{ readonly task: TaskView; readonly truncated: boolean }> {
-  const newReader = (): TranscriptReader => new TranscriptReader((stream, data) => onData(NAMES[stream], stream === 1 && files !== undefined ? files.push(data) : data));
+  const newReader = (): TranscriptReader =>
+    new TranscriptReader((stream, data) => onData(NAMES[stream], stream === 1 && files !== undefined ? files.push(data) : data));
   let reader = newReader();
   let last = { task: first, truncated: false };
   try {
-  for await (const { task, output, truncated = false } of client.stream('tasks.output', { task: first.id, live: drained !== undefined }, { signal })) {
-    const isAnew = task.attempt !== last.task.attempt;
-    if (isAnew || task.position !== last.task.position) onMove(task, isAnew);
-    if (isAnew) {
-reader = newReader();
-files?.end();
-}
-    reader.push(Buffer.from(output, 'base64'));
-    last = { task, truncated };
-    await drained?.();
-  }
+    for await (const { task, output, truncated = false } of client.stream('tasks.output', { task: first.id, live: drained !== undefined }, { signal })) {
+      const isAnew = task.attempt !== last.task.attempt;
+      if (isAnew || task.position !== last.task.position) onMove(task, isAnew);
+      if (isAnew) {
+        reader = newReader();
+        files?.end();
+      }
+      reader.push(Buffer.from(output, 'base64'));
+      last = { task, truncated };
+      await drained?.();
+    }
   } catch (error) {
     files?.end();
     throw error;
   }
   const { rest = new Uint8Array(0), isComplete = true } = files?.end() ?? {};
   if (rest.length > 0) onData('stdout', rest);
-  return isComplete || exitOf(last.task) !== 0 ? last : { ...last, task: { ...last.task, exitCode: EXIT.failed, reason: 'its result files are missing or incomplete' } };
+  return isComplete || exitOf(last.task) !== 0
+    ? last
+    : { ...last, task: { ...last.task, exitCode: EXIT.failed, reason: 'its result files are missing or incomplete' } };
 }
 
 /** The whole of it at once. */

@@ -48,7 +48,11 @@ export class ResultFiles {
     try {
       while (this.#phase === 'files' && this.#takeFile());
     } catch (error) {
-      throw new Fault('RN-TASK-003', `a result file cannot be saved in ${this.#folder}: ${fileTrouble(error)}`, { cause: error, effect: 'The command has run.', next: 'Give another --output-dir.' });
+      throw new Fault('RN-TASK-003', `a result file cannot be saved in ${this.#folder}: ${fileTrouble(error)}`, {
+        cause: error,
+        effect: 'The command has run.',
+        next: 'Give another --output-dir.',
+      });
     }
     return this.#phase === 'done' ? Buffer.concat([output, this.#take(Infinity)]) : output;
   }

@@ -63,12 +63,14 @@ export async function runEverywhere(
   const { signal } = context;
   const isCareful = care.canary !== null || care.batch !== null;
   if (!isCareful && care.failedMax !== null) throw new Fault('RN-TASK-003', '--max-failed needs --canary or --batch: all at once cannot be stopped half-way');
-  if (!isCareful && !dryRun) return report(await runWave(client, request, context, { files, live, outputFolder, input: stdin && teeInput(stdin) }), context, live);
+  if (!isCareful && !dryRun)
+    return report(await runWave(client, request, context, { files, live, outputFolder, input: stdin && teeInput(stdin) }), context, live);
   const nodes = select(await client.call('status', {}, { signal }), request);
   // Who is away vouches for nobody: it comes last.
   const isThere = ({ self, liveness }: NodeView): boolean => self || liveness === 'up';
   const waves = wavesOf([...nodes.filter(isThere), ...nodes.filter((node) => !isThere(node))], care);
-  if (!dryRun) return report(await runWaves(client, request, context, { waves, care, files, live, outputFolder, input: stdin && spoolInput(stdin) }), context, live);
+  if (!dryRun)
+    return report(await runWaves(client, request, context, { waves, care, files, live, outputFolder, input: stdin && spoolInput(stdin) }), context, live);
   const names = waves.map((wave) => wave.map(({ name }) => printable(name)).join(', '));
   sayWould(context, `run ${printable(request.command.join(' '))} on ${names.join('; then on ')}`);
   return EXIT.ok;
@@ -100,7 +102,12 @@ async function runWaves(
   return progress;
 }
 
-async function runWave(client: AgentClient, request: RunAllRequest, { output, signal }: VerbContext, { files, live, input, outputFolder = '.' }: WaveOptions): Promise<Progress> {
+async function runWave(
+  client: AgentClient,
+  request: RunAllRequest,
+  { output, signal }: VerbContext,
+  { files, live, input, outputFolder = '.' }: WaveOptions,
+): Promise<Progress> {
   const { tasks, refused } = await client.call('run-all', request, { signal, timeoutMs: START_MS_MAX });
   const results = tasks.map(async (task) => {
     const copy = input?.() ?? null;

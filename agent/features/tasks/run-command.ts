@@ -62,7 +62,11 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
     const nodes = set?.candidates.map(({ aid }) => aid) ?? on;
     const grantToken = await granting?.grantRun(invocation, context, order, nodes);
     if (grantToken === null) return EXIT.ok;
-    return runEverywhere(client, { ...order, ...(grantToken === undefined ? {} : { grantToken }), on: nodes, among: null }, context, { ...options, outputFolder: invocation.text('outputDir'), care: careOf(invocation) });
+    return runEverywhere(client, { ...order, ...(grantToken === undefined ? {} : { grantToken }), on: nodes, among: null }, context, {
+      ...options,
+      outputFolder: invocation.text('outputDir'),
+      care: careOf(invocation),
+    });
   }
   const [careful] = Object.entries({ '--canary': 'canary', '--batch': 'batch', '--max-failed': 'maxFailed' }).filter(
     ([, name]) => invocation.value(name) !== undefined,

@@ -121,7 +121,9 @@ export class Runner {
       over(null, error);
     });
     child.on('close', (code) => {
-      void Promise.all(flushed).then(() => live.end()).then(() => over(code));
+      void Promise.all(flushed)
+        .then(() => live.end())
+        .then(() => over(code));
     });
   }
 

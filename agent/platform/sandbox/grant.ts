@@ -24,4 +24,3 @@ export const grantSchema = z.strictObject({
 });
 
 export type Grant = Readonly<z.infer<typeof grantSchema>>;
-

@@ -59,7 +59,11 @@ done; shift; exec "$@"`;
 
 /** A prefix that checks the granted paths and enters the working directory. */
 export function grantWords({ devices = [], write = [], workdir }: Grant = {}): readonly string[] {
-  const checks = [...devices.flatMap((path) => ['device', path]), ...write.flatMap((path) => ['write', path]), ...(workdir === undefined ? [] : ['workdir', workdir])];
+  const checks = [
+    ...devices.flatMap((path) => ['device', path]),
+    ...write.flatMap((path) => ['write', path]),
+    ...(workdir === undefined ? [] : ['workdir', workdir]),
+  ];
   return checks.length === 0 ? [] : ['/bin/sh', '-c', CHECK_GRANT, 'sh', ...checks, '--'];
 }
 

@@ -18,12 +18,7 @@ const RETRY_MS = 200;
 const HOME = '/tmp';
 const PASSWD_FILE = join(RUN_DIRECTORY, 'task-passwd');
 
-const PROPERTIES = [
-  `TasksMax=${String(LIMITS.processesMax)}`,
-  'CPUWeight=20',
-  'OOMPolicy=continue',
-  `TimeoutStopSec=${String(LIMITS.graceMs)}ms`,
-];
+const PROPERTIES = [`TasksMax=${String(LIMITS.processesMax)}`, 'CPUWeight=20', 'OOMPolicy=continue', `TimeoutStopSec=${String(LIMITS.graceMs)}ms`];
 
 /** Ready when nothing runs any more that an agent before this one has left behind. */
 export async function openSystemdSandbox(hasMemoryController: boolean): Promise<Sandbox> {
