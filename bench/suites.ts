@@ -7,7 +7,7 @@ import { joinLine, runJoins } from '#bench/joins/run.ts';
 import { runMembership } from '#bench/membership/run.ts';
 import { runStorage } from '#bench/storage/run.ts';
 import { runWire } from '#bench/wire/run.ts';
-import { runTaskCpu, runTransfer } from '#bench/work/comparisons.ts';
+import { runOnAll, runTaskCpu, runTransfer } from '#bench/work/comparisons.ts';
 import { runDispatch } from '#bench/work/dispatch.ts';
 import { runWork } from '#bench/work/run.ts';
 import { runScatter } from '#bench/work/scatter.ts';
@@ -33,6 +33,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   sentinel: async (options) => (await import('./sentinel/run.ts')).run(options),
   failover: async (options) => (await import('./failover/run.ts')).run(options),
   transfer: ({ rounds }) => runTransfer(rounds),
+  'run-all': ({ rounds }) => runOnAll(rounds),
   'task-cpu': ({ rounds }) => runTaskCpu(rounds),
   membership: async ({ agents, rounds, idleSeconds = 30, say }) => tabulate(await runMembership({ agents, rounds, idleSeconds, say }), membershipTable),
   joins: async ({ joiners, say }) => tabulate(await runJoins(joiners, say), (rows) => rows.map(joinLine).join('\n')),

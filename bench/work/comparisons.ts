@@ -1,4 +1,4 @@
-/** File transfer beside scp, and agent CPU per task beside the last release. Both need root and the executable in dist/. */
+/** File transfer beside scp, `run --all` beside ssh, and agent CPU per task beside the last release. All need root and the executable in dist/. */
 import { measuredInLab } from '#bench/in-lab.ts';
 import { releasedProgram } from '#test/lan/stage/released.ts';
 
@@ -11,6 +11,11 @@ export async function runTransfer(rounds: number): Promise<Comparison> {
   const figures = (await measuredInLab('bench/work/transfer.ts', '500', String(rounds))) as Record<'robonet' | 'scp', number>;
   const { robonet, scp } = figures;
   return { figures, table: `500 MB from a new member: file get ${robonet.toFixed(0)} MB/s, scp ${scp.toFixed(0)} MB/s, ratio ${(robonet / scp).toFixed(2)}` };
+}
+
+export async function runOnAll(rounds: number): Promise<Comparison> {
+  const figures = (await measuredInLab('bench/work/run-all.ts', String(rounds))) as readonly { how: string; ms: number }[];
+  return { figures, table: figures.map(({ how, ms }) => `${how}: ${String(ms)} ms`).join('\n') };
 }
 
 export async function runTaskCpu(rounds: number): Promise<Comparison> {

@@ -72,8 +72,12 @@ NoNewPrivileges=yes
 CapabilityBoundingSet=
 AmbientCapabilities=
 ProtectSystem=strict
-ProtectHome=yes
+# file get serves world-readable files, also from /home and the machine's own /tmp.
+ProtectHome=read-only
+InaccessiblePaths=-/root -/run/user
 PrivateTmp=yes
+BindReadOnlyPaths=/tmp:/run/robonet/host-tmp
+Environment=HOST_TMP=/run/robonet/host-tmp
 ProtectKernelTunables=yes
 ProtectKernelModules=yes
 ProtectKernelLogs=yes

@@ -1,6 +1,7 @@
 /** `robonet file put`: uploads a file, then asks for approval to put it in place. */
-import { createHash } from 'node:crypto';
-import { type FileHandle, open } from 'node:fs/promises';
+import { type FileHandle, mkdtemp, open, rm, stat } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { basename, join, posix } from 'node:path';
 import type { ActRequest } from '#agent/features/actions/order.ts';
 import type { AgentClient } from '#agent/api/client.ts';
 import { placeOf, progress, unusable } from '#agent/features/files/command-support.ts';
@@ -9,42 +10,74 @@ import { Retry } from '#agent/features/files/retry.ts';
 import { carryOut, preview, sayPlan, showPlan } from '#agent/features/actions/act-command.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
+import { digestOf, modeText, writeBundle } from './bundle.ts';
 
 const BUFFER_BYTES = 1024 * 1024;
 
 export async function putFile(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
-  const { node, path } = placeOf(invocation.argument(1));
+  const { node, path } = placeOf(invocation.arguments.at(-1));
   if (node !== null && invocation.flag('all')) throw new Fault('RN-CLI-001', `on ${node}, or on all nodes? Leave out the one or the other`);
   const on = [...(node === null ? [] : [node]), ...invocation.texts('on')];
   const needs = invocation.texts('needs').join(',');
   if (on.length === 0 && needs === '' && !invocation.flag('all'))
     throw new Fault('RN-CLI-001', 'on which nodes? Say NODE:/WHOLE/PATH, --on NODE, --needs LIST or --all');
-  const push = { from: invocation.argument(0) ?? '', path, needs, on, reason: invocation.text('reason') ?? '', dryRun: invocation.flag('dryRun') };
-  return pushFile(clientFor(invocation), push, context);
+  const push = { needs, on, reason: invocation.text('reason') ?? '', dryRun: invocation.flag('dryRun') };
+  const client = clientFor(invocation);
+  const paths = invocation.arguments.slice(0, -1);
+  const [from = ''] = paths;
+  let isBundle = paths.length > 1;
+  for (const source of paths) {
+    if (!(await stat(source).catch(unusable)).isDirectory()) continue;
+    if (!invocation.flag('recursive')) throw new Fault('RN-FILE-004', `${source} is a folder; add -r to copy it`);
+    isBundle = true;
+  }
+  if (!isBundle) return pushFile(client, { ...push, from, path }, context);
+  const nameOf = (source: string): string => (['', '.', '..'].includes(basename(source)) ? '' : basename(source));
+  const sources = paths.map((source) => ({ path: source, name: paths.length === 1 || nameOf(source) === '' ? '.' : `./${nameOf(source)}` }));
+  const folder = await mkdtemp(join(tmpdir(), 'robonet-put-')).catch(unusable);
+  try {
+    const bundle = join(folder, 'bundle');
+    await writeBundle(sources, bundle, context.signal);
+    const unpack = paths.length === 1 ? `folder:${nameOf(from)}` : 'files';
+    return await pushFile(client, { ...push, from: bundle, path: path.replace(/(?<=.)\/$/, ''), unpack }, context);
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
 }
 
 /** A file here, and its place on nodes. */
 interface Push extends Omit<ActRequest, 'action' | 'words'> {
   readonly from: string;
   readonly path: string;
+  /** For a bundle: how the node unpacks it (placing.ts). */
+  readonly unpack?: string;
   /** Between showing it and doing it; rejects where it is to be left. */
   readonly confirm?: () => Promise<void>;
 }
 
 /** Shown, brought, and put in its place when the mesh has approved it. */
-export async function pushFile(client: AgentClient, { from, path, needs, on, reason, dryRun, confirm }: Push, context: VerbContext): Promise<ExitCode> {
+export async function pushFile(client: AgentClient, { from, path, needs, on, reason, dryRun, confirm, unpack }: Push, context: VerbContext): Promise<ExitCode> {
   const file = await open(from, 'r').catch(unusable);
   try {
     const { size, mode, isFile } = await statsOf(file);
     if (!isFile) throw new Fault('RN-FILE-004', `${from} is no file`);
     if (size > LIMITS.fileBytesMax) throw new Fault('RN-FILE-004', `${from} has ${formatBytes(size)}; ${formatBytes(LIMITS.fileBytesMax)} are the most`);
-    const digest = await digestOf(file);
-    const request = { action: 'put-file', words: [path, digest, mode], needs, on, reason };
-    const plan = await preview(client, request, context);
+    const digest = await digestOf(file.createReadStream({ start: 0, autoClose: false }));
+    const requestFor = (target: string): Omit<ActRequest, 'dryRun'> => ({ action: 'put-file', words: [target, digest, unpack ?? mode], needs, on, reason });
+    const inside = posix.join(path, basename(from));
+    let request = requestFor(unpack === undefined && path.endsWith('/') ? inside : path);
+    const plan = await preview(client, request, context).catch((error: unknown) => {
+      if (unpack !== undefined && isFault(error) && error.message.includes('of another form'))
+        throw new Fault('RN-ACT-001', 'an agent is too old to receive folders', { cause: error, next: 'Run `robonet update --everywhere`.' });
+      // Agents of every version report a folder in these words.
+      if (!isFault(error, 'RN-ACT-001') || !error.message.includes(`${path} is no file`)) throw error;
+      request = requestFor(inside);
+      return preview(client, request, context);
+    });
     if (dryRun) return sayPlan(plan, context);
     showPlan(plan, context);
     await confirm?.();
@@ -85,11 +118,5 @@ async function bring(
 
 async function statsOf(file: FileHandle): Promise<{ readonly size: number; readonly mode: string; readonly isFile: boolean }> {
   const stats = await file.stat();
-  return { size: stats.size, mode: `0${(stats.mode & 0o755).toString(8).padStart(3, '0')}`, isFile: stats.isFile() };
-}
-
-async function digestOf(file: FileHandle): Promise<string> {
-  const hash = createHash('sha256');
-  for await (const piece of file.createReadStream({ start: 0, autoClose: false })) hash.update(piece as Uint8Array);
-  return hash.digest('hex');
+  return { size: stats.size, mode: modeText(stats.mode), isFile: stats.isFile() };
 }

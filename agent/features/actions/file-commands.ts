@@ -4,16 +4,17 @@ import type { VerbSpec } from '#core/node/command-line/verb.ts';
 
 export const putVerb: VerbSpec = {
   name: 'put',
-  summary: 'put a file on one node or many, with the approval of the mesh',
+  summary: 'copy files or folders to one node or many, with the approval of the mesh',
   description:
-    'It is brought first and put in its place in one step, with its checksum checked there. A file that is there keeps its owner and rights. It takes a person at another voter: whoever may write files has the machine.',
+    'Each file is checked against its SHA-256 and replaced in one step. An existing file keeps its owner and mode. Files are written as root, so an admin must approve.',
   arguments: [
-    { form: '<from>', text: 'a file here' },
-    { form: '<node:path>', text: 'where to: a whole path; without a node with --on, --needs or --all' },
+    { form: '<from>', text: 'a file or folder here' },
+    { form: '<node:path...>', text: 'further sources, then the absolute target path; omit NODE: with --on, --needs or --all' },
   ],
-  options: machineOptions,
+  options: [{ flags: '-r, --recursive', text: 'copy folders' }, ...machineOptions],
   examples: [
     ['robonet file put nginx.conf attic-pi:/etc/nginx/nginx.conf', 'then `robonet restart-service nginx --on attic-pi`'],
+    ['robonet file put -r site attic-pi:/srv', 'creates or updates /srv/site'],
     ['robonet file put motd /etc/motd --all', 'everywhere, one node after the other'],
   ],
   exits: [

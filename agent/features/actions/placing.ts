@@ -13,34 +13,75 @@ import type { Performer } from './performer.ts';
 const PLACE_MS_MAX = 10 * MINUTE;
 const PATH = /^(?:\/[^/\p{Cc}\\]+)+$/u;
 
-const SCRIPT = `
-path=$1; dir=$(dirname -- "$path"); place=./$(basename -- "$path")
-no() { echo "$*"; exit 3; }
-[ -d "$dir" ] || no "there is no folder $dir"
-cd -P -- "$dir" || exit 4
-[ "$(pwd -P)" = "$dir" ] || no "$dir is elsewhere: name $(pwd -P)"
-[ ! -L "$place" ] || no "$path is a link: name $(readlink -f -- "$place")"
-[ ! -e "$place" ] || [ -f "$place" ] || no "$path is no file"
-if [ $# = 1 ]; then
-  if [ -e "$place" ]; then echo "replaces $path of $(stat -c %s -- "$place") bytes"; else echo "makes $path"; fi
+const BUNDLE_MODE = /^(?:files|folder:(?!\.\.?$)[^/\p{Cc}]*)$/u;
+
+/** `install_file DIGEST MODE HOW COMMAND...` writes the output of the command to `$place`. */
+const FUNCTIONS = `
+no() { printf '%s\\n' "$*"; exit 3; }
+enter() {
+  path=$1; dir=\${path%/*}; dir=\${dir:-/}; place=./\${path##*/}
+  test -d "$dir" || no "there is no folder $dir"
+  cd -P -- "$dir" || exit 4
+  test "$(pwd -P)" = "$dir" || no "$dir is elsewhere: name $(pwd -P)"
+  test ! -L "$place" || no "$path is a link: name $(readlink -f -- "$place")"
+}
+expect_file() { test ! -e "$place" || test -f "$place" || no "$path is no file"; }
+expect_folder() { test ! -e "$place" || test -d "$place" || no "$path is not a folder"; }
+install_file() {
+  digest=$1; rights=$2; how=$3; owner=; shift 3
+  if test -e "$place"; then owner=$(stat -c %u:%g -- "$place") && rights=$(stat -c %a -- "$place") || exit 4; fi
+  new=$(mktemp -u ./.robonet-XXXXXXXX) && umask 077 && set -C && exec 9>"$new" || exit 4
+  trap 'rm -f -- "$new"' EXIT
+  file=/proc/$$/fd/9
+  "$@" >&9 || no "it does not fit there"
+  test "$(sha256sum <"$file")" = "$digest  -" || no "the checksum is another one"
+  test -z "$owner" || chown -- "$owner" "$file" || exit 4
+  chmod -- "$rights" "$file" && sync -- "$file" || exit 4
+  test "$how" = new || { mv -fT -- "$new" "$place"; return; }
+  mv -nT -- "$new" "$place"; test ! -e "$new" || no "$path is there by now"
+}`;
+
+/** Both scripts take PATH MODE to check the target, and also UPLOAD DIGEST HOW to write it. */
+const FILE_SCRIPT = `${FUNCTIONS}
+enter "$1"; expect_file
+if test $# = 2; then
+  if test -e "$place"; then echo "replaces $path of $(stat -c %s -- "$place") bytes"; else echo "makes $path"; fi
   exit 0
 fi
-rights=$4
-if [ -e "$place" ]; then owner=$(stat -c %u:%g -- "$place") && rights=$(stat -c %a -- "$place") || exit 4; fi
-new=$(mktemp -u ./.robonet-XXXXXXXX) && umask 077 && set -C && exec 9>"$new" || exit 4
-trap 'rm -f -- "$new"' EXIT
-file=/proc/$$/fd/9
-cat -- "$2" >&9 || no "it does not fit there"
-[ "$(sha256sum <"$file")" = "$3  -" ] || no "the checksum is another one"
-[ -z "$owner" ] || chown -- "$owner" "$file" || exit 4
-chmod -- "$rights" "$file" && sync -- "$file" || exit 4
-[ "$5" = new ] || { mv -fT -- "$new" "$place"; exit; }
-mv -nT -- "$new" "$place"; [ ! -e "$new" ] || no "$path is there by now"`;
+install_file "$4" "$2" "$5" cat -- "$3"`;
 
-/** Words: the place, the checksum, and the rights of a file that is new; `new` behind them replaces none. */
+const BUNDLE_SCRIPT = `${FUNCTIONS}
+root=$1
+case $2 in
+  files) test -d "$root" || no "there is no folder $root";;
+  folder:?*) test ! -d "$root" || root=$root/\${2#folder:};;
+esac
+enter "$root"; expect_folder
+if test $# = 2; then
+  if test -e "$place"; then echo "copies into $root"; else echo "makes the folder $root"; fi
+  exit 0
+fi
+exec 8<"$3"
+test "$(sha256sum </proc/$$/fd/8)" = "$4  -" || no "the checksum is another one"
+while read -r kind mode size sum name <&8; do
+  test "$kind" != end || exit 0
+  case $mode$name in */../*) break;; 0[0-7][0-7][0-7]./*) name=\${name#.};; *) break;; esac
+  enter "$root\${name%/}"
+  if test "$kind" = folder; then
+    expect_folder; test -d "$place" || mkdir -m "$mode" -- "$place" || exit 4
+  else
+    expect_file; install_file "$sum" "$mode" replace dd bs=1M count="$size" iflag=count_bytes,fullblock status=none <&8 || exit 4
+  fi
+done
+no "the upload is malformed"`;
+
+/**
+ * Words: the path, the checksum, and the mode of a new file; with `new` after them, nothing is replaced. For a bundle (bundle.ts) the
+ * mode is `files`, or `folder:NAME` with the name to use inside an existing folder.
+ */
 export function placeFile({ run, hasSystemd }: Machine, staging: StagingArea): Performer {
   const withRights = (words: readonly string[], timeoutMs: number): Promise<Ran> => {
-    const command = ['/bin/sh', '-c', SCRIPT, 'sh', ...words];
+    const command = ['/bin/sh', '-c', BUNDLE_MODE.test(words[1] ?? '') ? BUNDLE_SCRIPT : FILE_SCRIPT, 'sh', ...words];
     return run(
       hasSystemd ? ['systemd-run', '--quiet', '--pipe', '--wait', '--collect', '--description=roboNet file put', '--', ...literalWords(command)] : command,
       timeoutMs,
@@ -49,21 +90,21 @@ export function placeFile({ run, hasSystemd }: Machine, staging: StagingArea): P
   const faultOf = ([path = '', digest = '', mode = '']: readonly string[]): string | undefined =>
     !PATH.test(path) || path.split('/').some((name) => name === '.' || name === '..')
       ? `'${path}' is not a whole path`
-      : /^[0-9a-f]{64}$/.test(digest) && /^0[0-7]{3}$/.test(mode)
+      : /^[0-9a-f]{64}$/.test(digest) && (/^0[0-7]{3}$/.test(mode) || BUNDLE_MODE.test(mode))
         ? undefined
         : 'checksum or rights are of another form';
   return {
     look: async (words) => {
       const fault = faultOf(words);
       if (fault !== undefined) return { can: false, text: fault };
-      const { code, text } = await withRights(words.slice(0, 1), PLACE_MS_MAX);
+      const { code, text } = await withRights([words[0] ?? '', words[2] ?? ''], PLACE_MS_MAX);
       return { can: code === 0, text: lastLine(text) };
     },
     act: async (words, from) => {
       const fault = faultOf(words);
       if (fault !== undefined) throw new Fault('RN-ACT-003', fault);
       const [path = '', digest = '', mode = '', how = ''] = words;
-      const { code, text } = await withRights([path, staging.pathOf(digest, from), digest, mode, how], PLACE_MS_MAX);
+      const { code, text } = await withRights([path, mode, staging.pathOf(digest, from), digest, how], PLACE_MS_MAX);
       if (code !== 0) throw new Fault('RN-ACT-003', lastLine(text));
       staging.remove(digest, from);
       return `${path} is there`;

@@ -1,4 +1,5 @@
 /** Shared by `robonet file get` and `put`. */
+import { normalize } from 'node:path/posix';
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
@@ -9,9 +10,11 @@ import { SECOND } from '#core/time/time.ts';
 /** `attic:/etc/motd`; no node in front of a path alone. */
 export function placeOf(text = ''): { readonly node: string | null; readonly path: string } {
   const [, node, path] = /^([^/:]+):(\/.*)$/.exec(text) ?? [];
-  if (node !== undefined && path !== undefined) return { node, path };
-  if (text.startsWith('/')) return { node: null, path: text };
-  throw new Fault('RN-CLI-001', `'${text}' is not NODE:/WHOLE/PATH`);
+  if (node !== undefined && path !== undefined) return { node, path: normalize(path) };
+  if (text.startsWith('/')) return { node: null, path: normalize(text) };
+  throw new Fault('RN-CLI-001', `'${text}' is not NODE:/WHOLE/PATH`, {
+    next: 'There is no login user on the node, so give an absolute path, such as attic:/home/pi/notes.txt.',
+  });
 }
 
 /** Reports progress on a terminal, once a second. */

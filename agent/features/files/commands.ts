@@ -5,17 +5,23 @@ import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 
 const get: VerbSpec = {
   name: 'get',
-  summary: 'fetch a file that everybody on that node may read',
+  summary: 'copy world-readable files or a folder from a node',
   arguments: [
-    { form: '<node:path>', text: 'where it is: a whole path' },
+    { form: '<node:path>', text: 'an absolute path; its last part may contain * and ?' },
     { form: '[to]', text: 'a file or a folder here; - for standard output (default: this folder)' },
   ],
-  options: [dryRunOption],
+  options: [{ flags: '-r, --recursive', text: 'copy folders' }, dryRunOption],
   examples: [
     ['robonet file get attic-pi:/var/log/dpkg.log', 'into this folder'],
     ['robonet file get attic-pi:/etc/os-release - | grep VERSION', 'nothing is written'],
+    ['robonet file get -r attic-pi:/srv/site backup', 'a folder'],
   ],
-  exits: [agentSilent, [EXIT.badInput, 'no such file, or not for everybody'], [EXIT.tryAgain, 'it changed meanwhile, or its node is gone']],
+  exits: [
+    agentSilent,
+    [EXIT.partlyFailed, 'some files were skipped'],
+    [EXIT.badInput, 'no such file, or not for everybody'],
+    [EXIT.tryAgain, 'it changed meanwhile, or its node is gone'],
+  ],
   run: async (invocation, context) => (await import('./get-command.ts')).getFile(invocation, context),
 };
 

@@ -10,6 +10,9 @@ const filePath = z.string().min(1).max(FILE_LIMITS.pathCharactersMax);
 const range = { path: filePath, offset: z.int().min(0), version: z.string().max(200) };
 const upload = { digest: z.string().regex(/^[0-9a-f]{64}$/), size: z.int().min(0), offset: z.int().min(0) };
 
+const listing = { path: filePath, recursive: z.boolean() };
+const entry = z.object({ name: z.string(), kind: z.enum(['file', 'folder', 'skipped']), detail: z.string(), mode: z.int() });
+
 export interface FilesInterface {
   readonly staging: StagingArea;
   readonly transfers: Transfers;
@@ -17,6 +20,7 @@ export interface FilesInterface {
 
 export const contract = {
   streams: {
+    'files.list': { summary: 'The world-readable entries that a path or wildcard names.', access: 'work', input: z.object(listing), output: entry },
     'files.download': { summary: 'A world-readable file from an offset. Fails if the file changes.', access: 'work', input: z.object(range), output: 'bytes' },
     'files.upload': {
       summary: 'Append to a file that awaits approval; returns its length.',
@@ -27,6 +31,14 @@ export const contract = {
     },
   },
   api: {
+    'files.list': {
+      summary: 'Expand a path or wildcard on a node.',
+      role: 'user',
+      risk: 'read',
+      input: z.strictObject({ node: nodeReference, ...listing }),
+      output: entry,
+      streams: 'items',
+    },
     'files.stat': {
       summary: 'The size and version of a file on a node.',
       role: 'user',

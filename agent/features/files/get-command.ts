@@ -1,12 +1,12 @@
-/** `robonet file get`: writes the whole file or nothing. */
+/** `robonet file get`: writes each file whole or not at all. */
 import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
-import { open, rename, rm, stat } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { mkdir, open, rename, rm, stat } from 'node:fs/promises';
+import { join, posix, sep } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -15,27 +15,101 @@ import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { placeOf, progress, unusable } from './command-support.ts';
 import { FILE_LIMITS as LIMITS } from './limits.ts';
+import { type Entry, matches } from './listing.ts';
 import { Retry } from './retry.ts';
+
+const WILDCARD = /[*?][^/]*$/;
+
+interface Copy {
+  readonly node: string;
+  readonly path: string;
+  /** `-` is standard output. */
+  readonly to: string;
+  /** Only its execute bits are kept. */
+  readonly mode?: number;
+}
+
+interface Saved {
+  readonly to: string;
+  readonly size: number;
+  readonly digest?: string | undefined;
+}
 
 export async function getFile(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const { node, path } = placeOf(invocation.argument(0));
   if (node === null) throw new Fault('RN-CLI-001', 'from which node? Say NODE:/WHOLE/PATH');
+  const { output, signal } = context;
+  const client = clientFor(invocation);
   const typed = invocation.argument(1) ?? '.';
-  const to = typed !== '-' && (await stat(typed).catch(() => null))?.isDirectory() === true ? join(typed, basename(path)) : typed;
+  const recursive = invocation.flag('recursive');
+  const listed = await list(client, { node, path, recursive }, signal);
+  const skipped = listed.flatMap(({ kind, detail }) => (kind === 'skipped' ? [detail] : []));
+  const entries = listed.filter(({ kind }) => kind !== 'skipped');
+  const [first] = entries;
+  if (first === undefined) throw new Fault('RN-FILE-001', `${node}: ${skipped[0] ?? `no file matches ${path}`}`);
+  const targetOf = await targets(typed, entries);
+  for (const why of skipped) output.note(printable(`skipped: ${why}`));
   if (invocation.flag('dryRun')) {
-    await clientFor(invocation).call('files.stat', { node, path }, { signal: context.signal });
-    sayWould(context, `fetch ${path} from ${node} into ${to}`);
+    sayWould(context, `fetch ${path} from ${node} into ${entries.length === 1 ? targetOf(first) : `${typed} (${String(entries.length)} files and folders)`}`);
     return EXIT.ok;
   }
-  return fetchFile(clientFor(invocation), { node, path, to }, context);
+  const copyOf = (entry: Entry): Copy => ({ node, path: entry.detail, to: targetOf(entry), mode: entry.mode });
+  if (!recursive && !WILDCARD.test(path)) return fetchFile(client, copyOf(first), context);
+  const files: Saved[] = [];
+  for (const entry of entries) {
+    try {
+      if (entry.kind === 'folder') await mkdir(targetOf(entry), { recursive: true }).catch(unusable);
+      else files.push(await save(client, copyOf(entry), context));
+    } catch (error) {
+      if (!isFault(error, 'RN-FILE-001') && !isFault(error, 'RN-FILE-003')) throw error;
+      skipped.push(error.message);
+      output.note(printable(`skipped: ${error.message}`));
+    }
+  }
+  if (typed !== '-') output.document('files', { node, path, files, skipped });
+  return skipped.length === 0 ? EXIT.ok : EXIT.partlyFailed;
 }
 
-/** Into the file `to`; `-` is standard output. */
-export async function fetchFile(
-  client: AgentClient,
-  { node, path, to }: Readonly<Record<'node' | 'path' | 'to', string>>,
-  context: VerbContext,
-): Promise<ExitCode> {
+async function list(client: AgentClient, input: { node: string; path: string; recursive: boolean }, signal: AbortSignal): Promise<readonly Entry[]> {
+  const { node, path, recursive } = input;
+  const pattern = posix.basename(path);
+  const entries: Entry[] = [];
+  try {
+    for await (const entry of client.stream('files.list', input, { signal })) entries.push(entry);
+  } catch (error) {
+    if (recursive || WILDCARD.test(path) || isFault(error, 'RN-FILE-001') || signal.aborted) throw error;
+    // Older agents cannot list, but serve a single file.
+    await new Retry().run(() => client.call('files.stat', { node, path }, { signal, timeoutMs: LIMITS.patienceMs }), signal);
+    return [{ name: pattern, kind: 'file', detail: path, mode: 0o666 }];
+  }
+  // The node chooses the names, and must not reach other files on this computer.
+  for (const { name } of entries) {
+    const parts = name.split('/');
+    const escapes = parts.some((part) => ['', '.', '..'].includes(part) || part.includes(sep));
+    if (escapes || !matches(pattern, parts[0] ?? '') || (!recursive && parts.length > 1))
+      throw new Fault('RN-FILE-001', `${node} listed ${JSON.stringify(name)}, which is not a usable name under ${path}`);
+  }
+  return entries;
+}
+
+/** As with scp, an existing folder receives the source under its own name, and any other target is the copy's name. */
+async function targets(typed: string, entries: readonly Entry[]): Promise<(entry: Entry) => string> {
+  const hasFolder = entries.some(({ kind }) => kind === 'folder');
+  if (typed === '-' && hasFolder) throw new Fault('RN-CLI-001', 'a folder cannot be written to standard output');
+  if (typed === '-') return () => typed;
+  if ((await stat(typed).catch(() => null))?.isDirectory() === true) return ({ name }) => join(typed, name);
+  if (entries.filter(({ name }) => !name.includes('/')).length > 1 || (typed.endsWith('/') && !hasFolder))
+    throw new Fault('RN-FILE-004', `${typed} is not a folder`, { next: 'Create it first.' });
+  return ({ name }) => [typed, ...name.split('/').slice(1)].join(sep);
+}
+
+export async function fetchFile(client: AgentClient, copy: Copy, context: VerbContext): Promise<ExitCode> {
+  const saved = await save(client, copy, context);
+  if (copy.to !== '-') context.output.document('file', { node: copy.node, path: copy.path, ...saved });
+  return EXIT.ok;
+}
+
+async function save(client: AgentClient, { node, path, to, mode = 0 }: Copy, context: VerbContext): Promise<Saved> {
   const { output, signal } = context;
   const { size, version } = await new Retry().run(() => client.call('files.stat', { node, path }, { signal, timeoutMs: LIMITS.patienceMs }), signal);
   const download = async (write: (chunk: Uint8Array) => Promise<void> | void): Promise<void> => {
@@ -54,7 +128,7 @@ export async function fetchFile(
       output.passOn('stdout', chunk);
       return output.drained(signal);
     });
-    return EXIT.ok;
+    return { to, size };
   }
   const part = `${to}.part-${String(process.pid)}`;
   const file = await open(part, 'wx', 0o600).catch(unusable);
@@ -69,12 +143,11 @@ export async function fetchFile(
         unusable(error);
       }
     });
-    await file.chmod(0o666 & ~process.umask());
+    await file.chmod((0o666 | (mode & 0o111)) & ~process.umask());
     await file.sync();
     await rename(part, to).catch(unusable);
-    context.output.document('file', { node, path, to, size, digest: hash?.digest('hex') });
     context.output.line(printable(`${to}: ${formatBytes(size)} from ${node}`));
-    return EXIT.ok;
+    return { to, size, digest: hash?.digest('hex') };
   } finally {
     await file.close();
     await rm(part, { force: true });

@@ -22,6 +22,8 @@ export const FILE_LIMITS = {
   digestMsMax: 10 * MINUTE,
   /** Files of a named folder that are looked at; where there are more, the others are not copied, and that is said. */
   listedFilesMax: 20_000,
+  /** Files and folders in one `file put`; more are refused before anything is sent. */
+  putEntriesMax: 2_000,
   /** What a file takes in a list beside its name. */
   listedBytes: 24,
   /** How long one copy of a folder may take; what is left then comes with the next one. */

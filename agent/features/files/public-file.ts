@@ -6,12 +6,13 @@ import { closeSync, constants, fstatSync, openSync, read, readSync, type Stats }
 import { promisify } from 'node:util';
 import { Fault } from '#core/errors/fault.ts';
 import { STREAM_LIMITS } from '#mesh/streams/limits.ts';
+import { hostPath } from './host-path.ts';
 
 const { O_RDONLY, O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK } = constants;
-const EVERYBODY_ENTERS = 0o001;
-const EVERYBODY_READS = 0o004;
+export const EVERYBODY_ENTERS = 0o001;
+export const EVERYBODY_READS = 0o004;
 /** No stored files: what the kernel tells there depends on who asks. */
-const KERNEL = new Set(['proc', 'sys', 'dev']);
+export const KERNEL = new Set(['proc', 'sys', 'dev']);
 
 const READ_BYTES = 2 * STREAM_LIMITS.chunkBytes;
 const readAt = promisify(read);
@@ -80,7 +81,7 @@ function openPublic(path: string): number {
   const enter = (name: string, flags: number): number => {
     way = `${way}/${name}`;
     try {
-      return openSync(`/proc/self/fd/${String(folder)}/${name}`, O_RDONLY | O_NOFOLLOW | flags);
+      return openSync(way === '/tmp' ? hostPath(way) : `/proc/self/fd/${String(folder)}/${name}`, O_RDONLY | O_NOFOLLOW | flags);
     } catch (error) {
       throw new Fault('RN-FILE-001', wordsFor(error, way));
     } finally {
@@ -102,7 +103,7 @@ function refuse(fd: number, why: string): never {
   throw new Fault('RN-FILE-001', why);
 }
 
-function wordsFor(error: unknown, way: string): string {
+export function wordsFor(error: unknown, way: string): string {
   const code = error instanceof Error && 'code' in error ? String(error.code) : '';
   if (code === 'ENOENT') return `there is no ${way}`;
   // A link where a folder was expected says "not a directory".

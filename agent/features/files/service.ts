@@ -1,6 +1,7 @@
 /** The files feature inside the running agent. */
 import { join } from 'node:path';
 import { type Platform, type Service, wireHandlers } from '#agent/platform/feature.ts';
+import { listPublic } from './listing.ts';
 import { StagingArea } from './staging-area.ts';
 import { readPublicFile } from './public-file.ts';
 import { Transfers } from './transfers.ts';
@@ -10,12 +11,14 @@ export function start({ node, streams, settings, stateDirectory }: Platform): Se
   const transfers = new Transfers(node, streams, staging, settings.folders);
   return {
     streams: {
+      'files.list': listPublic,
       'files.download': readPublicFile,
       async *'files.upload'(file, { from, upload }) {
         yield await staging.append(file, upload, from);
       },
     },
     api: {
+      'files.list': ({ node: from, ...listing }, { signal }) => streams.open(from, 'files.list', listing, { signal }),
       'files.stat': ({ node: from, path }) => transfers.stat(from, path),
       'files.download': ({ node: from, ...range }, { signal }) => transfers.download(from, range, signal),
       'files.upload': async ({ node: to, ...file }, { body }) => ({ length: await transfers.upload(to, file, body) }),

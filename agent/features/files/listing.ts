@@ -1,0 +1,103 @@
+/** Expands a path into world-readable files, following symbolic links as scp does. Each download checks the permissions again. */
+import { lstat, readdir, readlink } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path/posix';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { hostPath } from './host-path.ts';
+import { FILE_LIMITS as LIMITS } from './limits.ts';
+import { EVERYBODY_ENTERS, EVERYBODY_READS, KERNEL, wordsFor } from './public-file.ts';
+
+const LINKS_MAX = 40;
+
+export interface Entry {
+  /** Relative to the parent of the requested path. */
+  readonly name: string;
+  readonly kind: 'file' | 'folder' | 'skipped';
+  /** The path without links, or why the entry was skipped. */
+  readonly detail: string;
+  readonly mode: number;
+}
+
+export async function* listPublic({ path, recursive }: { readonly path: string; readonly recursive: boolean }): AsyncGenerator<Entry> {
+  let count = 0;
+  async function* visit(parent: string, name: string, ancestors: readonly string[]): AsyncGenerator<Entry> {
+    if ((count += 1) > LIMITS.listedFilesMax) throw new Fault('RN-FILE-001', `${path} has more than ${String(LIMITS.listedFilesMax)} entries`);
+    const { children, ...entry } = await inspect(parent, basename(name), recursive, ancestors).catch((error: unknown) => {
+      if (!isFault(error)) throw error;
+      return { kind: 'skipped' as const, detail: error.message, mode: 0, children: [] };
+    });
+    yield { name, ...entry };
+    for (const child of children) yield* visit(entry.detail, `${name}/${child}`, [...ancestors, entry.detail]);
+  }
+  const parent = await resolve('/', dirname(path));
+  const pattern = basename(path);
+  const names = /[*?]/.test(pattern) ? (await namesIn(parent)).filter((name) => matches(pattern, name)) : [pattern];
+  if (names.length === 0 || pattern === '') throw new Fault('RN-FILE-001', `no file matches ${path}`);
+  for (const name of names) yield* visit(parent, name, []);
+}
+
+async function inspect(
+  parent: string,
+  name: string,
+  recursive: boolean,
+  ancestors: readonly string[],
+): Promise<Omit<Entry, 'name'> & { children: readonly string[] }> {
+  const path = await resolve(parent, name);
+  const stats = await at(path, (real) => lstat(real));
+  const entry = { detail: path, mode: stats.mode & 0o777 };
+  if ((stats.mode & EVERYBODY_READS) === 0) throw new Fault('RN-FILE-001', `not everybody on that machine may read ${path}`);
+  if (stats.isFile()) return { ...entry, kind: 'file', children: [] };
+  if (!stats.isDirectory()) throw new Fault('RN-FILE-001', `${path} is not a regular file`);
+  if (!recursive) throw new Fault('RN-FILE-001', `${path} is a folder; add -r to copy it`);
+  if (ancestors.includes(path)) throw new Fault('RN-FILE-001', `${join(parent, name)} links to a folder that contains it`);
+  return { ...entry, kind: 'folder', children: await namesIn(path) };
+}
+
+/** Like realpath, but only through folders that every user may enter. */
+async function resolve(start: string, relative: string): Promise<string> {
+  let path = start;
+  const pending = relative.split('/');
+  for (let links = 0; pending.length > 0;) {
+    await requireMode(path, EVERYBODY_ENTERS);
+    const next = join(path, pending.shift() ?? '');
+    if (KERNEL.has(next.slice(1))) throw new Fault('RN-FILE-001', `${next} holds no stored files`);
+    if ((await at(next, (real) => lstat(real))).isSymbolicLink()) {
+      if ((links += 1) > LINKS_MAX) throw new Fault('RN-FILE-001', `${next} is a loop of links`);
+      const target = await at(next, (real) => readlink(real));
+      pending.unshift(...target.split('/'));
+      if (target.startsWith('/')) path = '/';
+    } else path = next;
+  }
+  return path;
+}
+
+async function namesIn(folder: string): Promise<readonly string[]> {
+  await requireMode(folder, EVERYBODY_ENTERS | EVERYBODY_READS);
+  return (await at(folder, (real) => readdir(real))).sort();
+}
+
+async function requireMode(folder: string, bits: number): Promise<void> {
+  const { mode } = await at(folder, (real) => lstat(real));
+  if ((mode & bits) !== bits) throw new Fault('RN-FILE-001', `not everybody on that machine may look into ${folder}`);
+}
+
+function at<Value>(path: string, read: (real: string) => Promise<Value>): Promise<Value> {
+  return read(hostPath(path)).catch((error: unknown) => {
+    throw new Fault('RN-FILE-001', wordsFor(error, path));
+  });
+}
+
+/** `*` and `?` as in a shell. A regular expression could backtrack for minutes on a member's pattern. */
+export function matches(pattern: string, name: string): boolean {
+  if (name.startsWith('.') && !pattern.startsWith('.')) return false;
+  const letters = Array.from(name);
+  let ends = [0];
+  for (const symbol of pattern) {
+    const [first] = ends;
+    if (first === undefined) return false;
+    ends =
+      symbol === '*'
+        ? Array.from({ length: letters.length - first + 1 }, (_, index) => first + index)
+        : ends.filter((end) => end < letters.length && (symbol === '?' || symbol === letters[end])).map((end) => end + 1);
+  }
+  return ends.includes(letters.length);
+}
