@@ -23,8 +23,10 @@ export async function runProgram(spec: ProgramSpec, io: ProgramIo): Promise<numb
       const { runCompletion } = await import('#core/node/command-line/completion.ts');
       return await runCompletion(spec, io);
     }
+    // Building the other verbs would add milliseconds to every command.
+    const named = spec.verbs?.find(({ name }) => name === io.argv[0]);
     const command = buildCommand(
-      spec,
+      named === undefined ? spec : { ...spec, verbs: [named] },
       (choice) => chosen.push(choice),
       (text) => (help += text),
     );
