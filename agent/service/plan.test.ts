@@ -36,7 +36,11 @@ describe('installing', () => {
   it('leaves the unit of a Debian package where it is', () => {
     const packaged = { ...done, packaged: true };
     expect(install({ ...packaged, enabled: false, active: false })).toEqual(['run systemctl enable robonet.service', 'run systemctl start robonet.service']);
-    expect(remove(packaged)).toEqual(['run systemctl stop robonet.service', 'run systemctl disable robonet.service']);
+    expect(remove(packaged)).toEqual([
+      'run systemctl stop robonet.service',
+      'run systemctl stop robonet-service-*.service',
+      'run systemctl disable robonet.service',
+    ]);
   });
   it('supervises a process where there is no systemd', () => {
     expect(install({ systemd: false })).toEqual(['start the agent as a supervised process (there is no systemd)']);
@@ -48,6 +52,7 @@ describe('removing', () => {
   it('undoes everything, in reverse, and purges what is named', () => {
     expect(remove(done, ['/var/lib/robonet'])).toEqual([
       'run systemctl stop robonet.service',
+      'run systemctl stop robonet-service-*.service',
       'run systemctl disable robonet.service',
       'remove /etc/systemd/system/robonet.service',
       'run systemctl daemon-reload',

@@ -63,6 +63,7 @@ export function planUninstall(
   if (facts.supervised) steps.push({ kind: 'stop-supervised' });
   if (facts.systemd) {
     if (facts.active) steps.push(systemctl('stop', target.unitName));
+    if (facts.unit !== null) steps.push({ ...systemctl('stop', 'robonet-service-*.service'), optional: true });
     if (facts.enabled) steps.push(systemctl('disable', target.unitName));
     if (facts.unit !== null && !facts.packaged)
       steps.push({ kind: 'remove-file', path: target.unitPath }, systemctl('daemon-reload'), { ...systemctl('reset-failed', target.unitName), optional: true });

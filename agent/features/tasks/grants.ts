@@ -14,7 +14,7 @@ import { notAnswered } from './peers.ts';
 import { commandFor } from './skills.ts';
 import type { TaskOrder } from './task.ts';
 
-export type Access = Pick<SandboxCommand, 'grant' | 'secrets'>;
+export type Access = Pick<SandboxCommand, 'grant' | 'secrets'> & Partial<Pick<TaskOrder, 'command' | 'isSkill'>>;
 
 interface RunIdentity {
   /** Shown to approvers and in the audit. */
@@ -79,10 +79,12 @@ export class Grants {
   async accessFor(order: TaskOrder, from: string): Promise<Access> {
     const privileges = order.grantToken === undefined ? this.#forSkill(order) : this.#forRun(order, from);
     if (privileges === undefined) return {};
+    // Resolved now, so that a change of settings cannot replace the command that was checked.
+    const command = commandFor(order, this.#platform.settings.skills);
     const secrets: Record<string, string> = {};
     for (const [variable, name] of Object.entries(privileges.secrets))
       secrets[variable] = await (await this.#platform.use('secrets')).read(name, order.isSkill === true ? `skill ${order.command[0] ?? ''}` : 'task');
-    return { grant: privileges.grant, secrets };
+    return { grant: privileges.grant, secrets, command, isSkill: false };
   }
 
   #forRun(order: TaskOrder, from: string): Privileges {

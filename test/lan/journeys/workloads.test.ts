@@ -52,6 +52,20 @@ test('one run as root needs confirmation', async () => {
   expect(await sh('robonet run --on pi --user pi --yes -- printenv HOME')).toBe('/home/pi');
 });
 
+test('tasks and services get a secret, and their output hides it', async () => {
+  for (const node of NODES) await sh(`robonet node allow ${node} secrets`);
+  await sh(`printf %s 'hun"ter $2' | robonet secret set token --on pi --on box`);
+  const options = `--on pi --on box --secret T=token --yes -- sh -c 'echo "\${#T} $T"; sleep $0'`;
+  expect(await sh(`robonet run --all ${options} 0`)).toMatch(/^.*\n10 \*{10}$/);
+  const logs = await sh(`robonet service run vault --replicas 2 ${options} 600; robonet service logs vault; robonet service stop vault`);
+  for (const node of NODES) expect(logs).toContain(`${node} | 10 `);
+  expect(logs).not.toContain('hun"ter');
+});
+
+test('a timeout above the limit points to services', async () => {
+  expect(await sh('! robonet run --timeout 48h -- true 2>&1')).toMatch(/at most 24h[^]*robonet service run/);
+});
+
 test('a web server runs on two nodes, and a bad update stops at the first replica', async () => {
   await sh(`robonet service run web --needs skill=snap --replicas 2 --port 8080 --health / --env PAGE=one --write /srv/clips --yes -- ${SERVER}`);
   for (const node of NODES) expect(await sh('robonet service logs web')).toContain(`${node} | serving one`);
@@ -70,13 +84,16 @@ test('under systemd, a replica outlives the agent', async () => {
 });
 
 test('a single replica moves when its node loses power, and stops on request', async () => {
-  const [{ node }] = JSON.parse(await sh('robonet service update web --replicas 1 --json')).replicas;
+  await sh('robonet service update web --replicas 1');
+  const [{ node }] = JSON.parse(await sh('robonet service list --json')).services[0].replicas;
   const other = NODES.find((name) => name !== node);
   await eventually(`! ${get(other)}`);
   await lan.host(node).powerCut();
   await eventually(get(other));
   expect(await sh(`robonet service stop web; ! ${get(other)}`)).toBe('Removed web.');
   await lan.host(node).powerOn();
+  // Without systemd, nothing starts the agent at boot.
+  if (node === 'box') await sh('robonet agent start', node);
   await waitForMembers(lan.host('laptop'), ['laptop', ...NODES]);
   await eventually('test ! -e /var/lib/robonet/features/services', node);
 });
