@@ -2,6 +2,7 @@
 import { access } from './features/access/feature.ts';
 import { actions } from './features/actions/feature.ts';
 import { approvals } from './features/approvals/feature.ts';
+import { config } from './features/config/feature.ts';
 import { discovery } from './features/discovery/feature.ts';
 import { federation } from './features/federation/feature.ts';
 import { files } from './features/files/feature.ts';
@@ -37,6 +38,7 @@ export const features: readonly Feature[] = [
   onboarding,
   kv,
   tasks,
+  config,
   services,
   queries,
   files,

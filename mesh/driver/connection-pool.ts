@@ -55,6 +55,33 @@ export class ConnectionPool {
     for (const host of hosts) this.#listeners.push(await this.#transport.listen({ host, port: this.port === 0 ? port : this.port }, this.#accept));
   }
 
+  /** Open connections stay. If the new port cannot be opened, so does the old one. */
+  async moveTo(hosts: readonly string[] | undefined, port: number): Promise<void> {
+    let obsolete = this.#listeners.splice(0);
+    try {
+      await this.listen(hosts, port);
+    } catch (error) {
+      obsolete = this.#listeners.splice(0, Infinity, ...obsolete);
+      throw error;
+    } finally {
+      await Promise.all(obsolete.map((listener) => listener.close()));
+    }
+  }
+
+  /** Whether the address accepts a connection. Nothing is sent. */
+  probe(address: Address): Promise<boolean> {
+    return new Promise((resolve) => {
+      const finish = (connection?: Connection): void => {
+        clearTimeout(timer);
+        if (connection === undefined) dialling.cancel();
+        else connection.destroy();
+        resolve(connection !== undefined);
+      };
+      const timer = setTimeout(finish, LIMITS.dialMsMax);
+      const dialling = this.#transport.dial(address, { connected: finish, failed: () => finish() });
+    });
+  }
+
   /** Write; what the transport could not take yet is reported to the swarm. */
   send(id: number, bytes: Uint8Array): void {
     const connection = this.#connections.get(id);

@@ -118,6 +118,15 @@ class RunningNode extends MeshCommands implements MeshNode {
     this.#lifecycle.hint(address);
   }
 
+  listenOn(port: number): Promise<void> {
+    return this.#lifecycle.listenOn(port);
+  }
+
+  async canDial(aid: string, port: number): Promise<boolean> {
+    const host = this.linkedHost(aid);
+    return host !== null && this.#loop.pool.probe({ host, port });
+  }
+
   networkChanged(): void {
     this.#lifecycle.networkChanged();
   }

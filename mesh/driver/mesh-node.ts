@@ -188,6 +188,10 @@ export interface MeshNode {
   hint(address: AddressHint): void;
   /** An interface came or went: every link is probed now, everybody else dialled at once. */
   networkChanged(): void;
+  /** Moves to another port and keeps the open links. Throws, and changes nothing, if the port cannot be opened. */
+  listenOn(port: number): Promise<void>;
+  /** Whether a linked member accepts a new connection on this port. */
+  canDial(aid: string, port: number): Promise<boolean>;
   /** Round trip through the authenticated link; used by `doctor` and the benchmarks. */
   ping(aidOrName: string): Promise<{ rttMs: number }>;
   /**

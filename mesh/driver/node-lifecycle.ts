@@ -155,6 +155,12 @@ export class NodeLifecycle {
     if (this.#running) this.loop.alarm.set();
   }
 
+  async listenOn(port: number): Promise<void> {
+    if (!this.#running || port === this.port) return;
+    await this.loop.pool.moveTo(this.#env.options.listenHosts, port);
+    this.networkChanged();
+  }
+
   networkChanged(): void {
     if (!this.#running) return;
     this.loop.input({ kind: 'listening', addresses: ownAddresses(this.#env.options.listenHosts, this.port) });

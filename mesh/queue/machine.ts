@@ -58,7 +58,7 @@ interface Line {
 const BEGUN_TIMES = 16;
 
 export class WorkQueue {
-  readonly #runningPerOwnerMax: number;
+  runningPerOwnerMax: number;
   readonly #lines = new Map<string, Line>();
   /** Who waits, in order. */
   #waiting: Line[] = [];
@@ -73,7 +73,7 @@ export class WorkQueue {
 
   /** Where an earlier one stopped: `entries` as they were kept. */
   constructor(entries: readonly Entry[], now: Millis, runningPerOwnerMax: number = LIMITS.runningPerOwnerMax) {
-    this.#runningPerOwnerMax = runningPerOwnerMax;
+    this.runningPerOwnerMax = runningPerOwnerMax;
     this.#lookedAt = now;
     const seenAt = now + LIMITS.goneMsMaxAtStart - LIMITS.goneMsMax;
     for (const kept of entries) {
@@ -252,7 +252,7 @@ export class WorkQueue {
       if (beginning >= LIMITS.beginningMax) return;
       const { id, owner, wish } = line.entry.job;
       const own = running.get(owner) ?? 0;
-      if (line.isBeginning || this.#paused.has(wish) || own >= this.#runningPerOwnerMax) continue;
+      if (line.isBeginning || this.#paused.has(wish) || own >= this.runningPerOwnerMax) continue;
       line.isBeginning = true;
       beginning += 1;
       running.set(owner, own + 1);

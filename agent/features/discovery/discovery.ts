@@ -48,7 +48,7 @@ export interface MulticastProbe {
 }
 
 export class Discovery {
-  readonly #options: DiscoveryOptions;
+  #options: DiscoveryOptions;
   readonly #browser: MdnsBrowser;
   /** Addresses questions of ours came back from, and foreign ones heard, since the current probe began; by interface. */
   readonly #looped = new Set<string>();
@@ -90,6 +90,13 @@ export class Discovery {
         this.#options.log('warning', `interfaces could not be read: ${String(error)}`);
       });
     }, INTERFACE_WATCH_MS).unref();
+  }
+
+  async reconfigure(settings: Pick<DiscoveryOptions, 'chosen' | 'multicast'>): Promise<void> {
+    this.#options = { ...this.#options, ...settings };
+    this.#verdictsText = '';
+    if (!settings.multicast) await this.#browser.useInterfaces([]);
+    await this.#watch();
   }
 
   /** Publish this node; called again whenever something of it changes. */

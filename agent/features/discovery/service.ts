@@ -4,7 +4,7 @@ import type { PendingProperties } from '#provisioner/discover/mdns/txt.ts';
 import { boardsThatWait } from './pending-boards.ts';
 import { Presence } from './presence.ts';
 
-export async function start({ node, settings, log }: Platform): Promise<Service<'discovery'>> {
+export async function start({ node, settings, liveSettings, log }: Platform): Promise<Service<'discovery'>> {
   const listeners: (() => void)[] = [];
   let describe = (): PendingProperties | null => null;
   const presence = new Presence({
@@ -18,6 +18,11 @@ export async function start({ node, settings, log }: Platform): Promise<Service<
     },
   });
   await presence.start();
+  liveSettings.onChange(/^(?:name|port|interfaces|discovery|peers)$/, () => {
+    presence.discovery
+      .reconfigure({ chosen: settings.interfaces, multicast: settings.discovery })
+      .catch((error: unknown) => log('warning', `discovery did not take the new settings: ${String(error)}`));
+  });
   return {
     provides: {
       presence,

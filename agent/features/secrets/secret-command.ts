@@ -15,6 +15,10 @@ import { readValue } from './read-value.ts';
 
 export async function set(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
+  if (invocation.arguments.length > 1)
+    throw new Fault('RN-CLI-001', 'the value of a secret cannot be an argument', {
+      next: 'Remove it from your shell history. Type it at the prompt, pipe it, or use --file.',
+    });
   const client = clientFor(invocation);
   const name = invocation.argument(0) ?? '';
   const readers = await client.call('secrets.readers', { name, nodes: invocation.texts('on'), all: invocation.flag('all') }, { signal });

@@ -154,6 +154,7 @@ export class Dispatcher {
 
   #step(input: QueueInput): { readonly begin: readonly string[]; readonly events: readonly QueueEvent[] } {
     if (this.#isClosed) return { begin: [], events: [] };
+    this.#queue.runningPerOwnerMax = this.#parts.runningPerOwnerMax;
     const output = this.#queue.step(input, performance.now());
     this.#file.write(
       output.keep.flatMap((entry) => {

@@ -26,8 +26,12 @@ export function start(platform: Platform): Service<'tasks'> {
       sandbox: openSandbox,
       accessFor: async (order, from) => (await loadGrants()).accessFor(order, from),
       skills: settings.skills,
-      isOpen: settings.tasks,
-      runningPerOwnerMax: settings.tasks_per_user,
+      get isOpen() {
+        return settings.tasks;
+      },
+      get runningPerOwnerMax() {
+        return settings.tasks_per_user;
+      },
       isDraining: () => drains.stage !== null,
       log,
     });

@@ -84,23 +84,27 @@ export class Tasks {
   readonly #launcher: Launcher;
   readonly #dispatcher: Dispatcher;
   readonly #log: Log;
-  readonly #isOpen: boolean;
+  /** `isOpen` and `runningPerOwnerMax` follow the configuration, so they are read on use. */
+  readonly #options: TasksOptions;
   readonly #sweeping: NodeJS.Timeout;
   /** Recovered tasks whose node could not be reached. They are listed as unknown until it is back. */
   readonly #unconfirmed = new WeakSet<Task>();
 
-  constructor({ accessFor, mesh, streams, folder, sandbox, skills, isOpen, isDraining, runningPerOwnerMax, log }: TasksOptions) {
+  constructor(options: TasksOptions) {
+    const { accessFor, mesh, streams, folder, sandbox, skills, isDraining, log } = options;
     this.#peers = new Peers(mesh, streams);
     this.runner = new Runner(sandbox, skills);
     this.#results = new ResultStore(folder, log);
     this.#log = log;
-    this.#isOpen = isOpen;
+    this.#options = options;
     const [peers, runner, results] = [this.#peers, this.runner, this.#results];
     this.server = new TaskServer({
       peers,
       runner,
       results,
-      isOpen,
+      get isOpen() {
+        return options.isOpen;
+      },
       isDraining,
       accessFor,
       withdraw: (id, reason) => this.#dispatcher.withdraw(id, reason),
@@ -108,7 +112,16 @@ export class Tasks {
     });
     this.handOver = new HandOver(peers, results);
     this.#launcher = new Launcher({ peers, runner, server: this.server, isDraining });
-    this.#dispatcher = new Dispatcher({ peers, launcher: this.#launcher, results, path: queuePath(folder), runningPerOwnerMax, log });
+    this.#dispatcher = new Dispatcher({
+      peers,
+      launcher: this.#launcher,
+      results,
+      path: queuePath(folder),
+      get runningPerOwnerMax() {
+        return options.runningPerOwnerMax;
+      },
+      log,
+    });
     for (const view of results.unfinished) if (!results.has(view.id)) this.#recover(view);
     this.#sweeping = setInterval(() => {
       this.#results.sweep(Date.now());
@@ -153,7 +166,7 @@ export class Tasks {
 
   /** The same for somebody who is no member: wherever the mesh trusts its nodes with work, and where their owner lets others run commands. */
   async runFor(order: TaskOrder): Promise<void> {
-    const { ranked } = await this.#launcher.place({ needs: '', prefers: '', on: null }, order.command, this.#isOpen);
+    const { ranked } = await this.#launcher.place({ needs: '', prefers: '', on: null }, order.command, this.#options.isOpen);
     const refusals: string[] = [];
     for (const { node } of ranked) {
       try {

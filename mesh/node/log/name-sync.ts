@@ -18,7 +18,8 @@ interface Dependencies {
 export class NameSync {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
-  readonly #renamedAt = new Map<string, Millis>();
+  /** When each member's allowance of renames is full again. */
+  readonly #refilledAt = new Map<string, Millis>();
 
   constructor(node: NodeContext, deps: Dependencies) {
     this.#node = node;
@@ -36,9 +37,10 @@ export class NameSync {
     if (mesh === null || member === undefined || !mesh.log.decides) return;
     const name = isNodeName(wanted) ? wanted : nodeNameOf(wanted);
     if (member.name === name || (member.name.startsWith(`${name}-`) && isNameTaken(mesh.registry, nameKey(name), aid))) return;
-    const last = this.#renamedAt.get(member.text);
-    if (last !== undefined && this.#node.now.mono - last < LIMITS.renameMsMin) return;
-    this.#renamedAt.set(member.text, this.#node.now.mono);
+    const { mono } = this.#node.now;
+    const refilledAt = Math.max(mono, this.#refilledAt.get(member.text) ?? mono) + LIMITS.renameMsMin;
+    if (refilledAt - mono > LIMITS.renameBurst * LIMITS.renameMsMin) return;
+    this.#refilledAt.set(member.text, refilledAt);
     this.#deps.proposals.commit({ kind: 'rename', aid, name });
   }
 

@@ -25,8 +25,10 @@ export const SWARM_LIMITS = {
   labelsMax: 16,
   /** Capabilities of one node as gossip; skills and labels beyond that are left out, and its status names them. */
   factsBytesMax: 3_072,
-  /** The voter writes a new name of one member into the log at most this often. */
+  /** On average, the leader logs a new name of one member at most this often. */
   renameMsMin: 10 * MINUTE,
+  /** Renames in a row before that limit applies, so that a typo can be corrected. */
+  renameBurst: 5,
   /** Identities whose addresses are remembered as heard; above, all are heard anew. */
   addressBooksMax: 2_048,
   /** A peer's own addresses as told by itself. */

@@ -1,0 +1,84 @@
+/** Remembers the MAC addresses, name and labels of each member, to recognise a board that returns with a new identity. */
+import { join } from 'node:path';
+import type { Platform } from '#agent/platform/feature.ts';
+import { utf8 } from '#core/bytes/bytes.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { ensureDirectory, replaceFile } from '#core/node/disk.ts';
+import { readTextFile } from '#core/node/read-text-file.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { CONFIG_LIMITS } from './limits.ts';
+
+const FILE = 'boards.json';
+const FILE_BYTES_MAX = 2 * 1024 * 1024;
+/** A new member's capabilities arrive shortly after it. */
+const SETTLE_MS = 2_000;
+
+interface Board {
+  readonly aid: string;
+  readonly name: string;
+  readonly joinedAt: number;
+  readonly labels: Readonly<Record<string, string>>;
+  /** Empty if two members that were online together had the same address, as agents on one machine do. */
+  readonly macs: readonly string[];
+}
+
+export interface Reflashed {
+  readonly member: NodeView;
+  readonly former: Board;
+}
+
+const hasMac = ({ capabilities }: NodeView, macs: readonly string[]): boolean => capabilities?.macs.some((mac) => macs.includes(mac)) === true;
+
+/** Writes only when a member has changed. Returns the function that stops it. */
+export function rememberBoards(platform: Platform, onReflashed: () => void): () => void {
+  let timer: NodeJS.Timeout | undefined;
+  const update = (): void => {
+    timer = undefined;
+    try {
+      record(platform);
+      if (findReflashed(platform).length > 0) onReflashed();
+    } catch (error) {
+      platform.log('warning', `the members' hardware was not recorded: ${messageOf(error)}`);
+    }
+  };
+  const schedule = (): void => void (timer ??= setTimeout(update, SETTLE_MS).unref());
+  const stops = [platform.members.onChange(schedule), platform.store.onChange('approved/', schedule)];
+  return () => {
+    clearTimeout(timer);
+    for (const stop of stops) stop();
+  };
+}
+
+export function findReflashed({ directory, members }: Platform): readonly Reflashed[] {
+  const online = members.online();
+  const absent = readBoards(directory).filter((board) => !online.some(({ aid }) => aid === board.aid));
+  return online.flatMap((member) => {
+    const former = absent.findLast(({ macs, joinedAt }) => joinedAt < (member.joinedAt ?? 0) && hasMac(member, macs));
+    return former === undefined ? [] : [{ member, former }];
+  });
+}
+
+function record({ directory, members }: Platform): void {
+  const before = readBoards(directory);
+  const boards = new Map(before.map((board) => [board.aid, board]));
+  const online = members.online();
+  for (const { aid, name, self, joinedAt, capabilities } of online) {
+    if (self || capabilities === null) continue;
+    const isShared = boards.get(aid)?.macs.length === 0 || online.some((other) => other.aid !== aid && hasMac(other, capabilities.macs));
+    boards.set(aid, { aid, name, joinedAt: joinedAt ?? 0, labels: capabilities.labels ?? {}, macs: isShared ? [] : capabilities.macs });
+  }
+  const text = JSON.stringify([...boards.values()].slice(-CONFIG_LIMITS.boardsMax));
+  if (text === JSON.stringify(before)) return;
+  ensureDirectory(directory);
+  replaceFile(join(directory, FILE), utf8(text));
+}
+
+function readBoards(directory: string): readonly Board[] {
+  const file = readTextFile(join(directory, FILE), FILE_BYTES_MAX);
+  try {
+    return file.kind === 'text' ? (JSON.parse(file.text) as Board[]) : [];
+  } catch (error) {
+    if (error instanceof SyntaxError) return [];
+    throw error;
+  }
+}

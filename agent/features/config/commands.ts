@@ -1,0 +1,133 @@
+import { nodeNames } from '#agent/cli/connection.ts';
+import { agentSilent, nodeArgument, notApproved, operationOptions, reasonOption } from '#agent/cli/options.ts';
+import type { CommandGroup } from '#agent/platform/feature.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
+import { rolloutOptions } from './options.ts';
+
+const keyArgument = { form: '<key>', text: 'a setting such as log_level, or a map entry such as folders.clips' };
+const nodeOption: OptionSpec = { flags: '--node <node>', text: 'only this node', complete: nodeNames };
+const changeOptions = [...rolloutOptions, reasonOption, dryRunOption];
+const layerOptions = [nodeOption, { flags: '--label <key=value>', text: 'all nodes with this label', conflicts: ['node'] }, ...changeOptions];
+const exits: NonNullable<VerbSpec['exits']> = [
+  agentSilent,
+  notApproved,
+  [EXIT.badInput, 'invalid; no node was changed'],
+  [EXIT.failed, 'the rollout was reverted'],
+];
+
+export const commands: readonly CommandGroup[] = [
+  {
+    topic: 'Data and configuration',
+    commands: [
+      {
+        name: 'config',
+        summary: 'change settings for the mesh, a label or a node, without a restart',
+        examples: [['robonet config set log_level debug', 'on every node']],
+        verbs: [
+          {
+            name: 'set',
+            summary: 'set a value',
+            description:
+              'The node layer wins over label layers, and those over the mesh layer. Network settings are always staged, and a node that they cut off reverts by itself.',
+            arguments: [keyArgument, { form: '<value>', text: 'text, a number, true or false, a,b or YAML such as [a, b]' }],
+            options: layerOptions,
+            examples: [
+              ['robonet config set log_level debug', 'on every node'],
+              ['robonet config set folders.clips /srv/clips --label role=camera', 'on nodes with a label'],
+              ['robonet config set tasks_per_user 8 --canary attic-pi', 'in stages'],
+            ],
+            exits,
+            run: async (invocation, context) => (await import('./change-command.ts')).setOrUnset(invocation, context),
+          },
+          {
+            name: 'get',
+            summary: 'show one setting on all nodes, or all settings of one node',
+            arguments: [{ ...keyArgument, form: '[key]' }],
+            options: [nodeOption],
+            examples: [
+              ['robonet config get', 'every setting of this node'],
+              ['robonet config get log_level --node attic-pi', 'only the value'],
+            ],
+            exits: [agentSilent],
+            run: async (invocation, context) => (await import('./show-command.ts')).get(invocation, context),
+          },
+          {
+            name: 'unset',
+            summary: 'remove a value from a layer, so that the next layer applies',
+            arguments: [keyArgument],
+            options: layerOptions,
+            examples: [['robonet config unset log_level --node attic-pi', 'back to the value of its label or the mesh']],
+            exits,
+            run: async (invocation, context) => (await import('./change-command.ts')).setOrUnset(invocation, context),
+          },
+          {
+            name: 'explain',
+            summary: 'show the layers behind a value, and which one wins',
+            arguments: [keyArgument],
+            options: [nodeOption],
+            examples: [['robonet config explain log_level --node attic-pi', 'why it has this value']],
+            exits: [agentSilent],
+            run: async (invocation, context) => (await import('./show-command.ts')).explain(invocation, context),
+          },
+          {
+            name: 'history',
+            summary: 'show who changed what, and when',
+            arguments: [{ ...keyArgument, form: '[key]' }],
+            examples: [['robonet config history', 'newest first']],
+            exits: [agentSilent],
+            run: async (invocation, context) => (await import('./show-command.ts')).history(invocation, context),
+          },
+          {
+            name: 'rollback',
+            summary: 'return to an earlier version, or cancel a rollout',
+            arguments: [{ form: '[version]', text: 'from `robonet config history`; default: the one before the last change' }],
+            options: changeOptions,
+            examples: [
+              ['robonet config rollback', 'undo the last change'],
+              ['robonet config rollback 12 --dry-run', 'what differs from version 12'],
+            ],
+            exits,
+            run: async (invocation, context) => (await import('./change-command.ts')).rollback(invocation, context),
+          },
+        ],
+      },
+    ],
+  },
+  {
+    parent: 'node',
+    commands: [
+      {
+        name: 'rename',
+        summary: 'give a node another name in the mesh',
+        arguments: [nodeArgument, { form: '<name>', text: 'letters, digits, - and _' }],
+        options: [reasonOption, dryRunOption],
+        examples: [['robonet node rename raspberrypi attic-pi', 'its host name stays the same']],
+        exits,
+        run: async (invocation, context) => (await import('./change-command.ts')).rename(invocation, context),
+      },
+      {
+        name: 'label',
+        summary: 'add, change or remove labels of a node',
+        arguments: [nodeArgument, { form: '<labels...>', text: 'KEY=VALUE to set, KEY- to remove' }],
+        options: [reasonOption, dryRunOption],
+        examples: [
+          ['robonet node label attic-pi room=attic role=camera', 'for --needs and --label'],
+          ['robonet node label attic-pi role-', 'remove one'],
+        ],
+        exits,
+        run: async (invocation, context) => (await import('./change-command.ts')).label(invocation, context),
+      },
+      {
+        name: 'restore',
+        summary: 'give a re-flashed board its old name, labels and settings',
+        description: 'The board is recognised by its MAC addresses. Its former identity is closed for good; trust and secrets do not carry over.',
+        arguments: [nodeArgument],
+        options: operationOptions,
+        examples: [['robonet node restore raspberrypi', 'when `robonet status` offers it']],
+        exits,
+        run: async (invocation, context) => (await import('./restore-command.ts')).restore(invocation, context),
+      },
+    ],
+  },
+];

@@ -1,0 +1,155 @@
+import * as z from 'zod';
+import type { Contract } from '#agent/platform/contract.ts';
+import { nodeReference, nothing } from '#agent/platform/inputs.ts';
+import { errors } from './errors.ts';
+import { CHANGE_STATES } from './history.ts';
+import { CONFIG_LIMITS } from './limits.ts';
+
+const key = z.string().min(1).max(200);
+const layer = z.string().describe('`default`, `mesh`, `label KEY=VALUE`, `config.yaml` or `node NAME`');
+const value = z.unknown().describe('null if not set');
+
+export const changeView = z.object({
+  version: z.int(),
+  id: z.string(),
+  at: z.number().describe('milliseconds since 1970'),
+  by: z.string(),
+  reason: z.string(),
+  state: z.enum(CHANGE_STATES),
+  edits: z.array(
+    z.object({ layer, key: z.string(), from: value, to: value, overrides: z.unknown().describe('the value in config.yaml that it replaces, or null') }),
+  ),
+  cancels: z.int().nullable().describe('the version of the rollout that it stops'),
+  stages: z.array(z.array(z.string())).describe('empty unless it is staged'),
+  waitingFor: z.array(z.string()),
+  reverts: z.array(z.object({ node: z.string(), why: z.string() })),
+});
+export type ChangeView = z.infer<typeof changeView>;
+
+const settingView = z.object({
+  key: z.string(),
+  value,
+  source: layer,
+  layers: z.array(z.object({ layer, value, version: z.int().nullable() })).describe('lowest precedence first'),
+  conflict: z.string().nullable(),
+});
+export type SettingView = z.infer<typeof settingView>;
+
+export const settingsView = z.object({
+  description: z.string().nullable(),
+  nodes: z.array(z.object({ node: z.string(), settings: z.array(settingView) })),
+  unreachable: z.array(z.string()),
+});
+
+export const delivery = z.object({
+  current: z.array(z.string()).describe('nodes that have processed the change'),
+  pending: z.array(z.string()).describe('nodes that will when they are back'),
+  conflicts: z.array(z.string()),
+});
+export type Delivery = z.infer<typeof delivery>;
+
+const changeRequest = z.strictObject({
+  /** `text` is parsed as on the command line. With neither `text` nor `value`, the key is unset. */
+  edits: z
+    .array(
+      z.strictObject({
+        node: nodeReference.optional(),
+        label: key.optional(),
+        key,
+        text: z.string().max(CONFIG_LIMITS.changeBytesMax).optional(),
+        value: z.unknown().optional(),
+      }),
+    )
+    .max(1_000)
+    .readonly()
+    .default([]),
+  /** Also unset everything else, except node names. */
+  prune: z.boolean().default(false),
+  rollBackTo: z.union([z.int().min(0), z.literal('previous')]).optional(),
+  /** A re-flashed board that gets its former name, labels and settings. */
+  restore: nodeReference.optional(),
+  staged: z
+    .strictObject({
+      canary: nodeReference.optional(),
+      check: z.string().min(1).max(1_000).optional(),
+      soakMs: z.number().min(0).max(CONFIG_LIMITS.soakMsMax).default(CONFIG_LIMITS.soakMsDefault),
+    })
+    .optional(),
+  /** Refuse unless the change would get this version. */
+  ifVersion: z.int().optional(),
+  by: z.string().min(1).max(100),
+  reason: z.string().max(160).default(''),
+  dryRun: z.boolean().default(false),
+});
+export type ChangeRequest = z.output<typeof changeRequest>;
+export type ChangeInput = z.input<typeof changeRequest>;
+
+export const contract = {
+  errors,
+  api: {
+    'config.get': {
+      summary: 'Settings in effect with their layers: one key on all nodes, or all keys on one node.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ key: key.optional(), node: nodeReference.optional() }),
+      output: settingsView,
+    },
+    'config.history': {
+      summary: 'Changes, newest first.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ version: z.int().optional() }),
+      output: z.array(changeView),
+    },
+    'config.change': {
+      summary: 'Validate a change and request its approval. `change` is null if nothing would change.',
+      role: 'admin',
+      risk: 'high',
+      input: changeRequest,
+      output: z.object({ change: changeView.nullable(), request: z.string().nullable() }),
+    },
+    'config.await': {
+      summary: 'Wait until the online nodes have processed a change.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ version: z.int() }),
+      output: delivery,
+    },
+    'config.reflashed': {
+      summary: 'Members whose hardware had another identity before.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.array(z.object({ aid: z.string(), formerAid: z.string() })),
+    },
+  },
+  rpc: {
+    'config.describe': { summary: 'The settings in effect here.', access: 'read', input: z.object({ key: key.optional() }), output: z.array(settingView) },
+    'config.local': { summary: 'What config.yaml and flags set here.', access: 'read', input: z.object({}), output: z.record(z.string(), z.unknown()) },
+    'config.sync': {
+      summary: 'Apply all committed changes, and list the conflicts with one of them.',
+      access: 'read',
+      input: z.object({ version: z.int() }),
+      output: z.array(z.string()),
+    },
+    'config.dial-back': {
+      summary: 'Whether the caller accepts a new connection on a port.',
+      access: 'member',
+      input: z.object({ port: z.int().min(1).max(65_535) }),
+      output: z.boolean(),
+    },
+  },
+  events: {
+    CONFIG_APPLIED: 'this node has processed a change of the configuration',
+    CONFIG_REVERTED: 'a node undid a staged change because it became unreachable or unhealthy',
+    CONFIG_CONFLICT: "config.yaml and the mesh disagree about a setting; the file's value stays in effect",
+    CONFIG_ROLLOUT: 'a staged change is waiting for nodes',
+    BOARD_REFLASHED: 'a new member has the hardware of a former one; `robonet node restore` gives it the old name and labels',
+  },
+} as const satisfies Contract;
+
+declare module '#agent/platform/contract.ts' {
+  interface Contracts {
+    config: typeof contract;
+  }
+}

@@ -1,0 +1,25 @@
+/** Settings for the mesh, for labels and for nodes, applied without a restart. */
+import type { Feature } from '#agent/platform/feature.ts';
+import { rememberBoards } from './boards.ts';
+import { commands } from './commands.ts';
+
+export const config: Feature = {
+  name: 'config',
+  requires: ['approvals', 'members', 'status', 'tasks'],
+  exports: ['catalog.ts', 'options.ts', 'submit-change.ts'],
+  commands: () => commands,
+  contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  service: () => import('./service.ts'),
+  background: (platform, wake) => {
+    const { store, liveSettings } = platform;
+    const check = (): void => {
+      if (store.local.list('approved/', { limit: 1 }).entries.length > 0 || Object.keys(liveSettings.overlay).length > 0) wake();
+    };
+    check();
+    const stops = [store.onChange('approved/', check), rememberBoards(platform, wake)];
+    return () => {
+      for (const stop of stops) stop();
+    };
+  },
+};

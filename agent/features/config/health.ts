@@ -1,0 +1,59 @@
+/** Decides whether this node is reachable and healthy with settings that are on trial. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Platform } from '#agent/platform/feature.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import { readInterfaceFacts } from '#provisioner/network/interface-facts.ts';
+import { judgeInterfaces } from '#provisioner/network/interfaces.ts';
+import { CONFIG_LIMITS as LIMITS } from './limits.ts';
+import type { Change } from './records.ts';
+
+const RETRY_MS = 1_000;
+const PEERS_PER_ATTEMPT = 3;
+
+/** The warnings of this node's features, by code. */
+export function currentProblems({ problems }: Platform): ReadonlyMap<string, string> {
+  return new Map(problems().flatMap(({ code, severity, text }) => (severity === 'notice' || code.startsWith('CONFIG_') ? [] : [[code, text]])));
+}
+
+/** Why the settings must be reverted, or null. Problems in `known` predate them. */
+export async function findFailure(
+  platform: Platform,
+  rollout: Change['rollout'],
+  known: ReadonlyMap<string, string>,
+  signal: AbortSignal,
+): Promise<string | null> {
+  const { interfaces, port } = platform.settings;
+  if (interfaces.length > 0 && !judgeInterfaces(readInterfaceFacts(), interfaces).some(({ used }) => used))
+    return `no usable network interface among ${interfaces.join(', ')}`;
+  if (!(await isReachable(platform, signal))) return `no member could connect to port ${port} within ${formatDuration(LIMITS.contactMsMax)}`;
+  await sleep(rollout?.soakMs ?? 0, undefined, { signal });
+  const problem = [...currentProblems(platform)].find(([code]) => !known.has(code));
+  if (problem !== undefined) return problem[1];
+  return rollout?.check === undefined ? null : runCheck(platform, rollout.check, signal);
+}
+
+/** Open links survive a change of port, so only a new inbound connection proves anything. */
+async function isReachable({ members, rpc, node }: Platform, signal: AbortSignal): Promise<boolean> {
+  if (members.list().length === 1) return true;
+  for (const deadline = performance.now() + LIMITS.contactMsMax; performance.now() < deadline; await sleep(RETRY_MS, undefined, { signal })) {
+    const peers = members.online().filter(({ self, link }) => !self && link === 'open');
+    const answers = await Promise.allSettled(
+      peers
+        .slice(0, PEERS_PER_ATTEMPT)
+        .map(async ({ aid }) => rpc.call(aid, 'config.dial-back', { port: node.port }, { signal, timeoutMs: LIMITS.answerMsMax })),
+    );
+    if (answers.some((answer) => answer.status === 'fulfilled' && answer.value)) return true;
+  }
+  return false;
+}
+
+async function runCheck({ api, members }: Platform, check: string, signal: AbortSignal): Promise<string | null> {
+  const order = { command: ['sh', '-c', check], environment: {}, timeoutMs: LIMITS.checkMsMax, memoryBytes: null, input: false };
+  const { tasks, refused } = await api.call('run-all', { ...order, needs: '', on: [members.self().aid], among: null }, { signal });
+  let [task] = tasks;
+  if (task === undefined) return `the check did not start: ${refused[0]?.why ?? 'this node runs no tasks'}`;
+  for await (const update of api.stream('tasks.output', { task: task.id, live: false }, { signal })) task = update.task;
+  return task.exitCode === 0
+    ? null
+    : `the check failed (${task.reason ?? (task.exitCode === null ? 'killed by a signal' : `exit code ${task.exitCode}`)}, task ${task.id})`;
+}

@@ -1,0 +1,65 @@
+/** What `robonet status` says about the configuration. */
+import { isDeepStrictEqual } from 'node:util';
+import type { Platform, Problem } from '#agent/platform/feature.ts';
+import { HOUR } from '#core/time/time.ts';
+import { findReflashed } from './boards.ts';
+import { changesIn } from './history.ts';
+import type { Resolution } from './layers.ts';
+import { CONFIG_LIMITS } from './limits.ts';
+import type { History } from './records.ts';
+import { conflictText, summarize, viewChange } from './views.ts';
+
+export function configProblems(platform: Platform, history: History, resolutions: readonly Resolution[]): readonly Problem[] {
+  const { members } = platform;
+  const conflicts = resolutions.flatMap((resolution): Problem[] => {
+    const text = conflictText(resolution, members.list());
+    const next = `Choose the value: \`robonet config set ${resolution.key} VALUE --node ${members.self().name}\`.`;
+    return text === null ? [] : [{ code: 'CONFIG_CONFLICT', severity: 'warning', text, next }];
+  });
+  return [...conflicts, ...rolloutProblems(platform, history), ...restoreOffers(platform, history)];
+}
+
+function rolloutProblems({ members, clock }: Platform, history: History): readonly Problem[] {
+  const isCurrent = ({ version, edits }: History['changes'][number]): boolean =>
+    !history.changes.some((later) => later.version > version && later.edits.some(({ key }) => edits.some((edit) => edit.key === key)));
+  return history.changes
+    .filter((change) => change.rollout !== undefined && isCurrent(change))
+    .flatMap((change): Problem[] => {
+      const { version, state, waitingFor, reverts } = viewChange(history, change, members.list());
+      const what = `configuration version ${version} (${summarize(change, members.list())})`;
+      if (state === 'running')
+        return [
+          {
+            code: 'CONFIG_ROLLOUT',
+            severity: 'notice',
+            text: `${what} is waiting for ${waitingFor.join(', ')}`,
+            next: `To cancel it: \`robonet config rollback ${version - 1}\`.`,
+          },
+        ];
+      if (state === 'cancelled' || (state === 'reverted' && clock.now().wall - change.at > HOUR)) return [];
+      return reverts.map(({ node, why }) => ({
+        code: 'CONFIG_REVERTED',
+        severity: 'notice',
+        text: `${node} reverted ${what}: ${why}`,
+        next: 'Remove the cause, then make the change again.',
+      }));
+    });
+}
+
+function restoreOffers(platform: Platform, history: History): readonly Problem[] {
+  return findReflashed(platform).flatMap(({ member, former }): Problem[] => {
+    const isRestored = changesIn(history, 'applied').some(({ restores }) => restores === former.aid);
+    const isSame = member.name === former.name && isDeepStrictEqual(member.capabilities?.labels ?? {}, former.labels);
+    if (isRestored || isSame || platform.clock.now().wall - (member.joinedAt ?? 0) > CONFIG_LIMITS.offerMsMax) return [];
+    const labels = Object.entries(former.labels).map(([key, value]) => `${key}=${value}`);
+    const text = `${member.name} has the hardware of ${former.name}${labels.length === 0 ? '' : ` (${labels.join(', ')})`}`;
+    return [
+      {
+        code: 'BOARD_REFLASHED',
+        severity: 'notice',
+        text,
+        next: `If you re-flashed it, give it its old name and labels: \`robonet node restore ${member.name}\`.`,
+      },
+    ];
+  });
+}

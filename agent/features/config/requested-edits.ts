@@ -1,0 +1,56 @@
+/** Turns the edits of a request into validated assignments. */
+import { settingsSchema } from '#agent/platform/config/settings.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { findReflashed } from './boards.ts';
+import { checkValue, findSetting, invalid, parseValue } from './catalog.ts';
+import type { ChangeRequest } from './contract.ts';
+import type { Assignment, Entry } from './records.ts';
+
+type Requested = ChangeRequest['edits'][number];
+
+export async function assignmentOf(platform: Platform, edit: Requested, entries: readonly Entry[]): Promise<Assignment> {
+  const scope = scopeOf(platform, edit);
+  const isUnset = edit.text === undefined && edit.value === undefined;
+  // A key that this version does not declare can still be removed.
+  if (isUnset && entries.some((entry) => entry.scope === scope && entry.key === edit.key)) return { scope, key: edit.key };
+  const setting = await findSetting(platform.features, edit.key);
+  const { key, name, entrySchema } = setting;
+  if (entrySchema !== null && key === name) throw invalid(`${name} is a map; name one entry, as in ${name}.NAME`);
+  if (['name', 'labels'].includes(name) && edit.node === undefined)
+    throw invalid(`${key} can be set only for a single node`, 'Use `robonet node rename OLD NEW` or `robonet node label NODE KEY=VALUE`.');
+  if (isUnset) return { scope, key };
+  if (edit.value === null && name === 'labels') return { scope, key, value: null };
+  return { scope, key, value: checkValue(setting, edit.text === undefined ? edit.value : parseValue(setting, edit.text)) };
+}
+
+function scopeOf({ members }: Platform, { node, label }: Requested): string {
+  if (node !== undefined && label !== undefined) throw invalid('a setting is for a node or for a label, not for both');
+  if (node !== undefined) return `node:${members.find(node).aid}`;
+  if (label === undefined) return 'mesh';
+  const [key = '', ...value] = label.split('=');
+  if (!settingsSchema.shape.labels.safeParse({ [key]: value.join('=') }).success)
+    throw invalid(`'${label}' is not a label; expected KEY=VALUE, as in room=attic`);
+  return `label:${label}`;
+}
+
+/** Moves the name, labels and node layer of a board's former identity to its new one. */
+export function restoration(
+  platform: Platform,
+  node: string,
+  entries: readonly Entry[],
+): { readonly formerAid: string; readonly assignments: readonly Assignment[] } {
+  const { aid, name } = platform.members.find(node);
+  const former = findReflashed(platform).find(({ member }) => member.aid === aid)?.former;
+  if (former === undefined)
+    throw invalid(
+      `${name} is offline, or ${platform.members.self().name} has not seen its hardware under another identity`,
+      'Run this through a member that knew the board, or use `robonet node rename` and `robonet node label`.',
+    );
+  const scope = `node:${aid}`;
+  const assignments = [
+    { scope, key: 'name', value: former.name },
+    ...Object.entries(former.labels).map(([key, value]) => ({ scope, key: `labels.${key}`, value })),
+    ...entries.filter((entry) => entry.scope === `node:${former.aid}`).map(({ key, value }) => ({ scope, key, value })),
+  ];
+  return { formerAid: former.aid, assignments };
+}
