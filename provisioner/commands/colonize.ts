@@ -18,6 +18,7 @@ import { Sponsor } from '#provisioner/sponsor/sponsor.ts';
 import { asRoot } from '#provisioner/ssh/as-root.ts';
 import { sessionHere } from '#provisioner/ssh/here.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
+import { undoFleet } from '#provisioner/undo/undo-fleet.ts';
 import { undoHost } from '#provisioner/undo/undo-host.ts';
 import { hostOf } from './targets.ts';
 import type { NamedHost } from './reach.ts';
@@ -100,7 +101,7 @@ export async function undo(hosts: readonly NamedHost[], invocation: Invocation, 
   const common = { dryRun, force: invocation.flag('force'), inTurn: serialQueue() };
   let outcomes: readonly HostOutcome[] = [];
   try {
-    outcomes = await inParallel(fleet, parallelOf(invocation), async (host) => {
+    outcomes = await undoFleet(fleet, parallelOf(invocation), async (host) => {
       const outcome = await undoHost(host, { ...common, report: (about, news) => screen.news(about, news), signal: context.signal });
       screen.ended(outcome);
       return outcome;

@@ -39,7 +39,11 @@ function call(host: Host, method: string, body: object): Promise<{ readonly toke
     const options = { socketPath: host.path('/run/robonet/agent.sock'), method: 'POST', path: `/v1/${method}`, agent: false };
     request(
       options,
-      (response) => void json(response).then((value) => (response.statusCode === 200 ? done(value.result) : fail(new Error(JSON.stringify(value)))), fail),
+      (response) =>
+        void json(response).then(
+          (value) => (response.statusCode === 200 ? done((value as { result: object }).result) : fail(new Error(JSON.stringify(value)))),
+          fail,
+        ),
     )
       .on('error', fail)
       .end(JSON.stringify(body));
@@ -59,9 +63,9 @@ export async function fillLogToSnapshot(leader: Host): Promise<void> {
 /** The stored data of a node as its commands report it, without what changes by itself. */
 export async function storedData(host: Host) {
   const { mesh, self, nodes, degraded } = await statusOf(host);
-  const { tasks } = await robonetOk<Record<string, Row[]>>(host, ['tasks']);
-  const { schedules } = await robonetOk<Record<string, Row[]>>(host, ['schedule']);
-  const { invitations } = await robonetOk<Record<string, Row[]>>(host, ['invite', 'list']);
+  const { tasks } = await robonetOk<{ tasks: Row[] }>(host, ['tasks']);
+  const { schedules } = await robonetOk<{ schedules: Row[] }>(host, ['schedule']);
+  const { invitations } = await robonetOk<{ invitations: Row[] }>(host, ['invite', 'list']);
   const federation = await robonetOk<{ self: Row; sites: Row[] }>(host, ['federation']);
   return {
     mesh: mesh?.id,
@@ -69,7 +73,9 @@ export async function storedData(host: Host) {
     degraded,
     members: nodes.map(({ name, aid, joinedAt }) => ({ name, aid, joinedAt })),
     invitations: invitations.filter(({ label }) => label !== null),
-    tasks: await Promise.all(tasks.map(async ({ id, command, exitCode }) => ({ id, command, exitCode, output: await host.check(['robonet', 'task', id]) }))),
+    tasks: await Promise.all(
+      tasks.map(async ({ id, command, exitCode }) => ({ id, command, exitCode, output: await host.check(['robonet', 'task', String(id)]) })),
+    ),
     schedules: schedules.map(({ id, sentence }) => ({ id, sentence })),
     sites: [federation.self, ...federation.sites].map(({ name, fingerprint }) => ({ name, fingerprint })),
   };
