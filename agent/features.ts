@@ -1,6 +1,7 @@
 /** Every feature of the agent, each after those it requires. */
 import { access } from './features/access/feature.ts';
 import { actions } from './features/actions/feature.ts';
+import { alerts } from './features/alerts/feature.ts';
 import { approvals } from './features/approvals/feature.ts';
 import { config } from './features/config/feature.ts';
 import { discovery } from './features/discovery/feature.ts';
@@ -11,6 +12,7 @@ import { identity } from './features/identity/feature.ts';
 import { kv } from './features/kv/feature.ts';
 import { language } from './features/language/feature.ts';
 import { members } from './features/members/feature.ts';
+import { metrics } from './features/metrics/feature.ts';
 import { onboarding } from './features/onboarding/feature.ts';
 import { plans } from './features/plans/feature.ts';
 import { queries } from './features/queries/feature.ts';
@@ -38,6 +40,8 @@ export const features: readonly Feature[] = [
   onboarding,
   kv,
   tasks,
+  metrics,
+  alerts,
   config,
   services,
   queries,
