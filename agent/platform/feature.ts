@@ -27,6 +27,7 @@ import type { Operations } from './operations.ts';
 import type { RpcClient } from './rpc.ts';
 import type { StreamClient } from './streams.ts';
 import type { TopicClient } from './topics.ts';
+import type { Vocabulary } from './vocabulary.ts';
 
 import type * as z from 'zod';
 import type { FeatureStore } from './store.ts';
@@ -56,6 +57,8 @@ export interface Feature {
   readonly contract?: () => Promise<{ readonly contract: Contract }>;
   /** Schemas of what its commands print with `--json`; loaded only by tests and the reference generator. */
   readonly documents?: () => Promise<{ readonly documents: Readonly<Record<string, z.ZodType>> }>;
+  /** Phrases for `robonet do`, voice and the web console. */
+  readonly vocabulary?: () => Promise<{ readonly vocabulary: Vocabulary }>;
   /** Byte-level calls that version 1 agents also make, with the right each needs. New calls go in the contract's `rpc`. */
   readonly wire?: Readonly<Record<string, Access>>;
   /**

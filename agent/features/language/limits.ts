@@ -4,6 +4,8 @@ import { SECOND } from '#core/time/time.ts';
 export const SENTENCE_LIMITS = {
   /** Words of one sentence; a longer one is refused unread. */
   wordsMax: 80,
+  /** Characters of a sentence that the API accepts. */
+  charactersMax: 2_000,
   /** Words of one phrase of the lexicon. */
   phraseWordsMax: 6,
   /** How many "the hottest nodes" are. */
