@@ -4,6 +4,8 @@ import { MINUTE, SECOND } from '#core/time/time.ts';
 export const SWIM_LIMITS = {
   /** Up to so many members everybody is linked with everybody; above, links follow the rings. */
   fullViewMembersMax: 16,
+  /** Up to this size every member probes a suspect itself, dialling it if needed; in larger meshes only its neighbours do. */
+  allVerifyMembersMax: 32,
   /** Rings of the directory: above {@link fullViewMembersMax} each member has so many successors and as many predecessors. */
   rings: 5,
   /** Steps along a ring in search of a member that is not down. */

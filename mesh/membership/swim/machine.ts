@@ -409,7 +409,7 @@ export class Swim {
 
   /** Whether it is on us to look for ourselves when somebody suspects this member. */
   #watches(id: string): boolean {
-    return this.#isHere(id) && this.#view.includes(id);
+    return this.#isHere(id) && (this.#directory.size <= LIMITS.allVerifyMembersMax || this.#view.includes(id));
   }
 
   #reviewLinks(now: Millis): void {
