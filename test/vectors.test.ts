@@ -11,6 +11,7 @@ import { genesisVoterKeys, makeMembershipRecord, verifyMembershipRecord } from '
 import { makeGenesis, verifyGenesis } from '#mesh/admission/genesis.ts';
 import { makeScoreReport, readScoreReport } from '#mesh/admission/score-report.ts';
 import { ENTRY_LABEL, openEntry, sealEntry, verifyEntry } from '#mesh/consensus/entry-codec.ts';
+import { loginMessage } from '#mesh/driver/operator/protocol.ts';
 import { isBacked, signStand } from '#mesh/federation/backing.ts';
 import { type SiteKeys, signSiteKeys, takeSiteKeys, writeSiteKeys } from '#mesh/federation/site-keys.ts';
 import { makeBoot, verifyBoot } from '#mesh/hcth/boot-event.ts';
@@ -101,6 +102,7 @@ const HASHED: Readonly<Record<string, number>> = {
   'HCTH1:lobby': byHand.lobbyAnchor.length > 0 ? 1 : 0,
   'HCTH1:args': approvals.hashed.argsDigest.length === 64 ? 1 : 0,
   'HCTH1:targets': approvals.hashed.targetsDigest.length === 64 ? 1 : 0,
+  'HCTH1:operator-login': byHand.operatorLogin.sig.length === 128 ? 1 : 0,
   'HCTH1:let': letters.chain.length === 64 ? 1 : 0,
   'HCTH1:site': byHand.borderAnchor.length > 0 ? 1 : 0,
   'HCTH1:prologue': ownNoise.vectors.length,
@@ -365,6 +367,12 @@ describe('objects written by hand from the protocol pages', () => {
     expect(taken(label, { body: body.subarray(0, -1), sig })).toBe(false);
     for (const foreign of Object.keys(SIGNED).filter((each) => each !== label))
       expect(taken(label, { body, sig: crypto.sign(keys[signer]!, labelled(foreign), body) }), foreign).toBe(false);
+  });
+
+  test("an operator's login signs the label and the handshake hash", () => {
+    const { handshakeHash, sig } = byHand.operatorLogin;
+    expect(crypto.verify(seven.publicKey, bytes(sig), loginMessage(bytes(handshakeHash)))).toBe(true);
+    expect(crypto.verify(seven.publicKey, bytes(sig), loginMessage(other))).toBe(false);
   });
 
   test('H-64: the next key on paper, and what only looks like it', () => {

@@ -78,7 +78,7 @@ export class World {
 
   #observe(observer: Observer, to: number, mean: number, effects: readonly Effect[]): void {
     const view = this.#views[to]!;
-    view.peers.forEach((link, at) => {
+    view.peers.forEach((link: Link, at) => {
       const from = at < to ? at : at + 1;
       const isLinked = !this.isOff[from] && observer.peers[at]?.stage !== 'disconnect';
       const { traffic } = link;
