@@ -2,6 +2,7 @@
 import { access } from './features/access/feature.ts';
 import { actions } from './features/actions/feature.ts';
 import { alerts } from './features/alerts/feature.ts';
+import { apply } from './features/apply/feature.ts';
 import { approvals } from './features/approvals/feature.ts';
 import { config } from './features/config/feature.ts';
 import { discovery } from './features/discovery/feature.ts';
@@ -44,6 +45,7 @@ export const features: readonly Feature[] = [
   alerts,
   config,
   services,
+  apply,
   queries,
   files,
   actions,

@@ -6,7 +6,7 @@ import { commands } from './commands.ts';
 export const config: Feature = {
   name: 'config',
   requires: ['approvals', 'members', 'status', 'tasks'],
-  exports: ['catalog.ts', 'options.ts', 'submit-change.ts'],
+  exports: ['catalog.ts', 'errors.ts', 'options.ts', 'submit-change.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

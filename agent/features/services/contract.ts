@@ -6,7 +6,7 @@ import { grantSchema } from '#agent/platform/sandbox/grant.ts';
 import { errors } from './errors.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 
-const name = z.string().regex(/^[a-z0-9][a-z0-9-]{0,39}$/, { error: 'expected at most 40 lowercase letters, digits and dashes' });
+export const serviceName = z.string().regex(/^[a-z0-9][a-z0-9-]{0,39}$/, { error: 'expected at most 40 lowercase letters, digits and dashes' });
 const variable = z.string().regex(/^[A-Za-z_]\w{0,63}$/, { error: 'expected the name of an environment variable' });
 const text = z.string().refine((value) => !value.includes('\0'), { error: 'contains a zero byte' });
 
@@ -41,11 +41,11 @@ const replicaStatus = z.object({
 });
 export type ReplicaStatus = z.infer<typeof replicaStatus>;
 
-const nodeReport = z.object({ refusal: z.string().nullable(), replicas: z.array(replicaStatus.extend({ name })) });
+const nodeReport = z.object({ refusal: z.string().nullable(), replicas: z.array(replicaStatus.extend({ name: serviceName })) });
 export type NodeReport = z.infer<typeof nodeReport>;
 
 export const serviceView = z.strictObject({
-  name,
+  name: serviceName,
   spec: serviceSpec,
   previous: serviceSpec.nullable().describe('what `--rollback` returns to'),
   revision: z.int(),
@@ -72,7 +72,7 @@ export type LogLine = z.infer<typeof logLine>;
 export const nodeLogLine = logLine.extend({ node: z.string(), isError: z.boolean().describe("`text` says why this node's log cannot be read") });
 export type NodeLogLine = z.infer<typeof nodeLogLine>;
 
-const logQuery = { name, lines: z.int().min(1).max(LIMITS.logLinesMax).default(100) };
+const logQuery = { name: serviceName, lines: z.int().min(1).max(LIMITS.logLinesMax).default(100) };
 
 export const contract = {
   api: {
@@ -81,12 +81,14 @@ export const contract = {
       role: 'admin',
       risk: 'write',
       input: z.strictObject({
-        name,
+        name: serviceName,
         spec: serviceSpec,
         /** Change it only if it is at this revision; 0 if it must be new. */
         ifRevision: z.int().min(0).optional(),
         reason: approvalReason.optional(),
         dryRun: z.boolean().default(false),
+        /** Accept it even if no node can run it now. */
+        skipPlacement: z.boolean().default(false),
       }),
       output: applied,
     },
@@ -94,14 +96,14 @@ export const contract = {
       summary: 'All services, or one, with the state of each replica. Needs no quorum.',
       role: 'viewer',
       risk: 'read',
-      input: z.strictObject({ name: name.optional() }),
+      input: z.strictObject({ name: serviceName.optional() }),
       output: z.array(serviceView),
     },
     'services.stop': {
       summary: 'Stop all replicas and remove the service. Returns the nodes that have not confirmed it.',
       role: 'admin',
       risk: 'write',
-      input: z.strictObject({ name }),
+      input: z.strictObject({ name: serviceName }),
       output: z.object({ unconfirmed: z.array(z.string()) }),
     },
     'services.logs': {

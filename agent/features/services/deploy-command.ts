@@ -1,23 +1,17 @@
 /** `robonet service run` and `update`. */
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { describeGrant, grantOf, variablesOf } from '#agent/cli/workload-options.ts';
 import { approved } from '#agent/features/approvals/approval.ts';
 import { confirm } from '#agent/features/approvals/run-operation.ts';
-import { assert } from '#core/errors/assert.ts';
-import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import type { ServiceSpec, ServiceView } from './contract.ts';
+import type { ServiceSpec } from './contract.ts';
 import { errors } from './errors.ts';
-import { SERVICE_LIMITS as LIMITS } from './limits.ts';
+import { awaitRollout, reportRollout, viewOf } from './rollout-progress.ts';
 
-const POLL_MS = 300;
-const STALLED_MS = LIMITS.startMsMax + 3 * LIMITS.stopGraceMs;
 const UNSET = new Map<string, Partial<ServiceSpec>>([
   ['needs', { needs: '' }],
   ['on', { on: [] }],
@@ -85,55 +79,6 @@ async function deploy(invocation: Invocation, context: VerbContext, spec: Servic
   const { request } = await client.call('services.apply', input, { signal });
   await approved(client, { request, value: null }, context);
   const view = invocation.flag('detach') ? await viewOf(client, name, context) : await awaitRollout(client, name, version, context);
-  const healthy = view.replicas.filter((replica) => replica.state === 'healthy' && replica.version === version).map(({ node }) => node);
   output.document('service-status', view);
-  output.line(
-    printable(`${name}: ${String(healthy.length)} of ${String(spec.replicas)} replicas healthy${healthy.length > 0 ? ` on ${healthy.join(', ')}` : ''}`),
-  );
-  if (view.unplaced === null) return EXIT.ok;
-  output.complain(printable(`Some replicas wait for a suitable node: ${view.unplaced}`));
-  return EXIT.partlyFailed;
-}
-
-async function awaitRollout(client: AgentClient, name: string, version: string, context: VerbContext): Promise<ServiceView> {
-  const { output, signal } = context;
-  const shown = new Set<string>();
-  for (let progressAt = performance.now(); ; await sleep(POLL_MS, undefined, { signal })) {
-    const view = await viewOf(client, name, context);
-    if (view.version !== version)
-      throw new Fault(errors['RN-SERVICE-002'], `another command changed ${name}`, {
-        effect: 'Its definition applies.',
-        next: `Run \`robonet service list ${name}\`.`,
-      });
-    const updated = view.replicas.filter((replica) => replica.version === version && replica.state !== 'unreachable');
-    for (const { node, state, detail } of updated) {
-      if (state === 'failing') throw await failure(client, view, node, detail ?? '', context);
-      const line = printable(`${node}: ${state}${detail === null ? '' : `, ${detail}`}`);
-      if (shown.has(line)) continue;
-      shown.add(line);
-      output.note(output.notePalette.dim(line));
-      progressAt = performance.now();
-    }
-    if (view.state === 'healthy') return view;
-    const isIdle = updated.every(({ state }) => state === 'healthy');
-    const isComplete = view.replicas.every((replica) => replica.version === version || replica.state === 'unreachable');
-    const waitedMs = performance.now() - progressAt;
-    if (view.unplaced !== null && isIdle && (isComplete || waitedMs > LIMITS.startupGraceMs)) return view;
-    if (waitedMs > STALLED_MS)
-      throw new Fault(errors['RN-SERVICE-003'], `${name} makes no progress`, { next: `Run \`robonet service list ${name}\` and \`robonet status\`.` });
-  }
-}
-
-async function failure(client: AgentClient, { name, previous }: ServiceView, node: string, detail: string, { output, signal }: VerbContext): Promise<Fault> {
-  for await (const { text } of client.stream('services.logs', { name, node, lines: 10 }, { signal })) output.note(printable(`${node} | ${text}`));
-  const undo = previous === null ? `robonet service stop ${name}` : `robonet service update ${name} --rollback`;
-  return new Fault(errors['RN-SERVICE-003'], printable(`${name} is failing on ${node}: ${detail}`), {
-    next: `Correct it with \`robonet service update ${name}\`, or run \`${undo}\`.`,
-  });
-}
-
-async function viewOf(client: AgentClient, name: string, { signal }: VerbContext): Promise<ServiceView> {
-  const [view] = await client.call('services.list', { name }, { signal });
-  assert(view !== undefined, 'a named service is listed or refused');
-  return view;
+  return reportRollout(view, version, context);
 }

@@ -6,6 +6,7 @@ import { commands } from './commands.ts';
 export const services: Feature = {
   name: 'services',
   requires: ['approvals', 'secrets'],
+  exports: ['rollout-progress.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

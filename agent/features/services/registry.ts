@@ -5,6 +5,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
+import { parseTerms } from '#mesh/routing/terms.ts';
 import type { Entry, Write } from '#mesh/store/types.ts';
 import type { Applied, ReplicaStatus, ServiceSpec, ServiceView } from './contract.ts';
 import { errors } from './errors.ts';
@@ -26,7 +27,7 @@ export class Registry {
     this.#nodes = nodes;
   }
 
-  async apply({ name, spec: given, ifRevision, reason, dryRun }: ParsedInputOf<Api['services.apply']>): Promise<Applied> {
+  async apply({ name, spec: given, ifRevision, reason, dryRun, skipPlacement }: ParsedInputOf<Api['services.apply']>): Promise<Applied> {
     const { store, members } = this.#platform;
     const existing = await this.#records.definitions.get(name);
     const before = existing?.value.spec;
@@ -40,7 +41,8 @@ export class Registry {
     if (ifRevision !== undefined && ifRevision !== revision)
       throw ifRevision === 0 ? refused(`${name} already exists with another definition`, `Use \`robonet service update ${name}\`.`) : conflict(name);
     const isNewVersion = before === undefined || versionOf(before) !== version;
-    if (isNewVersion) await this.#check(name, spec);
+    if (isNewVersion) this.#check(name, spec);
+    if (isNewVersion && !skipPlacement) await this.#checkPlacement(name, spec);
 
     const previous = (isNewVersion ? before : existing?.value.previous) ?? null;
     const key = KEYS.definitions + name;
@@ -92,13 +94,18 @@ export class Registry {
     throw new Fault(errors['RN-SERVICE-001'], `there is no service '${name}'${near === undefined ? '' : ` (did you mean ${near}?)`}`);
   }
 
-  async #check(name: string, spec: ServiceSpec): Promise<void> {
+  #check(name: string, spec: ServiceSpec): void {
     if (spec.health !== undefined && spec.port === undefined)
       throw refused('a health path needs a port', 'Add --port with the port that the service listens on.');
     if (Buffer.byteLength(JSON.stringify(spec)) > LIMITS.specBytesMax)
       throw refused(`the definition is larger than ${String(LIMITS.specBytesMax)} bytes`, 'Copy long scripts to the nodes with `robonet file put`.');
     if (this.#records.definitions.local.list('').entries.filter(({ key }) => key !== name).length >= LIMITS.servicesMax)
       throw refused(`a mesh has at most ${String(LIMITS.servicesMax)} services`, 'Remove one with `robonet service stop`.');
+    const terms = parseTerms(spec.needs);
+    if (terms.kind === 'problem') throw new Fault('RN-TASK-003', terms.problem);
+  }
+
+  async #checkPlacement(name: string, spec: ServiceSpec): Promise<void> {
     const members = this.#platform.members.list();
     termsOf(spec.needs, members.map(factsOf));
     const why = spec.replicas === 0 ? null : await this.#nodes.whyNone(members, spec, this.#nodes.reports());

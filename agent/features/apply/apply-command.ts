@@ -1,0 +1,100 @@
+/** Checks the whole file and shows the difference, then applies the settings, the services and the removals, in this order. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { AgentClient } from '#agent/api/client.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { approved } from '#agent/features/approvals/approval.ts';
+import { confirm } from '#agent/features/approvals/run-operation.ts';
+import { invalid, loadCatalog } from '#agent/features/config/catalog.ts';
+import { previewChange, resultLines, submitChange } from '#agent/features/config/submit-change.ts';
+import type { Applied, ServiceSpec } from '#agent/features/services/contract.ts';
+import { awaitRollout, reportRollout } from '#agent/features/services/rollout-progress.ts';
+import type { Feature } from '#agent/platform/feature.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { readTextFile } from '#core/node/read-text-file.ts';
+import { formatProblems } from '#core/node/user-files/problem.ts';
+import { printable } from '#core/terminal/table.ts';
+import { MINUTE, SECOND } from '#core/time/time.ts';
+import { errors } from '#agent/features/config/errors.ts';
+import { type MeshFile, readMeshFile } from './mesh-file.ts';
+
+const FILE_BYTES_MAX = 256 * 1024;
+/** New labels and skills reach the other members by gossip, after the configuration has changed. */
+const GOSSIP_MS_MAX = 15 * SECOND;
+const GOSSIP_POLL_MS = 300;
+
+interface ServiceRequest {
+  readonly name: string;
+  readonly spec: ServiceSpec;
+  readonly ifRevision: number;
+  readonly reason: string | undefined;
+}
+
+export async function apply(invocation: Invocation, context: VerbContext, features: readonly Feature[]): Promise<number | undefined> {
+  const { output, signal } = context;
+  const file = await load(invocation.argument(0) ?? '', features);
+  const client = clientFor(invocation);
+  const prune = invocation.flag('prune');
+  const settings = await previewChange(invocation, context, { edits: file.edits, prune });
+  const changesSettings = settings.version !== undefined;
+  const running = await client.call('services.list', {}, { signal });
+  const deployments = [];
+  for (const [name, wanted] of file.services) {
+    const current = running.find((service) => service.name === name);
+    const request = { name, spec: { ...wanted, generation: current?.spec.generation }, ifRevision: current?.revision ?? 0, reason: invocation.text('reason') };
+    // The settings may add the labels that the service needs.
+    const { change, diff } = await client.call('services.apply', { ...request, dryRun: true, skipPlacement: changesSettings }, { signal });
+    if (change !== 'unchanged') deployments.push({ request, change, diff });
+  }
+  const removals = prune ? running.map(({ name }) => name).filter((name) => !file.services.has(name)) : [];
+  const changes = [
+    ...settings.lines,
+    ...deployments.flatMap(({ request, diff }) => diff.map((line) => printable(`service ${request.name}: ${line}`))),
+    ...removals.map((name) => `service ${name}: stop and remove`),
+  ];
+  if (invocation.flag('dryRun')) return sayWould(context, ...(changes.length === 0 ? ['change nothing'] : changes.map((line) => `apply ${line}`)));
+  output.line(...(changes.length === 0 ? ['The mesh matches the file.'] : changes));
+  if (changes.length > 0 && !invocation.flag('yes')) await confirm(signal);
+
+  if (changesSettings) output.line(...resultLines(await submitChange(invocation, context, { edits: file.edits, prune, ifVersion: settings.version })));
+  let exit: number = EXIT.ok;
+  for (const { request } of deployments) {
+    const { request: approval, version } = await deploy(client, request, changesSettings ? GOSSIP_MS_MAX : 0, signal);
+    await approved(client, { request: approval, value: null }, context);
+    exit = Math.max(exit, reportRollout(await awaitRollout(client, request.name, version, context), version, context));
+  }
+  for (const name of removals) {
+    const { unconfirmed } = await client.call('services.stop', { name }, { signal, timeoutMs: MINUTE });
+    output.line(printable(`Removed ${name}.${unconfirmed.length === 0 ? '' : ` It stops on ${unconfirmed.join(', ')} after a reconnection.`}`));
+  }
+  output.document('apply', {
+    changes,
+    configVersion: settings.version ?? null,
+    services: [...deployments.map(({ request, change }) => ({ name: request.name, change })), ...removals.map((name) => ({ name, change: 'removed' }))],
+  });
+  return exit;
+}
+
+async function load(path: string, features: readonly Feature[]): Promise<MeshFile> {
+  const source = readTextFile(path, FILE_BYTES_MAX);
+  if (source.kind === 'problem') throw invalid(`cannot read ${path}: ${source.why}`, 'Check the path.');
+  const file = readMeshFile(source.text, await loadCatalog(features));
+  if ('problems' in file) throw new Fault(errors['RN-CONFIG-001'], formatProblems(path, file.problems), { next: 'Correct the file and apply it again.' });
+  if (file.edits.length + file.services.size === 0) throw invalid(`${path} has no settings or services`, 'See `robonet apply --help` for its sections.');
+  return file;
+}
+
+async function deploy(client: AgentClient, request: ServiceRequest, patienceMs: number, signal: AbortSignal): Promise<Applied> {
+  for (const deadline = performance.now() + patienceMs; ; await sleep(GOSSIP_POLL_MS, undefined, { signal })) {
+    try {
+      return await client.call('services.apply', request, { signal });
+    } catch (error) {
+      if (!isFault(error) || error.code !== 'RN-TASK-001') throw error;
+      if (performance.now() >= deadline)
+        throw new Fault('RN-TASK-001', error.message, { effect: `The changes before service ${request.name} were applied; it and the later ones were not.` });
+    }
+  }
+}

@@ -1,0 +1,79 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import * as z from 'zod';
+import { startAgents } from '#test/kit/agents.ts';
+import { readMeshFile } from './mesh-file.ts';
+
+let mesh;
+beforeAll(async () => {
+  mesh = await startAgents(['a', 'b']);
+});
+afterAll(() => mesh.stop());
+
+function apply(text, ...options) {
+  const file = join(mesh.folder, 'mesh.yaml');
+  writeFileSync(file, text);
+  return mesh.agents[0].robonet(['apply', file, ...options]);
+}
+const values = (key) => mesh.agents.map((agent) => agent.platform('config').settings[key]);
+const services = async () => (await mesh.agents[0].client.call('services.list', {})).map(({ name, spec }) => [name, spec.command]);
+
+const FILE = `settings:
+  tasks_per_user: 8
+labels:
+  room=attic:
+    tasks_per_user: 6
+nodes:
+  b:
+    labels: {room: attic, floor: 2}
+services:
+  web:
+    command: exec sleep 60
+    needs: room=attic
+    replicas: 0
+    memory: 64M
+`;
+
+test('a dry run and a missing confirmation show the difference and change nothing', async () => {
+  expect((await apply(FILE, '--dry-run')).out).toMatch(/mesh: tasks_per_user: \(unset\) -> 8\n[^]*service web: memoryBytes: \(none\) -> 67108864/);
+  expect(await apply(FILE)).toMatchObject({ code: 64, out: expect.stringContaining('node b: labels.room'), err: expect.stringContaining('--yes') });
+  expect([values('tasks_per_user'), await services()]).toEqual([[64, 64], []]);
+});
+
+test('a service may need a label that the same file sets, and a second run changes nothing', async () => {
+  const { code, out, err } = await apply(FILE, '--yes', '--json');
+  expect(code, out + err).toBe(0);
+  expect(JSON.parse(out)).toMatchObject({ configVersion: 1, services: [{ name: 'web', change: 'created' }] });
+  expect([values('tasks_per_user'), values('labels')[1]]).toEqual([[8, 6], { room: 'attic', floor: '2' }]);
+  expect(await services()).toEqual([['web', ['sh', '-c', 'exec sleep 60']]]);
+  expect(await apply(FILE.replaceAll('\n', '\r\n'))).toMatchObject({ code: 0, out: 'The mesh matches the file.\n' });
+});
+
+test.each([
+  ['settings:\n  log_levle: debug', /:2:3: unknown setting 'log_levle'; did you mean log_level/],
+  ['settings:\n  log_level: debug\nservices:\n  web: {command: x, memory: lots}', /:4:\d+: services.web.memory/],
+  ['settings:\n  log_level: debug\nservices:\n  web: {command: x, on: nobody}', /nobody/],
+  ['labels:\n  attic:\n    tasks: off', /room=attic/],
+  ['nodes:\n  bb: {tasks: off}', /'bb'/],
+  ['# nothing', /no settings or services/],
+])('a mistake anywhere changes nothing, even with --prune: %j', async (text, message) => {
+  const { code, err } = await apply(text, '--yes', '--prune');
+  expect([code > 0, err]).toEqual([true, expect.stringMatching(message)]);
+  expect([values('log_level'), values('tasks_per_user')]).toEqual([
+    ['info', 'info'],
+    [8, 6],
+  ]);
+});
+
+test('only --prune removes what the file leaves out', async () => {
+  expect((await apply('settings: {tasks_per_user: 8}')).out).toBe('The mesh matches the file.\n');
+  expect((await apply('settings: {tasks_per_user: 8}', '--prune', '--yes')).out).toContain('Removed web.');
+  expect([values('tasks_per_user'), values('labels')[1], await services()]).toEqual([[8, 8], {}, []]);
+});
+
+test("a feature's settings are read nested or dotted", () => {
+  const catalog = [{ name: 'web.port', schema: z.int().default(80), entrySchema: null }];
+  for (const text of ['settings: {web.port: 81}', 'settings: {web: {port: "81"}}'])
+    expect(readMeshFile(text, catalog).edits).toEqual([{ key: 'web.port', value: 81 }]);
+});

@@ -1,0 +1,10 @@
+import * as z from 'zod';
+import { documentOf } from '#agent/platform/documents/shared.ts';
+
+export const documents = {
+  apply: documentOf('apply', {
+    changes: z.array(z.string()).describe('the lines of the difference; empty if the mesh matched the file'),
+    configVersion: z.int().nullable().describe('null if no setting changed'),
+    services: z.array(z.object({ name: z.string(), change: z.enum(['created', 'updated', 'removed']) })),
+  }).describe('`apply`'),
+} as const;

@@ -1,0 +1,99 @@
+/** The file of `robonet apply`, read into configuration edits and service definitions. */
+import * as z from 'zod';
+import type { Setting } from '#agent/features/config/catalog.ts';
+import type { ChangeRequest } from '#agent/features/config/contract.ts';
+import { serviceName, type ServiceSpec, serviceSpec } from '#agent/features/services/contract.ts';
+import { isMap } from '#agent/platform/config/values.ts';
+import { grantSchema } from '#agent/platform/sandbox/grant.ts';
+import type { FileProblem } from '#core/node/user-files/problem.ts';
+import { readSettings } from '#core/node/user-files/read-settings.ts';
+import { parseBytes } from '#core/terminal/size.ts';
+
+type Edit = ChangeRequest['edits'][number];
+
+export interface MeshFile {
+  readonly edits: readonly Edit[];
+  readonly services: ReadonlyMap<string, ServiceSpec>;
+}
+
+const size = z.string().transform((text, context) => {
+  const bytes = parseBytes(text);
+  if (bytes.kind === 'problem') context.addIssue({ code: 'custom', message: bytes.problem });
+  return bytes.kind === 'value' ? bytes.value : z.NEVER;
+});
+
+const { command, replicas, needs, on, env, secrets, port, health, memoryBytes } = serviceSpec.shape;
+const service = z
+  .strictObject({
+    command: z.union([z.string().min(1), command]).describe('a shell command, or a list of the program and its arguments'),
+    replicas: replicas.describe('a whole number'),
+    needs: z.union([needs.unwrap(), z.array(z.string())]).default(''),
+    on,
+    env,
+    secrets,
+    port: port.describe('a port from 1 to 65535'),
+    health: health.describe('an HTTP path such as /healthz'),
+    memory: size.pipe(memoryBytes.unwrap()).optional().describe('a size of at least 4M, such as 256M'),
+    ...grantSchema.shape,
+  })
+  .transform(({ command: words, needs: terms, memory, user, devices, write, workdir, ...rest }): ServiceSpec => {
+    const grant = Object.entries({ user, devices, write, workdir }).filter(([, value]) => value !== undefined);
+    return {
+      ...rest,
+      command: typeof words === 'string' ? ['sh', '-c', words] : words,
+      needs: [terms].flat().join(','),
+      memoryBytes: memory,
+      grant: grant.length === 0 ? undefined : Object.fromEntries(grant),
+    };
+  });
+
+export function readMeshFile(text: string, catalog: readonly Setting[]): MeshFile | { readonly problems: readonly FileProblem[] } {
+  const layer = (...without: readonly string[]): z.ZodType => layerSchema(catalog.filter(({ name }) => !without.includes(name)));
+  const schema = z.strictObject({
+    settings: layer('name', 'labels').optional(),
+    labels: z
+      .record(z.string().regex(/^[^=]+=.+$/), layer('name', 'labels'))
+      .optional()
+      .describe('settings under labels such as `room=attic:`'),
+    nodes: z.record(z.string(), layer('name')).optional().describe('settings under node names'),
+    services: z.record(serviceName, service).optional().describe('services under names of lowercase letters, digits and dashes'),
+  });
+  // Settings are stored as typed, without the schema's defaults.
+  let typed: unknown;
+  const reading = readSettings(text, schema, { prepare: (plain) => (typed = plain) });
+  if (reading.kind === 'problems') return { problems: reading.problems };
+  const { settings, labels, nodes } = isMap(typed) ? typed : {};
+  return {
+    edits: [
+      ...editsOf(settings),
+      ...entriesOf(labels).flatMap(([label, values]) => editsOf(values).map((edit) => ({ ...edit, label }))),
+      ...entriesOf(nodes).flatMap(([node, values]) => editsOf(values).map((edit) => ({ ...edit, node }))),
+    ],
+    services: new Map(Object.entries(reading.settings.services ?? {})),
+  };
+
+  function editsOf(values: unknown, prefix = ''): Edit[] {
+    return entriesOf(values).flatMap(([name, value]) => {
+      const key = prefix + name;
+      const setting = catalog.find((each) => each.name === key);
+      if (setting === undefined) return editsOf(value, `${key}.`);
+      return setting.entrySchema === null ? [{ key, value }] : entriesOf(value).map(([entry, inner]) => ({ key: `${key}.${entry}`, value: inner }));
+    });
+  }
+}
+
+/** A feature's setting is written as `feature.name`, or nested under the feature. */
+function layerSchema(settings: readonly Setting[]): z.ZodType {
+  const fields = (group: readonly Setting[], skip: number): Record<string, z.ZodType> =>
+    Object.fromEntries(group.map(({ name, schema }) => [name.slice(skip), schema.optional()]));
+  const byFeature = Map.groupBy(
+    settings.filter(({ name }) => name.includes('.')),
+    ({ name }) => name.slice(0, name.indexOf('.')),
+  );
+  const nested = [...byFeature].map(([feature, group]) => [feature, z.strictObject(fields(group, feature.length + 1)).optional()] as const);
+  return z.strictObject({ ...Object.fromEntries(nested), ...fields(settings, 0) }).describe('settings as `key: value` lines');
+}
+
+function entriesOf(value: unknown): [string, unknown][] {
+  return isMap(value) ? Object.entries(value) : [];
+}
