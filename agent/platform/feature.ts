@@ -24,6 +24,7 @@ import type {
 import type { Leader } from './leader.ts';
 import type { Members } from './members.ts';
 import type { Operations } from './operations.ts';
+import type { Panel } from './panel.ts';
 import type { RpcClient } from './rpc.ts';
 import type { StreamClient } from './streams.ts';
 import type { TopicClient } from './topics.ts';
@@ -59,6 +60,8 @@ export interface Feature {
   readonly documents?: () => Promise<{ readonly documents: Readonly<Record<string, z.ZodType>> }>;
   /** Phrases for `robonet do`, voice and the web console. */
   readonly vocabulary?: () => Promise<{ readonly vocabulary: Vocabulary }>;
+  /** Its pages in `robonet ui`; loaded only by that command. */
+  readonly panels?: () => Promise<{ readonly panels: readonly Panel[] }>;
   /** Byte-level calls that version 1 agents also make, with the right each needs. New calls go in the contract's `rpc`. */
   readonly wire?: Readonly<Record<string, Access>>;
   /**

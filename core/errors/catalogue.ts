@@ -7,6 +7,7 @@ import { agentFaults } from '#core/errors/agent-faults.ts';
 import { commandLineFaults } from '#core/errors/command-line-faults.ts';
 import { fileFaults } from '#core/errors/file-faults.ts';
 import { hardwareFaults } from '#core/errors/hardware-faults.ts';
+import { httpFaults } from '#core/errors/http-faults.ts';
 import { meshFaults } from '#core/errors/mesh-faults.ts';
 import { provisionFaults } from '#core/errors/provision-faults.ts';
 import { streamFaults } from '#core/errors/stream-faults.ts';
@@ -17,6 +18,7 @@ export const catalogue = {
   ...commandLineFaults,
   ...agentFaults,
   ...hardwareFaults,
+  ...httpFaults,
   ...meshFaults,
   ...streamFaults,
   ...storeFaults,

@@ -1,0 +1,65 @@
+/** Self-signed TLS certificates. Node parses X.509 but cannot write it. */
+import { generateKeyPairSync, randomBytes, sign, X509Certificate } from 'node:crypto';
+import { isIP } from 'node:net';
+import { dirname } from 'node:path';
+import { AsnConvert, OctetString } from '@peculiar/asn1-schema';
+import * as x509 from '@peculiar/asn1-x509';
+import { ensureDirectory, readWholeFile, replaceFile } from '#core/node/disk.ts';
+import { DAY } from '#core/time/time.ts';
+import { HTTP_LIMITS } from './limits.ts';
+
+const ECDSA_WITH_SHA256 = '1.2.840.10045.4.3.2';
+const COMMON_NAME = '2.5.4.3';
+
+/**
+ * The certificate and key in `file`, as one PEM text. Clients pin it, so it is replaced only when it has expired, is damaged
+ * or lacks a `required` name. A new one also covers the `optional` names.
+ */
+export function selfSignedCertificate(file: string, required: readonly string[], optional: readonly string[], now = Date.now()): string {
+  const stored = Buffer.from(readWholeFile(file, HTTP_LIMITS.pemBytesMax) ?? []).toString();
+  if (isUsable(stored, required, now)) return stored;
+  const created = create([...new Set([...required, ...optional])], now);
+  ensureDirectory(dirname(file));
+  replaceFile(file, Buffer.from(created));
+  return created;
+}
+
+function isUsable(pem: string, names: readonly string[], now: number): boolean {
+  try {
+    const certificate = new X509Certificate(pem);
+    return certificate.validToDate.getTime() > now && names.every((name) => (isIP(name) === 0 ? certificate.checkHost(name) : certificate.checkIP(name)));
+  } catch {
+    return false;
+  }
+}
+
+function create(names: readonly string[], now: number): string {
+  const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const serial = Uint8Array.of(0x40, ...randomBytes(15));
+  // A unique subject lets one CA file hold the certificates of several nodes.
+  const value = new x509.AttributeValue({ utf8String: `roboNet ${Buffer.from(serial).toString('hex', 1, 7)}` });
+  const subject = new x509.Name([new x509.RelativeDistinguishedName([new x509.AttributeTypeAndValue({ type: COMMON_NAME, value })])]);
+  const signature = new x509.AlgorithmIdentifier({ algorithm: ECDSA_WITH_SHA256 });
+  const alternatives = names.map((name) => new x509.GeneralName(isIP(name) === 0 ? { dNSName: name } : { iPAddress: name }));
+  const tbsCertificate = new x509.TBSCertificate({
+    version: x509.Version.v3,
+    serialNumber: serial.buffer,
+    signature,
+    issuer: subject,
+    subject,
+    validity: new x509.Validity({ notBefore: new Date(now - DAY), notAfter: new Date(now + HTTP_LIMITS.certificateMs) }),
+    subjectPublicKeyInfo: AsnConvert.parse(publicKey.export({ type: 'spki', format: 'der' }), x509.SubjectPublicKeyInfo),
+    extensions: new x509.Extensions([
+      extension(x509.id_ce_subjectAltName, new x509.SubjectAlternativeName(alternatives)),
+      extension(x509.id_ce_extKeyUsage, new x509.ExtendedKeyUsage([x509.id_kp_serverAuth])),
+      extension(x509.id_ce_basicConstraints, new x509.BasicConstraints({ cA: false })),
+    ]),
+  });
+  const signatureValue = Uint8Array.from(sign('sha256', new Uint8Array(AsnConvert.serialize(tbsCertificate)), privateKey)).buffer;
+  const der = AsnConvert.serialize(new x509.Certificate({ tbsCertificate, signatureAlgorithm: signature, signatureValue }));
+  return new X509Certificate(new Uint8Array(der)).toString() + privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
+}
+
+function extension(extnID: string, value: unknown): x509.Extension {
+  return new x509.Extension({ extnID, extnValue: new OctetString(AsnConvert.serialize(value)) });
+}

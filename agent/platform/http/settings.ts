@@ -1,0 +1,73 @@
+/** Where and how a listener binds: the schema for API methods, and how a command reads and prints it. */
+import * as z from 'zod';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { readTextFile } from '#core/node/read-text-file.ts';
+import type { HostPort } from '#core/terminal/address.ts';
+import { HTTP_LIMITS } from './limits.ts';
+import { LOOPBACK } from './options.ts';
+
+const pem = z.string().max(HTTP_LIMITS.pemBytesMax);
+const hostName = z.string().min(1).max(253);
+
+export const listenSchema = z.object({
+  host: hostName,
+  /** 0 takes any free port. */
+  port: z.int().min(0).max(65_535),
+  tls: z.union([z.enum(['off', 'self-signed']), z.object({ cert: pem, key: pem })]).default('off'),
+  allowedHosts: z.array(hostName).max(32).default([]),
+});
+
+export interface ListenSettings {
+  readonly host: string;
+  readonly port: number;
+  readonly tls: 'off' | 'self-signed' | { readonly cert: string; readonly key: string };
+  readonly allowedHosts: readonly string[];
+}
+
+export const listenerSchema = z.object({
+  /** One for each address that the listener answers on, without a trailing slash. */
+  urls: z.array(z.string()),
+  /** SHA-256 of the certificate, as browsers show it; null without TLS. */
+  fingerprint: z.string().nullable(),
+  /** PEM, for a client's CA file. */
+  certificate: z.string().nullable(),
+});
+
+export type ListenerInfo = z.infer<typeof listenerSchema>;
+
+export const endpointStatusSchema = listenerSchema.extend({
+  enabled: z.boolean(),
+  /** Why an enabled endpoint is not listening. */
+  error: z.string().nullable(),
+});
+
+export type EndpointStatus = z.infer<typeof endpointStatusSchema>;
+
+export function isLoopback(host: string): boolean {
+  return host === 'localhost' || host === '::1' || /^127(\.\d+){3}$/.test(host);
+}
+
+/** Reads `listenOptions`. Certificate files are read here, so they may be on an operator's laptop. */
+export function listenSettings(invocation: Invocation, defaultPort: number): ListenSettings {
+  const { host = LOOPBACK, port = defaultPort } = (invocation.value('listen') ?? {}) as Partial<HostPort>;
+  const [cert, key, wantsTls] = [invocation.text('tlsCert'), invocation.text('tlsKey'), invocation.value('tls')];
+  const place = { host, port, allowedHosts: invocation.texts('allowHost') };
+  if (cert === undefined && key === undefined) return { ...place, tls: (wantsTls ?? !isLoopback(host)) ? 'self-signed' : 'off' };
+  if (cert === undefined || key === undefined) throw new Fault('RN-CLI-001', '--tls-cert and --tls-key must be given together');
+  if (wantsTls === false) throw new Fault('RN-CLI-001', '--no-tls cannot be used with --tls-cert');
+  return { ...place, tls: { cert: readPem(cert), key: readPem(key) } };
+}
+
+function readPem(path: string): string {
+  const file = readTextFile(path, HTTP_LIMITS.pemBytesMax);
+  if (file.kind === 'problem') throw new Fault('RN-HTTP-002', `cannot read ${path}: ${file.why}`);
+  return file.text;
+}
+
+/** What to tell the user besides the address: the fingerprint to compare, or that traffic is not encrypted. */
+export function securityNotes({ urls, fingerprint }: Pick<ListenerInfo, 'fingerprint'> & { readonly urls: readonly string[] }): readonly string[] {
+  if (fingerprint !== null) return [`Certificate fingerprint (SHA-256): ${fingerprint}`];
+  const isExposed = urls.some((url) => !isLoopback(new URL(url).hostname.replace(/^\[|\]$/g, '')));
+  return isExposed ? ['Warning: TLS is off, so anyone on the network can read the traffic and its credentials.'] : [];
+}
