@@ -14,6 +14,7 @@ import { kv } from './features/kv/feature.ts';
 import { language } from './features/language/feature.ts';
 import { members } from './features/members/feature.ts';
 import { metrics } from './features/metrics/feature.ts';
+import { objects } from './features/objects/feature.ts';
 import { onboarding } from './features/onboarding/feature.ts';
 import { plans } from './features/plans/feature.ts';
 import { queries } from './features/queries/feature.ts';
@@ -40,6 +41,7 @@ export const features: readonly Feature[] = [
   identity,
   onboarding,
   kv,
+  objects,
   tasks,
   metrics,
   alerts,

@@ -1,0 +1,69 @@
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { defineErrors } from '#core/errors/fault.ts';
+
+export const errors = defineErrors({
+  'RN-OBJECT-001': {
+    title: 'the object does not exist',
+    why: 'Nothing was stored under this name, or it was deleted. Names are case-sensitive.',
+    effect: 'Nothing was changed.',
+    next: 'Run `robonet store ls` to see the names, or `robonet store versions NAME` for deleted versions.',
+    retry: 'never',
+    exit: EXIT.failed,
+  },
+  'RN-OBJECT-002': {
+    title: 'too few nodes can store the object',
+    why: 'A write needs two nodes that are reachable and have room, or one in a mesh of one.',
+    effect: 'Nothing was stored. Earlier versions are unchanged.',
+    next: 'Check the nodes with `robonet store status`. To store a single copy for now, add --accept-risk.',
+    retry: 'later',
+    exit: EXIT.tryAgain,
+  },
+  'RN-OBJECT-003': {
+    title: 'no intact copy is reachable',
+    why: 'Every node that holds a part of the object is offline or has a damaged copy.',
+    effect: 'The read stopped. No wrong data was returned.',
+    next: 'Start the nodes that `robonet store status` shows as offline, or restore the object from a backup.',
+    retry: 'later',
+    exit: EXIT.tryAgain,
+  },
+  'RN-OBJECT-004': {
+    title: 'this node does not have the store key',
+    why: 'Only members that may start work get the key. The others hold encrypted data that they cannot read.',
+    effect: 'Nothing was changed.',
+    next: 'Use another node, or run `robonet node verify NODE` on a verified member.',
+    retry: 'later',
+    exit: EXIT.notPermitted,
+  },
+  'RN-OBJECT-005': {
+    title: 'the request is not valid',
+    why: 'A name, size, range or part is outside what the store accepts.',
+    effect: 'Nothing was changed.',
+    next: 'Correct it and try again. `robonet store --help` shows examples.',
+    retry: 'never',
+    exit: EXIT.badInput,
+  },
+  'RN-OBJECT-006': {
+    title: 'a local file cannot be used',
+    why: 'The command reads and writes files as the user who runs it.',
+    effect: 'That file was not transferred. Files that were finished before are complete.',
+    next: 'Check the path, its permissions and the free space, then run the command again to resume.',
+    retry: 'never',
+    exit: EXIT.failed,
+  },
+  'RN-OBJECT-007': {
+    title: "this node's disk cannot be written",
+    why: 'Every node keeps an index of all objects. Without it, the node would serve outdated listings.',
+    effect: 'Data on the other nodes is not affected.',
+    next: 'Use another node, and check this one with `robonet doctor`.',
+    retry: 'later',
+    exit: EXIT.unavailable,
+  },
+  'RN-OBJECT-008': {
+    title: 'the backup or recovery key cannot be used',
+    why: 'A backup is encrypted with the key of the store that it was made from.',
+    effect: 'Nothing was changed.',
+    next: 'Pass the folder that `robonet store backup` wrote, and the key that `robonet store key` printed on that mesh.',
+    retry: 'never',
+    exit: EXIT.badInput,
+  },
+});

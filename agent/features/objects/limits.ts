@@ -1,0 +1,53 @@
+/** Limits of the object store. */
+import { MINUTE, SECOND } from '#core/time/time.ts';
+
+const KIB = 1024;
+const MIB = 1024 * KIB;
+const GIB = 1024 * MIB;
+
+export const OBJECT_LIMITS = {
+  /** UTF-8 bytes of a name, which leaves room for an S3 bucket and key; a longer one is refused. */
+  nameBytesMax: 1_088,
+  /** Size of one object; a larger one is refused. */
+  objectBytesMax: 64 * GIB,
+  /** Chunks of one object, so that its record fits one message. */
+  chunksMax: 80_000,
+  /** An object's content type and metadata together; more is refused. */
+  metadataBytesMax: 4 * KIB,
+  /** Entries in one page of a listing. */
+  pageEntriesMax: 1_000,
+  /** Parts of a multipart upload. */
+  partsMax: 10_000,
+  /** An unfinished multipart upload is deleted after this time. */
+  uploadMsMax: 7 * 24 * 60 * MINUTE,
+  /** Objects are split into chunks of this size. */
+  chunkBytes: MIB,
+  /** An object up to this size is kept in its record, on every node. */
+  inlineBytesMax: 4 * KIB,
+  /** `store put` sends a larger file in parts of this size, and resumes at a part. */
+  partBytes: 32 * MIB,
+  /** Chunks that one upload or download has in flight. */
+  transferWindow: 3,
+  /** Chunks that all uploads of a node have in flight. */
+  uploadChunksMax: 6,
+  /** A node asks the others for new records and their state this often. */
+  syncMs: 3 * SECOND,
+  /** A read asks the next holder too when one has not responded in this time. */
+  hedgeMs: 500,
+  /** Once a record is on enough nodes, a write waits this long for the other reachable nodes. */
+  stragglerMs: 2 * SECOND,
+  /** A node that leaves requests unanswered for this long counts as unreachable. */
+  responseMsMax: 30 * SECOND,
+  /** All copies are counted this often, and whenever a node comes, goes or changes its state. */
+  auditMs: 6 * 60 * MINUTE,
+  /** All copies are read and verified this often. */
+  scrubMs: 30 * 24 * 60 * MINUTE,
+  /** Expired versions and the chunks of interrupted uploads are collected this often. */
+  collectMs: 10 * MINUTE,
+  /** A node accepts no chunks when less than this share of its disk is free, and gives chunks away below half of it. */
+  reserveShare: 0.1,
+  /** Upper bound of that reserve. */
+  reserveBytesMax: 2 * GIB,
+  /** Chunk bytes that a node on an SD card or eMMC writes per day, unless `objects.daily_writes` is set. */
+  cardDailyBytes: 16 * GIB,
+} as const;
