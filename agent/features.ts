@@ -17,6 +17,7 @@ import { metrics } from './features/metrics/feature.ts';
 import { objects } from './features/objects/feature.ts';
 import { onboarding } from './features/onboarding/feature.ts';
 import { plans } from './features/plans/feature.ts';
+import { pools } from './features/pools/feature.ts';
 import { queries } from './features/queries/feature.ts';
 import { secrets } from './features/secrets/feature.ts';
 import { services } from './features/services/feature.ts';
@@ -48,6 +49,7 @@ export const features: readonly Feature[] = [
   config,
   services,
   apply,
+  pools,
   queries,
   files,
   actions,

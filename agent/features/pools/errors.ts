@@ -1,0 +1,53 @@
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { defineErrors } from '#core/errors/fault.ts';
+
+export const errors = defineErrors({
+  'RN-POOL-001': {
+    title: 'the pool, job or worker does not exist',
+    why: 'The name is misspelled, or the result was deleted by the retention limits.',
+    effect: 'Nothing was changed.',
+    next: 'Run `robonet pool status`.',
+    retry: 'never',
+    exit: EXIT.badInput,
+  },
+  'RN-POOL-002': {
+    title: 'the request was refused',
+    why: 'A job, a command or a file is invalid or exceeds a limit.',
+    effect: 'It was not started.',
+    next: 'Correct it and try again; `--help` states the limits.',
+    retry: 'never',
+    exit: EXIT.badInput,
+  },
+  'RN-POOL-003': {
+    title: 'the pools have no coordinator',
+    why: 'Pools need a majority of the voters, and a member that may start work.',
+    effect: 'Accepted jobs are kept. This request may or may not have applied.',
+    next: 'Check `robonet status`, then repeat it. Submitting a job id again is safe.',
+    retry: 'later',
+    exit: EXIT.tryAgain,
+  },
+  'RN-POOL-004': {
+    title: 'the pools are full',
+    why: 'Unfinished jobs are kept in the replicated store, whose size is limited.',
+    effect: 'Earlier jobs are kept.',
+    next: 'Start more workers, cancel jobs, or use `robonet pool submit --wait`, which waits for room.',
+    retry: 'later',
+    exit: EXIT.tryAgain,
+  },
+  'RN-POOL-005': {
+    title: 'no node can run the workers',
+    why: 'Each selected node is offline, lacks what is needed, or does not run tasks.',
+    effect: 'Nothing was started.',
+    next: 'Change --on or --needs, or see `robonet status`.',
+    retry: 'later',
+    exit: EXIT.unavailable,
+  },
+  'RN-POOL-006': {
+    title: 'the wait failed',
+    why: 'No slot became free or too few parties arrived in time, or this node lost its lease.',
+    effect: 'A command that held a slot was killed.',
+    next: 'Check `robonet status` and `robonet semaphore list`, then try again.',
+    retry: 'later',
+    exit: EXIT.tryAgain,
+  },
+});

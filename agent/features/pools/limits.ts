@@ -1,0 +1,65 @@
+/** Limits of worker pools, semaphores and barriers. */
+import { DAY, HOUR, SECOND } from '#core/time/time.ts';
+
+const KIB = 1_024;
+const MIB = 1_024 * KIB;
+
+export const POOL_LIMITS = {
+  /** A job's input as JSON; a larger one is refused. */
+  inputBytesMax: 16 * KIB,
+  /** A job's output as JSON; a larger one fails the job. */
+  outputBytesMax: 40 * KIB,
+  /** The end of a command's standard error that is kept with its result. */
+  stderrCharactersMax: 1_000,
+  /** Failed attempts that are kept with a job, and the length of each reason. */
+  failuresMax: 4,
+  reasonCharactersMax: 400,
+  /** Bytes charged for each job, besides its id, input and output. */
+  jobOverheadBytes: 16,
+  /** Unfinished jobs of all pools; further ones are refused. */
+  unfinishedBytesMax: 4 * MIB,
+  /** Unfinished jobs and results of all pools; beyond it the oldest results are deleted. */
+  retainedBytesMax: 5 * MIB,
+  /** How long a result is kept at most, and a failed or parked job. */
+  resultMsMax: DAY,
+  failedMsMax: 7 * DAY,
+  /** Size of the journal in the store above which it is always compacted. */
+  journalBytesMax: 6 * MIB,
+  /** Further attempts after a job reports an error, by default and at most. */
+  retriesDefault: 2,
+  retriesMax: 100,
+  /** Crashes and expired leases after which a job is parked. */
+  crashesMax: 3,
+  /** Time for one attempt, by default and at most. */
+  timeoutMsDefault: HOUR,
+  timeoutMsMax: 7 * DAY,
+  /** Jobs that one worker runs at once. */
+  concurrencyMax: 256,
+  /** A worker holds this much work in advance, and returns a job that has not started after the second time. */
+  prefetchMs: 50,
+  prefetchWaitMsMax: SECOND,
+  /** Jobs that one worker holds in advance. */
+  prefetchMax: 512,
+  /** Workers and the coordinator send a message at least this often. */
+  heartbeatMs: SECOND,
+  /** A worker that is silent for this long loses its jobs. */
+  workerLeaseMs: 6 * SECOND,
+  /** A dead coordinator keeps its role for this long. */
+  coordinatorLeaseMs: 4 * SECOND,
+  /** A new coordinator waits this long for workers to report the jobs that they still hold. */
+  reconnectMs: SECOND,
+  /** A request fails after this long without a coordinator. */
+  unavailableMsMax: 20 * SECOND,
+  /** A worker on probation gets no job for this long after a bad one. */
+  probationPauseMs: 5 * SECOND,
+  /** Files that are sent with a command, together. */
+  filesBytesMax: 32 * KIB,
+  /** Items that `map` reads ahead of its output. */
+  mapWindow: 4_096,
+  /** Lease of a semaphore slot or a place at a barrier. */
+  slotLeaseMs: 10 * SECOND,
+  /** A holder that hears nothing from its agent for this long kills its command. */
+  slotSilenceMsMax: 5 * SECOND,
+  /** Slots of a semaphore, and parties of a barrier. */
+  partiesMax: 256,
+} as const;
