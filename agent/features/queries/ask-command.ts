@@ -4,44 +4,63 @@ import { select } from '#agent/platform/peers/selection.ts';
 import { anomaliesOf, type Anomaly, type Answered, COMPARED_MIN, groupsOf } from '#agent/features/queries/compare.ts';
 import type { Question } from '#agent/features/queries/declarations/question.ts';
 import type { Outcome } from '#agent/features/queries/questions.ts';
-import { questionOf } from '#agent/features/queries/registry.ts';
+import { questionOf, QUESTIONS } from '#agent/features/queries/registry.ts';
 import { cell } from '#agent/features/queries/values.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { reportMissing, someNames } from '#agent/cli/gathered.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { nearest } from '#core/terminal/suggest.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 
 const SLACK_MS = 3 * SECOND;
 
 export async function askNodes(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
-  const { output, signal } = context;
+  const { signal } = context;
   const name = invocation.argument(0) ?? '';
-  const question = questionOf(name);
-  if (question !== undefined && invocation.flag('follow')) return followAnswers(question, invocation, context);
+  const question = questionOf(name) ?? (await installedQuestion(name, clientFor(invocation), signal));
+  if (invocation.flag('follow')) return followAnswers(question, invocation, context);
   const outcomes = await askAll(
     clientFor(invocation),
     name,
     { needs: invocation.texts('needs'), on: invocation.texts('on') },
     signal,
-    invocation.number('timeout'),
+    deadlineOf(question, invocation),
   );
-  return question === undefined
-    ? reportMissing(output, 0, [], [])
-    : tellOutcomes(question, outcomes, context, invocation.flag('anomalies') ? 'anomalies' : 'answers');
+  return tellOutcomes(question, outcomes, context, invocation.flag('anomalies') ? 'anomalies' : 'answers');
+}
+
+async function installedQuestion(name: string, client: AgentClient, signal: AbortSignal): Promise<Question> {
+  const installed = await client.call('queries.installed', {}, { signal }).catch((error: unknown) => {
+    if (isFault(error)) return []; // no agent, or one that predates plugins
+    throw error;
+  });
+  const found = installed.find((question) => question.name === name);
+  if (found !== undefined) return found;
+  const names = [...QUESTIONS, ...installed].map((question) => question.name);
+  const near = nearest(name, names);
+  throw new Fault('RN-CLI-001', `there is no question '${name}'${near === undefined ? '' : ` (did you mean ${near}?)`}`, {
+    next: `Choose from ${names.join(', ')}.`,
+  });
+}
+
+function deadlineOf({ tookMsMax }: Question, invocation: Invocation): number {
+  return invocation.number('timeout') ?? tookMsMax + SLACK_MS;
 }
 
 /** Each node is asked by itself, all at once, and its answer shown when it is there; what needs all answers comes at the end. */
 async function followAnswers(question: Question, invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const { output, signal } = context;
   const client = clientFor(invocation);
-  const nodes = select(await client.call('status', {}, { signal }), { needs: invocation.texts('needs').join(','), on: invocation.texts('on') });
+  const needs = [...invocation.texts('needs'), ...(questionOf(question.name) === undefined ? [`query=${question.name}`] : [])];
+  const nodes = select(await client.call('status', {}, { signal }), { needs: needs.join(','), on: invocation.texts('on') });
   const asked = nodes
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
     .map(async ({ aid }) => {
-      const outcomes = await askAll(client, question.name, { needs: [], on: [aid] }, signal, invocation.number('timeout'));
+      const outcomes = await askAll(client, question.name, { needs: [], on: [aid] }, signal, deadlineOf(question, invocation));
       for (const answer of outcomes.filter((outcome) => outcome.kind === 'answered')) {
         output.document('node-answer', { question: question.name, aid, name: answer.name, rows: answer.rows, left: answer.left });
         output.line(...answerLines(question, [answer], output.palette.dim));

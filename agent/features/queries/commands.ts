@@ -14,7 +14,13 @@ export const commands: readonly CommandGroup[] = [
         name: 'ask',
         summary: 'ask all nodes the same about themselves',
         description: `Questions: ${QUESTIONS.map(({ name, summary }) => `${name} (${summary})`).join('; ')}.`,
-        arguments: [{ form: '<question>', text: 'what is asked', choices: QUESTIONS.map(({ name }) => name) }],
+        arguments: [
+          {
+            form: '<question>',
+            text: 'one of the questions above, or a query of a plugin',
+            complete: () => Promise.resolve(QUESTIONS.map(({ name }) => name)),
+          },
+        ],
         options: [
           { flags: '--needs <list>', text: 'only nodes that have this, as with `run` (repeatable)', repeatable: true },
           { flags: '--on <node>', text: 'only this node (repeatable)', repeatable: true, complete: nodeNames },

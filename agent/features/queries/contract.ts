@@ -1,12 +1,20 @@
 /** What the queries feature offers to clients and other features. */
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
-import { nodeReference } from '#agent/platform/inputs.ts';
+import { nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { QUESTION_LIMITS } from './declarations/limits.ts';
-import type { Outcome } from './questions.ts';
+import type { Question } from './declarations/question.ts';
+import type { Outcome, QuerySource } from './questions.ts';
 
 export const contract = {
   api: {
+    'queries.installed': {
+      summary: 'The queries that plugins add.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.custom<readonly Question[]>(),
+    },
     ask: {
       summary: 'Query the selected nodes.',
       role: 'viewer',
@@ -25,5 +33,8 @@ export const contract = {
 declare module '#agent/platform/contract.ts' {
   interface Contracts {
     queries: typeof contract;
+  }
+  interface Provided {
+    queries: { extend(source: QuerySource): void };
   }
 }

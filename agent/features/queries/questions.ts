@@ -52,7 +52,14 @@ export type Outcome =
 /** What questions need of the mesh. */
 export type AskedMesh = Pick<MeshNode, 'status' | 'ping' | 'request' | 'linkedHost'>;
 
+/** Queries that are installed at run time. A node that answers one announces `query=NAME`. */
+export interface QuerySource {
+  questions(): readonly Question[];
+  ask(name: string, aid: string, deadlineMs: Millis): Promise<readonly Row[]>;
+}
+
 export class Questions {
+  source: QuerySource | undefined;
   readonly #mesh: AskedMesh;
   readonly #facts: FactsRoot;
   readonly #fresh = new Fresh<readonly Row[]>();
@@ -76,16 +83,21 @@ export class Questions {
 
   /** Every node that is meant, in the order of their names. */
   async ask({ question: typed, needs, on, deadlineMs }: AskRequest): Promise<readonly Outcome[]> {
-    const question = questionOf(typed) ?? unknownQuestion(typed);
-    const nodes = [...select(this.#mesh.status(), { needs, on })].sort((a, b) => (a.name < b.name ? -1 : 1));
-    return Promise.all(nodes.map((node) => this.#askOne(node, question, deadlineMs)));
+    const [question, { source }] = [questionOf(typed), this];
+    const askAll = (wanted: string, answerOf: (node: NodeView) => Promise<AnswerRows>): Promise<readonly Outcome[]> => {
+      const nodes = [...select(this.#mesh.status(), { needs: wanted, on })].sort((a, b) => (a.name < b.name ? -1 : 1));
+      return Promise.all(nodes.map((node) => this.#askOne(node, answerOf, deadlineMs)));
+    };
+    if (question !== undefined) return askAll(needs, (node) => this.#answerOf(node, question, deadlineMs));
+    if (source?.questions().some(({ name }) => name === typed) !== true) return unknownQuestion(typed);
+    return askAll(`${needs} query=${typed}`, async ({ aid }) => ({ rows: await source.ask(typed, aid, deadlineMs), left: 0 }));
   }
 
   #own({ name }: Question & { readonly name: QuestionName }): Promise<readonly Row[]> {
     return this.#fresh.get(name, async () => ANSWERERS[name]({ facts: this.#facts, mesh: this.#mesh }));
   }
 
-  async #askOne(node: NodeView, question: Question & { readonly name: QuestionName }, deadlineMs: Millis): Promise<Outcome> {
+  async #askOne(node: NodeView, answerOf: (node: NodeView) => Promise<AnswerRows>, deadlineMs: Millis): Promise<Outcome> {
     const { aid, name } = node;
     if (!node.self && node.liveness !== 'up') return { kind: 'silent', aid, name, why: 'offline' };
     let timer: NodeJS.Timeout | undefined;
@@ -95,7 +107,7 @@ export class Questions {
       }, deadlineMs);
     });
     try {
-      return { kind: 'answered', aid, name, ...(await Promise.race([late, this.#answerOf(node, question, deadlineMs)])) };
+      return { kind: 'answered', aid, name, ...(await Promise.race([late, answerOf(node)])) };
     } catch (error) {
       if (!isFault(error)) throw error;
       if (error.code === 'RN-MESH-021') return { kind: 'silent', aid, name, why: `no answer within ${formatDuration(deadlineMs)}` };

@@ -5,7 +5,8 @@ import { Questions } from './questions.ts';
 export async function start({ node, use }: Platform): Promise<Service<'queries'>> {
   const queries = new Questions(node, (await use('hardware')).facts);
   return {
-    api: { ask: (request) => queries.ask(request) },
+    api: { ask: (request) => queries.ask(request), 'queries.installed': () => queries.source?.questions() ?? [] },
+    provides: { extend: (source) => void (queries.source = source) },
     wire: wireHandlers(['question?', 'question', 'ports.knock?'], (name, body, from) => queries.answer(body, name, from)),
   };
 }

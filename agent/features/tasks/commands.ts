@@ -63,7 +63,7 @@ export const commands: readonly CommandGroup[] = [
           ...under('What it gets', [
             { flags: '--file <path>', text: 'a file of this machine that it finds in its folder (repeatable)', repeatable: true },
             { flags: '--script <path>', text: 'run this file of this machine, by the interpreter that its first line names (default: sh)' },
-            { flags: '--skill <name>', text: 'run what a node has registered under this name (`skills` in its configuration)', conflicts: ['script'] },
+            { flags: '--skill <name>', text: 'run a skill of a plugin, or one from the setting `skills`', conflicts: ['script'] },
             { flags: '--env <name=value>', text: 'a variable for it (repeatable)', repeatable: true },
             { flags: '--no-input', text: 'leave standard input alone, for example in a loop that reads it' },
             { flags: '--memory <size>', text: "the most that it may take (default: half of the node's)", parse: parseBytes },

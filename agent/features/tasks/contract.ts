@@ -6,6 +6,7 @@ import { PRIORITIES } from '#mesh/queue/job.ts';
 import type { DrainStage, Ordered } from '#mesh/node/state/views.ts';
 import type { TaskOutput } from './attach.ts';
 import type { DrainAccount } from './drain-account.ts';
+import type { SkillProvider } from './execution.ts';
 import { TASK_LIMITS } from './limits.ts';
 import { MESSAGES } from './messages.ts';
 import { orderFields, privileges, skillGrant } from './order.ts';
@@ -28,6 +29,8 @@ export interface DrainView {
 const taskNumber = z.string().regex(/^[0-9a-f]{4,16}$/, { error: 'expected the 16 digits of a task, or the first of them' });
 
 export interface TasksInterface {
+  /** Adds skills that are not commands from the configuration. The providing feature announces them. */
+  provideSkills(provider: SkillProvider): void;
   /** Runs a command for another mesh to completion. */
   runForSite(request: SiteRequest): Promise<SiteOutcome | 'failed' | 'unknown-outcome'>;
 }

@@ -1,11 +1,10 @@
 /** Runs commands in the sandbox of this machine, as many at one time as it can bear; everything that a command started ends with it. */
-import { type ChildProcess, type ChildProcessByStdio, spawn } from 'node:child_process';
 import { availableParallelism, loadavg } from 'node:os';
-import type { Readable, Writable } from 'node:stream';
+import type { Readable } from 'node:stream';
 import { Fault } from '#core/errors/fault.ts';
-import { messageOf } from '#core/node/command-line/report.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
+import { type Execution, type SkillProvider, spawnConfined } from './execution.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { LiveOutput } from './live-output.ts';
 import type { Access } from './grants.ts';
@@ -13,14 +12,12 @@ import { withOutputs } from './result-files.ts';
 import { secretMask } from './secret-mask.ts';
 import { commandFor, type Skills } from './skills.ts';
 import { interrupted, type Task, type TaskEnd, type TaskOrder } from './task.ts';
-import type { Confined, Sandbox } from '#agent/platform/sandbox/sandbox.ts';
+import type { Sandbox } from '#agent/platform/sandbox/sandbox.ts';
 
 interface Running {
-  readonly child: ChildProcess;
-  readonly confined: Confined;
+  readonly child: Execution;
   readonly live: LiveOutput;
   readonly finished: Promise<void>;
-  hasExited: boolean;
   /** Bytes of standard input taken so far. */
   taken: number;
   /** Why it is being ended; null while nobody wants that. */
@@ -30,12 +27,14 @@ interface Running {
 export class Runner {
   readonly #findSandbox: () => Promise<Sandbox>;
   readonly #skills: Skills;
+  readonly #provided: SkillProvider;
   #sandbox: Promise<Sandbox> | null = null;
   readonly #running = new Map<string, Running>();
   readonly slots = Math.max(2, LIMITS.tasksPerCore * availableParallelism());
 
   /** The sandbox is looked for when it is first needed; its fault is the answer to whoever asked. */
-  constructor(findSandbox: () => Promise<Sandbox>, skills: Skills = {}) {
+  constructor(findSandbox: () => Promise<Sandbox>, skills: Skills = {}, provided: SkillProvider = () => undefined) {
+    this.#provided = provided;
     this.#skills = skills;
     this.#findSandbox = findSandbox;
   }
@@ -61,21 +60,8 @@ export class Runner {
     const sandbox = await this.ready();
     if (this.#running.has(order.id)) throw new Fault('RN-TASK-003', `task ${order.id} runs here already`);
     if (this.#running.size >= this.slots) throw new Fault('RN-TASK-005', `${String(this.slots)} commands run here already`);
-    const confined = sandbox({ ...order, command: withOutputs(order, commandFor(order, this.#skills)) });
-    const [program = '', ...words] = confined.argv;
-    let child: ChildProcessByStdio<Writable | null, Readable, Readable>;
-    try {
-      child = spawn(program, words, {
-        cwd: confined.cwd,
-        env: confined.environment,
-        stdio: [order.input ? 'pipe' : 'ignore', 'pipe', 'pipe'],
-        detached: true,
-      }) as typeof child;
-    } catch (error) {
-      confined.cleanUp(); // longer than the system takes, for one
-      throw new Fault('RN-TASK-003', `the command cannot be started: ${messageOf(error)}`);
-    }
-    if (child.pid !== undefined) confined.started?.(child.pid);
+    const provided = order.isSkill === true && !Object.hasOwn(this.#skills, order.command[0] ?? '') ? this.#provided(order) : undefined;
+    const child = provided ?? spawnConfined(sandbox({ ...order, command: withOutputs(order, commandFor(order, this.#skills)) }), order.input);
     const secrets = Object.values(order.secrets ?? {});
     const masked = (pipe: Readable): Readable => (secrets.length === 0 ? pipe : pipe.pipe(secretMask(secrets)));
     const pipes = [masked(child.stdout), masked(child.stderr)] as const;
@@ -90,7 +76,7 @@ export class Runner {
     });
     let finish = (): void => undefined;
     const finished = new Promise<void>((resolve) => (finish = resolve));
-    const running: Running = { child, confined, live, finished, hasExited: false, taken: 0, ending: null };
+    const running: Running = { child, live, finished, taken: 0, ending: null };
     const beganAt = performance.now();
     this.#running.set(order.id, running);
     const timer = setTimeout(() => {
@@ -103,11 +89,6 @@ export class Runner {
     };
     pipes[0].on('data', take(1));
     pipes[1].on('data', take(2));
-    child.stdin?.on('error', () => undefined); // it does not read to the end: its business
-    child.on('exit', () => {
-      running.hasExited = true;
-      confined.cleanUp();
-    });
     const over = (exitCode: number | null, fault?: Error): void => {
       clearTimeout(timer);
       this.#running.delete(order.id);
@@ -116,15 +97,14 @@ export class Runner {
       task.end({ state: ending?.state ?? 'done', exitCode, reason: ending?.reason ?? fault?.message ?? null, tookMs });
       finish();
     };
-    child.on('error', (error) => {
-      confined.cleanUp();
-      over(null, error);
-    });
-    child.on('close', (code) => {
-      void Promise.all(flushed)
-        .then(() => live.end())
-        .then(() => over(code));
-    });
+    void child.exited.then(
+      async (code) => {
+        await Promise.all(flushed);
+        await live.end();
+        over(code);
+      },
+      (error: Error) => over(null, error),
+    );
   }
 
   /**
@@ -171,9 +151,8 @@ export class Runner {
     if (running === undefined) return false;
     if (running.ending === null) {
       running.ending = { state, reason };
-      const { pid } = running.child;
       running.live.discard();
-      if (pid !== undefined && !running.hasExited) running.confined.stop(pid);
+      running.child.stop();
     }
     return true;
   }

@@ -5,6 +5,7 @@ import { type Platform, type Service, wireHandlers } from '#agent/platform/featu
 import { messageOf } from '#core/node/command-line/report.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { Drains } from './drains.ts';
+import type { SkillProvider } from './execution.ts';
 import type { Grants } from './grants.ts';
 import type { TaskMethod } from './messages.ts';
 import type { Tasks } from './tasks.ts';
@@ -15,6 +16,7 @@ export function start(platform: Platform): Service<'tasks'> {
   const { node, streams, settings, stateDirectory, announce, log } = platform;
   const folder = join(stateDirectory, 'tasks');
   let loaded: Promise<Tasks> | null = null;
+  let providedSkills: SkillProvider | undefined;
   let grants: Promise<Grants> | undefined;
   const loadGrants = (): Promise<Grants> => (grants ??= import('./grants.ts').then((module) => new module.Grants(platform)));
   const open = async (): Promise<Tasks> => {
@@ -26,6 +28,7 @@ export function start(platform: Platform): Service<'tasks'> {
       sandbox: openSandbox,
       accessFor: async (order, from) => (await loadGrants()).accessFor(order, from),
       skills: settings.skills,
+      providedSkills: (order) => providedSkills?.(order),
       get isOpen() {
         return settings.tasks;
       },
@@ -92,7 +95,10 @@ export function start(platform: Platform): Service<'tasks'> {
       tasks: async () => (await load()).list(),
     },
     wire: { ...drains.wire, ...wireHandlers(METHODS, async (method, body, from) => (await load()).server.answer(method, body, from)) },
-    provides: { runForSite: async (request) => (await import('./site-command.ts')).runForSite(await load(), request) },
+    provides: {
+      provideSkills: (provider) => void (providedSkills = provider),
+      runForSite: async (request) => (await import('./site-command.ts')).runForSite(await load(), request),
+    },
     stop: async () => {
       clearTimeout(recovery);
       await (await loaded)?.close();

@@ -1,5 +1,5 @@
 /** Several nodes that work for each other, with real processes and without sandboxes (those have a test of their own, and the virtual LAN). */
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -394,7 +394,7 @@ describe('a node that is lost while it runs something', () => {
       const once = { ...order, on: name, command: ['sleep', '60'] };
       const again = { ...order, on: name, repeatable: true, command: ['sh', '-c', `echo x >> ${folder}/t; [ $(wc -l < ${folder}/t) = 2 ] || exec sleep 60`] };
       const [first, second] = [(await at('attic').run(once)).task!, (await at('attic').run(again)).task!];
-      await expect.poll(() => existsSync(join(folder, 't'))).toBe(true);
+      await expect.poll(() => readFileSync(join(folder, 't'), 'utf8')).toBe('x\n');
       await at(name).close();
       open(name);
       expect(await outcome(at('attic'), second.id)).toMatchObject({ state: 'done', exitCode: 0, node: name });

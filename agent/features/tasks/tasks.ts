@@ -13,6 +13,7 @@ import { missesOf } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
 import { attachInput, attachOutput, type TaskOutput } from './attach.ts';
 import { Dispatcher, type SchedulingOptions } from './dispatcher.ts';
+import type { SkillProvider } from './execution.ts';
 import type { Access } from './grants.ts';
 import { follow, giveUp } from './follower.ts';
 import { HandOver } from './hand-over.ts';
@@ -34,6 +35,7 @@ export interface TasksOptions {
   readonly folder: string;
   readonly sandbox: () => Promise<Sandbox>;
   readonly skills?: Skills;
+  readonly providedSkills?: SkillProvider;
   /** What a task is granted. Throws if it claims a grant that it does not have. */
   readonly accessFor?: ((order: TaskOrder, from: string) => Promise<Access>) | undefined;
   /** The owner lets others run commands here. */
@@ -93,7 +95,7 @@ export class Tasks {
   constructor(options: TasksOptions) {
     const { accessFor, mesh, streams, folder, sandbox, skills, isDraining, log } = options;
     this.#peers = new Peers(mesh, streams);
-    this.runner = new Runner(sandbox, skills);
+    this.runner = new Runner(sandbox, skills, options.providedSkills);
     this.#results = new ResultStore(folder, log);
     this.#log = log;
     this.#options = options;
