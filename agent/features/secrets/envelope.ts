@@ -32,7 +32,7 @@ export function unseal(name: string, { ephemeralKey, ciphertext, readers }: Enve
 
 function wrappingKey(privateKey: KeyObject, otherKey: string, salt: string, name: string): Buffer {
   const publicKey = createPublicKey({ format: 'jwk', key: { kty: 'OKP', crv: 'X25519', x: otherKey } });
-  return Buffer.from(hkdfSync('sha256', diffieHellman({ privateKey, publicKey }), salt, `robonet secret v1 ${name}`, KEY_BYTES));
+  return Buffer.from(hkdfSync('sha256', diffieHellman({ privateKey, publicKey }), salt, 'robonet secret v1 ' + name, KEY_BYTES));
 }
 
 function encrypt(key: Buffer, plain: Buffer): string {

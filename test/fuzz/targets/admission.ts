@@ -1,5 +1,6 @@
 /** Targets of admission: genesis, membership records, invitations, and the entries of the mesh's log. */
 import { bytesEqual, concat, textOf, utf8 } from '#core/bytes/bytes.ts';
+import { decodeRmp } from '#core/msgpack/decode.ts';
 import { encodeRmp } from '#core/msgpack/encode.ts';
 import { applyEntry, foundRegistry } from '#mesh/admission/apply-entry.ts';
 import { decodeChange, encodeChange } from '#mesh/admission/entries.ts';
@@ -122,7 +123,7 @@ const token: FuzzTarget = {
 /** First byte: the kind; then the body. */
 const change: FuzzTarget = {
   name: 'ledger-change',
-  promise: 'an entry of the log changes the members by the rules or not at all, and never throws; a decoded decision encodes to the same bytes',
+  promise: 'an entry of the log changes the members by the rules or not at all, and never throws; a decoded decision encodes to the same bytes, less unknown fields',
   prefixBytes: 1,
   bytesMax: 8_192,
   seeds: () => {
@@ -145,7 +146,10 @@ const change: FuzzTarget = {
     const kind = KINDS[(input[0] ?? 0) % KINDS.length] ?? '';
     const body = input.subarray(1);
     const decoded = decodeChange(kind, body);
-    if (decoded !== undefined) sameBytes(encodeChange(decoded).body, body, 'encoded again');
+    if (decoded !== undefined) {
+      const again = encodeChange(decoded).body;
+      sameBytes(again, withFieldsOf(again, body), 'encoded again');
+    }
     let registry = foundRegistry(mesh);
     // Twice: the second time must find what the first one left.
     for (const at of [WALL + 1, WALL + 2]) {
@@ -157,6 +161,13 @@ const change: FuzzTarget = {
     return decoded !== undefined;
   },
 };
+
+/** Readers skip the optional fields of newer agents (docs/protocols/versions.md). */
+function withFieldsOf(known: Uint8Array, body: Uint8Array): Uint8Array {
+  const [ours, theirs] = [known, body].map((bytes) => decodeRmp(bytes)).map((read) => (read.kind === 'ok' && read.value instanceof Map ? read.value : undefined));
+  if (ours === undefined || theirs === undefined || ours.size === theirs.size) return body;
+  return encodeRmp(Object.fromEntries([...theirs].filter(([name]) => ours.has(name))));
+}
 
 const entryOf = (index: number): Parameters<typeof sealEntry>[2] => ({
   index,
