@@ -2,16 +2,14 @@
  * The dispatch benchmark, run inside the lab's namespace: `inside.ts HOSTS ROUNDS`. The same command on the same machines by `robonet run`, by ssh and by Ansible, in turns, from
  * one laptop; each as it is installed, each a program of its own as a person would start it.
  */
-import { writeFile } from 'node:fs/promises';
 import { createClient } from '#agent/api/client.ts';
 import { isOver } from '#agent/features/tasks/task.ts';
 import type { RunRequest } from '#agent/features/tasks/tasks.ts';
-import { runChecked } from '#test/lan/lab/command.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
 import { Lab } from '#test/lan/lab/lab.ts';
-import { robonetOk } from '#test/lan/stage/documents.ts';
 import { adopt, found, waitForMembers } from '#test/lan/stage/mesh.ts';
 import { robonetProgram } from '#test/lan/stage/programs.ts';
+import { ansibleOf } from '../ansible.ts';
 import { median } from '../statistics.ts';
 import type { DispatchRow } from './dispatch.ts';
 
@@ -33,15 +31,12 @@ try {
   const programs = { robonet: robonetProgram() };
   const laptop = await lab.addHost({ name: 'laptop', maker: 'intel', ownsKey: true, programs });
   const boards = await lab.addHosts(Array.from({ length: Number(hostCount) }, (_, at) => ({ name: `board-${String(at + 1)}`, programs })));
-  await Promise.all(boards.map(lendPython));
   const names = boards.map(({ name }) => name);
   for (const host of [laptop, ...boards])
     await host.writeFile('/etc/robonet/config.yaml', `labels: { kind: ${host === laptop ? 'laptop' : 'board'} }\nhardware_binding: none\n`);
   await found(laptop, { admission: 'token' });
   await adopt(laptop, boards);
   await waitForMembers(laptop, ['laptop', ...names], () => lab.evidence());
-  // A newcomer may say six things a second; a voter is trusted from the beginning.
-  for (const name of names) await robonetOk(laptop, ['voters', 'add', name]);
   const rows = await measure(laptop, boards, Number(roundCount));
   process.stdout.write(`${JSON.stringify(rows)}\n`);
 } catch (error) {
@@ -49,13 +44,6 @@ try {
   throw error;
 } finally {
   await lab.down();
-}
-
-/** The boards are blank; Ansible wants Python on them. */
-async function lendPython(board: Host): Promise<void> {
-  const version = (await runChecked(['readlink', '/usr/bin/python3'])).stdout.trim();
-  await runChecked(['cp', '-a', `/usr/lib/${version}`, board.path('/usr/lib/')]);
-  await runChecked(['cp', '-a', `/usr/bin/${version}`, '/usr/bin/python3', board.path('/usr/bin/')]);
 }
 
 async function measure(laptop: Host, boards: readonly Host[], rounds: number): Promise<readonly DispatchRow[]> {
@@ -77,12 +65,12 @@ async function measure(laptop: Host, boards: readonly Host[], rounds: number): P
   add('one host', 'robonet run --on', 1, 3 * rounds, () => onLaptop(['robonet', 'run', '--on', first.name, '--', 'true']));
   add('one host', 'ssh', 1, 3 * rounds, () => onLaptop([...ssh, `admin@${first.address}`, 'true']));
   add('one host', 'ssh over a kept connection', 1, 3 * rounds, () => onLaptop([...ssh, ...KEPT, `admin@${first.address}`, 'true']));
-  add('one host', 'ansible', 1, rounds, () => ansible(first.name));
+  add('one host', 'ansible', 1, rounds, () => ansible(first.name, 'command', 'true'));
   add('all hosts', 'robonet run --all', all, rounds, () => onLaptop(['robonet', 'run', '--all', '--needs', 'kind=board', '--', 'true']));
   add('all hosts', 'ssh in a loop', all, rounds, () => onLaptop(['sh', '-ec', addresses.map((address) => `${ssh.join(' ')} ${address} true`).join('; ')]));
   const atOnceBySsh = `${addresses.map((address) => `${[...ssh, ...KEPT].join(' ')} ${address} true &`).join(' ')} wait`;
   add('all hosts', 'ssh over kept connections, all at once', all, rounds, () => onLaptop(['sh', '-ec', atOnceBySsh]));
-  add('all hosts', 'ansible', all, rounds, () => ansible('all'));
+  add('all hosts', 'ansible', all, rounds, () => ansible('all', 'command', 'true'));
   add('any host', 'robonet run in a loop', COMMANDS, 1, () => onLaptop(loop('robonet run --no-input --needs kind=board -- true')));
   add('any host', `robonet, ${String(AT_ONE_TIME)} asked for at one time`, COMMANDS, rounds, () => atOnce(laptop));
   add('hosts in turn', 'ssh in a loop', COMMANDS, 1, () => onLaptop(loop(inTurn(ssh))));
@@ -97,18 +85,6 @@ async function measure(laptop: Host, boards: readonly Host[], rounds: number): P
       took.get(way)?.push(performance.now() - beganAt);
     }
   return ways.map((way) => ({ what: way.what, how: way.how, commands: way.commands, ms: median(took.get(way) ?? []) }));
-}
-
-/** Ansible of this machine on the laptop's network, with its defaults; only the keys of the boards are believed. */
-async function ansibleOf(laptop: Host, boards: readonly Host[]): Promise<(pattern: string) => Promise<void>> {
-  const inventory = '/run/inventory.ini';
-  const options = `ansible_user=admin ansible_ssh_private_key_file=/run/bench-key ansible_ssh_common_args='-o StrictHostKeyChecking=no -o UserKnownHostsFile=/run/bench-hosts'`;
-  await writeFile(inventory, boards.map(({ name, address }) => `${name} ansible_host=${address} ${options}\n`).join(''));
-  await writeFile('/run/bench-key', await laptop.readFile('/root/.ssh/id_ed25519'), { mode: 0o600 });
-  return async (pattern) => {
-    const { code, stdout, stderr } = await laptop.startOnNetwork(['ansible', pattern, '-i', inventory, '-m', 'command', '-a', 'true']).ended;
-    if (code !== 0) throw new Error(`ansible: ${stdout}${stderr}`);
-  };
 }
 
 /** As a program would ask: so many at one time over the local API, each until it is over. */
