@@ -97,3 +97,16 @@ it('M-15, A-49: dials a member without a standing link only on demand, and obeys
   plan.keepOnly(new Set(['near']), 20_000);
   expect(plan.wakeAt()).toBe(30_010);
 });
+
+it('a joining node that is queued at a voter dials other hints only once its turn has passed', () => {
+  const plan = new DialPlan('a', createRng('1'));
+  plan.addHint(there, 0);
+  const [{ target }] = plan.due(0);
+  plan.retryAfter(target, 3_000, 0);
+  plan.queueAt(target.key);
+  const other = { host: '10.0.0.3', port: 7411 };
+  plan.addHint(other, 0);
+  expect([plan.due(2_999), plan.wakeAt()]).toEqual([[], 3_000]);
+  expect(plan.due(3_000).map(({ address }) => address)).toEqual([there]);
+  expect(plan.due(3_000 + MEMBERSHIP_LIMITS.queueGraceMs).map(({ address }) => address)).toEqual([other]);
+});

@@ -40,6 +40,8 @@ export class DialPlan {
   /** When the next of those that are away may be dialled. */
   #absentAt: Millis = Number.NEGATIVE_INFINITY;
   #standing: ReadonlySet<string> | null = null;
+  /** The hint that answered with a retry-after, and until when the other hints wait for it. */
+  #queuedAt: { readonly key: string; readonly until: Millis } | null = null;
 
   /** @param self text form that orders identities; the smaller one dials first */
   constructor(self: string, rng: Rng) {
@@ -86,6 +88,12 @@ export class DialPlan {
     entry.dialling = false;
     entry.turn += 1;
     entry.notBefore = Math.max(entry.notBefore, now + Math.min(LIMITS.retryAfterMsMax, Math.max(LIMITS.demandSweepMs, waitMs)));
+  }
+
+  /** A joining node has a place in this hint's queue. Dialling every other member meanwhile would only add to the load. */
+  queueAt(key: string): void {
+    const entry = this.#targets.get(`hint ${key}`);
+    if (entry !== undefined) this.#queuedAt = { key, until: entry.notBefore + LIMITS.queueGraceMs };
   }
 
   /** No longer a member. */
@@ -153,6 +161,7 @@ export class DialPlan {
 
   /** Forget all hints; a node that has become a member dials members. */
   clearHints(): void {
+    this.#queuedAt = null;
     for (const [key, entry] of this.#targets) if (entry.target.kind === 'hint') this.#targets.delete(key);
   }
 
@@ -251,7 +260,7 @@ export class DialPlan {
         this.#targets.delete(key);
         continue;
       }
-      if (entry.linked || entry.dialling || !this.#isWanted(entry) || dueAt(entry) > now || under >= LIMITS.dialsMax || (isAbsent(entry) && entry !== absent))
+      if (entry.linked || entry.dialling || !this.#isWanted(entry) || this.#dueAt(entry) > now || under >= LIMITS.dialsMax || (isAbsent(entry) && entry !== absent))
         continue;
       const address = entry.addresses[entry.turn % Math.max(1, entry.addresses.length)];
       if (address === undefined) continue;
@@ -272,7 +281,7 @@ export class DialPlan {
       if (entry.dialling) under += 1;
       if (under >= LIMITS.dialsMax) return NEVER;
       if (entry.linked || entry.dialling || entry.addresses.length === 0 || !this.#isWanted(entry)) continue;
-      earliest = Math.min(earliest, isAbsent(entry) ? Math.max(dueAt(entry), this.#absentAt) : dueAt(entry));
+      earliest = Math.min(earliest, isAbsent(entry) ? Math.max(this.#dueAt(entry), this.#absentAt) : this.#dueAt(entry));
     }
     return earliest;
   }
@@ -281,10 +290,15 @@ export class DialPlan {
   #longestDue(now: Millis): Target | undefined {
     let found: Target | undefined;
     for (const entry of this.#targets.values()) {
-      if (!isAbsent(entry) || entry.linked || entry.dialling || entry.addresses.length === 0 || dueAt(entry) > now) continue;
+      if (!isAbsent(entry) || entry.linked || entry.dialling || entry.addresses.length === 0 || this.#dueAt(entry) > now) continue;
       if (found === undefined || entry.dueAt < found.dueAt) found = entry;
     }
     return found;
+  }
+
+  #dueAt({ target: of, dueAt, notBefore }: Target): Millis {
+    const queued = this.#queuedAt;
+    return Math.max(dueAt, notBefore, queued !== null && of.kind === 'hint' && of.key !== queued.key ? queued.until : 0);
   }
 
   #isWanted({ target: of, demandedUntil }: Target): boolean {
@@ -299,10 +313,6 @@ export class DialPlan {
     const full = Math.min(mostMs, LIMITS.backoffMsMin * 2 ** Math.min(10, failures - 1));
     return Math.round(full * (0.75 + this.#rng.next() / 2));
   }
-}
-
-function dueAt(entry: Target): Millis {
-  return Math.max(entry.dueAt, entry.notBefore);
 }
 
 /** A member that was not reached again and again. */

@@ -51,7 +51,7 @@ export class Joining {
     deps.connections.dialFailed.on((target, refusal) => this.#joinFailed(target, refusal, false));
     deps.connections.hinted.on((address, meshTag) => this.#onHint(address, meshTag));
     deps.replica.idle.on(() => this.#maybeAnswerJoin());
-    deps.links.peerBusy.on((address) => this.#joiner?.onBusy(addressText(address), this.#node.now.mono));
+    deps.links.peerBusy.on((address) => this.#onBusy(addressText(address)));
   }
 
   enterLobbyAsGuest(context: Connection, peer: PeerIdentity, accept: Accept, joiner: Joiner): PeerVerdict {
@@ -137,6 +137,15 @@ export class Joining {
     for (const [tag, { address }] of this.#tagsInSight)
       if (this.#joiner.wants(/^[0-9a-f]{16}$/.test(tag) ? tag : null)) this.#node.dials.addHint(address, mono);
     if (this.#joiner.isAmbiguous) this.#joinAmbiguous();
+  }
+
+  #onBusy(where: string): void {
+    const joiner = this.#joiner;
+    if (joiner === null) return;
+    joiner.onBusy(where, this.#node.now.mono);
+    // Anybody can answer "busy", so only an address from the invitation or the user holds up the others.
+    const named = [...joiner.intent.options.peers, ...(joiner.intent.token?.peers ?? [])];
+    if (named.some((text) => addressTextOf(text, this.#node.options.port) === where)) this.#node.dials.queueAt(where);
   }
 
   #joinAmbiguous(): void {

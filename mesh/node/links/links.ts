@@ -247,8 +247,8 @@ export class Links {
       for (const peer of this.#node.peers.values()) if (peer.linkedHost === session.remote.host) peer.traffic.bareConnections += 1;
     const code = ending.code !== null && !isFarewellCode(ending.code) ? ending.code : null;
     if (ending.reject?.code === 'RATE_LIMIT' && !ending.reject.sealed && ending.reject.retryAfterMs !== null && target !== null) {
-      this.peerBusy.emit(session.remote);
-      return this.#node.dials.retryAfter(target, ending.reject.retryAfterMs, this.#node.now.mono);
+      this.#node.dials.retryAfter(target, ending.reject.retryAfterMs, this.#node.now.mono);
+      return this.peerBusy.emit(session.remote);
     }
     // A contest is told once, with all that is known of it, where it is seen.
     if (code !== null && !(code === 'IDENTITY_CONTESTED' && ending.by === 'us'))
