@@ -260,7 +260,14 @@ export class DialPlan {
         this.#targets.delete(key);
         continue;
       }
-      if (entry.linked || entry.dialling || !this.#isWanted(entry) || this.#dueAt(entry) > now || under >= LIMITS.dialsMax || (isAbsent(entry) && entry !== absent))
+      if (
+        entry.linked ||
+        entry.dialling ||
+        !this.#isWanted(entry) ||
+        this.#dueAt(entry) > now ||
+        under >= LIMITS.dialsMax ||
+        (isAbsent(entry) && entry !== absent)
+      )
         continue;
       const address = entry.addresses[entry.turn % Math.max(1, entry.addresses.length)];
       if (address === undefined) continue;

@@ -62,9 +62,11 @@ function record({ directory, members }: Platform): void {
   const before = readBoards(directory);
   const boards = new Map(before.map((board) => [board.aid, board]));
   const online = members.online();
-  for (const { aid, name, self, joinedAt, capabilities } of online) {
+  // Offline members count too: a board may lose power seconds after it was renamed.
+  for (const { aid, name, self, joinedAt, liveness, capabilities } of members.list()) {
     if (self || capabilities === null) continue;
-    const isShared = boards.get(aid)?.macs.length === 0 || online.some((other) => other.aid !== aid && hasMac(other, capabilities.macs));
+    const hasTwin = liveness === 'up' && online.some((other) => other.aid !== aid && hasMac(other, capabilities.macs));
+    const isShared = boards.get(aid)?.macs.length === 0 || hasTwin;
     boards.set(aid, { aid, name, joinedAt: joinedAt ?? 0, labels: capabilities.labels ?? {}, macs: isShared ? [] : capabilities.macs });
   }
   const text = JSON.stringify([...boards.values()].slice(-CONFIG_LIMITS.boardsMax));

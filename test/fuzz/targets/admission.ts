@@ -123,7 +123,8 @@ const token: FuzzTarget = {
 /** First byte: the kind; then the body. */
 const change: FuzzTarget = {
   name: 'ledger-change',
-  promise: 'an entry of the log changes the members by the rules or not at all, and never throws; a decoded decision encodes to the same bytes, less unknown fields',
+  promise:
+    'an entry of the log changes the members by the rules or not at all, and never throws; a decoded decision encodes to the same bytes, less unknown fields',
   prefixBytes: 1,
   bytesMax: 8_192,
   seeds: () => {
@@ -164,7 +165,9 @@ const change: FuzzTarget = {
 
 /** Readers skip the optional fields of newer agents (docs/protocols/versions.md). */
 function withFieldsOf(known: Uint8Array, body: Uint8Array): Uint8Array {
-  const [ours, theirs] = [known, body].map((bytes) => decodeRmp(bytes)).map((read) => (read.kind === 'ok' && read.value instanceof Map ? read.value : undefined));
+  const [ours, theirs] = [known, body]
+    .map((bytes) => decodeRmp(bytes))
+    .map((read) => (read.kind === 'ok' && read.value instanceof Map ? read.value : undefined));
   if (ours === undefined || theirs === undefined || ours.size === theirs.size) return body;
   return encodeRmp(Object.fromEntries([...theirs].filter(([name]) => ours.has(name))));
 }
