@@ -1,21 +1,25 @@
-/** A task as the queue sees it: whose it is, how urgent, and what has become of it. What it runs is nobody's business here. */
+/** A job as the queue sees it: its owner, priority and progress, but not what it runs. */
 
 /** The first goes first. */
 export const PRIORITIES = ['urgent', 'normal', 'low'] as const;
 export type Priority = (typeof PRIORITIES)[number];
 
-/** What somebody has asked for. */
-export interface Job {
+/** What the queue needs to know about any job. */
+export interface QueuedJob {
   readonly id: string;
-  /** Who asked: each has a share and a cap. */
+  /** Owners take turns. */
   readonly owner: string;
   readonly priority: Priority;
+  /** Its stored size. */
+  readonly bytes: number;
+}
+
+/** A task. */
+export interface Job extends QueuedJob {
   /** Jobs with the same wish fit the same nodes: where one finds no room, the others need not look. */
   readonly wish: string;
   /** It may be begun again where its outcome is not known. */
   readonly repeatable: boolean;
-  /** What it takes to keep it. */
-  readonly bytes: number;
 }
 
 /** A node that was given up, as far as this attempt goes. */
@@ -26,23 +30,27 @@ export interface Dismissal {
   readonly ends: boolean;
 }
 
-/** A job and where it stands: what has to survive a restart. */
-export interface Entry {
-  readonly job: Job;
-  /** In which order they came. */
+/** A job's place in the queue. */
+export interface Ticket<Item extends QueuedJob = QueuedJob> {
+  readonly job: Item;
+  /** Order of arrival. */
   readonly number: number;
-  /** Place among those of equal priority: people take turns. */
+  /** Place among those of equal priority: owners take turns. */
   readonly turn: number;
   /** From 1 on; the results of former ones are refused. */
   readonly attempt: number;
   readonly phase: 'waiting' | 'running' | 'over';
-  /** Where it runs, or may run. */
+  /** The node or worker that runs it, or may run it. */
   readonly node: string | null;
+}
+
+/** What has to survive a restart about a task. */
+export interface Entry extends Ticket<Job> {
   /** Those that have not heard it yet. */
   readonly dismissals: readonly Dismissal[];
 }
 
 /** Who goes first. */
-export function compareEntries(a: Entry, b: Entry): number {
+export function compareEntries(a: Ticket, b: Ticket): number {
   return PRIORITIES.indexOf(a.job.priority) - PRIORITIES.indexOf(b.job.priority) || a.turn - b.turn || a.number - b.number;
 }

@@ -1,10 +1,11 @@
 /**
- * The queue of one node: which task looks for a node next, what begins again when its node is gone, and whose late result is refused. Pure.
+ * Schedules one node's tasks from a `JobQueue`: which task looks for a node next, what begins again when its node is gone, and whose late result is refused. Pure.
  * Must never begin twice what may not be repeated: where it was sent is kept before it is sent.
  */
 import { type Millis, NEVER } from '#core/time/time.ts';
-import { compareEntries, type Dismissal, type Entry, type Job } from './job.ts';
+import type { Dismissal, Entry, Job, Ticket } from './job.ts';
 import { QUEUE_LIMITS as LIMITS } from './limits.ts';
+import { JobQueue } from './queue.ts';
 
 /** What happens. */
 export type QueueInput =
@@ -45,7 +46,8 @@ export interface QueueOutput {
 
 /** An entry, and what need not survive. */
 interface Line {
-  entry: Entry;
+  readonly ticket: Ticket<Job>;
+  dismissals: readonly Dismissal[];
   isKept: boolean;
   isBeginning: boolean;
   /** When its node was last there. */
@@ -59,14 +61,10 @@ const BEGUN_TIMES = 16;
 
 export class WorkQueue {
   runningPerOwnerMax: number;
+  readonly #queue = new JobQueue<Job>();
   readonly #lines = new Map<string, Line>();
-  /** Who waits, in order. */
-  #waiting: Line[] = [];
   /** Wishes for which there was no room, and until when nobody looks again. */
   readonly #paused = new Map<string, Millis>();
-  #number = 0;
-  /** The latest turn that has begun: who comes now is behind nobody but those who have waited longer. */
-  #turn = 0;
   #begunAt: Millis[] = [];
   #lookedAt: Millis;
   #out = newOutput();
@@ -75,33 +73,30 @@ export class WorkQueue {
   constructor(entries: readonly Entry[], now: Millis, runningPerOwnerMax: number = LIMITS.runningPerOwnerMax) {
     this.runningPerOwnerMax = runningPerOwnerMax;
     this.#lookedAt = now;
-    const seenAt = now + LIMITS.goneMsMaxAtStart - LIMITS.goneMsMax;
-    for (const kept of entries) {
+    for (const { dismissals, ...kept } of entries) {
       // It was being sent there when this node stopped: it may have arrived.
-      const entry: Entry = kept.phase === 'waiting' && kept.node !== null ? { ...kept, phase: 'running' } : kept;
-      this.#lines.set(entry.job.id, { entry, isKept: true, isBeginning: false, seenAt, dismissedAt: -Infinity, overAt: now });
-      this.#number = Math.max(this.#number, entry.number);
+      const ticket: Ticket<Job> = kept.phase === 'waiting' && kept.node !== null ? { ...kept, phase: 'running' } : kept;
+      this.#queue.restore(ticket);
+      this.#lines.set(ticket.job.id, { ...newLine(ticket, now), dismissals, isKept: true, seenAt: now + LIMITS.goneMsMaxAtStart - LIMITS.goneMsMax });
     }
-    this.#waiting = [...this.#lines.values()].filter(({ entry }) => entry.phase === 'waiting').sort((a, b) => compareEntries(a.entry, b.entry));
-    for (const { entry } of this.#waiting) this.#paused.set(entry.job.wish, now); // the first look begins them
-    this.#turn = this.#waiting.reduce((least, { entry }) => Math.min(least, entry.turn - 1), this.#waiting[0]?.entry.turn ?? 0);
+    for (const { job } of this.#queue.waiting()) this.#paused.set(job.wish, now); // the first look begins them
   }
 
   /** Those that wait, the next first. */
   get waiting(): readonly string[] {
-    return this.#waiting.map(({ entry }) => entry.job.id);
+    return [...this.#queue.waiting()].map(({ job }) => job.id);
   }
 
   /** Everything that is not over. */
   get entries(): readonly Entry[] {
-    return [...this.#lines.values()].map(({ entry }) => entry);
+    return [...this.#lines.values()].map(entryOf);
   }
 
   /** When the next `look` is due, however much happens until then. */
   get wakeAt(): Millis {
-    for (const { entry } of this.#lines.values())
-      if (entry.dismissals.length > 0 || (entry.phase === 'running' && entry.job.repeatable)) return this.#lookedAt + LIMITS.lookMs;
-    return this.#waiting.length === 0 ? NEVER : Math.min(NEVER, ...this.#paused.values());
+    for (const { ticket, dismissals } of this.#lines.values())
+      if (dismissals.length > 0 || (ticket.phase === 'running' && ticket.job.repeatable)) return this.#lookedAt + LIMITS.lookMs;
+    return this.#queue.waitingCount === 0 ? NEVER : Math.min(NEVER, ...this.#paused.values());
   }
 
   step(input: QueueInput, now: Millis): QueueOutput {
@@ -121,44 +116,34 @@ export class WorkQueue {
   }
 
   #submit(job: Job, now: Millis): void {
-    const own = this.#waiting.filter(({ entry }) => entry.job.owner === job.owner);
-    const bytes = this.#waiting.reduce((sum, { entry }) => sum + entry.job.bytes, job.bytes);
-    const isFull = this.#waiting.length >= LIMITS.waitingMax || bytes > LIMITS.waitingBytesMax;
-    if (isFull || own.length >= LIMITS.waitingPerOwnerMax) {
+    const queue = this.#queue;
+    const isFull = queue.waitingCount >= LIMITS.waitingMax || queue.waitingBytes + job.bytes > LIMITS.waitingBytesMax;
+    if (isFull || queue.countOf(job.owner, 'waiting') >= LIMITS.waitingPerOwnerMax)
       this.#out.events.push({ kind: 'refused', id: job.id, why: isFull ? 'full' : 'share', retryAfterMs: this.#retryAfterMs(now) });
-      return;
-    }
-    this.#number += 1;
-    const turn = Math.max(this.#turn, ...own.filter(({ entry }) => entry.job.priority === job.priority).map(({ entry }) => entry.turn)) + 1;
-    const entry: Entry = { job, number: this.#number, turn, attempt: 1, phase: 'waiting', node: null, dismissals: [] };
-    const line: Line = { entry, isKept: false, isBeginning: false, seenAt: now, dismissedAt: -Infinity, overAt: now };
-    this.#lines.set(job.id, line);
-    this.#queue(line);
+    else this.#lines.set(job.id, newLine(queue.add(job), now));
   }
 
   #onNews(line: Line, input: Exclude<QueueInput, { kind: 'submit' | 'look' | 'abandon' }>, now: Millis): void {
-    const { entry } = line;
+    const { ticket } = line;
     switch (input.kind) {
       case 'try':
         // What has never waited, and is not repeated, needs no disk: who asked is still there and hears what becomes of it.
-        if (entry.phase !== 'waiting') return;
-        line.entry = { ...entry, node: input.node };
-        if (line.isKept || entry.job.repeatable) this.#keep(line);
+        if (ticket.phase !== 'waiting') return;
+        this.#queue.offer(ticket, input.node);
+        if (line.isKept || ticket.job.repeatable) this.#keep(line);
         return;
       case 'begun':
         line.isBeginning = false;
-        if (entry.phase !== 'waiting') return;
-        this.#leave(line);
+        if (ticket.phase !== 'waiting') return;
         line.seenAt = now;
-        this.#turn = Math.max(this.#turn, entry.turn);
         this.#begunAt = [...this.#begunAt, now].slice(-BEGUN_TIMES);
-        line.entry = { ...entry, phase: 'running' }; // on the disk it counts as begun since it was tried
+        this.#queue.start(ticket, ticket.node); // on the disk it counts as begun since it was tried
         return;
       case 'no-room':
         line.isBeginning = false;
-        this.#paused.set(entry.job.wish, now + LIMITS.retryMs);
-        if (entry.phase !== 'waiting' || (line.isKept && entry.node === null)) return;
-        line.entry = { ...entry, node: null };
+        this.#paused.set(ticket.job.wish, now + LIMITS.retryMs);
+        if (ticket.phase !== 'waiting' || (line.isKept && ticket.node === null)) return;
+        this.#queue.offer(ticket, null);
         this.#keep(line);
         return;
       case 'over':
@@ -166,10 +151,10 @@ export class WorkQueue {
         this.#end(line, now);
         return;
       case 'lost':
-        if (entry.phase === 'running') this.#lose(line, now);
+        if (ticket.phase === 'running') this.#lose(line, now);
         return;
       case 'dismissed':
-        line.entry = { ...entry, dismissals: entry.dismissals.filter(({ node, attempt }) => node !== input.node || attempt > input.attempt) };
+        line.dismissals = line.dismissals.filter(({ node, attempt }) => node !== input.node || attempt > input.attempt);
         this.#settle(line);
     }
   }
@@ -177,7 +162,8 @@ export class WorkQueue {
   #look(online: ReadonlySet<string>, now: Millis): void {
     this.#lookedAt = now;
     for (const line of this.#lines.values()) {
-      const { phase, node, job, dismissals } = line.entry;
+      const { dismissals } = line;
+      const { phase, node, job } = line.ticket;
       if (phase === 'running' && node !== null && job.repeatable) {
         if (online.has(node)) line.seenAt = Math.max(line.seenAt, now);
         else if (now - line.seenAt >= LIMITS.goneMsMax) this.#lose(line, now);
@@ -193,96 +179,69 @@ export class WorkQueue {
 
   /** Its node is gone, and with it what it has done: it begins again, or nobody knows. */
   #lose(line: Line, now: Millis): void {
-    const { job, node, attempt, dismissals } = line.entry;
+    const { job, node, attempt } = line.ticket;
     if (node === null) return;
     this.#paused.clear();
-    const change = { dismissals: [...dismissals, { node, attempt, ends: job.repeatable }] };
+    line.dismissals = [...line.dismissals, { node, attempt, ends: job.repeatable }];
     if (job.repeatable && attempt < LIMITS.attemptsMax) {
-      line.entry = { ...line.entry, ...change, phase: 'waiting', node: null, attempt: attempt + 1 };
-      this.#keep(line);
-      this.#queue(line);
+      this.#queue.requeue(line.ticket);
       this.#out.events.push({ kind: 'again', id: job.id, node, attempt: attempt + 1 });
-      return;
+    } else {
+      line.overAt = now;
+      this.#queue.finish(line.ticket);
+      this.#out.events.push({ kind: 'unknown', id: job.id, node });
     }
-    line.overAt = now;
-    line.entry = { ...line.entry, ...change, phase: 'over', node: null };
     this.#keep(line);
-    this.#out.events.push({ kind: 'unknown', id: job.id, node });
   }
 
   /** It is over here; its node hears so when it is back, also after a restart of this one. */
   #abandon(job: Job, dismissal: Dismissal, now: Millis): void {
     const known = this.#lines.get(job.id);
-    if (known?.entry.phase === 'waiting') this.#leave(known);
-    this.#number += 1;
-    const entry: Entry = known?.entry ?? { job, number: this.#number, turn: this.#turn, attempt: dismissal.attempt, phase: 'over', node: null, dismissals: [] };
-    const dismissals = [...entry.dismissals.filter(({ node }) => node !== dismissal.node), dismissal];
-    const line: Line = {
-      entry: { ...entry, phase: 'over', node: null, dismissals },
-      isKept: true,
-      isBeginning: false,
-      seenAt: now,
-      dismissedAt: -Infinity,
-      overAt: now,
-    };
+    const ticket = known?.ticket ?? this.#queue.add(job, dismissal.attempt);
+    this.#queue.finish(ticket);
+    const line = { ...newLine(ticket, now), dismissals: [...(known?.dismissals ?? []).filter(({ node }) => node !== dismissal.node), dismissal] };
     this.#lines.set(job.id, line);
     this.#paused.clear();
     this.#keep(line);
   }
 
   #end(line: Line, now: Millis): void {
-    if (line.entry.phase === 'over') return;
-    if (line.entry.phase === 'waiting') this.#leave(line);
+    if (line.ticket.phase === 'over') return;
     line.isBeginning = false; // whoever looks for a node finds that it is over
     line.overAt = now;
-    line.entry = { ...line.entry, phase: 'over', node: null };
+    this.#queue.finish(line.ticket);
     this.#settle(line);
   }
 
   /** The best of those that may, as many as are looked after at one time. */
   #plan(now: Millis): void {
     for (const [wish, until] of this.#paused) if (until <= now) this.#paused.delete(wish);
-    const running = new Map<string, number>();
-    let beginning = 0;
-    for (const { entry, isBeginning } of this.#lines.values()) {
-      if (isBeginning) beginning += 1;
-      if (isBeginning || entry.phase === 'running') running.set(entry.job.owner, (running.get(entry.job.owner) ?? 0) + 1);
-    }
-    for (const line of this.#waiting) {
-      if (beginning >= LIMITS.beginningMax) return;
-      const { id, owner, wish } = line.entry.job;
-      const own = running.get(owner) ?? 0;
-      if (line.isBeginning || this.#paused.has(wish) || own >= this.runningPerOwnerMax) continue;
+    const beginning = [...this.#lines.values()].filter(({ isBeginning }) => isBeginning).map(({ ticket }) => ticket.job.owner);
+    for (const { job } of this.#queue.waiting()) {
+      if (beginning.length >= LIMITS.beginningMax) return;
+      const line = this.#lines.get(job.id);
+      const running = this.#queue.countOf(job.owner, 'running') + beginning.filter((owner) => owner === job.owner).length;
+      if (line === undefined || line.isBeginning || this.#paused.has(job.wish) || running >= this.runningPerOwnerMax) continue;
       line.isBeginning = true;
-      beginning += 1;
-      running.set(owner, own + 1);
-      this.#out.begin.push(id);
+      beginning.push(job.owner);
+      this.#out.begin.push(job.id);
     }
-  }
-
-  #queue(line: Line): void {
-    const at = this.#waiting.findIndex(({ entry }) => compareEntries(line.entry, entry) < 0);
-    this.#waiting.splice(at === -1 ? this.#waiting.length : at, 0, line);
-  }
-
-  #leave(line: Line): void {
-    this.#waiting.splice(this.#waiting.indexOf(line), 1);
   }
 
   #keep(line: Line): void {
     line.isKept = true;
-    this.#out.keep.push(line.entry);
+    this.#out.keep.push(entryOf(line));
   }
 
   /** Keep it as it is now, as long as there is something left to do. */
   #settle(line: Line): void {
-    if (line.entry.phase === 'over' && line.entry.dismissals.length === 0) this.#forget(line);
+    if (line.ticket.phase === 'over' && line.dismissals.length === 0) this.#forget(line);
     else this.#keep(line);
   }
 
   #forget(line: Line): void {
-    this.#lines.delete(line.entry.job.id);
-    if (line.isKept) this.#out.drop.push(line.entry.job.id);
+    this.#lines.delete(line.ticket.job.id);
+    if (line.isKept) this.#out.drop.push(line.ticket.job.id);
   }
 
   /** How long it takes until one of those that wait begins, going by the last ones. */
@@ -297,4 +256,12 @@ type Growing<Output> = { -readonly [Key in keyof Output]: Output[Key] extends re
 
 function newOutput(): Growing<QueueOutput> {
   return { keep: [], drop: [], dismiss: [], begin: [], events: [] };
+}
+
+function newLine(ticket: Ticket<Job>, now: Millis): Line {
+  return { ticket, dismissals: [], isKept: false, isBeginning: false, seenAt: now, dismissedAt: -Infinity, overAt: now };
+}
+
+function entryOf({ ticket: { job, number, turn, attempt, phase, node }, dismissals }: Line): Entry {
+  return { job, number, turn, attempt, phase, node, dismissals };
 }

@@ -1,6 +1,6 @@
 /** Recent changes, shared by all watchers of a node. A watcher is only a revision number, so a slow one costs no memory. */
 import { STORE_LIMITS as LIMITS } from './limits.ts';
-import { partitionPoint } from './sorted-keys.ts';
+import { partitionPoint } from '#core/collections/sorted-list.ts';
 import type { Change } from './types.ts';
 
 /** Approximate heap cost of a change besides its key and value. */

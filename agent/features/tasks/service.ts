@@ -97,6 +97,7 @@ export function start(platform: Platform): Service<'tasks'> {
     wire: { ...drains.wire, ...wireHandlers(METHODS, async (method, body, from) => (await load()).server.answer(method, body, from)) },
     provides: {
       provideSkills: (provider) => void (providedSkills = provider),
+      sandbox: async () => (await load()).runner.ready(),
       runForSite: async (request) => (await import('./site-command.ts')).runForSite(await load(), request),
     },
     stop: async () => {

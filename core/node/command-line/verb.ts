@@ -57,6 +57,8 @@ export interface VerbSpec {
   readonly topic?: string;
   /** Being told to stop is how this verb ends in good order (a service): its own exit code counts, not 130. */
   readonly endsOnSignal?: boolean;
+  /** How long it may clean up after Ctrl-C before the program ends anyway. The default is the program's, or 2 s. */
+  readonly cleanUpMsMax?: number;
   readonly verbs?: readonly VerbSpec[];
   /** Absent for a pure group of verbs. Heavy modules are imported inside. Returns an {@link ExitCode}, or the code of the command that it has run for somebody. */
   readonly run?: (invocation: Invocation, context: VerbContext) => Promise<number | undefined> | number | undefined;
@@ -72,8 +74,6 @@ export interface VerbContext {
 
 export interface ProgramSpec extends VerbSpec {
   readonly version: string;
-  /** How long verbs may clean up after Ctrl-C before the program ends anyway; 2 s by default. */
-  readonly cleanUpMsMax?: number;
 }
 
 /** `--dry-run`, the same words everywhere. */
