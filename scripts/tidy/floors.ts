@@ -10,7 +10,18 @@ export interface Floor {
   readonly below: readonly string[];
 }
 
-const core = ['core/bytes', 'core/collections', 'core/crypto', 'core/errors', 'core/journal', 'core/log', 'core/msgpack', 'core/random', 'core/terminal', 'core/time'];
+const core = [
+  'core/bytes',
+  'core/collections',
+  'core/crypto',
+  'core/errors',
+  'core/journal',
+  'core/log',
+  'core/msgpack',
+  'core/random',
+  'core/terminal',
+  'core/time',
+];
 const handshake = ['mesh/wire', 'mesh/channel', 'mesh/hcth'];
 const machines = [
   'mesh/trust',

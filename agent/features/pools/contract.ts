@@ -181,7 +181,7 @@ export const contract = {
       role: 'user',
       risk: 'write',
       input: z.strictObject({ name, parties, timeoutMs: waitMs }),
-      output: placed,
+      output: z.null(),
     },
   },
   rpc: {

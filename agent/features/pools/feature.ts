@@ -6,4 +6,13 @@ export const pools: Feature = {
   requires: ['tasks'],
   exports: ['limits.ts'],
   contract: () => import('./contract.ts'),
+  service: () => import('./service.ts'),
+  // Once pools are in use, every node stands by as coordinator and runs the workers that are deployed to it.
+  background: ({ store }, wake) => {
+    const check = (): void => {
+      if (store.local.list('trusted/', { limit: 1 }).entries.length > 0) wake();
+    };
+    check();
+    return store.onChange('trusted/', check);
+  },
 };

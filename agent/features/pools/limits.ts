@@ -55,7 +55,7 @@ export const POOL_LIMITS = {
   /** Files that are sent with a command, together. */
   filesBytesMax: 32 * KIB,
   /** Items that `map` reads ahead of its output. */
-  mapWindow: 4_096,
+  mapWindow: 1_024,
   /** Lease of a semaphore slot or a place at a barrier. */
   slotLeaseMs: 10 * SECOND,
   /** A holder that hears nothing from its agent for this long kills its command. */

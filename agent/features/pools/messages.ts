@@ -17,7 +17,7 @@ export type JobOptions = z.infer<typeof jobOptions>;
 export const JOB_STATES = ['waiting', 'running', 'succeeded', 'failed', 'parked', 'cancelled'] as const;
 export type JobState = (typeof JOB_STATES)[number];
 
-const failure = z.object({ worker: z.string(), kind: z.enum(['failed', 'crashed']), reason: z.string(), at: z.number() });
+export const failure = z.object({ worker: z.string(), kind: z.enum(['failed', 'crashed']), reason: z.string(), at: z.number() });
 export type Failure = z.infer<typeof failure>;
 
 export const jobStatus = z.object({
@@ -88,3 +88,11 @@ export const coordinatorMessage = z.object({
   drain: z.boolean(),
 });
 export type CoordinatorMessage = z.infer<typeof coordinatorMessage>;
+
+/** The name of the election. */
+export const COORDINATOR = 'coordinator';
+
+/** Roughly its characters, for batching. */
+export function weightOf({ id, input = '', output = '', stderr = '', failures = [] }: JobStatus): number {
+  return id.length + input.length + output.length + stderr.length + failures.length * LIMITS.reasonCharactersMax;
+}

@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { DYNAMIC_UIDS, findAccount, loginVariables, SANDBOX_USER } from '#agent/platform/sandbox/accounts.ts';
 import { becomeAccount, becomeSandboxUser, signalGroup, withUserName, withVariables } from '#agent/platform/sandbox/become.ts';
 import { carryOut, type Confined, grantWords, memoryOf, PATH } from '#agent/platform/sandbox/sandbox.ts';
+import { withWatchdog } from '#agent/platform/watchdog.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import type { Assignment } from './records.ts';
@@ -15,8 +16,6 @@ import type { CursorLine, ProcessState, Supervisor } from './supervisor.ts';
 
 /** Tasks use the lower part of the range. */
 const FIRST_UID = DYNAMIC_UIDS.first + 2_048;
-/** Kills the process group when the agent's end of descriptor 3 closes, so that a crashed agent leaves no replica behind. */
-const WATCH_AGENT = `( (trap '' TERM; read -r _ <&3; kill -KILL 0) >/dev/null 2>&1 & ); exec "$@" 3<&-`;
 
 type Launch = Pick<Confined, 'argv' | 'cwd' | 'environment'>;
 
@@ -113,7 +112,7 @@ export class ProcessSupervisor implements Supervisor {
   }
 
   async #runOnce(name: string, { argv, cwd, environment }: Launch, onStart: (pid: number) => void): Promise<string> {
-    const child = spawn('/bin/sh', ['-c', WATCH_AGENT, 'sh', ...argv], { cwd, env: environment, detached: true, stdio: ['ignore', 'pipe', 'pipe', 'pipe'] });
+    const child = spawn('/bin/sh', withWatchdog(argv), { cwd, env: environment, detached: true, stdio: ['ignore', 'pipe', 'pipe', 'pipe'] });
     const exited = once(child, 'exit');
     onStart(child.pid ?? 0);
     for (const stream of [child.stdout, child.stderr]) if (stream != null) this.#collect(name, stream);

@@ -56,7 +56,10 @@ export async function runProgram(spec: ProgramSpec, io: ProgramIo): Promise<numb
       colour: invocation.flag('color'),
     });
     const running = Promise.resolve(choice.verb.run(invocation, { output, env: io.env, signal: io.signal }));
-    const ended = await Promise.race([running.then((code) => code ?? EXIT.ok), interruption(io.signal, choice.verb.cleanUpMsMax ?? spec.cleanUpMsMax ?? CLEAN_UP_MS_MAX)]);
+    const ended = await Promise.race([
+      running.then((code) => code ?? EXIT.ok),
+      interruption(io.signal, choice.verb.cleanUpMsMax ?? spec.cleanUpMsMax ?? CLEAN_UP_MS_MAX),
+    ]);
     return interrupted(io.signal) && choice.verb.endsOnSignal !== true ? EXIT.interrupted : ended;
   } catch (error) {
     if (io.signal.aborted) {

@@ -1,0 +1,47 @@
+/** Mesh-wide barriers. One transaction decides for all parties of a round, so they all learn the same outcome. */
+import * as z from 'zod';
+import type { Platform } from '#agent/platform/feature.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { errors } from './errors.ts';
+import { WaitList } from './wait-list.ts';
+
+/** `arrived` is set when the round is decided. It has passed if that equals `parties`. */
+const arrival = z.object({ parties: z.int(), arrived: z.int().optional() });
+
+interface Request {
+  readonly name: string;
+  readonly parties: number;
+  readonly timeoutMs: number;
+}
+
+export async function passBarrier(platform: Platform, { name, parties, timeoutMs }: Request, signal: AbortSignal): Promise<null> {
+  const deadline = performance.now() + timeoutMs;
+  const store = platform.store.at('barriers/', arrival);
+  const list = await WaitList.join(store, name, { parties });
+  try {
+    for (;;) {
+      signal.throwIfAborted();
+      const { own, all } = list.read();
+      const { arrived } = own.value;
+      if (arrived === parties) return null;
+      if (arrived !== undefined)
+        throw new Fault(errors['RN-POOL-006'], `barrier ${name} failed: ${String(arrived)} of ${String(parties)} parties arrived in time`, {
+          effect: 'Every waiting party was told.',
+          next: 'Start the missing parties, or raise --timeout.',
+        });
+      const undecided = all.filter(({ value }) => value.arrived === undefined);
+      const expected = undecided[0]?.value.parties;
+      if (expected !== parties)
+        throw new Fault(errors['RN-POOL-002'], `barrier ${name} waits for ${String(expected)} parties`, { next: 'Give the same --parties everywhere.' });
+      const round = undecided.filter(({ value }) => value.parties === parties).slice(0, parties);
+      if (own === round[parties - 1] || performance.now() > deadline)
+        await store.transact({
+          checks: round.map(({ key, revision }) => ({ kind: 'revision', key, equals: revision })),
+          writes: round.map(({ key, lease }) => ({ kind: 'put', key, lease, value: { parties, arrived: round.length } })),
+        });
+      else await list.changed(signal);
+    }
+  } finally {
+    void list.lease.release();
+  }
+}

@@ -1,0 +1,78 @@
+/** Finds the coordinator, and repeats requests while it changes. */
+import { setMaxListeners } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { InputOf, OutputOf, Rpc } from '#agent/platform/contract.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import { STORE_ERRORS } from '#mesh/store/types.ts';
+import { errors } from './errors.ts';
+import { POOL_LIMITS as LIMITS } from './limits.ts';
+import { COORDINATOR } from './messages.ts';
+
+export const RETRY_MS = 100;
+
+/** One node's period as coordinator. */
+interface Term {
+  readonly node: string;
+  /** Aborted when the term ends or this agent stops. */
+  readonly signal: AbortSignal;
+}
+
+export class CoordinatorLink {
+  readonly #platform: Platform;
+  #term = new AbortController();
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+    const unsubscribe = platform.store.onChange('trusted/leader/', () => {
+      this.#term.abort();
+      this.#term = new AbortController();
+    });
+    platform.signal.addEventListener('abort', () => {
+      unsubscribe();
+      this.#term.abort();
+    });
+  }
+
+  /** Throws if there is no coordinator now. */
+  term(): Term {
+    const node = this.#platform.leader.current(COORDINATOR);
+    if (node !== null) {
+      setMaxListeners(0, this.#term.signal);
+      return { node, signal: this.#term.signal };
+    }
+    if (this.#platform.node.status().mesh !== null) throw new Fault(errors['RN-POOL-003'], 'no coordinator is elected');
+    throw new Fault(errors['RN-POOL-003'], 'this node is not in a mesh', {
+      retry: 'never',
+      effect: 'Nothing was changed.',
+      next: 'Run `robonet init` or `robonet join`.',
+    });
+  }
+
+  call<Method extends keyof Rpc>(method: Method, input: InputOf<Rpc[Method]>): Promise<OutputOf<Rpc[Method]>> {
+    return this.retry(({ node, signal }) => this.#platform.rpc.call(node, method, input, { signal }));
+  }
+
+  /** Repeats a request until a coordinator answers it. */
+  async retry<Result>(request: (term: Term) => Promise<Result>): Promise<Result> {
+    const deadline = performance.now() + LIMITS.unavailableMsMax;
+    for (;;) {
+      let term: Term | undefined;
+      try {
+        term = this.term();
+        return await request(term);
+      } catch (error) {
+        if (this.#platform.signal.aborted) throw new Fault(errors['RN-POOL-003'], 'the agent is stopping');
+        if (term?.signal.aborted !== true && !isTransient(error)) throw error;
+        if (performance.now() > deadline)
+          throw new Fault(errors['RN-POOL-003'], `no coordinator has answered for ${formatDuration(LIMITS.unavailableMsMax)}`, { cause: error });
+      }
+      await sleep(RETRY_MS);
+    }
+  }
+}
+
+export function isTransient(error: unknown): boolean {
+  return isFault(error) && error.retry !== 'never' && error.code !== 'RN-POOL-004' && error.code !== STORE_ERRORS.quota;
+}

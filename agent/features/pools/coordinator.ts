@@ -1,0 +1,284 @@
+/** Runs all pools on the one node that holds the coordinator's lease. Nothing is acknowledged before it is in the journal. */
+import { isDeepStrictEqual } from 'node:util';
+import type { Platform, Problem } from '#agent/platform/feature.ts';
+import type { Leadership } from '#agent/platform/leader.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { nearest } from '#core/terminal/suggest.ts';
+import type { PoolView } from './contract.ts';
+import { errors } from './errors.ts';
+import { bytesOf, type Job, jobKey, splitKey } from './job.ts';
+import { Journal } from './journal.ts';
+import { POOL_LIMITS as LIMITS } from './limits.ts';
+import type { Hello, JobState, JobStatus, Submission, WorkerMessage } from './messages.ts';
+import { PoolWorker, type WorkerConnection } from './pool-worker.ts';
+import { Pool } from './pool.ts';
+import { deploymentsIn, isTemporary, problemsIn, problemsOf } from './records.ts';
+import { Retention } from './retention.ts';
+
+const TICK_MS = 500;
+/** Workers get no more jobs while this many changes wait for the store. */
+const BACKLOG_MAX = 20_000;
+
+/** Monotonic, and close to the wall clock. */
+const now = (): number => performance.timeOrigin + performance.now();
+
+interface Selection {
+  readonly pool: string;
+  readonly ids?: readonly string[] | undefined;
+  readonly dryRun: boolean;
+}
+
+/** A node's subscription to results. */
+export interface Subscriber {
+  readonly keys: Set<string>;
+  send(key: string, status: JobStatus): void;
+}
+
+export interface WorkerSession {
+  readonly worker: PoolWorker;
+  receive(message: WorkerMessage): void;
+  /** After a clean exit the worker leaves at once. Otherwise it keeps its jobs until its lease expires. */
+  end(isClean: boolean): void;
+}
+
+export class Coordinator {
+  readonly subscribers = new Set<Subscriber>();
+  readonly #platform: Platform;
+  readonly #leadership: Leadership;
+  readonly #pools = new Map<string, Pool>();
+  readonly #retention = new Retention();
+  readonly #journal: Journal;
+  readonly #stopped = new AbortController();
+  #dispatchFrom = 0;
+  #ticks = 0;
+  #problems: readonly Problem[] = [];
+  readonly #reportedHealth = new WeakMap<PoolWorker, string>();
+
+  constructor(platform: Platform, leadership: Leadership) {
+    this.#platform = platform;
+    this.#leadership = leadership;
+    this.#journal = new Journal(platform.store, leadership, {
+      liveBytes: () => this.#retention.bytes,
+      committed: (jobs) => this.#onCommit(jobs),
+      failed: (error) => this.#stopped.abort(error),
+    });
+  }
+
+  /** Aborted when this coordinator has stopped. */
+  get signal(): AbortSignal {
+    return this.#stopped.signal;
+  }
+
+  async start(): Promise<void> {
+    const jobs = await this.#journal.load();
+    this.#leadership.signal.throwIfAborted();
+    for (const job of jobs.toSorted((a, b) => (a.record.finishedAt ?? 0) - (b.record.finishedAt ?? 0))) {
+      this.#retention.add(job);
+      this.#open(job.record.pool).restore(job);
+    }
+    if (jobs.some(({ ticket }) => ticket !== undefined)) this.#dispatchFrom = now() + LIMITS.reconnectMs;
+    const timer = setInterval(() => this.#tick(), TICK_MS).unref();
+    const lost = new Fault(errors['RN-POOL-003'], 'the coordinator has changed');
+    this.#leadership.signal.addEventListener('abort', () => this.#stopped.abort(lost));
+    this.signal.addEventListener('abort', () => {
+      clearInterval(timer);
+      this.#journal.close(lost);
+      for (const pool of this.#pools.values()) for (const { connection } of pool.workers.values()) connection?.close();
+    });
+  }
+
+  views(name?: string): PoolView[] {
+    return (name === undefined ? [...this.#pools.values()] : [this.#find(name)]).map((pool) => pool.view()).sort((a, b) => a.name.localeCompare(b.name));
+  }
+
+  jobs(name: string, ids?: readonly string[]): readonly Job[] {
+    const { jobs } = this.#find(name);
+    if (ids === undefined) return [...jobs.values()].sort((a, b) => a.record.number - b.record.number);
+    return [...new Set(ids)].flatMap((id) => jobs.get(id) ?? []);
+  }
+
+  async submit({
+    pool: name,
+    owner,
+    options,
+    jobs,
+  }: Readonly<Omit<Submission, 'jobs'>> & { readonly jobs: readonly (readonly [string, string])[] }): Promise<null> {
+    const pool = this.#open(name);
+    this.#requireRoom(jobs.reduce((sum, [id, input]) => sum + (pool.jobs.has(id) ? 0 : bytesOf({ id, input })), 0));
+    for (const [id, input] of jobs) pool.add({ id, input, owner, options });
+    await this.#journal.committed();
+    return null;
+  }
+
+  async cancel(selection: Selection): Promise<{ readonly count: number }> {
+    const jobs = selection.ids !== undefined && !this.#pools.has(selection.pool) ? [] : this.#select(selection, ['waiting', 'running', 'parked']);
+    if (!selection.dryRun) for (const job of jobs) this.#find(selection.pool).cancel(job);
+    await this.#journal.committed();
+    return { count: jobs.length };
+  }
+
+  async retry(selection: Selection): Promise<{ readonly count: number }> {
+    const jobs = this.#select(selection, ['failed', 'parked']);
+    this.#requireRoom(jobs.reduce((sum, { bytes }) => sum + bytes, 0));
+    if (!selection.dryRun) for (const job of jobs) this.#find(selection.pool).retry(job);
+    await this.#journal.committed();
+    return { count: jobs.length };
+  }
+
+  drain(pool: string, wanted: string | undefined, dryRun: boolean): readonly string[] {
+    const workers = [...this.#find(pool).workers.values()].filter(({ name }) => wanted === undefined || name === wanted || name.startsWith(`${wanted}/`));
+    if (wanted !== undefined && workers.length === 0) throw new Fault(errors['RN-POOL-001'], `pool ${pool} has no worker called '${wanted}'`);
+    for (const worker of dryRun ? [] : workers) {
+      worker.isDraining = true;
+      worker.connection?.push('heartbeat');
+    }
+    return workers.map(({ name }) => name);
+  }
+
+  /** Sends the result of a job now, or when it is committed. */
+  watch(subscriber: Subscriber, key: string): void {
+    const [pool, id] = splitKey(key);
+    const job = this.#pools.get(pool)?.jobs.get(id);
+    if (job === undefined) subscriber.send(key, { id, state: 'unknown' });
+    else if (job.isCommitted && job.ticket === undefined) subscriber.send(key, job.status);
+    else subscriber.keys.add(key);
+  }
+
+  connect(hello: Readonly<Omit<Hello, 'held'>> & { readonly held: readonly string[] }, name: string, connection: WorkerConnection): WorkerSession {
+    const pool = this.#open(hello.pool);
+    const worker = pool.workers.get(hello.id) ?? new PoolWorker(hello.id, name, hello.concurrency);
+    worker.connection?.close();
+    worker.connection = connection;
+    pool.connect(worker, hello.held);
+    const receive = ({ reports, isDraining }: WorkerMessage): void => {
+      if (worker.connection !== connection) return;
+      worker.heardAt = now();
+      worker.isDraining ||= isDraining;
+      const accepted = pool.report(worker, reports);
+      this.#journal.committed().then(
+        () => accepted.forEach((recorded) => connection.push({ recorded })),
+        () => undefined, // the worker reports again to the next coordinator
+      );
+      this.#reportHealth(pool);
+      this.#dispatch(pool);
+    };
+    connection.push('heartbeat');
+    receive({ reports: [], isDraining: hello.isDraining });
+    const end = (isClean: boolean): void => {
+      connection.close();
+      if (worker.connection !== connection) return;
+      if (isClean) pool.disconnect(worker);
+      else worker.connection = undefined;
+    };
+    return { worker, receive, end };
+  }
+
+  #select({ pool, ids }: Selection, states: readonly JobState[]): readonly Job[] {
+    return this.jobs(pool, ids).filter((job) => states.includes(job.record.outcome ?? job.state));
+  }
+
+  #requireRoom(bytes: number): void {
+    if (bytes > 0 && !this.#retention.hasRoomFor(bytes))
+      throw new Fault(errors['RN-POOL-004'], `unfinished jobs would take more than ${formatBytes(LIMITS.unfinishedBytesMax)}`);
+  }
+
+  #find(name: string): Pool {
+    const pool = this.#pools.get(name);
+    if (pool !== undefined) return pool;
+    const near = nearest(name, this.#pools.keys());
+    throw new Fault(errors['RN-POOL-001'], `no pool is called '${name}'${near === undefined ? '' : ` (did you mean ${near}?)`}`);
+  }
+
+  #open(name: string): Pool {
+    const save = (job: Job, isNew: boolean): void => {
+      if (!isNew) this.#retention.remove(job);
+      this.#retention.add(job);
+      this.#journal.save(job);
+    };
+    const pool = this.#pools.get(name) ?? new Pool(name, { now, save });
+    this.#pools.set(name, pool);
+    return pool;
+  }
+
+  #onCommit(jobs: readonly Job[]): void {
+    for (const job of jobs) if (job.isCommitted && job.ticket === undefined) this.#publish(job, job.status);
+    this.#expire();
+    for (const pool of this.#pools.values()) this.#dispatch(pool);
+  }
+
+  #publish({ id, record }: Job, status: JobStatus): void {
+    const key = jobKey(record.pool, id);
+    for (const subscriber of this.subscribers) if (subscriber.keys.delete(key)) subscriber.send(key, status);
+  }
+
+  #dispatch(pool: Pool): void {
+    if (now() >= this.#dispatchFrom && this.#journal.backlog < BACKLOG_MAX) pool.dispatch(this.#journal.revision);
+  }
+
+  #expire(): void {
+    for (const job of this.#retention.expired(now())) this.#delete(job);
+  }
+
+  #delete(job: Job): void {
+    this.#retention.remove(job);
+    this.#journal.forget(job);
+    this.#pools.get(job.record.pool)?.delete(job);
+  }
+
+  #tick(): void {
+    this.#ticks += 1;
+    const isHeartbeat = this.#ticks % (LIMITS.heartbeatMs / TICK_MS) === 0;
+    for (const pool of this.#pools.values()) {
+      for (const worker of pool.workers.values()) {
+        if (now() - worker.heardAt > LIMITS.workerLeaseMs) pool.disconnect(worker, `the worker was silent for ${formatDuration(LIMITS.workerLeaseMs)}`);
+        else if (isHeartbeat) worker.connection?.push('heartbeat');
+      }
+      if (this.#isAbandoned(pool)) this.#drop(pool);
+      else if (pool.jobs.size === 0 && pool.workers.size === 0) this.#pools.delete(pool.name);
+      else this.#dispatch(pool);
+    }
+    this.#expire();
+    this.#journal.flush();
+    if (isHeartbeat) this.#publishProblems();
+  }
+
+  /** The `map` that owned this pool has ended. This node has seen its deployment once it has committed one of its jobs. */
+  #isAbandoned({ name, jobs }: Pool): boolean {
+    if (!isTemporary(name) || deploymentsIn(this.#platform.store).local.get(name) !== undefined) return false;
+    return [...jobs.values()].some(({ isCommitted }) => isCommitted);
+  }
+
+  #drop(pool: Pool): void {
+    this.#pools.delete(pool.name);
+    for (const worker of pool.workers.values()) {
+      worker.leases.clear();
+      pool.disconnect(worker);
+    }
+    for (const job of pool.jobs.values()) {
+      this.#delete(job);
+      this.#publish(job, { id: job.id, state: 'cancelled' });
+    }
+  }
+
+  #reportHealth({ name: pool, workers }: Pool): void {
+    for (const worker of workers.values()) {
+      const { state, reason } = worker.health;
+      if ((this.#reportedHealth.get(worker) ?? 'healthy') === state) continue;
+      this.#reportedHealth.set(worker, state);
+      const text = `worker ${worker.name} of pool ${pool} is ${state === 'probation' ? 'on probation' : state} (${reason ?? ''})`;
+      this.#platform.node.record({ code: 'POOL_WORKER_HEALTH', severity: 'notice', text, data: { pool, worker: worker.name, state } });
+    }
+  }
+
+  /** Through the store, so that `status` shows them on every node. */
+  #publishProblems(): void {
+    const problems = problemsOf(this.views());
+    if (now() < this.#dispatchFrom + LIMITS.heartbeatMs || isDeepStrictEqual(problems, this.#problems)) return;
+    this.#problems = problems;
+    problemsIn(this.#platform.store)
+      .put('', [...problems], { lease: this.#leadership.lease })
+      .catch(() => (this.#problems = []));
+  }
+}

@@ -1,0 +1,115 @@
+/** Workers that the agents run in their sandbox: on every node that matches a stored deployment. */
+import { availableParallelism } from 'node:os';
+import type { Platform } from '#agent/platform/feature.ts';
+import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { printable } from '#core/terminal/table.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { missesOf } from '#mesh/routing/choose.ts';
+import { parseTerms } from '#mesh/routing/terms.ts';
+import { checkTemplate } from './arguments.ts';
+import type { Deployment } from './contract.ts';
+import { errors } from './errors.ts';
+import { commandExecutor } from './executors.ts';
+import { POOL_LIMITS as LIMITS } from './limits.ts';
+import { LineExecutor } from './line-executor.ts';
+import { launchInSandbox } from './processes.ts';
+import { deploymentsIn, isTemporary } from './records.ts';
+import { type Connect, Worker } from './worker.ts';
+
+/** A node's capabilities and drain state change without an event. */
+const CHECK_MS = 2_000;
+const REASONS_MAX = 8;
+
+interface Deployed {
+  readonly revision: number;
+  readonly draining: AbortController;
+  readonly stopping: AbortController;
+}
+
+export class Deployments {
+  readonly #platform: Platform;
+  readonly #connect: Connect;
+  /** By pool. A worker that an operator has drained stays listed, so that it does not start again. */
+  readonly #deployed = new Map<string, Deployed>();
+
+  constructor(platform: Platform, connect: Connect) {
+    this.#platform = platform;
+    this.#connect = connect;
+    const unsubscribe = deploymentsIn(platform.store).onChange('', () => this.#reconcile());
+    const timer = setInterval(() => this.#reconcile(), CHECK_MS).unref();
+    platform.signal.addEventListener('abort', () => {
+      unsubscribe();
+      clearInterval(timer);
+    });
+    this.#reconcile();
+  }
+
+  /** Why this node runs no sandboxed workers, or null. */
+  async refusal(): Promise<string | null> {
+    if (!this.#platform.settings.tasks) return 'it runs nothing for others (`tasks: false`)';
+    return (await this.#platform.use('tasks')).sandbox().then(() => null, messageOf);
+  }
+
+  /** Checks a deployment. Returns it with nodes named by identity, and the nodes that would run it now. */
+  async place(wanted: Deployment): Promise<{ readonly deployment: Deployment; readonly nodes: readonly string[] }> {
+    const { members, rpc } = this.#platform;
+    if (!wanted.jsonLines) checkTemplate(wanted.command);
+    if (termsOf(wanted.needs, members.list().map(factsOf)).some(({ what }) => what === 'trust'))
+      throw new Fault(errors['RN-POOL-002'], 'pools cannot need trust, because every member can read their jobs', {
+        next: 'Use `robonet run --needs trust=…`.',
+      });
+    const deployment = { ...wanted, on: wanted.on.map((node) => members.find(node).aid) };
+    const selected = members.list().filter(({ aid, liveness }) => liveness !== 'left' && (deployment.on.length === 0 || deployment.on.includes(aid)));
+    const reasons = await Promise.all(
+      selected.map(async (node) => obstaclesOf(node, deployment).join(', ') || rpc.call(node.aid, 'pools.refusal', {}).catch(messageOf)),
+    );
+    const nodes = selected.filter((_, index) => reasons[index] === null).map(({ name }) => name);
+    if (nodes.length > 0) return { deployment, nodes: nodes.sort() };
+    const told = selected.slice(0, REASONS_MAX).map(({ name }, index) => `${name}: ${reasons[index] ?? ''}`);
+    throw new Fault(errors['RN-POOL-005'], `no node can run the workers. ${told.join('; ')}`);
+  }
+
+  #reconcile(): void {
+    const { store, members, settings, log } = this.#platform;
+    const wanted = deploymentsIn(store)
+      .local.list('')
+      .entries.filter(({ value }) => settings.tasks && obstaclesOf(members.self(), value).length === 0);
+    for (const [pool, { revision, draining, stopping }] of this.#deployed) {
+      if (wanted.some((entry) => entry.key === pool && entry.revision === revision)) continue;
+      this.#deployed.delete(pool);
+      (isTemporary(pool) && deploymentsIn(store).local.get(pool) === undefined ? stopping : draining).abort();
+    }
+    for (const { key: pool, value, revision } of wanted.filter(({ key }) => !this.#deployed.has(key))) {
+      const deployed = { revision, draining: new AbortController(), stopping: new AbortController() };
+      this.#deployed.set(pool, deployed);
+      this.#run(pool, value, deployed).catch((error: unknown) =>
+        log(isFault(error) ? 'warning' : 'error', `the worker of pool ${pool} stopped: ${messageOf(error)}`),
+      );
+    }
+  }
+
+  async #run(pool: string, deployment: Deployment, { draining, stopping }: Deployed): Promise<void> {
+    const { log, signal } = this.#platform;
+    const { command, jsonLines, concurrency = jsonLines ? 1 : Math.min(LIMITS.concurrencyMax, availableParallelism()) } = deployment;
+    const launch = launchInSandbox(await (await this.#platform.use('tasks')).sandbox(), deployment);
+    const executor = jsonLines
+      ? new LineExecutor(launch, command, {
+          stray: (line) => log('debug', `the worker of pool ${pool} wrote a line that is no reply: ${printable(line.slice(0, 200))}`),
+          failedAtStart: (reason) => log('warning', `the worker of pool ${pool} ${printable(reason)}`),
+        })
+      : commandExecutor(launch, command);
+    const worker = new Worker({ pool, label: '', concurrency, connect: this.#connect, executor });
+    if (draining.signal.aborted) worker.drain();
+    draining.signal.addEventListener('abort', () => worker.drain());
+    await worker.run(AbortSignal.any([signal, stopping.signal]));
+  }
+}
+
+function obstaclesOf(node: NodeView, { on, needs }: Deployment): readonly string[] {
+  if (on.length > 0 && !on.includes(node.aid)) return ['not named by --on'];
+  if (node.access?.rights.host === false) return ['it may not run work'];
+  const terms = parseTerms(needs);
+  return terms.kind === 'problem' ? [terms.problem] : missesOf({ ...factsOf(node), trusted: true }, terms.value);
+}

@@ -1,0 +1,81 @@
+/** A job in the coordinator's memory, and its record in the journal. */
+import * as z from 'zod';
+import type { Priority, Ticket } from '#mesh/queue/job.ts';
+import { POOL_LIMITS as LIMITS } from './limits.ts';
+import { failure, jobOptions, type JobState, type JobStatus } from './messages.ts';
+
+/** The whole state of a job. Its latest record replaces all earlier ones. */
+export const jobRecord = z.object({
+  pool: z.string(),
+  id: z.string(),
+  owner: z.string(),
+  options: jobOptions,
+  number: z.number(),
+  turn: z.number(),
+  /** Rises with every return to the queue. A lease is valid only for the current value. */
+  attempt: z.number(),
+  input: z.string().optional(),
+  errors: z.number().optional(),
+  crashes: z.number().optional(),
+  failures: z.array(failure).optional(),
+  worker: z.string().optional(),
+  outcome: z.enum(['succeeded', 'failed', 'parked', 'cancelled']).optional(),
+  finishedAt: z.number().optional(),
+  output: z.string().optional(),
+  stderr: z.string().optional(),
+});
+export type JobRecord = z.infer<typeof jobRecord>;
+export type Outcome = NonNullable<JobRecord['outcome']>;
+
+export class Job {
+  readonly record: JobRecord;
+  /** Undefined once it has an outcome. */
+  ticket: Ticket<Job> | undefined;
+  /** What it counts against the limits. */
+  bytes: number;
+  /** False from a change until its commit. Until then the job is not leased and its result is not shown. */
+  isCommitted = false;
+
+  constructor(record: JobRecord) {
+    this.record = record;
+    this.bytes = bytesOf(record);
+  }
+
+  get id(): string {
+    return this.record.id;
+  }
+
+  get owner(): string {
+    return this.record.owner;
+  }
+
+  get priority(): Priority {
+    return this.record.options.priority;
+  }
+
+  get state(): JobState {
+    const { outcome } = this.record;
+    if (outcome !== undefined) return this.isCommitted ? outcome : 'running';
+    return this.ticket?.phase === 'running' ? 'running' : 'waiting';
+  }
+
+  get status(): JobStatus {
+    const { id, input, worker, failures, output, stderr } = this.record;
+    return this.isCommitted ? { id, state: this.state, input, worker, failures, output, stderr } : { id, state: this.state, input, worker };
+  }
+}
+
+export function bytesOf({ id, input = '', output = '', stderr = '', failures = [] }: Partial<JobRecord> & { readonly id: string }): number {
+  const evidence = failures.reduce((sum, { worker, reason }) => sum + LIMITS.jobOverheadBytes + worker.length + Buffer.byteLength(reason), 0);
+  return LIMITS.jobOverheadBytes + Buffer.byteLength(id) + Buffer.byteLength(input) + Buffer.byteLength(output) + Buffer.byteLength(stderr) + evidence;
+}
+
+/** Names a job across pools. A pool's name has no slash. */
+export function jobKey(pool: string, id: string): string {
+  return `${pool}/${id}`;
+}
+
+export function splitKey(key: string): readonly [head: string, id: string] {
+  const at = key.indexOf('/');
+  return [key.slice(0, at), key.slice(at + 1)];
+}

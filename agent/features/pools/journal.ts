@@ -1,0 +1,214 @@
+/**
+ * Keeps jobs in the replicated store as a log of compressed segments, so that one commit carries many jobs. Segments are deleted
+ * oldest first, once their live jobs have newer records; a deleted job therefore needs no tombstone.
+ */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { deflateRawSync, inflateRawSync } from 'node:zlib';
+import * as z from 'zod';
+import type { Leadership } from '#agent/platform/leader.ts';
+import { pack, unpack } from '#agent/platform/payload.ts';
+import type { FeatureStore } from '#agent/platform/store.ts';
+import { validate } from '#agent/platform/validate.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { STORE_LIMITS } from '#mesh/store/limits.ts';
+import type { Write } from '#mesh/store/types.ts';
+import { errors } from './errors.ts';
+import { Job, jobKey, jobRecord } from './job.ts';
+import { POOL_LIMITS as LIMITS } from './limits.ts';
+
+const SEGMENT_BYTES = STORE_LIMITS.valueBytesMax - 16;
+/** A segment's key and header. */
+const SEGMENT_OVERHEAD_BYTES = 100;
+/** Changed jobs in one commit. Compaction copies up to twice as much. */
+const COMMIT_BYTES_MAX = 256 * 1024;
+const GARBAGE_BYTES_MIN = 64 * 1024;
+const DELETIONS_MAX = 500;
+const INFLATED_BYTES_MAX = 16 * 1024 * 1024;
+const segmentRecords = z.array(jobRecord);
+
+interface Segment {
+  readonly key: string;
+  readonly storedBytes: number;
+  /** Of all its records, as the limits count them. */
+  readonly jobBytes: number;
+  /** The jobs whose latest record it holds. */
+  readonly jobs: Set<Job>;
+}
+
+interface Listener {
+  liveBytes(): number;
+  committed(jobs: readonly Job[]): void;
+  /** Memory and store may differ now, so the coordinator must start over. */
+  failed(error: unknown): void;
+}
+
+export class Journal {
+  readonly #store: FeatureStore<Uint8Array>;
+  readonly #leadership: Leadership;
+  readonly #listener: Listener;
+  readonly #segments: Segment[] = [];
+  /** Null until a job's first commit. Deleted jobs are absent. */
+  readonly #segmentOf = new Map<Job, Segment | null>();
+  readonly #changed = new Set<Job>();
+  readonly #waiters: { readonly changes: number; readonly settled: PromiseWithResolvers<void> }[] = [];
+  readonly #total = { storedBytes: 0, jobBytes: 0 };
+  #changes = 0;
+  #committedChanges = 0;
+  #sequence = 0;
+  #isWriting = false;
+  #failure: Error | undefined;
+  /** The store's revision after the last commit. */
+  revision: number;
+
+  constructor(store: FeatureStore, leadership: Leadership, listener: Listener) {
+    this.#store = store.at('trusted/journal/', z.instanceof(Uint8Array));
+    this.#leadership = leadership;
+    this.#listener = listener;
+    this.revision = leadership.token;
+  }
+
+  /** Changed jobs that wait for a commit. */
+  get backlog(): number {
+    return this.#changed.size;
+  }
+
+  async load(): Promise<readonly Job[]> {
+    const jobs = new Map<string, Job>();
+    for (const { key, value } of (await this.#store.list('')).entries) {
+      const loaded = validate(segmentRecords, unpack(inflateRawSync(value, { maxOutputLength: INFLATED_BYTES_MAX }))).map((record) => new Job(record));
+      for (const job of loaded) {
+        const name = jobKey(job.record.pool, job.id);
+        const earlier = jobs.get(name);
+        if (earlier !== undefined) this.forget(earlier);
+        jobs.set(name, job);
+        job.isCommitted = true;
+        this.#segmentOf.set(job, null);
+      }
+      this.#append(segmentOf(key, value, loaded));
+      this.#sequence = Number.parseInt(key, 36);
+    }
+    return [...jobs.values()];
+  }
+
+  save(job: Job): void {
+    job.isCommitted = false;
+    if (!this.#segmentOf.has(job)) this.#segmentOf.set(job, null);
+    if (!this.#changed.has(job)) this.#changes += 1;
+    this.#changed.add(job);
+    this.flush();
+  }
+
+  forget(job: Job): void {
+    this.#segmentOf.get(job)?.jobs.delete(job);
+    this.#segmentOf.delete(job);
+  }
+
+  /** Resolves when every change made so far is durable. */
+  committed(): Promise<void> {
+    if (this.#failure !== undefined) return Promise.reject(this.#failure);
+    if (this.#committedChanges === this.#changes) return Promise.resolve();
+    if (this.#waiters.at(-1)?.changes !== this.#changes) this.#waiters.push({ changes: this.#changes, settled: Promise.withResolvers() });
+    return this.#waiters.at(-1)?.settled.promise ?? Promise.resolve();
+  }
+
+  /** Writes changes and deletes unused segments, in the background. */
+  flush(): void {
+    if (this.#isWriting || !this.#hasWork()) return;
+    this.#isWriting = true;
+    this.#writeAll().catch((error: unknown) => {
+      this.close(error as Error);
+      this.#listener.failed(error);
+    });
+  }
+
+  close(reason: Error): void {
+    this.#failure ??= reason;
+    for (const { settled } of this.#waiters.splice(0)) settled.reject(reason);
+  }
+
+  #hasWork(): boolean {
+    return this.#failure === undefined && (this.#changed.size > 0 || this.#segments[0]?.jobs.size === 0);
+  }
+
+  async #writeAll(): Promise<void> {
+    for (await nextTurn(); this.#hasWork(); await nextTurn()) await this.#commit();
+    this.#isWriting = false;
+  }
+
+  async #commit(): Promise<void> {
+    const changed: Job[] = [];
+    let bytes = 0;
+    for (const job of this.#changed) {
+      if (bytes >= COMMIT_BYTES_MAX) break;
+      this.#changed.delete(job);
+      changed.push(job);
+      bytes += job.bytes;
+    }
+    const deletions = this.#takeUnused().map(({ key }): Write<Uint8Array> => ({ kind: 'delete', key }));
+    const written = this.#encode([...new Set([...changed, ...this.#toCompact(2 * bytes + GARBAGE_BYTES_MIN)])]);
+    const puts = written.map(({ segment, value }): Write<Uint8Array> => ({ kind: 'put', key: segment.key, value }));
+    const transactions = [[...deletions, ...puts.slice(0, 1)], ...puts.slice(1).map((put) => [put])];
+    for (const { succeeded, revision } of await Promise.all(transactions.map((writes) => this.#store.transact({ checks: [this.#leadership.fence], writes })))) {
+      if (!succeeded) throw new Fault(errors['RN-POOL-003'], 'the coordinator has lost its lease');
+      this.revision = revision;
+    }
+    for (const { segment } of written) this.#append(segment);
+    for (const job of changed) job.isCommitted = !this.#changed.has(job);
+    this.#committedChanges += changed.length;
+    this.#listener.committed(changed);
+    while ((this.#waiters[0]?.changes ?? Infinity) <= this.#committedChanges) this.#waiters.shift()?.settled.resolve();
+  }
+
+  #takeUnused(): readonly Segment[] {
+    const used = this.#segments.findIndex(({ jobs }) => jobs.size > 0);
+    const unused = this.#segments.splice(0, Math.min(DELETIONS_MAX, used === -1 ? Infinity : used));
+    for (const segment of unused) this.#count(segment, -1);
+    return unused;
+  }
+
+  /** The live jobs of the oldest segments, if the log is mostly garbage. */
+  #toCompact(bytesMax: number): readonly Job[] {
+    const { storedBytes, jobBytes } = this.#total;
+    if (storedBytes <= LIMITS.journalBytesMax && jobBytes <= 2 * this.#listener.liveBytes() + GARBAGE_BYTES_MIN) return [];
+    const jobs: Job[] = [];
+    let bytes = 0;
+    for (const segment of this.#segments.slice(0, DELETIONS_MAX)) {
+      if (bytes >= bytesMax) break;
+      jobs.push(...segment.jobs);
+      bytes += segment.jobBytes;
+    }
+    return jobs;
+  }
+
+  #encode(jobs: readonly Job[]): readonly { readonly segment: Segment; readonly value: Uint8Array }[] {
+    if (jobs.length === 0) return [];
+    const value = deflateRawSync(pack(jobs.map(({ record }) => record)), { level: 1 });
+    if (value.length > SEGMENT_BYTES && jobs.length > 1) {
+      const half = jobs.length >> 1;
+      return [...this.#encode(jobs.slice(0, half)), ...this.#encode(jobs.slice(half))];
+    }
+    this.#sequence += 1;
+    return [{ segment: segmentOf(this.#sequence.toString(36).padStart(8, '0'), value, jobs), value }];
+  }
+
+  #append(segment: Segment): void {
+    for (const job of segment.jobs) {
+      const earlier = this.#segmentOf.get(job);
+      earlier?.jobs.delete(job);
+      if (earlier === undefined) segment.jobs.delete(job);
+      else this.#segmentOf.set(job, segment);
+    }
+    this.#segments.push(segment);
+    this.#count(segment, 1);
+  }
+
+  #count({ storedBytes, jobBytes }: Segment, sign: 1 | -1): void {
+    this.#total.storedBytes += sign * storedBytes;
+    this.#total.jobBytes += sign * jobBytes;
+  }
+}
+
+function segmentOf(key: string, value: Uint8Array, jobs: readonly Job[]): Segment {
+  const jobBytes = jobs.reduce((sum, { bytes }) => sum + bytes, SEGMENT_OVERHEAD_BYTES);
+  return { key, storedBytes: value.length + SEGMENT_OVERHEAD_BYTES, jobBytes, jobs: new Set(jobs) };
+}

@@ -1,0 +1,49 @@
+/** What pools keep in the store besides the journal. */
+import * as z from 'zod';
+import type { Problem } from '#agent/platform/feature.ts';
+import type { FeatureStore } from '#agent/platform/store.ts';
+import { type Deployment, deployment, type PoolView } from './contract.ts';
+
+/** Pools of `map` have this prefix, and end with their deployment. */
+export const TEMPORARY_PREFIX = '_map-';
+const PROBLEMS_MAX = 20;
+
+const problems = z.array(z.object({ code: z.string(), severity: z.enum(['notice', 'warning']), text: z.string(), next: z.string() }));
+
+export function isTemporary(pool: string): boolean {
+  return pool.startsWith(TEMPORARY_PREFIX);
+}
+
+/** By pool. */
+export function deploymentsIn(store: FeatureStore): FeatureStore<Deployment> {
+  return store.at('trusted/deployments/', deployment);
+}
+
+/** Its only key is the empty one. */
+export function problemsIn(store: FeatureStore): FeatureStore<Problem[]> {
+  return store.at<Problem[]>('trusted/problems', problems);
+}
+
+/** They hold no counts, because each change is a write to the store. */
+export function problemsOf(pools: readonly PoolView[]): readonly Problem[] {
+  const found: Problem[] = [];
+  for (const { name, jobs, workers } of pools.filter((pool) => !isTemporary(pool.name))) {
+    if (jobs.parked > 0)
+      found.push({ code: 'POOL_PARKED', severity: 'warning', text: `pool ${name} has parked jobs`, next: `robonet pool jobs ${name} --state parked` });
+    if (jobs.waiting > 0 && workers.length === 0)
+      found.push({
+        code: 'POOL_NO_WORKERS',
+        severity: 'notice',
+        text: `pool ${name} has waiting jobs and no workers`,
+        next: `robonet worker start ${name} -- COMMAND`,
+      });
+    for (const worker of workers.filter(({ state }) => state === 'probation'))
+      found.push({
+        code: 'POOL_WORKER_HEALTH',
+        severity: 'notice',
+        text: `worker ${worker.name} of pool ${name} is on probation`,
+        next: `robonet pool status ${name}`,
+      });
+  }
+  return found.slice(0, PROBLEMS_MAX);
+}

@@ -1,0 +1,137 @@
+/** The pools feature inside the running agent. */
+import { randomBytes } from 'node:crypto';
+import type * as z from 'zod';
+import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
+import { validate } from '#agent/platform/validate.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { passBarrier } from './barriers.ts';
+import { PoolClient, viewOf } from './client.ts';
+import { jobRequest, type Pools, type PoolView } from './contract.ts';
+import { CoordinatorLink } from './coordinator-link.ts';
+import { serveCoordinator } from './coordinator-server.ts';
+import { Deployments } from './deployments.ts';
+import { errors } from './errors.ts';
+import { functionExecutor } from './executors.ts';
+import { parseJson, readLines } from './lines.ts';
+import { hello, workerMessage } from './messages.ts';
+import { deploymentsIn, isTemporary, problemsIn, TEMPORARY_PREFIX } from './records.ts';
+import { acquire, listSemaphores } from './semaphores.ts';
+import { type Connect, Worker } from './worker.ts';
+
+/** Outlasts any election, so that a failover does not end a `map`. */
+const MAP_LEASE_MS = 30_000;
+
+export function start(platform: Platform): Service<'pools'> {
+  const { store, streams, members } = platform;
+  const server = serveCoordinator(platform);
+  const link = new CoordinatorLink(platform);
+  const client = new PoolClient(platform, link);
+  const connect: Connect = (greeting, upload, signal) => {
+    const term = link.term();
+    return streams.open(term.node, 'pools.worker', greeting, { upload, signal: AbortSignal.any([signal, term.signal]) });
+  };
+  const deployments = new Deployments(platform, connect);
+  const deployed = deploymentsIn(store);
+  return {
+    api: {
+      'pools.submit': async ({ pool, jobs, ...options }, { caller, signal }) => {
+        await client.submit(pool, jobs, { ...options, owner: caller?.name ?? '', signal });
+        return null;
+      },
+      'pools.run': ({ pool, ...options }, { body, caller, signal }) =>
+        client.runAll(pool, readJson(body, jobRequest), { ...options, owner: caller?.name ?? '', signal }),
+      async *'pools.map'({ workers, ...options }, { body, signal }) {
+        const { deployment } = await deployments.place(workers);
+        const pool = TEMPORARY_PREFIX + randomBytes(4).toString('hex');
+        const lease = await store.lease(MAP_LEASE_MS);
+        try {
+          await deployed.put(pool, deployment, { lease: lease.id });
+          yield* client.runAll(pool, readJson(body, jobRequest), { ...options, signal: AbortSignal.any([signal, lease.signal]) });
+        } finally {
+          await lease.release();
+        }
+      },
+      'pools.status': (query) =>
+        link.retry(async ({ node, signal }) => ({
+          pools: await platform.rpc.call(node, 'pools.list', query, { signal }),
+          coordinator: members.find(node).name,
+        })),
+      async *'pools.jobs'(query, { signal }) {
+        await link.call('pools.list', query);
+        const term = link.term();
+        for await (const batch of streams.open(term.node, 'pools.list-jobs', query, { signal: AbortSignal.any([signal, term.signal]) }))
+          yield batch.map(viewOf);
+      },
+      'pools.cancel': (selection) => link.call('pools.cancel-jobs', selection),
+      'pools.retry': (selection) => link.call('pools.retry-jobs', selection),
+      'pools.drain': (request) => link.call('pools.drain-workers', request),
+      'pools.work': (greeting, { body, signal }) => connect({ ...greeting, held: [...greeting.held] }, flatten(readJson(body, workerMessage)), signal),
+      'pools.place': async (workers) => ({ nodes: (await deployments.place(workers)).nodes }),
+      'pools.deploy': async ({ pool, workers }) => {
+        const { deployment, nodes } = await deployments.place(workers);
+        await deployed.put(pool, deployment);
+        return { nodes };
+      },
+      'pools.undeploy': async ({ pool, dryRun }) => {
+        if ((await deployed.get(pool)) === undefined)
+          throw new Fault(errors['RN-POOL-001'], `pool ${pool} has no workers that were started with --all, --on or --needs`, {
+            next: `Use \`robonet pool drain ${pool}\` for other workers.`,
+          });
+        if (!dryRun) await deployed.delete(pool);
+        return null;
+      },
+      'pools.acquire': (request, context) => acquire(platform, request, context),
+      'pools.semaphores': () => listSemaphores(platform),
+      'pools.barrier': (request, { signal }) => passBarrier(platform, request, signal),
+    },
+    rpc: { ...server.rpc, 'pools.refusal': () => deployments.refusal() },
+    streams: server.streams,
+    provides: inProcess(platform, client, connect),
+    problems: () => problemsIn(store).local.list('').entries[0]?.value ?? [],
+    metrics: () => (server.local()?.views() ?? []).filter(({ name }) => !isTemporary(name)).flatMap(samplesOf),
+  };
+}
+
+function inProcess({ signal, log }: Platform, client: PoolClient, connect: Connect): Pools {
+  let workers = 0;
+  return {
+    submit: (pool, jobs, options) => client.submit(pool, jobs, options),
+    wait: (pool, id, stopped) => client.wait(pool, id, stopped),
+    run: (pool, job, options) => client.run(pool, job, options),
+    cancel: (pool, ids) => client.cancel(pool, ids),
+    work: (pool, handler, { concurrency = 1 } = {}) => {
+      workers += 1;
+      const identity = validate(hello.pick({ pool: true, label: true, concurrency: true }), { pool, label: `agent-${String(workers)}`, concurrency });
+      const worker = new Worker({ ...identity, connect, executor: functionExecutor(handler) });
+      const ended = worker.run(signal).catch((error: unknown) => log('warning', `the worker of pool ${pool} stopped: ${messageOf(error)}`));
+      return {
+        drain: () => {
+          worker.drain();
+          return ended;
+        },
+      };
+    },
+  };
+}
+
+async function* readJson<Value>(body: AsyncIterable<Uint8Array>, schema: z.ZodType<Value>): AsyncGenerator<Value[]> {
+  for await (const lines of readLines(body)) yield lines.filter((line) => line !== '').map((line) => validate(schema, parseJson(line)));
+}
+
+async function* flatten<Item>(batches: AsyncIterable<Item[]>): AsyncGenerator<Item> {
+  for await (const batch of batches) yield* batch;
+}
+
+function samplesOf({ name: pool, jobs, workers }: PoolView): readonly Sample[] {
+  return [
+    ...Object.entries(jobs).map(([state, value]): Sample => ({
+      name: 'robonet_pool_jobs',
+      help: 'Retained jobs of a pool by state.',
+      type: 'gauge',
+      value,
+      labels: { pool, state },
+    })),
+    { name: 'robonet_pool_workers', help: 'Workers of a pool.', type: 'gauge', value: workers.length, labels: { pool } },
+  ];
+}
