@@ -78,8 +78,8 @@ export abstract class MeshCommands {
     return this.command({ kind: 'push-agent', targets, release });
   }
 
-  async act(operation: OperationName, words: readonly string[], targets: readonly string[], reason: string): Promise<Ordered<null>> {
-    return this.command({ kind: 'act', operation, words, targets, reason });
+  async act(operation: OperationName, words: readonly string[], targets: readonly string[], reason: string, unattended?: boolean): Promise<Ordered<null>> {
+    return this.command({ kind: 'act', operation, words, targets, reason, unattended });
   }
 
   async finalizeUpgrade(dryRun: boolean): Promise<{ readonly from: number; readonly to: number }> {

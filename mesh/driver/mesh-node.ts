@@ -161,7 +161,7 @@ export interface MeshNode {
   /** Members install another agent, one after the other; each tells only when it has proved itself. */
   pushAgent(targets: readonly string[], release: PushedRelease): Promise<Ordered<null>>;
   /** Members carry out a command, one after the other; the words are its own. */
-  act(operation: OperationName, words: readonly string[], targets: readonly string[], reason: string): Promise<Ordered<null>>;
+  act(operation: OperationName, words: readonly string[], targets: readonly string[], reason: string, unattended?: boolean): Promise<Ordered<null>>;
   /** Replace the list of sensitive data that a member may receive whatever its trust. */
   grant(aidOrName: string, grants: readonly Grant[]): Promise<Ordered<null>>;
   setRightsPolicy(policy: RightsPolicy): Promise<Ordered<null>>;

@@ -250,7 +250,13 @@ export class CommandRouter {
         if (command.kind === 'push-agent')
           return this.#deps.requests.order(id, { operation: 'agent-push', args: writePushArgs(command.release), targets }, null);
         if (command.kind === 'act')
-          return this.#deps.requests.order(id, { operation: command.operation, args: writeWords(command.words), targets }, null, command.reason);
+          return this.#deps.requests.order(
+            id,
+            { operation: command.operation, args: writeWords(command.words), targets },
+            null,
+            command.reason,
+            command.unattended !== true,
+          );
         return this.#deps.requests.order(id, { operation: command.kind, args: Uint8Array.of(0xc0), targets }, null, command.reason);
       }
     }

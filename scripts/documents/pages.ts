@@ -1,4 +1,5 @@
 /** Every generated page by its path. */
+import { workflowJsonSchema } from '#agent/features/workflows/workflow-file.ts';
 import { robonetProgram } from '#agent/program.ts';
 import { program as provisionProgram } from '#provisioner/commands/program.ts';
 import type { SourceTree } from '#scripts/tidy/source-tree.ts';
@@ -15,6 +16,7 @@ export async function generatedPages(tree: SourceTree): Promise<Readonly<Record<
     'docs/reference/api.md': await apiPage(),
     'docs/reference/errors.md': errorsPage(),
     'docs/reference/json.md': jsonPage(),
+    'docs/reference/workflow.schema.json': `${JSON.stringify(workflowJsonSchema(), null, 2)}\n`,
     'docs/reference/limits.md': limitsPage(limitsOf(tree)),
   };
 }

@@ -17,6 +17,7 @@ export const contract = {
         on: z.array(nodeReference).max(1_000),
         reason: approvalReason,
         dryRun: z.boolean(),
+        unattended: z.boolean().optional().describe("the request does not count as a person's approval at this node"),
       }),
       output: z.custom<ActAnswer>(),
     },

@@ -21,6 +21,7 @@ export interface ActRequest {
   readonly on: readonly string[];
   readonly reason: string;
   readonly dryRun: boolean;
+  readonly unattended?: boolean | undefined;
 }
 
 /** One node that is meant. */
@@ -53,7 +54,7 @@ export interface ActAnswer {
 
 type Mesh = Pick<MeshNode, 'status' | 'request' | 'act' | 'policy'>;
 
-export async function order(mesh: Mesh, actions: Actions, { action: typed, words, needs, on, reason, dryRun }: ActRequest): Promise<ActAnswer> {
+export async function order(mesh: Mesh, actions: Actions, { action: typed, words, needs, on, reason, dryRun, unattended }: ActRequest): Promise<ActAnswer> {
   const action = actionOf(typed) ?? unknownAction(typed);
   const fault = wordsFault(action, words);
   if (fault !== undefined) throw new Fault('RN-TASK-003', fault);
@@ -91,6 +92,7 @@ export async function order(mesh: Mesh, actions: Actions, { action: typed, words
     wholeMesh ? [WHOLE_MESH] : words,
     targets.map(({ node }) => node.aid),
     reason,
+    unattended,
   );
   return { ...plan, request };
 }

@@ -12,6 +12,7 @@ const measured = { question: verb, column: z.string().max(32) };
 const conditions = z.array(z.strictObject({ ...measured, is: z.enum(['>=', '<=', '>', '<', 'exists']), value: z.number() })).max(WORDS_MAX);
 
 const timing = z.discriminatedUnion('kind', [
+  z.strictObject({ kind: z.literal('once'), at: z.int().min(0).max(Date.UTC(9999, 0)) }),
   z.strictObject({ kind: z.literal('interval'), minutes: z.int().min(SCHEDULE_LIMITS.minutesMin).max(SCHEDULE_LIMITS.minutesMax) }),
   z.strictObject({
     kind: z.literal('days'),

@@ -12,12 +12,14 @@ export const WEEKDAYS = ['sunday', 'monday', 'tuesday', 'wednesday', 'thursday',
 export type Weekday = (typeof WEEKDAYS)[number];
 
 export type Timing =
+  | { readonly kind: 'once'; readonly at: Millis }
   | { readonly kind: 'interval'; readonly minutes: number }
   /** `at`: `HH:MM`. */
   | { readonly kind: 'days'; readonly days: readonly Weekday[]; readonly at: string };
 
 /** The first time after this moment. */
 export function nextTime(timing: Timing, after: Millis, zone: string = systemTimeZone()): Millis {
+  if (timing.kind === 'once') return timing.at > after ? timing.at : Infinity;
   const offset = zoneOffset(zone, after);
   if (timing.kind === 'interval') {
     const span = timing.minutes * MINUTE;
@@ -42,6 +44,10 @@ export function nextTime(timing: Timing, after: Millis, zone: string = systemTim
 
 /** "every 10 minutes", "every monday and thursday at 08:00". */
 export function timingWords(timing: Timing): string {
+  if (timing.kind === 'once') {
+    const local = new Date(timing.at + zoneOffset(systemTimeZone(), timing.at)).toISOString();
+    return `once, on ${local.slice(0, 10)} at ${local.slice(11, 16)}`;
+  }
   if (timing.kind === 'interval') {
     const isHours = timing.minutes % (HOUR / MINUTE) === 0;
     const count = isHours ? timing.minutes / (HOUR / MINUTE) : timing.minutes;

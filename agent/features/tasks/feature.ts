@@ -5,7 +5,7 @@ import { commands } from './commands.ts';
 export const tasks: Feature = {
   name: 'tasks',
   requires: ['approvals', 'secrets', 'status'],
-  exports: ['execution.ts', 'limits.ts', 'peers.ts', 'run-all-command.ts', 'site-command.ts', 'task-input.ts', 'task.ts'],
+  exports: ['result-files.ts', 'transcript.ts', 'execution.ts', 'limits.ts', 'peers.ts', 'run-all-command.ts', 'site-command.ts', 'task-input.ts', 'task.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

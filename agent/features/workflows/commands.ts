@@ -1,64 +1,147 @@
-/** The workflows commands. Their handlers load only when they run. */
+/** The workflow commands. Their handlers load only when they run. */
 import { completer, COMPLETION } from '#agent/cli/connection.ts';
 import { agentSilent } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
-import { type ArgumentSpec, dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
+import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
+import { scheduleVerb } from './schedule-commands.ts';
 
-const scheduleNumbers = completer(async (client) => (await client.call('schedules', {}, COMPLETION)).map(({ id }) => id.slice(0, 8)));
+const runNames = completer(async (client) => [
+  ...new Set((await client.call('workflows.list', {}, COMPLETION)).runs.flatMap(({ id, workflow }) => [workflow, id])),
+]);
+const savedNames = completer(async (client) => (await client.call('workflows.list', {}, COMPLETION)).workflows.map(({ name }) => name));
 
-const scheduleArgument: ArgumentSpec = { form: '<schedule>', text: 'its number, or the beginning of it', complete: scheduleNumbers };
-const unknown = [EXIT.badInput, 'no such schedule on this node'] as const;
-const notWell = [EXIT.failed, 'the last run failed, or has something to tell'] as const;
+const fileArgument: ArgumentSpec = { form: '<file>', text: 'a workflow in YAML' };
+const runArgument: ArgumentSpec = { form: '<run>', text: "its id or the beginning of it, or a workflow's name for its latest run", complete: runNames };
+const inputOption: OptionSpec = { flags: '--input <name=value>', text: 'set an input (repeatable)', repeatable: true };
+const detachOption: OptionSpec = { flags: '--detach', text: 'do not wait for the end' };
+const invalid = [EXIT.badInput, 'the file has a mistake, or needs what the mesh lacks'] as const;
+const unknown = [EXIT.badInput, 'no such run, or it is in the wrong state'] as const;
+const failed = [EXIT.failed, 'the run failed or was cancelled'] as const;
 
-const scheduleVerb: VerbSpec = {
-  name: 'schedule',
-  summary: 'what this node does again and again, when next, and how it went',
+const answer = (name: 'approve' | 'reject', summary: string): VerbSpec => ({
+  name,
+  summary,
+  arguments: [runArgument, { form: '[step]', text: 'needed if several steps wait' }],
+  options: [dryRunOption],
+  examples: [[`robonet workflow ${name} release`, '`robonet status` lists the steps that wait']],
+  exits: [unknown, agentSilent],
+  run: async (invocation, context) => (await import('./run-command.ts')).answerApproval(name === 'approve', invocation, context),
+});
+
+const verbs: readonly VerbSpec[] = [
+  {
+    name: 'check',
+    summary: 'report the mistakes in a file by line, and start nothing',
+    arguments: [fileArgument],
+    options: [inputOption],
+    examples: [['robonet workflow check backup.yaml', 'without an agent, nodes and needs are not checked']],
+    exits: [invalid],
+    run: async (invocation, context) => (await import('./file-command.ts')).checkFile(invocation, context),
+  },
+  {
+    name: 'run',
+    summary: 'run a file or a saved workflow, and show its live graph',
+    arguments: [{ form: '<workflow>', text: 'a file, or the name of a saved workflow' }],
+    options: [inputOption, detachOption, dryRunOption],
+    examples: [
+      ['robonet workflow run hello.yaml', 'Ctrl-C leaves it running'],
+      ['robonet workflow run backup --input folder=/srv/photos --detach', 'a saved workflow; prints the id of the run'],
+    ],
+    exits: [failed, invalid, agentSilent],
+    run: async (invocation, context) => (await import('./file-command.ts')).runWorkflow(invocation, context),
+  },
+  {
+    name: 'apply',
+    summary: 'save a workflow in the mesh and enable its triggers',
+    arguments: [fileArgument],
+    options: [dryRunOption],
+    examples: [['robonet workflow apply backup.yaml', 'again after an edit; unfinished runs keep their version']],
+    exits: [invalid, agentSilent],
+    run: async (invocation, context) => (await import('./file-command.ts')).applyFile(invocation, context),
+  },
+  {
+    name: 'list',
+    summary: 'show saved workflows and recent runs',
+    arguments: [{ form: '[name]', text: 'only this workflow', complete: savedNames }],
+    examples: [['robonet workflow list', 'works without a quorum']],
+    exits: [agentSilent],
+    run: async (invocation, context) => (await import('./run-command.ts')).listWorkflows(invocation, context),
+  },
+  {
+    name: 'show',
+    summary: 'show the graph of a run, its attempts and what was undone',
+    arguments: [runArgument],
+    options: [{ flags: '--watch', text: 'follow it until it ends' }],
+    examples: [['robonet workflow show backup', 'the latest run of backup']],
+    exits: [failed, unknown, agentSilent],
+    run: async (invocation, context) => (await import('./run-command.ts')).showRun(invocation, context),
+  },
+  {
+    name: 'logs',
+    summary: 'print what the steps of a run wrote',
+    arguments: [runArgument, { form: '[step]', text: 'only this step' }],
+    examples: [['robonet workflow logs backup pack', 'every attempt of the step pack']],
+    exits: [unknown, agentSilent],
+    run: async (invocation, context) => (await import('./run-command.ts')).printLogs(invocation, context),
+  },
+  {
+    name: 'cancel',
+    summary: 'stop a run, then undo its finished steps in reverse order',
+    arguments: [runArgument],
+    options: [detachOption, dryRunOption],
+    examples: [['robonet workflow cancel 3fa9c2d1', 'reports what was undone and what was not']],
+    exits: [[EXIT.partlyFailed, 'a compensation failed'], unknown, agentSilent],
+    run: async (invocation, context) => (await import('./run-command.ts')).cancelRun(invocation, context),
+  },
+  {
+    name: 'retry',
+    summary: 'run again, reusing the results of unchanged steps',
+    arguments: [runArgument],
+    options: [
+      { flags: '--from <step>', text: 'also repeat this step and those after it' },
+      { flags: '--file <file>', text: 'use this edited definition' },
+      inputOption,
+      detachOption,
+      dryRunOption,
+    ],
+    examples: [
+      ['robonet workflow retry backup', 'only the steps that did not succeed'],
+      ['robonet workflow retry 3fa9c2d1 --from verify --file backup.yaml', 'after correcting the file'],
+    ],
+    exits: [failed, unknown, agentSilent],
+    run: async (invocation, context) => (await import('./file-command.ts')).retryRun(invocation, context),
+  },
+  answer('approve', 'let a waiting step succeed'),
+  answer('reject', 'let a waiting step fail'),
+  {
+    name: 'remove',
+    summary: 'remove a saved workflow and its triggers',
+    arguments: [{ form: '<name>', text: 'the name of a saved workflow', complete: savedNames }],
+    options: [dryRunOption],
+    examples: [['robonet workflow remove backup', 'unfinished runs continue']],
+    exits: [[EXIT.badInput, 'no such workflow'], agentSilent],
+    run: async (invocation, context) => (await import('./run-command.ts')).removeWorkflow(invocation, context),
+  },
+  {
+    name: 'schema',
+    summary: 'print the JSON Schema of workflow files',
+    examples: [['robonet workflow schema > workflow.schema.json', 'for completion and checks in an editor']],
+    run: async (_, context) => (await import('./file-command.ts')).printSchema(context),
+  },
+];
+
+const workflowVerb: VerbSpec = {
+  name: 'workflow',
+  summary: 'run graphs of steps that survive the loss of any node',
   description:
-    'New ones come from sentences: `robonet do "every hour which nodes are hotter than 60 degrees?"`. The node where that is said keeps and runs them; what they are to tell stands in its `robonet status` until a run ends well.',
+    'A workflow is a YAML file with a name and steps. Its progress is in the replicated store, so another node continues when the coordinator fails.',
   examples: [
-    ['robonet schedule', 'all of them, the next one first'],
-    ['robonet do "every night run a security scan and tell me if anything is odd"', 'a new one'],
+    ['robonet workflow run hello.yaml', 'run a file once'],
+    ['robonet workflow apply backup.yaml', 'save it, so that its triggers start it'],
   ],
-  exits: [agentSilent],
-  verbs: [
-    {
-      name: 'show',
-      summary: 'its steps, how the last run ended, and what nodes said',
-      arguments: [scheduleArgument],
-      examples: [['robonet schedule show 3fa9c2d1', 'what nodes said is forgotten when the agent restarts']],
-      exits: [notWell, unknown, agentSilent],
-      run: async (invocation, context) => (await import('./schedule-command.ts')).showSchedule(invocation, context),
-    },
-    {
-      name: 'run',
-      summary: 'run it now, and say what came of it',
-      arguments: [scheduleArgument],
-      options: [dryRunOption],
-      examples: [['robonet schedule run 3fa9c2d1', 'its own times stay as they are; Ctrl-C leaves it running']],
-      exits: [notWell, unknown, agentSilent],
-      run: async (invocation, context) => (await import('./schedule-command.ts')).runSchedule(invocation, context),
-    },
-    {
-      name: 'dismiss',
-      summary: 'take what it tells out of `robonet status`',
-      arguments: [scheduleArgument],
-      options: [dryRunOption],
-      examples: [['robonet schedule dismiss 3fa9c2d1', 'it is told again when the next run finds it again']],
-      exits: [unknown, agentSilent],
-      run: async (invocation, context) => (await import('./schedule-command.ts')).changeSchedule('dismiss', invocation, context),
-    },
-    {
-      name: 'remove',
-      summary: 'do it no more; what it has begun comes to its end',
-      arguments: [scheduleArgument],
-      options: [dryRunOption],
-      examples: [['robonet schedule remove 3fa9c2d1', 'the same sentence makes it again, with the same number']],
-      exits: [unknown, agentSilent],
-      run: async (invocation, context) => (await import('./schedule-command.ts')).changeSchedule('remove', invocation, context),
-    },
-  ],
-  run: async (invocation, context) => (await import('./schedule-command.ts')).listSchedules(invocation, context),
+  verbs,
+  run: async (invocation, context) => (await import('./run-command.ts')).listWorkflows(invocation, context),
 };
 
-export const commands: readonly CommandGroup[] = [{ topic: 'Run work', commands: [scheduleVerb] }];
+export const commands: readonly CommandGroup[] = [{ topic: 'Run work', commands: [workflowVerb, scheduleVerb] }];

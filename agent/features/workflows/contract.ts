@@ -4,12 +4,163 @@ import { scheduledGraph } from '#agent/features/plans/graph-schema.ts';
 import { SCHEDULE_LIMITS } from '#agent/features/plans/limits.ts';
 import type { Contract } from '#agent/platform/contract.ts';
 import { nothing } from '#agent/platform/inputs.ts';
+import { activity, ROLES, workflowSchema } from './definition.ts';
+import { errors } from './errors.ts';
+import { runRecord, stepRecord } from './records.ts';
 import type { Answers, Draft, ScheduleView } from './schedule.ts';
+
+const reference = z.string().min(1).max(80);
+const inputs = z.record(z.string().max(63), z.string().max(4_096)).default({});
+const dryRun = z.boolean().default(false);
+
+export const stepView = stepRecord.extend({
+  name: z.string().describe('`NAME`, or `NAME[0]` for an item'),
+  kind: z.string(),
+  after: z.array(z.string()),
+  depth: z.int().describe('the length of the longest path to it'),
+  compensation: stepRecord.nullable(),
+});
+export const runView = runRecord.extend({
+  coordinator: z.string().nullable(),
+  cancelledBy: z.string().nullable().describe('set until the cancellation is complete'),
+  steps: z.array(stepView).describe('in dependency order, each followed by its items'),
+});
+export const workflowView = z.object({
+  name: z.string(),
+  version: z.string(),
+  description: z.string().nullable(),
+  triggers: z.array(z.string()),
+  nextAt: z.number().nullable(),
+});
+export const approvalView = z.object({ run: z.string(), workflow: z.string(), step: z.string(), message: z.string() });
+export const logView = z.object({ step: z.string(), attempt: z.int(), node: z.string().nullable(), stream: z.enum(['stdout', 'stderr']), text: z.string() });
+const problem = z.object({ path: z.array(z.union([z.string(), z.number()])), text: z.string() });
+
+const attemptId = z.object({ run: reference, key: z.string().max(100), number: z.int() });
+const attemptRequest = attemptId.extend({ version: reference, step: reference, role: z.enum(ROLES), activity, reason: z.string(), timeoutMs: z.number() });
+const outcome = z.object({
+  output: z.unknown().optional(),
+  outputDropped: z.literal(true).optional(),
+  error: z.string().optional(),
+  interrupted: z.literal(true).optional(),
+});
+const attemptReport = z.object({ handle: z.string().nullable(), outcome: outcome.nullable() });
+
+export type StepView = z.output<typeof stepView>;
+export type RunView = z.output<typeof runView>;
+export type WorkflowView = z.output<typeof workflowView>;
+export type ApprovalView = z.output<typeof approvalView>;
+export type LogView = z.output<typeof logView>;
+export type WorkflowProblem = z.output<typeof problem>;
+export type AttemptId = z.output<typeof attemptId>;
+export type AttemptRequest = z.output<typeof attemptRequest>;
+/** An attempt failed if `error` is set. `interrupted`: by a restart of its node. */
+export type Outcome = z.output<typeof outcome>;
+/** `handle` is the id of the task or the high-risk request. */
+export type AttemptReport = z.output<typeof attemptReport>;
 
 const scheduleNumber = z.string().regex(/^[0-9a-f]{4,16}$/, { error: 'expected the 16 digits of a schedule, or the first of them' });
 
 export const contract = {
+  errors,
+  rpc: {
+    'workflows.attempt': {
+      summary: 'Start an attempt of a step unless it was started before, and wait a while for its outcome.',
+      access: 'work',
+      input: attemptRequest.extend({ waitMs: z.int().min(0).max(10_000) }),
+      output: attemptReport,
+    },
+    'workflows.stop': { summary: 'Stop an attempt, or keep it from starting.', access: 'work', input: attemptId, output: attemptReport },
+  },
+  streams: {
+    'workflows.answers': {
+      summary: "The nodes' answers in the last run of a schedule, from the coordinator's memory.",
+      access: 'read',
+      input: z.object({ workflow: reference }),
+      output: z.custom<Answers[number]>(),
+    },
+  },
   api: {
+    'workflows.check': {
+      summary: 'Find the mistakes in a workflow, and the needs that this mesh cannot meet.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ definition: workflowSchema }),
+      output: z.array(problem),
+    },
+    'workflows.run': {
+      summary: 'Start a run of a definition, or of the saved workflow with this name.',
+      role: 'user',
+      risk: 'write',
+      input: z.strictObject({ workflow: z.union([reference, workflowSchema]), inputs, dryRun }),
+      output: runView,
+    },
+    'workflows.apply': {
+      summary: 'Save a workflow under its name and enable its triggers.',
+      role: 'user',
+      risk: 'write',
+      input: z.strictObject({ definition: workflowSchema, dryRun }),
+      output: workflowView,
+    },
+    'workflows.remove': {
+      summary: 'Remove a saved workflow. Its unfinished runs continue.',
+      role: 'user',
+      risk: 'write',
+      input: z.strictObject({ name: reference, dryRun }),
+      output: workflowView,
+    },
+    'workflows.list': {
+      summary: 'Saved workflows and recent runs, newest first.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ name: reference.optional() }),
+      output: z.object({ workflows: z.array(workflowView), runs: z.array(runRecord) }),
+    },
+    'workflows.show': {
+      summary: "A run with all its steps. `run` is an id, the beginning of one, or a workflow's name for its latest run.",
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ run: reference }),
+      output: runView,
+    },
+    'workflows.watch': {
+      summary: 'A run as it changes, until it ends. With `endOnly`, just its final state.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ run: reference, endOnly: z.boolean().default(false) }),
+      output: runView,
+      streams: 'items',
+    },
+    'workflows.logs': {
+      summary: 'What the steps of a run printed.',
+      role: 'user',
+      risk: 'read',
+      input: z.strictObject({ run: reference, step: reference.optional() }),
+      output: logView,
+      streams: 'items',
+    },
+    'workflows.cancel': {
+      summary: 'Stop the steps of a run, then run its compensations.',
+      role: 'user',
+      risk: 'write',
+      input: z.strictObject({ run: reference, dryRun }),
+      output: runView,
+    },
+    'workflows.retry': {
+      summary: 'Start a new run that reuses the unchanged results of a finished one.',
+      role: 'user',
+      risk: 'write',
+      input: z.strictObject({ run: reference, from: reference.optional(), definition: workflowSchema.optional(), inputs, dryRun }),
+      output: runView,
+    },
+    'workflows.approvals': { summary: 'The steps that wait for a person.', role: 'viewer', risk: 'read', input: nothing, output: z.array(approvalView) },
+    'workflows.approve': {
+      summary: 'Approve or reject a waiting step. `step` may be left out if only one waits.',
+      role: 'user',
+      risk: 'write',
+      input: z.strictObject({ run: reference, step: reference.optional(), approved: z.boolean().default(true), dryRun }),
+      output: approvalView,
+    },
     'schedule-draft': {
       summary: 'Preview a schedule.',
       role: 'viewer',
@@ -61,11 +212,15 @@ export const contract = {
     },
   },
   events: {
-    SCHEDULE_RAN: 'a schedule has run, and its result is another than last time; `robonet schedule show` has all of it',
-    SCHEDULE_TELLS: 'what a schedule is to tell of has happened; it stands in the status until a run ends well, or `robonet schedule dismiss`',
-    SCHEDULE_FAILED: 'a schedule could not do what it is there for; the event says why, and it tries again at its next time',
-    SCHEDULE_MISSED: 'an order of a schedule was left out, because this node was off or asleep at its time',
-    SCHEDULES_DAMAGED: 'the file with the schedules was damaged; the event says how many are left. Say again what is missing',
+    WORKFLOW_FAILED: 'a triggered run failed; it stays in the status until a run of that workflow succeeds',
+    WORKFLOW_MISSED: 'a time was skipped because no coordinator was running then, and the trigger has `catch_up: none`',
+    WORKFLOWS_STALLED: 'the coordinator cannot write to the store, for example because it is full; runs continue when it can',
+    WORKFLOW_APPROVAL: 'a step waits for `robonet workflow approve` or `reject`',
+    SCHEDULE_RAN: 'a schedule ran with a different result than last time; see `robonet schedule show`',
+    SCHEDULE_TELLS: 'the condition of a schedule is met; it stays in the status until a run finds nothing, or `robonet schedule dismiss`',
+    SCHEDULE_FAILED: 'a run of a schedule failed; the event says why, and it runs again at its next time',
+    SCHEDULE_MISSED: 'a scheduled action was skipped because no coordinator was running at its time',
+    SCHEDULES_DAMAGED: 'the file of schedules is damaged; the event says how many are left. Add the missing ones again',
   },
 } as const satisfies Contract;
 

@@ -2,6 +2,8 @@
 import * as z from 'zod';
 import { found, steps } from '#agent/platform/documents/results.ts';
 import { documentOf, flag, millis, name, text, wall } from '#agent/platform/documents/shared.ts';
+import { approvalView, logView, runView, workflowView } from './contract.ts';
+import { runRecord } from './records.ts';
 
 const scheduleFields = {
   id: text.describe('the number of its plan'),
@@ -23,6 +25,17 @@ const scheduleFields = {
 };
 
 export const documents = {
+  workflow: documentOf('workflow', workflowView.shape).describe('`workflow apply`, `workflow remove`'),
+  'workflow-check': documentOf('workflow-check', {
+    definition: z.unknown().describe('the file as it was read'),
+    steps: z.array(z.strictObject({ name: text, after: z.array(text) })),
+    meshChecked: flag.describe('false if no agent answered'),
+  }).describe('`workflow check`'),
+  'workflow-run': documentOf('workflow-run', runView.shape).describe('`workflow run`, `workflow show`, `workflow retry`, `workflow cancel`'),
+  'workflow-list': documentOf('workflow-list', { workflows: z.array(workflowView), runs: z.array(runRecord) }).describe('`workflow list`'),
+  'workflow-log': documentOf('workflow-log', logView.shape).describe('`workflow logs`, one for each piece of output'),
+  'workflow-approval': documentOf('workflow-approval', { ...approvalView.shape, approved: flag }).describe('`workflow approve`, `workflow reject`'),
+  'workflow-file': documentOf('workflow-file', { path: text, definition: z.unknown() }).describe('`do --save`'),
   schedule: documentOf('schedule', { ...scheduleFields, ...found }).describe(
     '`schedule show`, `schedule run`, `schedule remove`, `schedule dismiss`, `do` with a schedule',
   ),

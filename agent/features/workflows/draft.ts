@@ -9,13 +9,16 @@ import type { Millis } from '#core/time/time.ts';
 import { operationOf } from '#mesh/approvals/catalogue.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import { type Draft, timingOf } from './schedule.ts';
-import { nextTime } from '#agent/features/plans/timing.ts';
+import { triggerOf } from './from-plan.ts';
+import { nextAfter } from './timing.ts';
+import { systemTimeZone } from '#core/node/time-zone.ts';
 
 export function draftOf(steps: Graph, mesh: Pick<MeshNode, 'status' | 'policy'>, now: Millis): Draft {
   const status = mesh.status();
   const { needs = [], on = [] } = stepOf(steps, 'query') ?? {};
   const act = stepOf(steps, 'act');
-  const nextAt = nextTime(timingOf(steps), now);
+  const nextAt = nextAfter(triggerOf(timingOf(steps)), now, systemTimeZone());
+  if (nextAt === Infinity) throw new Fault('RN-TASK-007', 'that time has passed');
   const targets = select(status, { needs: needs.join(','), on }).map(({ name }) => name);
   if (stepOf(steps, 'synthesize')?.as === 'anomalies' && targets.length < COMPARED_MIN)
     throw new Fault(

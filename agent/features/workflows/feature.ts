@@ -1,4 +1,4 @@
-/** Schedules. */
+/** Workflows, and the schedules that sentences create. */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Feature } from '#agent/platform/feature.ts';
@@ -6,13 +6,24 @@ import { commands } from './commands.ts';
 
 export const workflows: Feature = {
   name: 'workflows',
-  requires: ['actions', 'approvals', 'plans', 'queries'],
-  exports: ['schedule-command.ts', 'schedule.ts'],
+  requires: ['actions', 'alerts', 'approvals', 'objects', 'plans', 'pools', 'queries', 'tasks'],
+  exports: ['save-plan.ts', 'schedule-command.ts', 'schedule.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
+  panels: () => import('./panels.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   service: () => import('./service.ts'),
-  background: ({ stateDirectory }, wake) => {
+  background: ({ store, stateDirectory }, wake) => {
+    const prefixes = ['trusted/saved/', 'trusted/active/'];
+    const check = (): void => {
+      if (prefixes.some((prefix) => store.local.list(prefix, { limit: 1 }).entries.length > 0)) wake();
+    };
     if ((statSync(join(stateDirectory, 'schedules'), { throwIfNoEntry: false })?.size ?? 0) > 0) wake();
+    check();
+    const subscriptions = prefixes.map((prefix) => store.onChange(prefix, check));
+    return () => {
+      for (const unsubscribe of subscriptions) unsubscribe();
+    };
   },
 };

@@ -1,10 +1,21 @@
-/** How a run ended that only asked: whether there is something to tell, and the result in a line. Pure. */
+/** Summarizes the answers to a query in one line, and decides whether its alert condition is met. Pure. */
 import { concludeFrom, reasonWords } from '#agent/features/plans/conclusion.ts';
 import { COMPARED_MIN } from '#agent/features/queries/compare.ts';
 import { findingsOf, type Found, type Gathered } from '#agent/features/plans/findings.ts';
 import { type Graph, type Step, stepOf } from '#agent/features/plans/graph.ts';
 import { SCHEDULE_LIMITS as LIMITS } from '#agent/features/plans/limits.ts';
 import type { RunEnd } from './schedule.ts';
+
+/** The output of a `query` step. */
+export interface QueryOutput {
+  /** The nodes that answered and match. */
+  readonly nodes: readonly string[];
+  readonly unreachable: readonly { readonly name: string; readonly why: string }[];
+  readonly summary: string;
+  readonly alert: boolean;
+  /** The nodes that `summary` is about. */
+  readonly concerns: readonly string[];
+}
 
 export function judge(steps: Graph, gathered: Gathered): RunEnd {
   const { answered, found, anomalies, failed, silent } = concludeFrom(steps, gathered);
@@ -26,14 +37,6 @@ export function judge(steps: Graph, gathered: Gathered): RunEnd {
   if (found !== null)
     return ended('well', `${String(found.length)} of ${String(count)} nodes${found.length === 0 ? '' : `: ${foundWords(found)}`}${more}`, found);
   return ended('well', `${String(count)} node${count === 1 ? '' : 's'} answered${anomalies === null ? '' : ', nothing sets one apart'}${more}`, absent);
-}
-
-/** A node that was too hot and says nothing now has not cooled down. `concerned`: those that were told of last time. */
-export function unlessUnheard(end: RunEnd, concerned: readonly string[], gathered: Gathered): RunEnd {
-  const absent = [...gathered.values()].flat().flatMap((outcome) => (outcome.kind !== 'answered' && concerned.includes(outcome.name) ? [outcome] : []));
-  const unheard = [...new Map(absent.map((outcome) => [outcome.aid, outcome])).values()];
-  if (end.state !== 'well' || unheard.length === 0) return end;
-  return ended('failed', `nobody knows whether it is over: no answer from ${absentWords(unheard)}`, unheard);
 }
 
 /** What is to be told about holds of the nodes that are left, and of nobody else. */

@@ -1,53 +1,22 @@
-/** A schedule as it is kept, and as it is told of. */
-import type { Outcome } from '#agent/features/queries/questions.ts';
+/** A schedule is a saved workflow that was made from a sentence. These are the shapes that its commands report. */
 import { type Graph, stepOf } from '#agent/features/plans/graph.ts';
-import type { Millis } from '#core/time/time.ts';
-import type { Meant } from './meant.ts';
 import type { Timing } from '#agent/features/plans/timing.ts';
+import type { Outcome } from '#agent/features/queries/questions.ts';
+import type { Millis } from '#core/time/time.ts';
 
-/** `told`: what the schedule is to tell of has happened. */
-export type RunState = 'well' | 'told' | 'failed';
-
-/** How a run ended. */
 export interface RunEnd {
-  readonly state: RunState;
+  /** `told`: the condition after "tell me if" is met. */
+  readonly state: 'well' | 'told' | 'failed';
   readonly text: string;
-  /** Names of those that it is about. Where they are the same as last time it is no news, whatever their values are. */
+  /** The nodes it is about. A result about the same nodes as last time raises no new event. */
   readonly nodes: readonly string[];
 }
 
-/** One that is over. */
 export interface LastRun extends RunEnd {
   readonly at: Millis;
   readonly tookMs: Millis;
 }
 
-/** What `robonet status` shows until a run ends well, or a person has dismissed it. */
-export interface Told {
-  readonly since: Millis;
-  readonly text: string;
-}
-
-/** What is on the disk. */
-export interface Kept {
-  /** The number of the plan that a person has confirmed. */
-  readonly id: string;
-  readonly sentence: string;
-  /** What runs. The sentence is only shown: it is never read again, because its words may mean something else by then. */
-  readonly steps: Graph;
-  readonly meant: Meant;
-  /** The machine's time zone when it was added. Schedules of release 0.1.0 have none and follow the machine. */
-  readonly zone?: string | undefined;
-  readonly addedAt: Millis;
-  /** All times up to this moment are dealt with, by this node's wall clock. */
-  readonly served: Millis;
-  /** An order that was begun and has not ended; the request is null until the mesh has been asked. */
-  readonly ordering: { readonly at: Millis; readonly request: string | null } | null;
-  readonly last: LastRun | null;
-  readonly told: Told | null;
-}
-
-/** For people, and for `--json`. */
 export interface ScheduleView {
   readonly id: string;
   readonly sentence: string;
@@ -56,34 +25,37 @@ export interface ScheduleView {
   readonly nextAt: Millis;
   readonly running: boolean;
   readonly last: LastRun | null;
-  readonly told: Told | null;
+  /** Shown by `robonet status` until a run finds nothing or it is dismissed. */
+  readonly told: { readonly since: Millis; readonly text: string } | null;
 }
 
-/** What it would mean to keep a schedule: with what is known now, no node is asked. */
+/** The preview of a schedule. */
 export interface Draft {
   readonly nextAt: Millis;
-  /** Names of the nodes that are meant now. */
+  /** The nodes that it selects now. */
   readonly targets: readonly string[];
-  /** Class of what machines are to do; `none` where it only asks. */
+  /** The risk class of its action; `none` for a query. */
   readonly risk: string;
-  /** Approvals that each run takes; null where it only asks, or where too few voters are there. */
+  /** Approvals for each run; null for a query, or with too few voters. */
   readonly needed: number | null;
   readonly voters: number;
-  /** Somebody else than this node has to agree each time. */
+  /** Another node must approve each run. */
   readonly asksOthers: boolean;
 }
 
-/** What nodes have said in the last run. */
+/** The nodes' answers by question. */
 export type Answers = readonly (readonly [string, readonly Outcome[]])[];
 
-/** When it runs. */
 export function timingOf(steps: Graph): Timing {
   const step = stepOf(steps, 'schedule');
-  if (step === undefined) throw new Error('a schedule without its times');
+  if (step === undefined) throw new Error('a schedule has no timing');
   return step.timing;
 }
 
-/** Machines are to do something each time. */
-export function isOrder(steps: Graph): boolean {
-  return stepOf(steps, 'act') !== undefined;
+export function scheduleName(id: string): string {
+  return `schedule-${id}`;
+}
+
+export function isScheduleName(name: string): boolean {
+  return /^schedule-[0-9a-f]{16}$/.test(name);
 }

@@ -1,51 +1,147 @@
 /** The workflows feature inside the running agent. */
-import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import type { Platform, Service } from '#agent/platform/feature.ts';
+import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { Schedules } from './schedules.ts';
+import { Attempts } from './attempts.ts';
+import { Authorizations } from './authorizations.ts';
+import { Coordinator } from './coordinator.ts';
+import type { Workflow } from './definition.ts';
+import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
+import { LocalSchedules } from './local-schedules.ts';
+import { LocalStore } from './local-store.ts';
+import { readLogs } from './logs.ts';
+import { approvalProblem, recordEvents, samples, stalledProblem, statusProblems } from './monitoring.ts';
+import { Registry } from './registry.ts';
+import { Repository } from './repository.ts';
+import { ELECTION, Runs } from './runs.ts';
+import type { Answers } from './schedule.ts';
+import { type Located, Schedules } from './schedules.ts';
 
-export function start(platform: Platform): Service<'workflows'> {
-  const schedules = open(platform);
+const MIGRATIONS = [
+  `CREATE TABLE attempts (id TEXT PRIMARY KEY, run TEXT NOT NULL, handle TEXT, outcome TEXT NOT NULL);
+   CREATE TABLE authorizations (version TEXT PRIMARY KEY, definition TEXT NOT NULL);
+   CREATE TABLE local_store (key TEXT PRIMARY KEY, value TEXT NOT NULL)`,
+];
+/** The coordinator stays this long after its last work, to prune the history and to start a next run at once. */
+const LINGER_MS = 30_000;
+const MIGRATION_MS = 5_000;
+const ANSWERS_MS_MAX = 5_000;
+
+export async function start(platform: Platform): Promise<Service<'workflows'>> {
+  const { store, leader, clock, streams, api, log } = platform;
+  const database = await platform.database(MIGRATIONS);
+  // An attempt that a power cut erased from the disk would start again.
+  database.exec('PRAGMA synchronous = FULL');
+  const [replicated, local] = [new Repository(store), new Repository(new LocalStore(database))];
+  const repositories = [local, replicated];
+  const authorizations = new Authorizations(database, (version) => repositories.some(({ definitions }) => definitions.get(version) !== undefined));
+  const attempts = new Attempts(platform, database, authorizations, repositories);
+  const registry = new Registry(platform, replicated, authorizations);
+  const runs = new Runs(platform, replicated, registry);
+  const localSchedules = new LocalSchedules(platform, local, replicated, authorizations);
+  const schedules = new Schedules(platform, repositories, localSchedules);
+  const [coordinator, localCoordinator] = [new Coordinator(platform, replicated), new Coordinator(platform, local)];
+  const logFailure = (error: unknown): void => log(isFault(error) ? 'debug' : 'error', `schedules: ${messageOf(error)}`);
+
+  await localSchedules.restore();
+  const cleanUps = [
+    ...repositories.map((repository) => recordEvents(platform, repository)),
+    whileBusy(replicated, () =>
+      leader.run(ELECTION, ({ signal, fence }) => coordinator.lead(signal, [fence]), { ttlMs: Math.ceil(LIMITS.leaseMs * clock.rate) }),
+    ),
+    whileBusy(local, () => {
+      const ended = new AbortController();
+      const migration = setInterval(() => void localSchedules.migrate().catch(logFailure), MIGRATION_MS);
+      const leading = localCoordinator.lead(AbortSignal.any([ended.signal, platform.signal]), []).catch(logFailure);
+      return () => {
+        clearInterval(migration);
+        ended.abort();
+        return leading;
+      };
+    }),
+  ];
+
+  const answersOf = async ({ repository, name }: Located): Promise<Answers | null> => {
+    const holder = repository === local ? null : leader.current(ELECTION);
+    const answers = new Map(holder === null ? localCoordinator.answers.get(name) : []);
+    try {
+      if (holder !== null)
+        for await (const [question, outcomes] of streams.open(holder, 'workflows.answers', { workflow: name }, { signal: AbortSignal.timeout(ANSWERS_MS_MAX) }))
+          answers.set(question, outcomes);
+    } catch (error) {
+      logFailure(error);
+    }
+    return answers.size === 0 ? null : [...answers];
+  };
+
   return {
     api: {
+      'workflows.check': ({ definition }) => registry.check(definition as Workflow),
+      'workflows.apply': ({ definition, dryRun }, { caller }) => registry.apply(definition as Workflow, caller, dryRun),
+      'workflows.remove': ({ name, dryRun }, { caller }) => registry.remove(name, caller, dryRun),
+      'workflows.list': ({ name }) => ({ workflows: registry.list().filter((one) => name === undefined || one.name === name), runs: runs.list(name) }),
+      'workflows.run': (input, { caller }) => runs.start(input, caller),
+      'workflows.retry': (input, { caller }) => runs.retry(input, caller),
+      'workflows.cancel': ({ run, dryRun }, { caller }) => runs.cancel(run, caller, dryRun),
+      'workflows.show': async ({ run }) => runs.view(await runs.find(run)),
+      'workflows.watch': ({ run, endOnly }, { signal }) => runs.watch(run, endOnly, signal),
+      async *'workflows.logs'({ run, step }, { signal }) {
+        yield* readLogs(api, runs.view(await runs.find(run)), step, signal);
+      },
+      'workflows.approvals': () => runs.approvals(),
+      'workflows.approve': (input, { caller }) => runs.approve(input, caller),
       'schedule-draft': ({ steps }) => schedules.draft(steps),
       'schedule-add': ({ sentence, steps }) => schedules.add(sentence, steps),
       schedules: () => schedules.list(),
-      schedule: ({ schedule }) => schedules.show(schedule),
+      schedule: async ({ schedule }) => {
+        const located = schedules.find(schedule);
+        return { schedule: schedules.view(located), answers: await answersOf(located) };
+      },
       'schedule-run': ({ schedule }) => schedules.runNow(schedule),
       'schedule-dismiss': ({ schedule }) => schedules.dismiss(schedule),
       'schedule-remove': ({ schedule }) => schedules.remove(schedule),
     },
-    problems: () =>
-      schedules.list().flatMap(({ id, sentence, told }) =>
-        told === null
-          ? []
-          : [
-              {
-                code: 'SCHEDULE_TELLS',
-                severity: 'warning',
-                text: `"${sentence}": ${told.text}`,
-                next: `\`robonet schedule show ${id.slice(0, 8)}\` has all of it; \`robonet schedule dismiss ${id.slice(0, 8)}\` when you have seen to it.`,
-              },
-            ],
-      ),
-    stop: () => schedules.stop(),
+    rpc: {
+      'workflows.attempt': ({ waitMs, ...request }, { from }) => attempts.attempt(request as Parameters<Attempts['attempt']>[0], from, waitMs),
+      'workflows.stop': (attempt) => attempts.stop(attempt),
+    },
+    streams: {
+      'workflows.answers': ({ workflow }) => Readable.from(coordinator.answers.get(workflow) ?? []),
+    },
+    problems: () => [
+      ...repositories.flatMap(statusProblems),
+      ...runs.approvals().map(approvalProblem),
+      ...[coordinator, localCoordinator].flatMap(({ stalled }) => (stalled === null ? [] : [stalledProblem(stalled)])),
+    ],
+    metrics: () => samples(replicated, runs.approvals().length),
+    stop: async () => {
+      await Promise.all(cleanUps.map(async (cleanUp) => cleanUp()));
+      localSchedules.close();
+    },
   };
 }
 
-function open({ node, api, clock, stateDirectory, log }: Platform): Schedules {
-  try {
-    const schedules = new Schedules({
-      mesh: node,
-      ways: { ask: (request) => api.call('ask', request), act: (request) => api.call('act', request), request: (id) => node.highRiskRequest(id) },
-      clock,
-      path: join(stateDirectory, 'schedules'),
-      log,
-    });
-    schedules.start();
-    return schedules;
-  } catch (error) {
-    node.record({ code: 'SCHEDULES_DAMAGED', severity: 'critical', text: `schedules do not run: ${messageOf(error)}` });
-    throw error;
-  }
+/** Keeps something running while there are triggers or unfinished runs. `begin` returns the function that ends it. */
+function whileBusy(repository: Repository, begin: () => () => Promise<void>): () => Promise<void> {
+  const { saved, active, cursors } = repository;
+  let end: (() => Promise<void>) | undefined;
+  let idle: NodeJS.Timeout | undefined;
+  const finish = async (): Promise<void> => {
+    const ending = end?.();
+    end = undefined;
+    await ending;
+  };
+  const check = (): void => {
+    clearTimeout(idle);
+    if (!active.isEmpty() || !cursors.isEmpty()) end ??= begin();
+    else idle = setTimeout(() => void finish(), LINGER_MS).unref();
+  };
+  const subscriptions = [saved.onChange('', check), active.onChange('', check)];
+  check();
+  return () => {
+    for (const unsubscribe of subscriptions) unsubscribe();
+    clearTimeout(idle);
+    return finish();
+  };
 }

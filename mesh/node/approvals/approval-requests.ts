@@ -88,7 +88,7 @@ export class ApprovalRequests {
     this.order(id, orderOf(change, operation), value, reason);
   }
 
-  order(id: number, order: Order, value: unknown, reason = ''): void {
+  order(id: number, order: Order, value: unknown, reason = '', person = true): void {
     const { mesh } = this.#node;
     if (id === this.#dryRunId && mesh !== null) {
       const entry = this.#prepare(order, reason, mesh);
@@ -96,7 +96,7 @@ export class ApprovalRequests {
       return this.#node.fx.reply({ id, kind: 'done', value: previewOrder(mesh.ledger, entry, this.#node.now.wall, (aid) => this.isUp(aid)) });
     }
     this.propose(order, reason, {
-      person: true,
+      person,
       done: (failed, request) => {
         if (failed !== undefined) this.#node.refuse(id, failed.code, failed.text);
         else this.#node.fx.reply({ id, kind: 'done', value: { request, value } });

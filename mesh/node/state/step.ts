@@ -94,6 +94,8 @@ type BasicCommand =
       readonly words: readonly string[];
       readonly targets: readonly string[];
       readonly reason: string;
+      /** No person asks, so the request does not count as this voter's confirmation. */
+      readonly unattended?: boolean | undefined;
     }
   | { readonly kind: 'set-admission'; readonly admission: AdmissionMode }
   /** How many must approve a command or a class of commands, or agree to a decision; null for as many as the mesh asks for by itself. */

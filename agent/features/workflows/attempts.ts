@@ -1,0 +1,177 @@
+/** The attempts that run on this node. Each is on disk before it starts, so asking for it again never starts it twice. */
+import type { DatabaseSync } from 'node:sqlite';
+import type { CallOptions } from '#agent/platform/contract.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { Millis } from '#core/time/time.ts';
+import type { Authorizations } from './authorizations.ts';
+import type { AttemptId, AttemptReport, AttemptRequest, Outcome } from './contract.ts';
+import { kindOf } from './definition.ts';
+import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
+import { callable, needsAdmin } from './methods.ts';
+import type { Repository } from './repository.ts';
+import { followRequest, requestApproval } from './run-request.ts';
+import { finishTask, startTask } from './run-task.ts';
+import { Wakeup } from './timers.ts';
+
+/** Kept even if their runs seem to have ended, because this node's copy of the store can lag. */
+const NEWEST_KEPT = 256;
+const STOP_MS_MAX = 4_000;
+
+/** The API for a method whose name is known only at run time. */
+interface UntypedApi {
+  call(method: string, input: unknown, options: CallOptions): Promise<unknown>;
+  stream(method: string, input: unknown, options: CallOptions): AsyncIterable<unknown>;
+}
+
+interface Running {
+  readonly stop: AbortController;
+  readonly ended: Promise<void>;
+}
+
+const keyOf = ({ run, key, number }: AttemptId): string => `${run}/${key}/${String(number)}`;
+
+export class Attempts {
+  readonly #platform: Platform;
+  readonly #database: DatabaseSync;
+  readonly #authorizations: Authorizations;
+  readonly #repositories: readonly Repository[];
+  readonly #running = new Map<string, Running>();
+  #started = 0;
+
+  constructor(platform: Platform, database: DatabaseSync, authorizations: Authorizations, repositories: readonly Repository[]) {
+    this.#platform = platform;
+    this.#database = database;
+    this.#authorizations = authorizations;
+    this.#repositories = repositories;
+  }
+
+  async attempt(request: AttemptRequest, from: string, waitMs: Millis): Promise<AttemptReport> {
+    const id = keyOf(request);
+    const known = this.#read(id);
+    if (known?.outcome != null) return known;
+    if (!this.#running.has(id)) {
+      if (known === undefined) this.#insert(request, null);
+      const stop = new AbortController();
+      const work = (): Promise<Outcome> => (known === undefined ? this.#start(request, from, stop.signal) : this.#resume(request, known.handle, stop.signal));
+      this.#running.set(id, { stop, ended: this.#supervise(request, stop, work) });
+    }
+    return this.#report(id, waitMs);
+  }
+
+  stop(attempt: AttemptId): Promise<AttemptReport> {
+    const id = keyOf(attempt);
+    const known = this.#read(id);
+    if (known === undefined) this.#insert(attempt, { error: 'it never started' });
+    else if (known.outcome === null && !this.#running.has(id)) this.#end(id, this.#interrupted());
+    this.#running.get(id)?.stop.abort();
+    return this.#report(id, STOP_MS_MAX);
+  }
+
+  async #supervise(request: AttemptRequest, stop: AbortController, work: () => Promise<Outcome>): Promise<void> {
+    const { run, key, number } = request;
+    const { signal, log } = this.#platform;
+    // The coordinator may have given this attempt up while this node was unreachable.
+    const subscriptions = this.#repositories.map(({ steps }) =>
+      steps.onChange(`${run}/${key}`, () => {
+        if (steps.get(`${run}/${key}`)?.attempts[number - 1]?.endedAt != null) stop.abort();
+      }),
+    );
+    const outcome = await work().catch((error: unknown): Outcome => ({ error: messageOf(error) }));
+    for (const unsubscribe of subscriptions) unsubscribe();
+    this.#running.delete(keyOf(request));
+    try {
+      if (!signal.aborted) this.#end(keyOf(request), outcome);
+    } catch (error) {
+      log('error', `the outcome of ${keyOf(request)} cannot be saved: ${messageOf(error)}`);
+    }
+  }
+
+  async #start(request: AttemptRequest, from: string, stop: AbortSignal): Promise<Outcome> {
+    const platform = this.#platform;
+    const { features, members, settings } = platform;
+    const { aid, name } = members.self();
+    const kind = kindOf(request.activity);
+    const isAuthorized = (await needsAdmin(features, request.activity)) && this.#authorizations.covers(request);
+    if (!isAuthorized && from !== aid && !settings.tasks) return { error: `${name} runs nothing for others (\`tasks: false\` in its configuration)` };
+    stop.throwIfAborted();
+    if (kind === 'run' || kind === 'skill') {
+      const { id, input } = await startTask(platform, request);
+      this.#setHandle(request, id);
+      const outcome = await finishTask(platform, id, request, stop);
+      const problem = outcome.error === undefined ? null : await input;
+      return problem === null ? outcome : { error: problem };
+    }
+    if (kind === 'call') return this.#call(request, isAuthorized, stop);
+    if (!isAuthorized && (kind !== 'action' || from !== aid))
+      return { error: `no admin submitted this step to ${name}; run or apply the file again as an admin` };
+    const requested = await requestApproval(platform, request, isAuthorized);
+    this.#setHandle(request, requested.request);
+    return followRequest(platform, requested, stop);
+  }
+
+  async #resume(request: AttemptRequest, handle: string | null, stop: AbortSignal): Promise<Outcome> {
+    if (handle === null) return this.#interrupted();
+    if ((request.activity.run ?? request.activity.skill) === undefined) return followRequest(this.#platform, { request: handle, skipped: [] }, stop);
+    return finishTask(this.#platform, handle, request, stop).catch((error: unknown) => {
+      if (isFault(error, 'RN-TASK-006')) return this.#interrupted();
+      throw error;
+    });
+  }
+
+  /** The output of a streaming method is its last item. */
+  async #call({ activity, run }: AttemptRequest, isAuthorized: boolean, stop: AbortSignal): Promise<Outcome> {
+    const { call = '', with: input = {} } = activity;
+    const api = this.#platform.api as UntypedApi;
+    const options: CallOptions = {
+      caller: { name: `workflow ${run}`, role: isAuthorized ? 'admin' : 'user' },
+      signal: AbortSignal.any([stop, this.#platform.signal]),
+    };
+    let output: unknown;
+    if ((await callable(this.#platform.features, call)).streams === undefined) output = await api.call(call, input, options);
+    else {
+      for await (const item of api.stream(call, input, options)) output = item;
+      stop.throwIfAborted();
+    }
+    const json = JSON.stringify(output ?? null);
+    return Buffer.byteLength(json) > LIMITS.outputBytesMax ? { outputDropped: true } : { output: JSON.parse(json) };
+  }
+
+  #interrupted(): Outcome {
+    return { error: `${this.#platform.members.self().name} restarted while the step ran`, interrupted: true };
+  }
+
+  async #report(id: string, waitMs: Millis): Promise<AttemptReport> {
+    const { signal } = this.#platform;
+    const wakeup = new Wakeup();
+    void (this.#running.get(id)?.ended ?? Promise.resolve()).then(wakeup.wake);
+    await wakeup.sleep(waitMs, signal);
+    signal.throwIfAborted();
+    return this.#read(id) ?? { handle: null, outcome: null };
+  }
+
+  #read(id: string): AttemptReport | undefined {
+    const row = this.#database.prepare('SELECT handle, outcome FROM attempts WHERE id = ?').get(id);
+    return row && { handle: row['handle'] as string | null, outcome: JSON.parse(String(row['outcome'])) as Outcome | null };
+  }
+
+  #insert(attempt: AttemptId, outcome: Outcome | null): void {
+    if (this.#started % NEWEST_KEPT === 0) {
+      const active = JSON.stringify(this.#repositories.flatMap((repository) => repository.active.keys()));
+      this.#database
+        .prepare('DELETE FROM attempts WHERE rowid <= (SELECT max(rowid) FROM attempts) - ? AND run NOT IN (SELECT value FROM json_each(?))')
+        .run(NEWEST_KEPT, active);
+    }
+    this.#started += 1;
+    this.#database.prepare('INSERT INTO attempts VALUES (?, ?, NULL, ?)').run(keyOf(attempt), attempt.run, JSON.stringify(outcome));
+  }
+
+  #setHandle(attempt: AttemptId, handle: string): void {
+    this.#database.prepare('UPDATE attempts SET handle = ? WHERE id = ?').run(handle, keyOf(attempt));
+  }
+
+  #end(id: string, outcome: Outcome): void {
+    this.#database.prepare('UPDATE attempts SET outcome = ? WHERE id = ?').run(JSON.stringify(outcome), id);
+  }
+}

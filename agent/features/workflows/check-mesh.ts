@@ -1,0 +1,40 @@
+/** The needs of a workflow that this mesh cannot meet. A node that is only offline is no mistake: steps wait for it. */
+import type { Platform } from '#agent/platform/feature.ts';
+import { validate } from '#agent/platform/validate.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { activitiesOf } from './check.ts';
+import type { WorkflowProblem } from './contract.ts';
+import { type Activity, listOf, type Workflow } from './definition.ts';
+import { hasTemplate } from './expressions.ts';
+import { callable, declared, needsAdmin } from './methods.ts';
+import { selectedBy } from './selection.ts';
+
+export async function checkAgainstMesh({ node, features }: Platform, workflow: Workflow): Promise<readonly WorkflowProblem[]> {
+  const problems: WorkflowProblem[] = [];
+  const status = node.status();
+  for (const [path, activity] of activitiesOf(workflow)) {
+    const check = async (key: keyof Activity, test: () => unknown): Promise<boolean> => {
+      try {
+        if (activity[key] !== undefined && !hasTemplate(activity[key])) await test();
+        return true;
+      } catch (error) {
+        problems.push({ path: [...path, key], text: messageOf(error) });
+        return false;
+      }
+    };
+    const { call, operation, skill, pool } = activity;
+    const literal = (texts: Activity['on']): string[] => listOf(texts).filter((text) => !hasTemplate(text));
+    const selection = { on: hasTemplate(activity.on) ? [] : literal(activity.on), needs: literal(activity.needs) };
+    if ((await check('on', () => selectedBy(status, { on: selection.on }))) && (await check('needs', () => selectedBy(status, selection))))
+      await check('skill', () => selectedBy(status, { ...selection, skill }));
+    await check('pool', async () => validate((await declared(features, 'api', 'pools.cancel')).input, { pool }));
+    const key = call === undefined ? 'operation' : 'call';
+    await check(key, async () => {
+      const { input } = await (call === undefined ? declared(features, 'operations', operation ?? '') : callable(features, call));
+      if (!hasTemplate(activity.with)) validate(input, activity.with ?? {});
+      if (call !== undefined && (activity.on ?? activity.needs) !== undefined && (await needsAdmin(features, activity)))
+        throw new Error(`${call} needs an admin, so it runs on the node that the workflow was submitted to; remove \`on\` and \`needs\``);
+    });
+  }
+  return problems;
+}

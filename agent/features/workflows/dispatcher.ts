@@ -1,0 +1,137 @@
+/** The coordinator's side of an attempt that runs on a node: chooses the node, then follows the attempt there. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Platform } from '#agent/platform/feature.ts';
+import { isFault } from '#core/errors/fault.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import type { AttemptRequest, Outcome } from './contract.ts';
+import { type Activity, listOf } from './definition.ts';
+import type { Result, Work } from './executor.ts';
+import { needsAdmin } from './methods.ts';
+import type { RunRecord } from './records.ts';
+import { selectorOf } from './selection.ts';
+
+const PAUSE_MS = 400;
+/** The first call returns early, so that `workflow logs` soon knows the task. */
+const FIRST_WAIT_MS = 500;
+const WAIT_MS = 2_000;
+const CALL_MS_MAX = 6_000;
+/** A repeatable step starts elsewhere after its node has been offline for this long. */
+const LOST_MS = 2_000;
+
+export class Dispatcher {
+  readonly #platform: Platform;
+  /** Attempts in flight by node id. */
+  readonly #load = new Map<string, number>();
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+  }
+
+  async perform(run: RunRecord, work: Work, reason: string): Promise<Result> {
+    const { key, number, step, role, activity, timeoutMs } = work;
+    const nodeId = work.attempts().at(-1)?.nodeId ?? (await this.#place(run, work));
+    const name = this.#platform.members.list().find(({ aid }) => aid === nodeId)?.name ?? work.attempts().at(-1)?.node ?? nodeId;
+    try {
+      await work.update({ state: 'running', note: null }, { node: name, nodeId });
+      return await this.#follow({ aid: nodeId, name }, { run: run.id, version: run.version, key, number, step, role, activity, reason, timeoutMs }, work);
+    } finally {
+      this.#load.set(nodeId, Math.max(0, (this.#load.get(nodeId) ?? 0) - 1));
+    }
+  }
+
+  async stop(run: RunRecord, { key, number, attempts }: Work): Promise<Outcome | undefined> {
+    const { node, nodeId = null } = attempts().at(-1) ?? {};
+    if (nodeId === null) return undefined;
+    try {
+      const { outcome } = await this.#platform.rpc.call(nodeId, 'workflows.stop', { run: run.id, key, number }, { timeoutMs: CALL_MS_MAX });
+      if (outcome === null) return { error: `it has not yet stopped on ${node ?? ''}` };
+      return outcome.error === undefined ? outcome : undefined;
+    } catch (error) {
+      if (!isFault(error)) throw error;
+      return { error: `${node ?? ''} is unreachable, so the outcome is unknown; it stops the step when it is back` };
+    }
+  }
+
+  /** Waits until a node can take it, and counts the attempt towards that node's load. */
+  async #place(run: RunRecord, { activity, update, signal }: Work): Promise<string> {
+    for (let told = ''; ;) {
+      const found = await this.#candidates(run, activity);
+      signal.throwIfAborted();
+      const load = (aid: string): number => this.#load.get(aid) ?? 0;
+      const [best] = typeof found === 'string' ? [] : found.toSorted((a, b) => load(a) - load(b));
+      if (best !== undefined) {
+        this.#load.set(best, load(best) + 1);
+        return best;
+      }
+      const note = typeof found === 'string' ? found : 'no reachable node may use stored files';
+      if (note !== told) await update({ state: 'waiting', note });
+      told = note;
+      await sleep(PAUSE_MS, undefined, { signal });
+    }
+  }
+
+  /** Node ids, the best first, or what the step waits for. */
+  async #candidates({ origin }: RunRecord, activity: Activity): Promise<readonly string[] | string> {
+    const { api, members, features, node } = this.#platform;
+    if (await needsAdmin(features, activity)) {
+      if (this.#isOnline(origin)) return [origin];
+      if (activity.action !== undefined) return [members.self().aid];
+      return `${members.find(origin).name} is unreachable, and only it has the admin's authorization`;
+    }
+    if (activity.call !== undefined && (activity.on ?? activity.needs) === undefined) return [members.self().aid];
+    const [on = null, ...others] = listOf(activity.on);
+    if (others.length > 0) throw new Error('`on` names several nodes; use `for_each` to run a step on each');
+    if (on !== null && !this.#isOnline(members.find(on).aid)) return `${members.find(on).name} is unreachable`;
+    const task = {
+      command: ['true'],
+      environment: {},
+      timeoutMs: 1,
+      memoryBytes: null,
+      input: false,
+      owner: 'workflow',
+      priority: 'normal',
+      repeatable: false,
+    } as const;
+    try {
+      const { placement } = await api.call('run', { ...task, needs: selectorOf(node.status(), activity).needs, prefers: '', on, dryRun: true });
+      const usesFiles = (activity.download ?? activity.upload) !== undefined;
+      return placement.candidates.map(({ aid }) => aid).filter((aid) => !usesFiles || members.find(aid).access?.rights.work === true);
+    } catch (error) {
+      if (isFault(error, 'RN-TASK-001') || isFault(error, 'RN-TASK-002')) return error.message;
+      throw error;
+    }
+  }
+
+  async #follow({ aid, name }: Pick<NodeView, 'aid' | 'name'>, request: AttemptRequest, { update, signal, activity }: Work): Promise<Result> {
+    const handleKey = (activity.action ?? activity.operation) === undefined ? 'task' : 'request';
+    let told: string | null = null;
+    let knownHandle: string | null = null;
+    let onlineAt = performance.now();
+    for (;;) {
+      let note: string | null = `${name} is unreachable`;
+      if (this.#isOnline(aid))
+        try {
+          const waitMs = knownHandle === null ? FIRST_WAIT_MS : WAIT_MS;
+          const { handle, outcome } = await this.#platform.rpc.call(aid, 'workflows.attempt', { ...request, waitMs }, { timeoutMs: CALL_MS_MAX, signal });
+          onlineAt = performance.now();
+          // The next awaited save covers it.
+          if (handle !== null && knownHandle === null) update({}, { [handleKey]: handle }).catch(() => undefined);
+          knownHandle = handle as string | null;
+          if (outcome !== null) return outcome.interrupted === true && activity.repeatable === true ? { ...outcome, lost: true } : outcome;
+          note = null;
+        } catch (error) {
+          if (!isFault(error) || error.code === 'RN-AGENT-008' || signal.aborted) throw error;
+          note = `${name} is unreachable: ${error.message}`;
+        }
+      else if (activity.repeatable === true && activity.on === undefined && performance.now() - onlineAt > LOST_MS)
+        return { error: `${name} became unreachable`, lost: true };
+      if (note !== told) await update({ state: note === null ? 'running' : 'waiting', note });
+      told = note;
+      if (note !== null) await sleep(PAUSE_MS, undefined, { signal });
+    }
+  }
+
+  #isOnline(id: string): boolean {
+    return this.#platform.members.online().some(({ aid }) => aid === id);
+  }
+}

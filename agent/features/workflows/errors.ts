@@ -1,0 +1,37 @@
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { defineErrors } from '#core/errors/fault.ts';
+
+export const errors = defineErrors({
+  'RN-WORKFLOW-001': {
+    title: 'the workflow is invalid',
+    why: 'It has a mistake, lacks an input, or needs something that the mesh does not have.',
+    effect: 'Nothing was started or saved.',
+    next: 'Correct it, then run `robonet workflow check FILE`.',
+    retry: 'never',
+    exit: EXIT.badInput,
+  },
+  'RN-WORKFLOW-002': {
+    title: 'no such workflow, run or step',
+    why: 'The name is wrong, or the run has left the history.',
+    effect: 'Nothing was changed.',
+    next: 'Run `robonet workflow list`.',
+    retry: 'never',
+    exit: EXIT.badInput,
+  },
+  'RN-WORKFLOW-003': {
+    title: 'the run is in the wrong state for this command',
+    why: 'Only an unfinished run can be cancelled, a finished one retried, and a waiting step approved.',
+    effect: 'Nothing was changed.',
+    next: 'Run `robonet workflow show RUN`.',
+    retry: 'never',
+    exit: EXIT.badInput,
+  },
+  'RN-WORKFLOW-004': {
+    title: 'too many workflows or runs',
+    why: 'The mesh limits saved workflows and unfinished runs.',
+    effect: 'Nothing was started or saved.',
+    next: 'Wait for runs to finish, or use `robonet workflow cancel` or `robonet workflow remove`.',
+    retry: 'later',
+    exit: EXIT.tryAgain,
+  },
+});

@@ -1,0 +1,68 @@
+/** Writes the step records of one run to the store. Saves that come together share a transaction. */
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
+import { isFault } from '#core/errors/fault.ts';
+import type { Check } from '#mesh/store/types.ts';
+import type { StepRecord } from './records.ts';
+import type { Change, Repository } from './repository.ts';
+
+/** One period as the coordinator. */
+export interface Term {
+  readonly repository: Repository;
+  readonly signal: AbortSignal;
+  /** Makes a transaction fail once the term has ended. */
+  readonly fence: readonly Check[];
+  /** Told why writes fail, and null when they work again. */
+  readonly onStalled: (reason: string | null) => void;
+}
+
+const RETRY_MS = 500;
+const TRANSACTION_BYTES = 56 * 1_024;
+const TRANSACTION_WRITES = 256;
+
+/** Repeats an idempotent transaction through outages and a full store, until the term ends. */
+export async function commitInTerm({ repository, signal, fence, onStalled }: Term, writes: () => readonly Change[]): Promise<void> {
+  for (;;) {
+    signal.throwIfAborted();
+    try {
+      if (await repository.commit(writes(), fence)) return onStalled(null);
+    } catch (error) {
+      if (!isFault(error)) throw error;
+      onStalled(error.message);
+    }
+    await sleep(RETRY_MS, undefined, { signal });
+  }
+}
+
+export class Journal {
+  readonly #term: Term;
+  readonly #run: string;
+  readonly #unsaved = new Map<string, StepRecord>();
+  #last: Promise<void> = Promise.resolve();
+
+  constructor(term: Term, run: string) {
+    this.#term = term;
+    this.#run = run;
+  }
+
+  save(key: string, record: StepRecord): Promise<void> {
+    if (this.#unsaved.size === 0) this.#last = this.#last.then(() => this.#flush());
+    this.#unsaved.set(key, record);
+    return this.#last;
+  }
+
+  async #flush(): Promise<void> {
+    await setImmediate();
+    const batches: Change[][] = [];
+    let bytes = Infinity;
+    for (const [key, record] of this.#unsaved) {
+      if (bytes > TRANSACTION_BYTES || batches.at(-1)?.length === TRANSACTION_WRITES) {
+        batches.push([]);
+        bytes = 0;
+      }
+      batches.at(-1)?.push(this.#term.repository.steps.put(`${this.#run}/${key}`, record));
+      bytes += Buffer.byteLength(JSON.stringify(record)) + 2 * key.length + 64;
+    }
+    this.#unsaved.clear();
+    for (const batch of batches) await commitInTerm(this.#term, () => batch);
+  }
+}

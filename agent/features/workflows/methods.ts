@@ -1,0 +1,33 @@
+/** The API methods and operations that steps can use. */
+import type { ApiMethodSpec, Contract } from '#agent/platform/contract.ts';
+import type { Feature } from '#agent/platform/feature.ts';
+import { suggest } from './check.ts';
+import type { Activity } from './definition.ts';
+
+type Section = 'api' | 'operations';
+type Spec<Name extends Section> = NonNullable<Contract[Name]>[string];
+
+/** Throws with a suggestion if there is none. */
+export async function declared<Name extends Section>(features: readonly Feature[], section: Name, name: string): Promise<Spec<Name>> {
+  const known: string[] = [];
+  const owner = features.find((feature) => name.startsWith(`${feature.name}.`));
+  for (const feature of owner === undefined ? features : [owner]) {
+    const specs: Readonly<Record<string, unknown>> = (await feature.contract?.())?.contract[section] ?? {};
+    if (Object.hasOwn(specs, name)) return specs[name] as Spec<Name>;
+    known.push(...Object.keys(specs));
+  }
+  throw new Error(`there is no ${section === 'api' ? 'method' : 'operation'} '${name}'${suggest(name, known)}`);
+}
+
+/** Throws if a step cannot call it. */
+export async function callable(features: readonly Feature[], method: string): Promise<ApiMethodSpec> {
+  const spec = await declared(features, 'api', method);
+  if (spec.risk === 'high') throw new Error(`${method} is high-risk; use an \`action\` or \`operation\` step, which waits for the voters`);
+  if (spec.role === 'local') throw new Error(`${method} works only for a person logged in to the node`);
+  if (spec.streams === 'bytes') throw new Error(`${method} returns bytes, not a value; for stored files use \`download\``);
+  return spec;
+}
+
+export async function needsAdmin(features: readonly Feature[], { action, operation, call }: Activity): Promise<boolean> {
+  return (action ?? operation) !== undefined || (call !== undefined && (await callable(features, call)).role === 'admin');
+}

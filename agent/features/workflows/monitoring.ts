@@ -1,0 +1,66 @@
+/** The problems, events and metrics of workflows. Every node derives them from its copy of the store. */
+import type { Platform, Problem, Sample } from '#agent/platform/feature.ts';
+import type { ApprovalView } from './contract.ts';
+import type { Repository } from './repository.ts';
+
+export function statusProblems({ status, saved }: Repository): readonly Problem[] {
+  return status.list().flatMap(({ key: name, value: { told } }): Problem[] => {
+    if (told === null) return [];
+    const schedule = saved.get(name)?.schedule;
+    if (schedule === undefined) return [{ code: 'WORKFLOW_FAILED', severity: 'warning', text: told.text, next: `robonet workflow show ${name}` }];
+    const id = schedule.id.slice(0, 8);
+    const next = `See \`robonet schedule show ${id}\`; \`robonet schedule dismiss ${id}\` clears this.`;
+    return [{ code: 'SCHEDULE_TELLS', severity: 'warning', text: `"${schedule.sentence}": ${told.text}`, next }];
+  });
+}
+
+export function approvalProblem({ run, workflow, step, message }: ApprovalView): Problem {
+  return {
+    code: 'WORKFLOW_APPROVAL',
+    severity: 'notice',
+    text: `${workflow} waits for approval: ${message}`,
+    next: `robonet workflow approve ${run} '${step}'`,
+  };
+}
+
+export function stalledProblem(reason: string): Problem {
+  return { code: 'WORKFLOWS_STALLED', severity: 'warning', text: `workflows cannot save their progress: ${reason}`, next: 'robonet doctor' };
+}
+
+/** Adds each new result to this node's event log. Returns the function that stops it. */
+export function recordEvents({ node }: Platform, { status, saved }: Repository): () => void {
+  const current = (): Map<string, string | undefined> => new Map(status.list().map(({ key, value }) => [key, value.event?.id]));
+  let known = current();
+  return status.onChange('', () => {
+    for (const { key: name, value } of status.list()) {
+      if (value.event === null || value.event.id === known.get(name)) continue;
+      const { code, text } = value.event;
+      const schedule = saved.get(name)?.schedule?.id;
+      node.record({ code, severity: code === 'SCHEDULE_RAN' ? 'notice' : 'warning', text, data: schedule === undefined ? { workflow: name } : { schedule } });
+    }
+    known = current();
+  });
+}
+
+export function samples({ active, runs, saved }: Repository, approvals: number): readonly Sample[] {
+  const finished = runs.list().flatMap(({ value }) => (value.endedAt === null ? [] : [{ ...value, endedAt: value.endedAt }]));
+  const latest = new Map(finished.sort((a, b) => a.endedAt - b.endedAt).map((run) => [run.workflow, run]));
+  const gauge = (name: string, help: string, value: number, workflow?: string): Sample => ({
+    name: `robonet_workflow_${name}`,
+    help,
+    type: 'gauge',
+    value,
+    ...(workflow !== undefined && { labels: { workflow } }),
+  });
+  return [
+    gauge('runs_active', 'Unfinished workflow runs in the mesh.', active.keys().length),
+    gauge('approvals_waiting', 'Workflow steps that wait for a person.', approvals),
+    ...[...latest.values()]
+      .filter(({ workflow }) => saved.get(workflow) !== undefined)
+      .flatMap(({ workflow, state, startedAt, endedAt }) => [
+        gauge('last_run_success', 'Whether the last run of a saved workflow succeeded.', Number(state === 'succeeded'), workflow),
+        gauge('last_run_timestamp_seconds', 'When the last run of a saved workflow ended.', endedAt / 1_000, workflow),
+        gauge('last_run_duration_seconds', 'How long the last run of a saved workflow took.', (endedAt - startedAt) / 1_000, workflow),
+      ]),
+  ];
+}

@@ -1,0 +1,168 @@
+/** The layout of workflows in the store. Reads use this node's copy; writes are built here and committed as transactions. */
+import { createHash, randomBytes } from 'node:crypto';
+import type * as z from 'zod';
+import type { FeatureStore } from '#agent/platform/store.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Millis } from '#core/time/time.ts';
+import type { Check, Entry, Write } from '#mesh/store/types.ts';
+import { defaultsOf } from './check.ts';
+import { type Trigger, type Workflow, workflowSchema } from './definition.ts';
+import { errors } from './errors.ts';
+import {
+  activeRecord,
+  cursorRecord,
+  decisionRecord,
+  runRecord,
+  type RunRecord,
+  savedRecord,
+  type SavedRecord,
+  statusRecord,
+  stepRecord,
+  type StepRecord,
+} from './records.ts';
+
+export type Backend = Pick<FeatureStore, 'local' | 'transact' | 'onChange'>;
+export type Change = Write<unknown>;
+
+const CACHED_DEFINITIONS_MAX = 128;
+
+class Table<Value> {
+  readonly #backend: Backend;
+  readonly #prefix: string;
+  readonly #schema: z.ZodType<Value>;
+
+  constructor(backend: Backend, name: string, schema: z.ZodType<Value>) {
+    this.#backend = backend;
+    this.#prefix = `trusted/${name}/`;
+    this.#schema = schema;
+  }
+
+  get(key: string): Value | undefined {
+    const entry = this.#backend.local.get(this.#prefix + key);
+    return entry === undefined ? undefined : this.#schema.safeParse(entry.value).data;
+  }
+
+  /** Skips records that this version cannot read. Keys are relative to `prefix`. */
+  list(prefix = ''): readonly Entry<Value>[] {
+    return this.#backend.local.list(this.#prefix + prefix).entries.flatMap((entry) => {
+      const { data } = this.#schema.safeParse(entry.value);
+      return data === undefined ? [] : [{ ...entry, key: entry.key.slice(this.#prefix.length + prefix.length), value: data }];
+    });
+  }
+
+  keys(): readonly string[] {
+    return this.#backend.local.list(this.#prefix).entries.map(({ key }) => key.slice(this.#prefix.length));
+  }
+
+  isEmpty(): boolean {
+    return this.#backend.local.list(this.#prefix, { limit: 1 }).entries.length === 0;
+  }
+
+  onChange(prefix: string, listener: () => void): () => void {
+    return this.#backend.onChange(this.#prefix + prefix, listener);
+  }
+
+  put(key: string, value: Value): Change {
+    return { kind: 'put', key: this.#prefix + key, value };
+  }
+
+  delete(key: string): Change {
+    return { kind: 'delete', key: this.#prefix + key };
+  }
+
+  deleteUnder(parent: string): Change {
+    return { kind: 'delete-prefix', prefix: `${this.#prefix}${parent}/` };
+  }
+
+  /** Holds if the key is still as this node sees it now. */
+  unchanged(key: string): Check {
+    return { kind: 'revision', key: this.#prefix + key, equals: this.#backend.local.get(this.#prefix + key)?.revision ?? 0 };
+  }
+}
+
+export function versionOf(value: Workflow | Trigger): string {
+  return createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16);
+}
+
+/** Named by its content, so that an unchanged trigger keeps its place when the workflow is edited. */
+export function cursorKey(name: string, trigger: Trigger): string {
+  return `${name}/${versionOf(trigger)}`;
+}
+
+export function newRun(workflow: Workflow, fields: Pick<RunRecord, 'trigger' | 'origin' | 'startedAt'> & Partial<RunRecord>): RunRecord {
+  const inputs = { ...defaultsOf(workflow), ...fields.inputs };
+  const id = randomBytes(6).toString('hex');
+  return { id, workflow: workflow.name, version: versionOf(workflow), state: 'running', retry: null, endedAt: null, bytes: 0, ...fields, inputs };
+}
+
+export class Repository {
+  /** By version. */
+  readonly definitions: Table<Workflow>;
+  /** These three are by workflow name. */
+  readonly saved: Table<SavedRecord>;
+  readonly status: Table<z.output<typeof statusRecord>>;
+  readonly cursors: Table<z.output<typeof cursorRecord>>;
+  /** These two are by run. */
+  readonly runs: Table<RunRecord>;
+  readonly active: Table<z.output<typeof activeRecord>>;
+  /** These two are by RUN/STEP. */
+  readonly steps: Table<StepRecord>;
+  readonly decisions: Table<z.output<typeof decisionRecord>>;
+  readonly #backend: Backend;
+  readonly #cache = new Map<string, Workflow>();
+
+  constructor(backend: Backend) {
+    this.#backend = backend;
+    this.definitions = new Table(backend, 'definitions', workflowSchema);
+    this.saved = new Table(backend, 'saved', savedRecord);
+    this.status = new Table(backend, 'status', statusRecord);
+    this.cursors = new Table(backend, 'cursors', cursorRecord);
+    this.runs = new Table(backend, 'runs', runRecord);
+    this.active = new Table(backend, 'active', activeRecord);
+    this.steps = new Table(backend, 'steps', stepRecord);
+    this.decisions = new Table(backend, 'decisions', decisionRecord);
+  }
+
+  /** False if a check failed. */
+  async commit(writes: readonly Change[], checks: readonly Check[] = []): Promise<boolean> {
+    return (await this.#backend.transact({ checks, writes })).succeeded;
+  }
+
+  definition(version: string): Workflow {
+    const workflow = this.#cache.get(version) ?? this.definitions.get(version);
+    if (workflow === undefined)
+      throw new Fault(errors['RN-WORKFLOW-002'], `this agent cannot read version ${version} of the workflow`, { next: 'Run `robonet update --everywhere`.' });
+    if (this.#cache.size >= CACHED_DEFINITIONS_MAX) this.#cache.clear();
+    this.#cache.set(version, workflow);
+    return workflow;
+  }
+
+  stepsOf(run: string): Map<string, StepRecord> {
+    return new Map(this.steps.list(`${run}/`).map(({ key, value }) => [key, value]));
+  }
+
+  isRunning(name: string): boolean {
+    return this.active.list().some(({ value }) => value.workflow === name);
+  }
+
+  start(run: RunRecord): readonly Change[] {
+    return [this.runs.put(run.id, run), this.active.put(run.id, { workflow: run.workflow, cancelledBy: null })];
+  }
+
+  /** A new trigger counts from `since`. */
+  save(workflow: Workflow, record: SavedRecord, since: Millis): readonly Change[] {
+    const { name, triggers = [] } = workflow;
+    const wanted = triggers.map((trigger) => cursorKey(name, trigger));
+    const present = this.cursors.list(`${name}/`).map(({ key }) => `${name}/${key}`);
+    return [
+      this.definitions.put(record.version, workflow),
+      this.saved.put(name, record),
+      ...wanted.filter((key) => !present.includes(key)).map((key) => this.cursors.put(key, { position: since, seen: [] })),
+      ...present.filter((key) => !wanted.includes(key)).map((key) => this.cursors.delete(key)),
+    ];
+  }
+
+  remove(name: string): readonly Change[] {
+    return [this.saved.delete(name), this.status.delete(name), this.cursors.deleteUnder(name)];
+  }
+}

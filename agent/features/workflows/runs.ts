@@ -1,0 +1,186 @@
+/** Starts, reads and steers runs from any node. The coordinator picks the changes up from the store. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Api, Caller, ParsedInputOf } from '#agent/platform/contract.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { suggest } from './check.ts';
+import type { ApprovalView, RunView } from './contract.ts';
+import type { Workflow } from './definition.ts';
+import { errors } from './errors.ts';
+import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
+import type { RunRecord } from './records.ts';
+import type { Registry } from './registry.ts';
+import { newRun, type Repository } from './repository.ts';
+import { Wakeup } from './timers.ts';
+import { stepViews } from './views.ts';
+
+export const ELECTION = 'coordinator';
+
+const WATCH_MS_MIN = 100;
+const WATCH_MS_MAX = 2_000;
+
+type Input<Method extends keyof Api> = ParsedInputOf<Api[Method]>;
+
+export class Runs {
+  readonly #platform: Platform;
+  readonly #repository: Repository;
+  readonly #registry: Registry;
+  /** Runs whose start is being committed. */
+  #starting = 0;
+
+  constructor(platform: Platform, repository: Repository, registry: Registry) {
+    this.#platform = platform;
+    this.#repository = repository;
+    this.#registry = registry;
+  }
+
+  async start({ workflow: given, inputs, dryRun }: Input<'workflows.run'>, caller: Caller | undefined): Promise<RunView> {
+    if (typeof given !== 'string') {
+      await this.#registry.accept(given as Workflow, caller, dryRun, inputs);
+      return this.#create(given as Workflow, { inputs, origin: this.#platform.members.self().aid }, dryRun);
+    }
+    await this.#catchUp();
+    const { version, origin } = this.#registry.find(given);
+    const workflow = this.#repository.definition(version);
+    await this.#registry.verify(workflow, caller, inputs);
+    return this.#create(workflow, { inputs, origin, version }, dryRun);
+  }
+
+  /** Uses the given definition, else the saved one if it was saved after the run began, else the run's own. */
+  async retry({ run: reference, from, definition, inputs: given, dryRun }: Input<'workflows.retry'>, caller: Caller | undefined): Promise<RunView> {
+    await this.#catchUp();
+    const previous = await this.find(reference);
+    if (previous.state === 'running') throw new Fault(errors['RN-WORKFLOW-003'], `run ${previous.id} has not finished; wait for it, or cancel it`);
+    const saved = this.#repository.saved.get(previous.workflow);
+    const { version, origin } = saved !== undefined && saved.savedAt >= previous.startedAt ? saved : previous;
+    const workflow = (definition as Workflow | undefined) ?? this.#repository.definition(version);
+    if (workflow.name !== previous.workflow)
+      throw new Fault(errors['RN-WORKFLOW-001'], `the file defines ${workflow.name}, but the run is one of ${previous.workflow}`);
+    const steps = Object.keys(workflow.steps);
+    if (from !== undefined && !steps.includes(from)) throw new Fault(errors['RN-WORKFLOW-002'], `there is no step '${from}'${suggest(from, steps)}`);
+    const inputs = { ...Object.fromEntries(Object.entries(previous.inputs).filter(([name]) => Object.hasOwn(workflow.inputs ?? {}, name))), ...given };
+    await (definition === undefined ? this.#registry.verify(workflow, caller, inputs) : this.#registry.accept(workflow, caller, dryRun, inputs));
+    const source = definition === undefined ? { version, origin } : { origin: this.#platform.members.self().aid };
+    const retry = { of: previous.id, from: from ?? null };
+    return this.#create(workflow, { ...source, inputs, retry, trigger: { ...previous.trigger, kind: 'manual' } }, dryRun);
+  }
+
+  async cancel(reference: string, caller: Caller | undefined, dryRun: boolean): Promise<RunView> {
+    const { active } = this.#repository;
+    for (;;) {
+      const run = await this.find(reference);
+      const record = active.get(run.id);
+      if (record === undefined) throw new Fault(errors['RN-WORKFLOW-003'], `run ${run.id} has ended already (${this.view(run).state})`);
+      const cancelled = active.put(run.id, { ...record, cancelledBy: record.cancelledBy ?? this.#nameOf(caller) });
+      if (dryRun || (await this.#repository.commit([cancelled], [active.unchanged(run.id)]))) return this.view(run);
+    }
+  }
+
+  approvals(): ApprovalView[] {
+    const { active, steps, decisions } = this.#repository;
+    return active
+      .list()
+      .flatMap(({ key: run, value: { workflow } }) =>
+        steps
+          .list(`${run}/`)
+          .flatMap(({ key: step, value: { question } }) =>
+            question === undefined || decisions.get(`${run}/${step}`) !== undefined ? [] : [{ run, workflow, step, message: question }],
+          ),
+      );
+  }
+
+  /** The first answer counts. */
+  async approve({ run: reference, step, approved, dryRun }: Input<'workflows.approve'>, caller: Caller | undefined): Promise<ApprovalView> {
+    await this.#catchUp();
+    const { steps, decisions } = this.#repository;
+    const { id, version } = await this.find(reference);
+    await this.#registry.requireRole(this.#repository.definition(version), caller);
+    for (;;) {
+      const all = this.approvals();
+      const isMeant = ({ run, workflow }: ApprovalView): boolean => run === id || workflow === reference;
+      const [found, ...others] = all.filter((waiting) => isMeant(waiting) && (step === undefined || waiting.step === step));
+      if (found === undefined)
+        throw new Fault(
+          errors['RN-WORKFLOW-003'],
+          `${step === undefined ? 'no step' : `step ${step}`} of run ${id} ${step === undefined ? 'waits' : 'does not wait'} for approval`,
+        );
+      if (others.length > 0)
+        throw new Fault(errors['RN-WORKFLOW-003'], `several steps wait; name one: ${[found, ...others].map((one) => `${one.run} ${one.step}`).join(', ')}`);
+      const key = `${found.run}/${found.step}`;
+      const decision = decisions.put(key, { approved, by: this.#nameOf(caller) });
+      if (dryRun || (await this.#repository.commit([decision], [decisions.unchanged(key), steps.unchanged(key)]))) return found;
+    }
+  }
+
+  /** Newest first. */
+  list(name?: string): RunRecord[] {
+    const all = this.#repository.runs.list().toSorted((a, b) => b.created - a.created);
+    return all.map(({ value }) => value).filter(({ workflow }) => name === undefined || workflow === name);
+  }
+
+  /** By id, by the beginning of one, or the latest run of a workflow. */
+  async find(reference: string): Promise<RunRecord> {
+    const exact = this.#repository.runs.get(reference);
+    if (exact !== undefined) return exact;
+    await this.#catchUp();
+    const all = this.list();
+    const byPrefix = all.filter(({ id }) => id.startsWith(reference));
+    const found = all.find(({ workflow }) => workflow === reference) ?? (byPrefix.length === 1 ? byPrefix[0] : undefined);
+    if (found !== undefined) return found;
+    if (byPrefix.length > 1) throw new Fault(errors['RN-WORKFLOW-002'], `several runs begin with ${reference}; type more of the id`);
+    throw new Fault(errors['RN-WORKFLOW-002'], `there is no run of '${reference}'${suggest(reference, [...new Set(all.map(({ workflow }) => workflow))])}`);
+  }
+
+  view(known: RunRecord, workflow: Workflow = this.#repository.definition(known.version)): RunView {
+    const { leader, members } = this.#platform;
+    const run = this.#repository.runs.get(known.id) ?? known;
+    const coordinator = run.state === 'running' ? (members.list().find(({ aid }) => aid === leader.current(ELECTION))?.name ?? null) : null;
+    const cancelledBy = this.#repository.active.get(run.id)?.cancelledBy ?? null;
+    return { ...run, coordinator, cancelledBy, steps: stepViews(workflow, this.#repository.stepsOf(run.id)) };
+  }
+
+  async *watch(reference: string, endOnly: boolean, signal: AbortSignal): AsyncGenerator<RunView> {
+    const { runs, steps } = this.#repository;
+    const run = await this.find(reference);
+    const wakeup = new Wakeup();
+    const subscriptions = [runs.onChange(run.id, wakeup.wake), ...(endOnly ? [] : [steps.onChange(`${run.id}/`, wakeup.wake)])];
+    try {
+      for (;;) {
+        const current = runs.get(run.id);
+        if (current === undefined) throw new Fault(errors['RN-WORKFLOW-002'], `run ${run.id} has ended and left the history`);
+        if (!endOnly || current.state !== 'running') yield this.view(current);
+        if (current.state !== 'running') return;
+        if (!endOnly) await sleep(WATCH_MS_MIN);
+        await wakeup.sleep(WATCH_MS_MAX, signal);
+        if (signal.aborted || this.#platform.signal.aborted) throw new Fault('RN-AGENT-001', `the agent is stopping; run ${run.id} continues`);
+      }
+    } finally {
+      for (const unsubscribe of subscriptions) unsubscribe();
+    }
+  }
+
+  async #create(workflow: Workflow, fields: Pick<RunRecord, 'inputs' | 'origin'> & Partial<RunRecord>, dryRun: boolean): Promise<RunView> {
+    const repository = this.#repository;
+    if (repository.active.keys().length + this.#starting >= LIMITS.activeRunsMax)
+      throw new Fault(errors['RN-WORKFLOW-004'], `${String(LIMITS.activeRunsMax)} runs are unfinished`);
+    const run = newRun(workflow, { trigger: { kind: 'manual' }, startedAt: Math.round(this.#platform.clock.now().wall), ...fields });
+    this.#starting += 1;
+    try {
+      await this.#platform.store.transact({ writes: [repository.definitions.put(run.version, workflow), ...repository.start(run)], dryRun });
+    } finally {
+      this.#starting -= 1;
+    }
+    return this.view(run, workflow);
+  }
+
+  /** Without a quorum, this node's copy has to do. */
+  async #catchUp(): Promise<void> {
+    await this.#platform.store.get(ELECTION).catch((error: unknown) => {
+      if (!isFault(error)) throw error;
+    });
+  }
+
+  #nameOf(caller: Caller | undefined): string {
+    return caller?.name ?? this.#platform.members.self().name;
+  }
+}

@@ -1,0 +1,61 @@
+/** The schedule commands. Their handlers load only when they run. */
+import { completer, COMPLETION } from '#agent/cli/connection.ts';
+import { agentSilent } from '#agent/cli/options.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { type ArgumentSpec, dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
+
+const scheduleNumbers = completer(async (client) => (await client.call('schedules', {}, COMPLETION)).map(({ id }) => id.slice(0, 8)));
+
+const scheduleArgument: ArgumentSpec = { form: '<schedule>', text: 'its number, or the beginning of it', complete: scheduleNumbers };
+const unknown = [EXIT.badInput, 'no such schedule'] as const;
+const notWell = [EXIT.failed, 'the last run failed, or has something to tell'] as const;
+
+export const scheduleVerb: VerbSpec = {
+  name: 'schedule',
+  summary: 'list the sentences that run on a schedule',
+  description:
+    'A schedule is a workflow made from a sentence: `robonet do "every hour which nodes are hotter than 60 degrees?"`. The mesh runs it, also when the node where it was added is off. What it reports stays in `robonet status` until a run finds nothing. For scripts and several steps, see `robonet workflow`.',
+  examples: [
+    ['robonet schedule', 'all of them, the next one first'],
+    ['robonet do "every night run a security scan and tell me if anything is odd"', 'a new one'],
+  ],
+  exits: [agentSilent],
+  verbs: [
+    {
+      name: 'show',
+      summary: 'show its steps, its last result and the answers of the nodes',
+      arguments: [scheduleArgument],
+      examples: [['robonet schedule show 3fa9c2d1', 'the answers are lost when the coordinator changes']],
+      exits: [notWell, unknown, agentSilent],
+      run: async (invocation, context) => (await import('./schedule-command.ts')).showSchedule(invocation, context),
+    },
+    {
+      name: 'run',
+      summary: 'run it now and show the result',
+      arguments: [scheduleArgument],
+      options: [dryRunOption],
+      examples: [['robonet schedule run 3fa9c2d1', 'its own times stay as they are; Ctrl-C leaves it running']],
+      exits: [notWell, unknown, agentSilent],
+      run: async (invocation, context) => (await import('./schedule-command.ts')).runSchedule(invocation, context),
+    },
+    {
+      name: 'dismiss',
+      summary: 'clear its message from `robonet status`',
+      arguments: [scheduleArgument],
+      options: [dryRunOption],
+      examples: [['robonet schedule dismiss 3fa9c2d1', 'the message returns if the next run finds the same']],
+      exits: [unknown, agentSilent],
+      run: async (invocation, context) => (await import('./schedule-command.ts')).changeSchedule('dismiss', invocation, context),
+    },
+    {
+      name: 'remove',
+      summary: 'remove it; an action that has begun finishes',
+      arguments: [scheduleArgument],
+      options: [dryRunOption],
+      examples: [['robonet schedule remove 3fa9c2d1', 'the same sentence makes it again, with the same number']],
+      exits: [unknown, agentSilent],
+      run: async (invocation, context) => (await import('./schedule-command.ts')).changeSchedule('remove', invocation, context),
+    },
+  ],
+  run: async (invocation, context) => (await import('./schedule-command.ts')).listSchedules(invocation, context),
+};

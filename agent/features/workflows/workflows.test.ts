@@ -1,0 +1,211 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { eventually, startAgents, type TestAgents } from '#test/kit/agents.ts';
+import { panels } from './panels.ts';
+
+let mesh: TestAgents;
+beforeAll(async () => void (mesh = await startAgents(['attic', 'shed'])), 60_000);
+afterAll(() => mesh.stop());
+
+const workflow = (...words: string[]) => mesh.agents[0].robonet(['workflow', ...words]);
+const json = async (...words: string[]) => JSON.parse((await workflow(...words, '--json')).out);
+const byName = ({ steps }) => Object.fromEntries(steps.map((step) => [step.name, step]));
+
+function file(name: string, body: string): string {
+  const path = join(mesh.folder, `${name}.yaml`);
+  writeFileSync(path, `name: ${name}\n${body}`);
+  return path;
+}
+
+describe.concurrent('workflows', { timeout: 60_000 }, () => {
+  it('branches, fans out, joins and passes values as text', async () => {
+    const path = file(
+      'graph',
+      `inputs: { greeting: hello }
+steps:
+  list: { run: "printf 'a\\\\nb c\\\\n'", on: shed }
+  each:
+    for_each: \${{ steps.list.output }}
+    run: echo \${{ inputs.greeting }} "\${{ item }}"
+  many: { run: echo many, if: length(steps.each.output) > 1 }
+  few: { run: echo few, if: length(steps.each.output) <= 1 }
+  join:
+    after: [many, few]
+    call: kv.put
+    with: { key: joined, value: "\${{ join(steps.each.output, '|') }}" }
+`,
+    );
+    const run = await json('run', path, '--input', 'greeting=$(id); *');
+    expect(run.state, JSON.stringify(run)).toBe('succeeded');
+    expect(byName(run)).toMatchObject({ list: { attempts: [{ node: 'shed' }] }, many: { output: 'many' }, few: { state: 'skipped' } });
+    expect((await mesh.agents[1].client.call('kv.get', { key: 'joined' })).value).toBe('$(id); * a|$(id); * b c');
+    expect((await mesh.agents[1].robonet(['workflow', 'logs', 'graph', 'list'])).out).toBe('== list on shed\na\nb c\n');
+    const blocks = await panels[0].load({ api: mesh.agents[1].client, item: run.id });
+    expect(blocks.find(({ kind }) => kind === 'graph').steps.at(-1)).toMatchObject({ id: 'join', needs: ['many', 'few', 'each'], state: { tone: 'good' } });
+  });
+
+  it('reports what the mesh cannot do by line, and starts nothing', async () => {
+    const path = file(
+      'impossible',
+      `inputs: { who: }
+steps:
+  a: { run: date, needs: ram>=900G }
+  b: { run: date, on: shad }
+  c: { call: kv.putt }
+  d: { call: kv.put, with: { key: x } }
+  e: { call: drain }
+  f: { skill: juggle }
+`,
+    );
+    const { code, err } = await workflow('run', path);
+    expect(code).toBe(65);
+    for (const expected of [
+      /:2:\d+: inputs.who: has no value/,
+      /:4:\d+: steps.a.needs/,
+      /:5:.*did you mean shed/,
+      /:6:.*did you mean kv.put/,
+      /:7:.*value/,
+      /:8:.*high-risk/,
+      /:9:.*juggle/,
+    ])
+      expect(err).toMatch(expected);
+    expect((await json('list', 'impossible')).runs).toEqual([]);
+  });
+
+  it('retries with growing delays, then falls back', async () => {
+    const path = file('flaky', 'steps:\n  get: { run: "echo no route >&2; exit 3", retry: { limit: 2, delay: 100ms }, fallback: { run: echo cached } }\n');
+    const { code, out } = await workflow('run', path);
+    expect([code, out]).toEqual([0, expect.stringMatching(/get, attempt 3 on \w+: exit code 3: no route\nget, attempt 4 \(fallback\) on \w+: succeeded/)]);
+    const { attempts, output } = byName(await json('show', 'flaky')).get;
+    expect(output).toBe('cached');
+    expect(attempts[2].startedAt - attempts[1].endedAt).toBeGreaterThanOrEqual(190);
+  });
+
+  it('cancels running steps and compensates in reverse', async () => {
+    const path = file(
+      'undo',
+      `steps:
+  one: { run: echo 1, on: shed, compensate: { run: "echo undo \${{ steps.one.output }}" } }
+  two: { run: echo 2, after: one, compensate: { run: exit 9 } }
+  three: { run: echo 3, after: two, compensate: { run: "true" } }
+  slow: { run: sleep 600, after: three }
+  never: { run: date, after: slow }
+`,
+    );
+    const { id } = await json('run', path, '--detach');
+    const { task } = await eventually(async () => {
+      const [attempt] = byName(await json('show', id)).slow.attempts;
+      expect(attempt.task).toBeDefined();
+      return attempt;
+    });
+    const { code, out } = await workflow('cancel', id);
+    expect([code, out]).toEqual([2, expect.stringContaining('undone: three, one\nnot undone: two (its compensation failed), slow (it did not finish)\n')]);
+    expect(byName(await json('show', id))).toMatchObject({
+      one: { compensation: { output: 'undo 1', attempts: [{ node: 'shed' }] } },
+      never: { state: 'cancelled' },
+    });
+    await eventually(async () => expect((await mesh.agents[0].client.call('task-read', { task, offset: 0, waitMs: 100 })).task.state).toBe('cancelled'));
+    expect(await workflow('cancel', id)).toMatchObject({ code: 65, err: expect.stringContaining('has ended already') });
+  });
+
+  it('waits for a person, and takes the default on expiry', async () => {
+    const path = file(
+      'gate',
+      `steps:
+  yes: { approval: Go?, timeout: 100ms, default: approve }
+  no: { approval: Go?, timeout: 100ms }
+  ask: { approval: Ship it?, after: yes }
+  ship: { call: kv.list, after: ask }
+  blocked: { run: date, after: no }
+  handler: { sleep: 10ms, after: blocked, when: failure }
+`,
+    );
+    const { id } = await json('run', path, '--detach');
+    await eventually(async () =>
+      expect(await mesh.agents[1].client.call('workflows.approvals', {})).toEqual([{ run: id, workflow: 'gate', step: 'ask', message: 'Ship it?' }]),
+    );
+    expect(mesh.agents[1].platform('workflows').problems()).toContainEqual(expect.objectContaining({ code: 'WORKFLOW_APPROVAL' }));
+    expect((await mesh.agents[1].robonet(['workflow', 'approve', 'gate'])).code).toBe(0);
+    expect((await workflow('reject', id, 'ask')).code).toBe(65);
+    expect(byName(await json('show', id, '--watch'))).toMatchObject({
+      ask: { output: { approved: true, by: 'shed' } },
+      ship: { state: 'succeeded' },
+      no: { state: 'failed', note: 'rejected by default after 100 ms' },
+      blocked: { state: 'skipped' },
+      handler: { state: 'succeeded' },
+    });
+  });
+
+  it('retries from a step, reusing results whose inputs did not change', async () => {
+    const body = (last: string) => `inputs: { x: "1" }
+steps:
+  a: { run: date +%N }
+  b: { run: "echo \${{ inputs.x }}" }
+  c: { run: date +%N, after: a }
+  d: { run: ${last}, after: [b, c] }
+`;
+    const reused = ({ steps }) => steps.filter((step) => step.reused).map(({ name }) => name);
+    const first = await json('run', file('edit', body('exit 1')));
+    expect(first.state).toBe('failed');
+    const second = await json('retry', first.id, '--file', file('edit', body('echo fixed')));
+    expect([second.state, reused(second), byName(second).a.output]).toEqual(['succeeded', ['a', 'b', 'c'], byName(first).a.output]);
+    expect(reused(await json('retry', second.id, '--from', 'c'))).toEqual(['a', 'b']);
+    expect(reused(await json('retry', second.id, '--input', 'x=2'))).toEqual(['a', 'c']);
+  });
+
+  it('times out, and refuses to pass on oversized output', async () => {
+    const path = file('limits', 'steps:\n  hang: { run: sleep 600, timeout: 1s }\n  big: { run: seq 20000 }\n  use: { run: "echo ${{ steps.big.output }}" }\n');
+    expect(byName(await json('run', path))).toMatchObject({
+      hang: { state: 'failed', note: expect.stringContaining('timed out after 1') },
+      big: { state: 'succeeded' },
+      use: { state: 'failed', note: expect.stringContaining('too large') },
+    });
+    expect((await workflow('logs', 'limits', 'big')).out).toContain('\n19999\n20000\n');
+  });
+
+  it('runs steps on a worker pool', async () => {
+    const worker = (await mesh.agents[1].platform('workflows').use('pools')).work('double', ({ input }) => ({ n: input.n * 2 }));
+    const path = file('pooled', 'steps:\n  a: { pool: double, with: { n: 4 } }\n  b: { pool: double, with: { n: "${{ steps.a.output.n }}" } }\n');
+    expect(byName(await json('run', path)).b.output).toEqual({ n: 16 });
+    await worker.drain();
+  });
+
+  it("gives a step an admin's rights only as an admin submitted it", async () => {
+    const platform = mesh.agents[0].platform('workflows');
+    const definition = { name: 'invites', steps: { list: { call: 'invite', with: { role: 'member', uses: 1, expiresInMs: 60_000, label: null } } } };
+    await expect(platform.api.call('workflows.run', { workflow: definition }, { caller: { name: 'kim', role: 'user' } })).rejects.toMatchObject({
+      code: 'RN-MESH-131',
+    });
+    const { id, version } = await platform.api.call('workflows.apply', { definition }).then(() => platform.api.call('workflows.run', { workflow: 'invites' }));
+    expect((await json('show', id, '--watch')).state).toBe('succeeded');
+    const altered = { call: 'invite', with: { ...definition.steps.list.with, uses: 99 } };
+    const request = {
+      run: 'other',
+      key: 'list',
+      number: 1,
+      version,
+      step: 'list',
+      role: 'main',
+      activity: altered,
+      reason: '',
+      timeoutMs: 1_000,
+      waitMs: 5_000,
+    };
+    expect((await mesh.agents[1].platform('workflows').rpc.call('attic', 'workflows.attempt', request)).outcome.error).toContain('needs the role admin');
+  });
+
+  it('keeps the version of a running workflow, and changes nothing in a dry run', async () => {
+    const body = (word: string) =>
+      `triggers: [{ cron: 0 3 * * *, timezone: Asia/Tokyo }]\nsteps:\n  gate: { sleep: 1s }\n  say: { run: echo ${word}, after: gate }\n`;
+    for (const verb of ['apply', 'run']) expect((await workflow(verb, file('versions', body('old')), '--dry-run')).out).toMatch(/^would /);
+    expect(await json('list', 'versions')).toMatchObject({ workflows: [], runs: [] });
+    expect(new Date((await json('apply', file('versions', body('old')))).nextAt).getUTCHours()).toBe(18);
+    const { id } = await json('run', 'versions', '--detach');
+    await workflow('apply', file('versions', body('new')));
+    const runs = await Promise.all([json('show', id, '--watch'), json('run', 'versions')]);
+    expect(runs.map((run) => byName(run).say.output)).toEqual(['old', 'new']);
+    expect((await workflow('remove', 'versions')).code).toBe(0);
+    expect(await workflow('run', 'versions')).toMatchObject({ code: 65 });
+  });
+});
