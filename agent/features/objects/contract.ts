@@ -1,7 +1,10 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
-import { errors } from './errors.ts';
-import { OBJECT_LIMITS as LIMITS } from './limits.ts';
+import { parseDuration } from '#core/terminal/duration.ts';
+import { parseBytes } from '#core/terminal/size.ts';
+import { errors } from './engine/errors.ts';
+import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
+import { DISK_STATES, REQUESTS } from './engine/protocol.ts';
 
 const prefix = z
   .string()
@@ -42,6 +45,58 @@ export const location = z.strictObject({
 });
 export type Location = z.infer<typeof location>;
 
+const nodeStatus = z.strictObject({
+  name: z.string(),
+  state: z.enum([...DISK_STATES, 'draining', 'offline']),
+  hasKey: z.boolean(),
+  disk: z.string(),
+  usedBytes: count,
+  freeBytes: count.describe('that the store may still use'),
+  writtenTodayBytes: count,
+  dailyBytesMax: count.nullable(),
+  damaged: count.describe('damaged copies found on this disk so far'),
+  damagedAt: z.number().nullable(),
+});
+export type NodeStatus = z.infer<typeof nodeStatus>;
+
+export const storeStatus = z.strictObject({
+  objects: count,
+  bytes: count,
+  copiesWanted: count,
+  copiesNow: count.describe('that a write would get'),
+  degraded: count.describe('versions with fewer copies than wanted'),
+  unavailable: count.describe('versions with a part that no reachable node holds'),
+  pendingBytes: count.describe('that repair and rebalancing still have to copy'),
+  settled: z.boolean().describe('no chunk has to move'),
+  waitingFor: z.array(z.string()).describe('absent nodes whose grace time delays repair'),
+  conflicts: count,
+  nodes: z.array(nodeStatus).describe('empty until the first write'),
+});
+export type StoreStatus = z.infer<typeof storeStatus>;
+
+export const scrubReport = z.strictObject({
+  done: z.boolean(),
+  checkedBytes: count,
+  damaged: z.array(z.strictObject({ node: z.string(), disk: z.string(), copies: count })),
+  unavailable: z.array(z.string()).describe('names with a version that has no intact, reachable copy'),
+  skipped: z.array(z.string()).describe('nodes that could not be checked'),
+});
+export type ScrubReport = z.infer<typeof scrubReport>;
+
+const duration = z.string().refine((text) => parseDuration(text).kind === 'value', { error: 'expected a duration such as 90s or 30d' });
+const bytes = z.string().refine((text) => parseBytes(text).kind === 'value', { error: 'expected a size such as 500M or 20G' });
+export const settings = z.object({
+  copies: z.int().min(1).max(9).default(3).describe('nodes that hold each chunk'),
+  grace: duration.default('30s').describe('how long a node may be absent before its chunks are copied elsewhere'),
+  keep: duration.default('30d').describe('how long replaced and deleted versions can be restored'),
+  capacity: bytes.optional().describe("the most that the store keeps on a node; by default the disk's size"),
+  daily_writes: bytes.optional().describe('chunk bytes that a node writes per day; by default 16G on SD cards and eMMC, otherwise unlimited'),
+});
+
+const secret = z.string().regex(/^[0-9a-f]{64}$/);
+const part = z.strictObject({ number: z.int().min(1).max(LIMITS.partsMax), etag: z.string() });
+const upload = z.strictObject({ name: objectName, upload: version, acceptRisk: flag });
+const frames = { input: z.object({}), upload: 'bytes', output: 'bytes' } as const;
 const putInput = z.strictObject({ name: objectName, metadata: metadata.default({}), acceptRisk: flag.describe('accept a single copy') });
 const listInput = z.strictObject({
   prefix: prefix.default(''),
@@ -53,6 +108,34 @@ const reference = z.strictObject({ name: objectName, version: version.optional()
 
 export const contract = {
   errors,
+  settings,
+  events: {
+    OBJECT_CONFLICT: 'Two nodes changed the same stored object without knowing of each other. Both results are kept; see `robonet store conflicts`.',
+    OBJECT_DAMAGED: 'Stored data on a disk failed verification and is replaced from other nodes. If it happens again, replace the disk.',
+    OBJECT_DISK: 'A node takes no more stored data, because its disk is full or read-only or it has used its daily write budget.',
+    OBJECT_REDUNDANCY: 'Stored objects have fewer copies than wanted. Repair starts by itself when enough nodes are reachable.',
+    OBJECT_KEY: "Only one node has the store's key. Without that node or the recovery key, nothing can be read.",
+  },
+  rpc: {
+    'objects.changes': { summary: "This node's state, and the records that it has learned of since a position.", ...REQUESTS.changes },
+    'objects.share-key': {
+      summary: "The store's key, if the caller may start work.",
+      access: 'read',
+      input: z.object({ id: z.string() }),
+      output: secret.nullable(),
+    },
+    'objects.join': { summary: "Fetch the store's key now.", access: 'work', input: z.object({}), output: z.null() },
+  },
+  streams: {
+    'objects.read': { summary: 'Requests that read chunks and records.', access: 'read', ...frames },
+    'objects.write': { summary: 'Requests that store and release chunks and records.', access: 'work', ...frames },
+    'objects.scrub-node': {
+      summary: 'Verify the data on this node, with progress.',
+      access: 'work',
+      input: z.object({}),
+      output: z.object({ checkedBytes: count, unavailable: z.array(z.string()) }),
+    },
+  },
   api: {
     'objects.put': { summary: 'Store the request body under a name.', role: 'user', risk: 'write', input: putInput, output: objectInfo },
     'objects.get': {
@@ -87,6 +170,49 @@ export const contract = {
       output: objectInfo,
       streams: 'items',
     },
+    'objects.versions': {
+      summary: 'Stream the retained versions of a name, or of all names under a prefix, newest first.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ name: prefix, isPrefix: flag }),
+      output: objectInfo,
+      streams: 'items',
+    },
+    'objects.restore': {
+      summary: 'Make an earlier version the current one: by default the one before the last change.',
+      role: 'user',
+      risk: 'write',
+      input: reference.extend({ acceptRisk: flag, dryRun: flag }),
+      output: z.strictObject({ from: objectInfo, object: objectInfo.nullable() }),
+    },
+    'objects.conflicts': {
+      summary: 'The copies that were kept for the losers of conflicts.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({}),
+      output: z.array(objectInfo),
+    },
+    'objects.status': { summary: 'Redundancy, repair and the state of each disk.', role: 'viewer', risk: 'read', input: z.strictObject({}), output: storeStatus },
+    'objects.scrub': {
+      summary: 'Verify every copy on every node, with progress.',
+      role: 'user',
+      risk: 'write',
+      input: z.strictObject({}),
+      output: scrubReport,
+      streams: 'items',
+    },
+    'objects.upload-begin': {
+      summary: 'Begin a multipart upload, or resume the one with this id.',
+      role: 'user',
+      risk: 'write',
+      input: upload.extend({ metadata }),
+      output: z.array(part),
+    },
+    'objects.upload-part': { summary: 'Store the request body as a part.', role: 'user', risk: 'write', input: upload.extend({ number: part.shape.number }), output: part },
+    'objects.upload-complete': { summary: 'Join the parts into the object.', role: 'user', risk: 'write', input: upload.extend({ parts: z.array(part).min(1) }), output: objectInfo },
+    'objects.upload-abort': { summary: 'Delete the parts.', role: 'user', risk: 'write', input: upload, output: z.null() },
+    'objects.key': { summary: 'The recovery key, which decrypts the store and its backups.', role: 'admin', risk: 'read', input: z.strictObject({}), output: secret },
+    'objects.import-key': { summary: 'Give this node the recovery key.', role: 'admin', risk: 'write', input: z.strictObject({ secret }), output: z.null() },
   },
 } as const satisfies Contract;
 

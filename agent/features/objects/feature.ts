@@ -1,8 +1,23 @@
 /** Replicated, encrypted and versioned storage of files. */
 import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
+import { isStoreInUse, KEY_RECORD } from './usage.ts';
 
 export const objects: Feature = {
   name: 'objects',
   requires: [],
+  exports: ['object-store.ts', 'service.ts', 'usage.ts', 'engine/concurrency.ts', 'engine/limits.ts'],
+  commands: () => commands,
   contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  service: () => import('./service.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
+  panels: () => import('./panels.ts'),
+  background: ({ store, node }, wake) => {
+    const check = (): void => {
+      if (isStoreInUse(node)) wake();
+    };
+    check();
+    return store.onChange(KEY_RECORD, check);
+  },
 };

@@ -1,5 +1,5 @@
 import { EXIT } from '#core/errors/exit-codes.ts';
-import { defineErrors } from '#core/errors/fault.ts';
+import { defineErrors, Fault } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
   'RN-OBJECT-001': {
@@ -67,3 +67,7 @@ export const errors = defineErrors({
     exit: EXIT.badInput,
   },
 });
+
+export function notFound(name: string, version?: string): Fault {
+  return new Fault(errors['RN-OBJECT-001'], version === undefined ? `there is no object "${name}"` : `"${name}" has no content with version ${version}`);
+}

@@ -1,0 +1,91 @@
+/** Runs the storage engine on the agent's platform. */
+import { randomBytes } from 'node:crypto';
+import type { Platform } from '#agent/platform/feature.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { parseDuration } from '#core/terminal/duration.ts';
+import type { Parsed } from '#core/terminal/parsed.ts';
+import { parseBytes } from '#core/terminal/size.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { settings } from './contract.ts';
+import type { Environment, Member, Policy } from './engine/environment.ts';
+import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
+import type { LocalDisk } from './local-disk.ts';
+import { Transport } from './transport.ts';
+
+/** Stops its timers and streams when `signal` aborts. */
+export function agentEnvironment(platform: Platform, disk: LocalDisk, signal: AbortSignal): Environment {
+  const { members, clock, node, log } = platform;
+  const transport = new Transport(platform);
+  let cached: { views: readonly NodeView[]; members: readonly Member[]; policy: Policy } | undefined;
+  const current = (): NonNullable<typeof cached> => {
+    const views = members.list();
+    if (cached?.views !== views) cached = { views, members: storageMembers(platform, views), policy: policyOf(platform) };
+    return cached;
+  };
+  const unsubscribe = members.onChange(() => transport.keepOnly(current().members.flatMap(({ id, isUp }) => (isUp ? [id] : []))));
+  signal.addEventListener('abort', () => {
+    unsubscribe();
+    transport.keepOnly([]);
+  });
+  let lastError = '';
+  let random = Buffer.alloc(0);
+  return {
+    self: members.self().aid,
+    database: disk.database,
+    disk,
+    members: () => current().members,
+    policy: () => current().policy,
+    call: async (peer, method, request) => {
+      signal.throwIfAborted();
+      return transport.call(peer, method, request);
+    },
+    now: () => clock.now().wall,
+    after: (ms, callback) => {
+      if (ms === 0) {
+        const immediate = setImmediate(callback);
+        return () => clearImmediate(immediate);
+      }
+      const timer = setTimeout(() => signal.aborted || callback(), clock.realDelay(ms)).unref();
+      return () => clearTimeout(timer);
+    },
+    randomHex: (bytes) => {
+      if (random.length < bytes) random = randomBytes(4_096);
+      const hex = random.toString('hex', 0, bytes);
+      random = random.subarray(bytes);
+      return hex;
+    },
+    notify: (code, text) => node.record({ code, severity: 'warning', text }),
+    onError: (error) => {
+      if (!signal.aborted && messageOf(error) !== lastError) log('warning', `object store: ${messageOf(error)}`);
+      lastError = messageOf(error);
+    },
+  };
+}
+
+function storageMembers({ streams }: Platform, views: readonly NodeView[]): Member[] {
+  return views
+    .filter(({ self, aid, liveness, access }) => self || (liveness !== 'left' && access?.rights.host === true && streams.isSupportedBy(aid)))
+    .map(({ self, aid, name, liveness, access, capabilities }) => ({
+      id: aid,
+      name,
+      isUp: self || liveness === 'up' || liveness === 'suspect',
+      isTrusted: self || access?.rights.work === true,
+      isDraining: capabilities?.drain !== undefined,
+      sleeps: capabilities?.sleeps === true,
+    }));
+}
+
+function policyOf({ config, members }: Platform): Policy {
+  const { copies, grace, keep, capacity, daily_writes: daily } = config.read(settings);
+  const valueOf = (parsed: Parsed<number>): number => (parsed.kind === 'value' ? parsed.value : Number.POSITIVE_INFINITY);
+  const isCard = ['sd', 'emmc'].includes(members.self().capabilities?.storage.kind ?? '');
+  return {
+    copies,
+    graceMs: valueOf(parseDuration(grace)),
+    keepMs: valueOf(parseDuration(keep)),
+    capacityBytes: capacity === undefined ? null : valueOf(parseBytes(capacity)),
+    dailyBytesMax: daily === undefined ? (isCard ? LIMITS.cardDailyBytes : null) : valueOf(parseBytes(daily)),
+    chunkBytes: LIMITS.chunkBytes,
+    inlineBytesMax: LIMITS.inlineBytesMax,
+  };
+}

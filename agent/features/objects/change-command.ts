@@ -1,0 +1,48 @@
+/** `store rm` and `store restore`. */
+import { clientFor } from '#agent/cli/connection.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+import { forEachLimited } from './engine/concurrency.ts';
+import { errors, notFound } from './engine/errors.ts';
+import { counted } from './wording.ts';
+import { asFolder, latestUnder } from './names.ts';
+import { finish, patient, transfer } from './transfer.ts';
+
+const DELETIONS_AT_ONCE = 16;
+
+export async function remove(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
+  const [client, typed] = [clientFor(invocation), invocation.argument(0) ?? ''];
+  const [purge, acceptRisk, isRecursive] = [invocation.flag('purge'), invocation.flag('acceptRisk'), invocation.flag('recursive')];
+  if (typed === '') throw new Fault('RN-CLI-001', 'the name is empty');
+  const found = (await latestUnder(client, typed, signal)).flatMap(({ name, deleted }) => (purge || !deleted ? [name] : []));
+  const inFolder = found.filter((name) => name.startsWith(asFolder(typed)));
+  const names = [...new Set([...found.filter((name) => name === typed), ...(isRecursive ? inFolder : [])])];
+  if (names.length === 0 && inFolder.length > 0)
+    throw new Fault(errors['RN-OBJECT-005'], `"${typed}" is a folder with ${counted(inFolder.length, 'object')}`, { next: 'Add -r to delete all of them.' });
+  if (names.length === 0) throw notFound(typed);
+  const what = names.length === 1 ? names.join() : counted(names.length, 'object');
+  if (invocation.flag('dryRun')) return sayWould(context, ...names.map((name) => `${purge ? 'purge all versions of' : 'delete'} ${name}`));
+  await forEachLimited(names, DELETIONS_AT_ONCE, async (name) => void (await client.call('objects.remove', { name, purge, acceptRisk }, patient(context))));
+  output.document('store-remove', { removed: names });
+  output.line(printable(`${purge ? 'purged' : 'deleted'} ${what}`));
+  if (!purge) output.note(`undo it with \`robonet store restore ${isRecursive ? '-r ' : ''}NAME\``);
+}
+
+export async function restore(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const [client, typed, isRecursive] = [clientFor(invocation), invocation.argument(0), invocation.flag('recursive')];
+  const input = { version: invocation.text('versionId'), acceptRisk: invocation.flag('acceptRisk'), dryRun: invocation.flag('dryRun') };
+  if (typed === undefined) throw new Fault('RN-CLI-001', 'say what to restore', { next: 'Name an object, or a backup with --from FOLDER.' });
+  if (isRecursive && input.version !== undefined) throw new Fault('RN-CLI-001', '--version-id names a version of one object, so it cannot be used with -r');
+  const items = isRecursive ? (await latestUnder(client, asFolder(typed), context.signal)).filter(({ deleted }) => deleted) : [{ name: typed, size: 0 }];
+  if (items.length === 0) throw new Fault(errors['RN-OBJECT-001'], `there are no deleted objects in "${typed}"`);
+  const report = await transfer(context, items, !isRecursive, async ({ name }) => {
+    const { from, object } = await client.call('objects.restore', { name, ...input }, patient(context));
+    return object ?? from;
+  });
+  if (input.dryRun) return sayWould(context, ...report.done.map(({ name, version }) => `restore version ${version} of ${name}`));
+  return finish(context, report, 'restored');
+}

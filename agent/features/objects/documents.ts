@@ -1,0 +1,20 @@
+/** What the store commands print with `--json`. */
+import * as z from 'zod';
+import { documentOf } from '#agent/platform/documents/shared.ts';
+import { listing, location, objectInfo, scrubReport, storeStatus } from './contract.ts';
+
+const transfer = {
+  done: z.array(objectInfo),
+  unchanged: z.array(z.string()).describe('names that were up to date'),
+  failed: z.array(z.strictObject({ name: z.string(), error: z.string() })),
+};
+
+export const documents = {
+  'store-transfer': documentOf('store-transfer', transfer).describe('`store put`, `get`, `restore` and `backup`'),
+  'store-list': documentOf('store-list', listing.omit({ next: true }).shape).describe('`store ls`, `versions` and `conflicts`'),
+  'store-remove': documentOf('store-remove', { removed: z.array(z.string()) }).describe('`store rm`'),
+  'store-where': documentOf('store-where', location.shape).describe('`store where`'),
+  'store-status': documentOf('store-status', storeStatus.shape).describe('`store status`'),
+  'store-scrub': documentOf('store-scrub', scrubReport.shape).describe('`store scrub`'),
+  'store-key': documentOf('store-key', { key: z.string() }).describe('`store key`'),
+} as const;

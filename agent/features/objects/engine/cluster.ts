@@ -1,0 +1,105 @@
+/** What this node knows about the storage nodes, itself included, and the way to call them. */
+import { Fault } from '#core/errors/fault.ts';
+import type { Environment, Member } from './environment.ts';
+import { errors } from './errors.ts';
+import type { Candidate } from './placement.ts';
+import type { Input, Message, Method, Output, Pieces, Report } from './protocol.ts';
+
+/** A write is refused unless this many nodes can take it, or all that are wanted. */
+const COPIES_MIN = 2;
+
+const OBSTACLES = { full: 'is full', overfull: 'is full', budget: 'has used its daily write budget', 'read-only': 'has a read-only disk' } as const;
+
+export interface ReachableNode extends Member, Candidate {
+  readonly report: Report;
+}
+
+export interface Peer {
+  /** The latest one, even if the node has gone since. */
+  report: Report | undefined;
+  /** Null while it responds. */
+  absentSince: number | null;
+  /** It made a read wait; cleared by its next report. */
+  isSlow: boolean;
+  /** How far it has copied this node's log. */
+  copiedSeq: number;
+  openWrites: readonly string[];
+}
+
+export class Cluster {
+  readonly #env: Environment;
+  readonly #serve: Environment['call'];
+  readonly #peers = new Map<string, Peer>();
+
+  /** `serve` handles this node's calls to itself. */
+  constructor(env: Environment, serve: Environment['call']) {
+    this.#env = env;
+    this.#serve = serve;
+  }
+
+  peer(id: string): Peer {
+    let peer = this.#peers.get(id);
+    if (peer === undefined) this.#peers.set(id, (peer = { report: undefined, absentSince: this.#env.now(), isSlow: false, copiedSeq: 0, openWrites: [] }));
+    return peer;
+  }
+
+  reachable(): ReachableNode[] {
+    const nodes: ReachableNode[] = [];
+    for (const member of this.#env.members()) {
+      const peer = this.peer(member.id);
+      if (!member.isUp) peer.absentSince ??= this.#env.now();
+      if (peer.absentSince === null && peer.report !== undefined) nodes.push({ ...member, report: peer.report, weight: peer.report.capacityBytes });
+    }
+    return nodes;
+  }
+
+  /** Nodes that take new chunks. */
+  accepting(): ReachableNode[] {
+    return this.reachable().filter(({ report, isDraining }) => report.state === 'ok' && !isDraining);
+  }
+
+  /** Nodes that take new records. */
+  writable(): ReachableNode[] {
+    return this.reachable().filter(({ report }) => report.state !== 'read-only');
+  }
+
+  /** Nodes that may hold chunks and have been absent for less than the grace time. */
+  inGrace(): Member[] {
+    return this.#env.members().filter(({ id }) => {
+      const { absentSince, report } = this.peer(id);
+      return absentSince !== null && report?.usedBytes !== 0 && this.#env.now() - absentSince < this.#env.policy().graceMs;
+    });
+  }
+
+  copiesWanted(): number {
+    return Math.max(1, Math.min(this.#env.policy().copies, this.#env.members().filter(({ isDraining }) => !isDraining).length));
+  }
+
+  copiesNeeded(acceptRisk: boolean): number {
+    return acceptRisk ? 1 : Math.min(COPIES_MIN, this.copiesWanted());
+  }
+
+  /** Names each node that could not take a write. */
+  tooFew(able: readonly string[], needed: number, effect?: string): Fault {
+    const missing = this.#env.members().filter(({ id }) => !able.includes(id));
+    const reasons = missing.map(({ id, name, isDraining }) => {
+      const { absentSince, report } = this.peer(id);
+      if (absentSince !== null || report === undefined) return `${name} is unreachable`;
+      return `${name} ${isDraining ? 'is draining' : report.state === 'ok' ? 'refused it' : OBSTACLES[report.state]}`;
+    });
+    const message = `the write needs ${needed} ${needed === 1 ? 'node' : 'nodes'}, and ${able.length} can take it: ${reasons.join(', ')}`;
+    return new Fault(errors['RN-OBJECT-002'], message, effect === undefined ? {} : { effect });
+  }
+
+  /** Undefined if the call fails. The node then counts as unreachable until its next report. */
+  async call<Name extends Method>(node: string, method: Name, value: Input<Name>, data?: Pieces): Promise<Message<Output<Name>> | undefined> {
+    const isSelf = node === this.#env.self;
+    try {
+      return await (isSelf ? this.#serve(node, method, { value, data }) : this.#env.call(node, method, { value, data }));
+    } catch (error) {
+      if (isSelf) this.#env.onError(error);
+      else this.peer(node).absentSince ??= this.#env.now();
+      return undefined;
+    }
+  }
+}

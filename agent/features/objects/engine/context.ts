@@ -1,0 +1,20 @@
+import type { Catalog } from './catalog.ts';
+import type { Cluster } from './cluster.ts';
+import type { Database } from './database.ts';
+import type { Environment } from './environment.ts';
+import type { Holder } from './holder.ts';
+import type { RecordLog } from './record-log.ts';
+import type { Replicator } from './replicator.ts';
+import type { StoreKey } from './store-key.ts';
+
+/** The parts of a node that has the key. */
+export interface Context {
+  readonly env: Environment;
+  readonly key: StoreKey;
+  readonly database: Database;
+  readonly catalog: Catalog;
+  readonly log: RecordLog;
+  readonly holder: Holder;
+  readonly cluster: Cluster;
+  readonly replicator: Replicator;
+}

@@ -1,0 +1,73 @@
+/** The requests that storage nodes send each other. */
+import * as z from 'zod';
+
+const id = z.string().regex(/^[0-9a-f]{32}$/);
+const count = z.int().min(0);
+const flags = z.array(z.boolean());
+
+/** A holder keeps a chunk as long as a record claims it. */
+const claim = z.tuple([id, id]);
+export type Claim = [record: string, chunk: string];
+
+/** An encrypted version, or the proof that it was purged. */
+const record = z.object({ id, purged: z.boolean(), body: z.custom<Uint8Array>((value) => value instanceof Uint8Array) });
+export type SealedRecord = z.infer<typeof record>;
+
+/** `full` and `budget` nodes keep their chunks but accept no more. The chunks of `overfull` and `read-only` nodes are copied elsewhere. */
+export const DISK_STATES = ['ok', 'full', 'overfull', 'budget', 'read-only'] as const;
+
+export const report = z.object({
+  /** Changes when the node's database is created anew. */
+  epoch: z.string(),
+  state: z.enum(DISK_STATES).catch('full'),
+  hasKey: z.boolean(),
+  disk: z.string().max(300),
+  capacityBytes: count,
+  freeBytes: count,
+  usedBytes: count,
+  writtenTodayBytes: count,
+  dailyBytesMax: count.nullable(),
+  damaged: count,
+  damagedAt: z.number().nullable(),
+});
+export type Report = z.infer<typeof report>;
+
+export const REQUESTS = {
+  changes: {
+    access: 'read',
+    input: z.object({ epoch: z.string(), after: count }),
+    /** `open` lists the writes that this node has under way. */
+    output: z.object({ report, changes: z.array(z.tuple([id, z.boolean()])), last: count, open: z.array(id) }),
+  },
+  /** Returns the records of the first `count` ids. */
+  fetch: { access: 'read', input: z.object({ ids: z.array(id) }), output: z.object({ records: z.array(record), count: z.int().min(1) }) },
+  push: { access: 'work', input: z.object({ records: z.array(record) }), output: z.null() },
+  /** The chunk travels as the request's data. */
+  put: { access: 'work', input: z.object({ claim }), output: z.boolean() },
+  /** The chunk travels as the response's data. */
+  get: { access: 'read', input: z.object({ chunk: id }), output: z.boolean() },
+  /** Adds the claims whose chunks the node already holds. */
+  claim: { access: 'work', input: z.object({ claims: z.array(claim) }), output: flags },
+  probe: { access: 'read', input: z.object({ claims: z.array(claim) }), output: flags },
+  /** Like `probe`, but only for copies that are intact, durable and not being released. */
+  confirm: { access: 'read', input: z.object({ claims: z.array(claim) }), output: flags },
+  /** Drops each claim that all of the keepers confirm. */
+  release: { access: 'work', input: z.object({ claims: z.array(claim), keepers: z.array(z.string()).min(1) }), output: flags },
+  reject: { access: 'work', input: z.object({ chunk: id }), output: z.null() },
+} as const;
+
+export type Method = keyof typeof REQUESTS;
+export type Input<Name extends Method> = z.infer<(typeof REQUESTS)[Name]['input']>;
+export type Output<Name extends Method> = z.infer<(typeof REQUESTS)[Name]['output']>;
+
+/** Bytes in the pieces in which they arrived, to avoid copying. */
+export type Pieces = readonly Uint8Array[];
+
+export interface Message<Value> {
+  readonly value: Value;
+  readonly data?: Pieces | undefined;
+}
+
+export function lengthOf(pieces: Pieces): number {
+  return pieces.reduce((sum, piece) => sum + piece.length, 0);
+}

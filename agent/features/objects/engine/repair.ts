@@ -1,0 +1,283 @@
+/**
+ * Counts the copies of every chunk, and repairs and rebalances them. Every node with the key audits all versions, so that it can state
+ * their redundancy. For each chunk one of them, the coordinator, copies it to its targets and then releases the surplus.
+ */
+import { isFault } from '#core/errors/fault.ts';
+import type { Entry } from './catalog.ts';
+import type { ReachableNode } from './cluster.ts';
+import { batchesOf, forEachLimited } from './concurrency.ts';
+import type { Context } from './context.ts';
+import { OBJECT_LIMITS as LIMITS } from './limits.ts';
+import { rank } from './placement.ts';
+import type { Claim } from './protocol.ts';
+import type { Reader } from './reader.ts';
+import { chunksOf } from './version.ts';
+import { CLAIMS_PER_REQUEST } from './writer.ts';
+
+const VERSIONS_PER_STEP = 200;
+/** Keepers read each chunk before they confirm it, so a release is kept short. */
+const CLAIMS_PER_RELEASE = 16;
+const RETRY_MS_MAX = 60_000;
+
+/** A byte per log position: 0 until audited, otherwise its copies plus one, with this flag while chunks still have to move. */
+const UNSETTLED = 0x80;
+
+interface Placement {
+  readonly claim: Claim;
+  readonly size: number;
+  readonly holders: Set<string>;
+}
+
+export interface ScrubProgress {
+  checkedBytes: number;
+  /** Versions with a part that has no reachable copy. */
+  readonly unavailable: string[];
+}
+
+export class Repair {
+  /** Bytes that this node has copied to others. */
+  copiedBytes = 0;
+  /** Bytes that still had to be copied at the last audit. */
+  pendingBytes = 0;
+  readonly #context: Context;
+  readonly #reader: Reader;
+  #health = new Uint8Array(256);
+  #topology = '';
+  #auditedAt = 0;
+  #auditedSeq = 0;
+  #retry = { at: Number.POSITIVE_INFINITY, delay: 0 };
+
+  constructor(context: Context, reader: Reader) {
+    this.#context = context;
+    this.#reader = reader;
+    context.log.onPurge.add((_, seq) => seq !== undefined && this.#setHealth(seq, 0));
+  }
+
+  /** Whether the audit is up to date and found nothing left to move. */
+  get isSettled(): boolean {
+    return this.#topology === this.#currentTopology() && this.#retry.at === Number.POSITIVE_INFINITY;
+  }
+
+  /** Reachable copies of the version's record or of its least replicated chunk, whichever is fewer. */
+  copiesOf({ seq, copies, isInline }: Entry, nodes: readonly ReachableNode[], chunkCopies?: number): number {
+    const { env, cluster } = this.#context;
+    const withRecord = nodes.filter(({ id }) => id === env.self || cluster.peer(id).copiedSeq >= seq).length;
+    const records = Math.max(withRecord, Math.min(copies, nodes.length));
+    const health = (this.#health[seq] ?? 0) & ~UNSETTLED;
+    return Math.min(cluster.copiesWanted(), records, isInline ? records : (chunkCopies ?? (health === 0 ? copies : health - 1)));
+  }
+
+  /** Audited versions with fewer copies than wanted, and those of them with none. */
+  shortfall(): { readonly degraded: number; readonly unavailable: number } {
+    const wanted = this.#context.cluster.copiesWanted();
+    let [degraded, unavailable] = [0, 0];
+    for (const value of this.#health) {
+      const copies = (value & ~UNSETTLED) - 1;
+      if (copies >= 0 && copies < wanted) degraded += 1;
+      if (copies === 0) unavailable += 1;
+    }
+    return { degraded, unavailable };
+  }
+
+  /** Audits everything after a change of the nodes, and otherwise only new and unsettled versions. */
+  async step(): Promise<void> {
+    const { env, log } = this.#context;
+    const topology = this.#currentTopology();
+    const isFull = topology !== this.#topology || Math.abs(env.now() - this.#auditedAt) > LIMITS.auditMs;
+    const isRetry = env.now() >= this.#retry.at;
+    const [known, until] = [this.#auditedSeq, log.durableSeq];
+    if (!isFull && !isRetry && known === until) return;
+    const isChosen = ({ seq }: Entry): boolean => isFull || seq > known || ((this.#health[seq] ?? 0) & UNSETTLED) !== 0;
+    const after = isFull || isRetry ? 0 : known;
+    // Counting comes first, so that listings and progress are right while a long repair runs.
+    const pendingBytes = await this.#audit(after, isChosen, async () => undefined);
+    this.pendingBytes = (after === 0 ? 0 : this.pendingBytes) + pendingBytes;
+    if (isFull) [this.#topology, this.#auditedAt, this.#retry.delay] = [topology, env.now(), 0];
+    this.#auditedSeq = until;
+    const isUnsettled = (): boolean => this.#health.some((value) => value >= UNSETTLED);
+    if (isUnsettled()) {
+      this.#retry.at = env.now();
+      const move = async (placements: readonly Placement[]): Promise<void> => this.#move(placements);
+      if (this.#context.cluster.inGrace().length === 0)
+        await this.#audit(after, ({ seq }) => (this.#health[seq] ?? 0) >= UNSETTLED && topology === this.#currentTopology(), move);
+    }
+    const delay = Math.min(RETRY_MS_MAX, this.#retry.delay + LIMITS.syncMs / 2);
+    this.#retry = isUnsettled() ? { at: env.now() + delay, delay } : { at: Number.POSITIVE_INFINITY, delay: 0 };
+  }
+
+  /** Verifies this node's records and chunks, and its share of the chunks on nodes without the key. */
+  async scrub(progress: ScrubProgress): Promise<void> {
+    const { env, catalog, cluster, holder } = this.#context;
+    for (let entries = catalog.since(0, VERSIONS_PER_STEP); entries.length > 0; entries = catalog.since(entries.at(-1)?.seq ?? 0, VERSIONS_PER_STEP)) {
+      for (const entry of entries.filter(({ isInline }) => isInline)) {
+        progress.checkedBytes += entry.size;
+        if ((await this.#placementsOf(entry)) === undefined && catalog.bySeq(entry.seq) !== undefined) progress.unavailable.push(entry.name);
+      }
+      await new Promise<void>((resolve) => env.after(0, resolve));
+    }
+    const verify = async (placements: readonly Placement[]): Promise<void> => {
+      const nodes = cluster.reachable();
+      await forEachLimited(placements, 2, async (placement) => {
+        const { claim, size, holders } = placement;
+        const keyless = this.#isCoordinator(placement, nodes) ? nodes.filter(({ report }) => !report.hasKey) : [];
+        for (const id of [env.self, ...keyless.map((node) => node.id)].filter((each) => holders.has(each))) {
+          const isIntact = id === env.self ? await holder.verify(claim[1]) : (await this.#reader.fetchFrom(id, claim[1])) !== undefined;
+          if (!isIntact) holders.delete(id);
+          progress.checkedBytes += size;
+        }
+      });
+    };
+    await this.#audit(0, () => true, verify);
+    for (const [seq, value] of this.#health.entries()) if ((value & ~UNSETTLED) === 1) progress.unavailable.push(catalog.bySeq(seq)?.name ?? '');
+  }
+
+  /** Asks the nodes now. Returns the bytes on each, and the copies of the least replicated chunk. */
+  async locate(entry: Entry): Promise<{ readonly bytes: ReadonlyMap<string, number>; readonly copies: number }> {
+    const { cluster } = this.#context;
+    const bytes = new Map(entry.isInline ? cluster.reachable().map(({ id }) => [id, entry.size]) : []);
+    let copies = cluster.copiesWanted();
+    for (const batch of batchesOf((await this.#placementsOf(entry)) ?? [], CLAIMS_PER_REQUEST)) {
+      await this.#probe(batch);
+      for (const { holders, size } of batch) {
+        copies = Math.min(copies, holders.size);
+        for (const id of holders) bytes.set(id, (bytes.get(id) ?? 0) + size);
+      }
+    }
+    return { bytes, copies: this.copiesOf(entry, cluster.reachable(), copies) };
+  }
+
+  /** Probes the chosen versions, lets `act` change their holders, and records their health. Returns the bytes left to copy. */
+  async #audit(after: number, isChosen: (entry: Entry) => boolean, act: (placements: readonly Placement[]) => Promise<void>): Promise<number> {
+    const { catalog, cluster, env } = this.#context;
+    let pendingBytes = 0;
+    let group: { readonly seq: number; readonly placements: readonly Placement[] }[] = [];
+    let claims = 0;
+    const finish = async (): Promise<void> => {
+      const all = group.flatMap(({ placements }) => placements);
+      for (const batch of batchesOf(all, CLAIMS_PER_REQUEST)) {
+        await this.#probe(batch);
+        await act(batch);
+      }
+      const nodes = cluster.reachable();
+      for (const { seq, placements } of group) {
+        let [copies, unsettled] = [cluster.copiesWanted(), 0];
+        for (const placement of placements) {
+          const { missing, surplus } = this.#plan(placement, nodes);
+          copies = Math.min(copies, placement.holders.size);
+          if (missing.length + surplus.length > 0) unsettled = UNSETTLED;
+          if (placement.holders.size > 0) pendingBytes += missing.length * placement.size;
+        }
+        if (catalog.bySeq(seq) !== undefined) this.#setHealth(seq, (copies + 1) | unsettled);
+      }
+      [group, claims] = [[], 0];
+    };
+    for (let seq = after; ; ) {
+      const entries = catalog.chunkedSince(seq, VERSIONS_PER_STEP);
+      for (const entry of entries) {
+        seq = entry.seq;
+        const placements = isChosen(entry) ? await this.#placementsOf(entry) : undefined;
+        if (placements === undefined) continue;
+        group.push({ seq, placements });
+        claims += placements.length;
+        if (claims >= CLAIMS_PER_REQUEST) await finish();
+      }
+      await finish();
+      if (entries.length < VERSIONS_PER_STEP) return pendingBytes;
+      await new Promise<void>((resolve) => env.after(0, resolve));
+    }
+  }
+
+  /** Undefined if the record was purged meanwhile or cannot be read. */
+  async #placementsOf(entry: Entry): Promise<Placement[] | undefined> {
+    try {
+      const sizes = new Map(Array.from(chunksOf(await this.#reader.load(entry)), ({ id, size }) => [id, size]));
+      return Array.from(sizes, ([chunk, size]) => ({ claim: [entry.id, chunk], size, holders: new Set() }));
+    } catch (error) {
+      if (isFault(error)) return undefined;
+      throw error;
+    }
+  }
+
+  async #probe(placements: readonly Placement[]): Promise<void> {
+    const { cluster } = this.#context;
+    await Promise.all(cluster.reachable().map(({ id }) => this.#ask(id, 'probe', placements)));
+  }
+
+  async #ask(node: string, method: 'probe' | 'claim', placements: readonly Placement[]): Promise<void> {
+    if (placements.length === 0) return;
+    const response = await this.#context.cluster.call(node, method, { claims: placements.map(({ claim }) => claim) });
+    for (const [index, { holders }] of placements.entries()) if (response?.value[index] === true) holders.add(node);
+  }
+
+  #plan({ claim, holders }: Placement, nodes: readonly ReachableNode[]): { targets: string[]; missing: string[]; surplus: string[] } {
+    const wanted = this.#context.cluster.copiesWanted();
+    const suits = ({ id, isDraining, report: { state } }: ReachableNode): boolean =>
+      !isDraining && (state === 'ok' || (holders.has(id) && (state === 'full' || state === 'budget')));
+    const targets = rank(claim[1], nodes.filter(suits))
+      .slice(0, wanted)
+      .map(({ id }) => id);
+    const canRelease = ({ id, report }: ReachableNode): boolean => holders.has(id) && !targets.includes(id) && report.state !== 'read-only';
+    return {
+      targets,
+      missing: targets.filter((id) => !holders.has(id)),
+      surplus: targets.length < wanted ? [] : nodes.filter(canRelease).map(({ id }) => id),
+    };
+  }
+
+  /** A holder is preferred, because it can read the chunk from its own disk. */
+  #isCoordinator({ claim, holders }: Placement, nodes: readonly ReachableNode[]): boolean {
+    const able = rank(claim[1], nodes).filter(({ report, isTrusted }) => isTrusted && report.hasKey && report.state !== 'read-only');
+    return (able.find(({ id }) => holders.has(id)) ?? able[0])?.id === this.#context.env.self;
+  }
+
+  async #move(placements: readonly Placement[]): Promise<void> {
+    const { cluster } = this.#context;
+    const nodes = cluster.reachable();
+    const own = placements.filter((placement) => this.#isCoordinator(placement, nodes));
+    const missing = (placement: Placement): string[] => this.#plan(placement, nodes).missing;
+    // A target may already hold the chunk for another version.
+    const lacking = (node: string): Placement[] => own.filter((placement) => missing(placement).includes(node));
+    await Promise.all(nodes.map(({ id }) => this.#ask(id, 'claim', lacking(id))));
+    await forEachLimited(own, LIMITS.transferWindow, async (placement) => {
+      const { claim, size, holders } = placement;
+      const accepting = cluster.accepting().map(({ id }) => id);
+      const targets = missing(placement).filter((id) => accepting.includes(id));
+      const chunk = targets.length > 0 && holders.size > 0 ? await this.#reader.fetch(claim[1]) : undefined;
+      if (chunk === undefined) return;
+      for (const id of targets) {
+        if ((await cluster.call(id, 'put', { claim }, chunk.sealed))?.value !== true) continue;
+        holders.add(id);
+        this.copiedBytes += size;
+        this.pendingBytes = Math.max(0, this.pendingBytes - size);
+      }
+    });
+    const releases = own.flatMap((placement) => {
+      const plan = this.#plan(placement, nodes);
+      return plan.missing.length > 0 ? [] : plan.surplus.map((node) => ({ node, keepers: plan.targets.toSorted(), placement }));
+    });
+    for (const group of Map.groupBy(releases, ({ node, keepers }) => [node, ...keepers].join()).values())
+      for (const batch of batchesOf(group, CLAIMS_PER_RELEASE)) {
+        const [{ node, keepers }] = batch as [(typeof batch)[number]];
+        const response = await cluster.call(node, 'release', { claims: batch.map(({ placement }) => placement.claim), keepers });
+        if (response === undefined) break;
+        for (const [index, { placement }] of batch.entries()) if (response.value[index] === true) placement.holders.delete(node);
+      }
+  }
+
+  #currentTopology(): string {
+    const { cluster } = this.#context;
+    const nodes = cluster
+      .reachable()
+      .map(({ id, weight, sleeps, isDraining, report }) => [id, weight, sleeps, isDraining, report.state, report.hasKey, report.epoch, report.damaged]);
+    return [cluster.copiesWanted(), cluster.inGrace().length, ...nodes].join();
+  }
+
+  #setHealth(seq: number, value: number): void {
+    if (seq >= this.#health.length) {
+      const grown = new Uint8Array(2 * seq);
+      grown.set(this.#health);
+      this.#health = grown;
+    }
+    this.#health[seq] = value;
+  }
+}

@@ -1,0 +1,147 @@
+/** Brings every record to every node: writers push new records, and each node pulls what it has missed from the others' logs. */
+import type { Cluster } from './cluster.ts';
+import type { Database } from './database.ts';
+import type { Environment, Member } from './environment.ts';
+import { OBJECT_LIMITS as LIMITS } from './limits.ts';
+import type { SealedRecord } from './protocol.ts';
+import type { RecordLog } from './record-log.ts';
+
+export const BATCH_BYTES = 512 * 1024;
+
+interface Outgoing {
+  readonly records: readonly SealedRecord[];
+  readonly done: (isDurable: boolean) => void;
+}
+
+export class Replicator {
+  readonly #env: Environment;
+  readonly #database: Database;
+  readonly #log: RecordLog;
+  readonly #cluster: Cluster;
+  readonly #pulling = new Map<string, Promise<boolean>>();
+  /** When the last pull from each node ended. No entry if the node has been down since. */
+  readonly #pulledAt = new Map<string, number>();
+  readonly #outboxes = new Map<string, Outgoing[]>();
+  /** By node: why its records could not be stored here. */
+  readonly #failures = new Map<string, unknown>();
+
+  constructor(env: Environment, database: Database, log: RecordLog, cluster: Cluster) {
+    this.#env = env;
+    this.#database = database;
+    this.#log = log;
+    this.#cluster = cluster;
+  }
+
+  /** After a start, a sleep or another node's return, waits until this node has caught up. Throws if it cannot. */
+  async catchUp(): Promise<void> {
+    const now = this.#env.now();
+    const behind = this.#others().filter(({ id, isUp }) => isUp && now - (this.#pulledAt.get(id) ?? Number.NEGATIVE_INFINITY) > LIMITS.responseMsMax);
+    if (behind.length > 0) await Promise.all(behind.map((member) => this.#pull(member)));
+    for (const failure of this.#failures.values()) throw failure;
+  }
+
+  /** Joins pulls that are under way. */
+  async pullAll(): Promise<void> {
+    await Promise.all(this.#others().map((member) => this.#pull(member)));
+  }
+
+  /** The writes under way on all other nodes, once this node has every record that they had at the call. Undefined if one does not respond. */
+  async openWrites(): Promise<readonly string[] | undefined> {
+    await Promise.all(this.#pulling.values());
+    const others = this.#others();
+    const results = await Promise.all(others.map((member) => this.#pull(member)));
+    return results.includes(false) ? undefined : others.flatMap(({ id }) => this.#cluster.peer(id).openWrites);
+  }
+
+  /** Resolves to the other nodes that have made the records durable. It waits only briefly for more than `enough`. */
+  push(records: readonly SealedRecord[], enough: number): Promise<string[]> {
+    const targets = this.#cluster.writable().filter(({ id }) => id !== this.#env.self);
+    if (targets.length === 0) return Promise.resolve([]);
+    return new Promise((resolve) => {
+      const stored: string[] = [];
+      let waiting = targets.length;
+      let cancel: (() => void) | undefined;
+      for (const { id } of targets)
+        this.#enqueue(id, {
+          records,
+          done: (isDurable) => {
+            if (isDurable) stored.push(id);
+            waiting -= 1;
+            if (waiting === 0) {
+              cancel?.();
+              resolve(stored);
+            } else if (stored.length >= enough) cancel ??= this.#env.after(LIMITS.stragglerMs, () => resolve([...stored]));
+          },
+        });
+    });
+  }
+
+  #enqueue(node: string, outgoing: Outgoing): void {
+    const known = this.#outboxes.get(node);
+    if (known !== undefined) return void known.push(outgoing);
+    const outbox = [outgoing];
+    this.#outboxes.set(node, outbox);
+    this.#env.after(0, () => void this.#send(node, outbox));
+  }
+
+  /** One batch per node is in flight; what arrives meanwhile forms the next. */
+  async #send(node: string, outbox: Outgoing[]): Promise<void> {
+    while (outbox.length > 0) {
+      let bytes = 0;
+      const last = outbox.findIndex(({ records }) => (bytes += records.reduce((sum, { body }) => sum + body.length, 0)) >= BATCH_BYTES);
+      const batch = outbox.splice(0, last < 0 ? outbox.length : last + 1);
+      const isDurable = (await this.#cluster.call(node, 'push', { records: batch.flatMap(({ records }) => records) })) !== undefined;
+      for (const { done } of isDurable ? batch : [...batch, ...outbox.splice(0)]) done(isDurable);
+    }
+    this.#outboxes.delete(node);
+  }
+
+  #others(): Member[] {
+    return this.#env.members().filter(({ id }) => id !== this.#env.self);
+  }
+
+  #pull(member: Member): Promise<boolean> {
+    const { id } = member;
+    if (!member.isUp) {
+      this.#pulledAt.delete(id);
+      return Promise.resolve(false);
+    }
+    const pulling =
+      this.#pulling.get(id) ??
+      this.#copyLog(member)
+        .catch((error: unknown) => {
+          this.#failures.set(id, error);
+          return false;
+        })
+        .finally(() => {
+          this.#pulling.delete(id);
+          this.#pulledAt.set(id, this.#env.now());
+        });
+    this.#pulling.set(id, pulling);
+    return pulling;
+  }
+
+  async #copyLog({ id: node, isTrusted }: Member): Promise<boolean> {
+    const peer = this.#cluster.peer(node);
+    let cursor = this.#database.readState<{ epoch: string; after: number }>(`cursor ${node}`) ?? { epoch: '', after: 0 };
+    for (;;) {
+      const response = (await this.#cluster.call(node, 'changes', cursor))?.value;
+      if (response === undefined) return false;
+      const { report, changes, last, open } = response;
+      Object.assign(peer, { report, absentSince: null, isSlow: false, openWrites: open });
+      // Without the key, this node cannot tell whether an untrusted node's records are authentic.
+      if (changes.length === 0 || (!isTrusted && this.#log.key === undefined)) break;
+      let ids = changes.filter(([id, purged]) => (purged ? this.#log.stateOf(id) !== 'purged' : this.#log.stateOf(id) === 'unknown')).map(([id]) => id);
+      while (ids.length > 0) {
+        const fetched = (await this.#cluster.call(node, 'fetch', { ids }))?.value;
+        if (fetched === undefined) return false;
+        await this.#database.commit(() => fetched.records.forEach((record) => this.#log.apply(record)));
+        ids = ids.slice(fetched.count);
+      }
+      cursor = { epoch: report.epoch, after: last };
+      await this.#database.commit(() => this.#database.writeState(`cursor ${node}`, cursor));
+    }
+    this.#failures.clear();
+    return true;
+  }
+}

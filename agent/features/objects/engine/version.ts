@@ -1,0 +1,79 @@
+/** One immutable version of a name, and the order of versions. */
+import { createHash } from 'node:crypto';
+
+/** Names that begin with this are the store's own. They sort before all others, and users cannot type them. */
+export const SYSTEM_PREFIX = '\u0001';
+
+const CHUNK_ID_BYTES = 16;
+const REFERENCE_BYTES = CHUNK_ID_BYTES + 4;
+
+/** A version without its content. */
+export interface Summary {
+  readonly id: string;
+  readonly name: string;
+  /** Greater than the time of the version that it replaces, whatever the writer's clock says. */
+  readonly time: number;
+  readonly writer: string;
+  readonly writerName: string;
+  /** Version vector: for each writer, the time of its last version that this one replaces. */
+  readonly replaces: Readonly<Record<string, number>>;
+  readonly deleted: boolean;
+  readonly size: number;
+  readonly etag: string;
+  readonly metadata: Readonly<Record<string, string>>;
+  readonly conflictOf: string | null;
+  /** Copies of its chunks when it was written. */
+  readonly copies: number;
+  readonly isInline: boolean;
+}
+
+export interface Version extends Summary {
+  /** The data itself if inline, otherwise its encoded chunk references. */
+  readonly content: Uint8Array;
+}
+
+export interface ChunkReference {
+  readonly id: string;
+  readonly size: number;
+}
+
+export function encodeChunks(chunks: readonly ChunkReference[]): Uint8Array {
+  const bytes = Buffer.alloc(chunks.length * REFERENCE_BYTES);
+  for (const [index, { id, size }] of chunks.entries()) {
+    bytes.write(id, index * REFERENCE_BYTES, 'hex');
+    bytes.writeUInt32BE(size, index * REFERENCE_BYTES + CHUNK_ID_BYTES);
+  }
+  return bytes;
+}
+
+export function* chunksOf({ isInline, content }: Version): Generator<ChunkReference> {
+  if (isInline) return;
+  const bytes = Buffer.from(content.buffer, content.byteOffset, content.length);
+  for (let at = 0; at < bytes.length; at += REFERENCE_BYTES)
+    yield { id: bytes.toString('hex', at, at + CHUNK_ID_BYTES), size: bytes.readUInt32BE(at + CHUNK_ID_BYTES) };
+}
+
+/** The time comes first, so that new ids are appended to the database's index. */
+export function recordId(time: number, suffix: string): string {
+  return Math.floor(time).toString(16).padStart(12, '0') + suffix.slice(0, 20);
+}
+
+/** The latest version of a name wins on every node. */
+export function isLater(version: Summary, other: Summary): boolean {
+  return version.time === other.time ? version.id > other.id : version.time > other.time;
+}
+
+/** False if the two were written without knowledge of each other. */
+export function supersedes(version: Summary, other: Summary): boolean {
+  return isLater(version, other) && (version.writer === other.writer || (version.replaces[other.writer] ?? -1) >= other.time);
+}
+
+/** The same on every node, so that all of them create the same copy. */
+export function conflictCopyOf(loser: Summary): { readonly id: string; readonly name: string } {
+  const extension = /(?<=[^/])\.\w{1,8}$/.exec(loser.name)?.[0] ?? '';
+  const stamp = new Date(loser.time).toISOString().slice(0, 19).replaceAll(/[-:]/g, '');
+  return {
+    id: recordId(loser.time, createHash('sha256').update(loser.id).digest('hex')),
+    name: `${loser.name.slice(0, loser.name.length - extension.length)}.conflict-${loser.writerName}-${stamp}${extension}`,
+  };
+}

@@ -1,0 +1,234 @@
+/** A write makes its chunks durable first and its record last, so no reader sees a partial object. */
+import { createHash } from 'node:crypto';
+import { Fault } from '#core/errors/fault.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { batchesOf, forEachLimited, Semaphore } from './concurrency.ts';
+import type { Context } from './context.ts';
+import { errors } from './errors.ts';
+import { OBJECT_LIMITS as LIMITS } from './limits.ts';
+import { rank } from './placement.ts';
+import type { Claim, Pieces, SealedRecord } from './protocol.ts';
+import type { Reader } from './reader.ts';
+import { type ChunkReference, chunksOf, encodeChunks, recordId, type Summary, type Version } from './version.ts';
+
+export const CLAIMS_PER_REQUEST = 1_000;
+const NOTHING = new Uint8Array(0);
+
+export interface WriteOptions {
+  readonly metadata?: Readonly<Record<string, string>>;
+  readonly acceptRisk?: boolean;
+}
+
+export interface PutOptions extends WriteOptions {
+  /** Runs after the last byte, with the MD5 in hex. If it throws, nothing is stored. */
+  readonly verify?: (md5: string) => void;
+  /** Parts are never inline, so that they can be joined. */
+  readonly isPart?: boolean;
+}
+
+export interface CopyOptions extends WriteOptions {
+  readonly etag: string;
+  readonly conflict?: { readonly id: string; readonly loser: Summary };
+}
+
+type Content = Pick<Version, 'content' | 'isInline' | 'size' | 'etag' | 'copies'> & Partial<Version>;
+
+export class Writer {
+  readonly #context: Context;
+  readonly #reader: Reader;
+  readonly #open: Set<string>;
+  readonly #slots = new Semaphore(LIMITS.uploadChunksMax);
+  #scratch: Buffer | undefined;
+
+  /** `open` holds the ids of the writes under way, which protects their claims. */
+  constructor(context: Context, reader: Reader, open: Set<string>) {
+    this.#context = context;
+    this.#reader = reader;
+    this.#open = open;
+  }
+
+  /** The body's buffers must not be reused. */
+  put(name: string, body: AsyncIterable<Uint8Array> | Iterable<Uint8Array>, options: PutOptions = {}): Promise<Summary> {
+    return this.#write(name, options, 'accepting', async (id, needed) => {
+      const { chunkBytes, inlineBytesMax } = this.#context.env.policy();
+      const md5 = createHash('md5');
+      const chunks: ChunkReference[] = [];
+      const inFlight: Promise<number>[] = [];
+      let pending: Uint8Array[] = [];
+      let [size, pendingBytes, copies] = [0, 0, this.#context.cluster.copiesWanted()];
+      const flush = async (): Promise<void> => {
+        if (inFlight.length >= LIMITS.transferWindow) copies = Math.min(copies, (await inFlight.shift()) ?? copies);
+        await this.#slots.acquire();
+        const chunk = this.#seal(pending, pendingBytes);
+        chunks.push({ id: chunk.id, size: pendingBytes });
+        [pending, pendingBytes] = [[], 0];
+        const placing = this.#place([id, chunk.id], chunk.data, needed).finally(() => this.#slots.release());
+        placing.catch(() => undefined); // awaited through `inFlight`
+        inFlight.push(placing);
+      };
+      for await (const piece of body) {
+        size += piece.length;
+        checkSize(size, chunks.length);
+        md5.update(piece);
+        for (let at = 0; at < piece.length; ) {
+          const part = piece.subarray(at, at + chunkBytes - pendingBytes);
+          pending.push(part);
+          pendingBytes += part.length;
+          at += part.length;
+          if (pendingBytes === chunkBytes) await flush();
+        }
+      }
+      const etag = md5.digest('hex');
+      options.verify?.(etag);
+      if (size <= inlineBytesMax && options.isPart !== true) return { content: Buffer.concat(pending), isInline: true, size, etag, copies };
+      if (pendingBytes > 0) await flush();
+      return { content: encodeChunks(chunks), isInline: false, size, etag, copies: Math.min(copies, ...(await Promise.all(inFlight))) };
+    });
+  }
+
+  /** Joins existing versions into a new one without moving data. Only a single source may be inline. */
+  copy(name: string, sources: readonly Summary[], options: CopyOptions): Promise<Summary> {
+    const { etag, conflict } = options;
+    const loser = conflict?.loser;
+    const origin = loser && { time: loser.time, writer: loser.writer, writerName: loser.writerName, replaces: {}, conflictOf: loser.name };
+    const fill = async (id: string, needed: number): Promise<Content> => {
+      const chunks: ChunkReference[] = [];
+      const size = sources.reduce((sum, source) => sum + source.size, 0);
+      for (const source of sources) {
+        const version = await this.#reader.load(source);
+        if (version.isInline) return { ...origin, content: version.content, isInline: true, size, etag, copies: this.#context.cluster.copiesWanted() };
+        for (const chunk of chunksOf(version)) chunks.push(chunk);
+        checkSize(size, chunks.length);
+      }
+      return { ...origin, content: encodeChunks(chunks), isInline: false, size, etag, copies: await this.#claim(id, chunks, needed, name) };
+    };
+    return this.#write(name, options, 'writable', fill, conflict?.id);
+  }
+
+  remove(name: string, options: WriteOptions = {}): Promise<Summary> {
+    const copies = this.#context.cluster.copiesWanted();
+    return this.#write(name, options, 'writable', () => Promise.resolve({ content: NOTHING, isInline: true, size: 0, etag: '', copies, deleted: true }));
+  }
+
+  /** Deletes versions for good, in the given order. */
+  async purge(ids: readonly string[], acceptRisk = false): Promise<void> {
+    const needed = await this.#admit('writable', acceptRisk);
+    for (const batch of batchesOf(ids, CLAIMS_PER_REQUEST)) {
+      const records = batch.map((id) => this.#context.key.purgeRecord(id));
+      await this.#publish(records, needed);
+    }
+  }
+
+  async #write(
+    name: string,
+    { metadata = {}, acceptRisk = false }: WriteOptions,
+    kind: 'accepting' | 'writable',
+    fill: (id: string, needed: number) => Promise<Content>,
+    sharedId?: string,
+  ): Promise<Summary> {
+    const { env, key, catalog, database, log } = this.#context;
+    if (Buffer.byteLength(Object.entries(metadata).flat().join('')) > LIMITS.metadataBytesMax)
+      throw new Fault(errors['RN-OBJECT-005'], `the metadata of "${name}" has more than ${LIMITS.metadataBytesMax} bytes`);
+    const needed = await this.#admit(kind, acceptRisk);
+    const id = sharedId ?? recordId(env.now(), env.randomHex(10));
+    this.#open.add(id);
+    try {
+      const content = await fill(id, needed).catch(async (error: unknown) => {
+        // Frees the chunks. Another node may still complete a write with a shared id.
+        if (sharedId === undefined) await database.commit(() => log.apply(key.purgeRecord(id))).catch(env.onError);
+        throw error;
+      });
+      const latest = catalog.latest(name);
+      const version: Version = {
+        id,
+        name,
+        time: Math.max(Math.floor(env.now()), (latest?.time ?? 0) + 1),
+        writer: env.self.slice(-12),
+        writerName: env.members().find((member) => member.id === env.self)?.name ?? env.self,
+        replaces: latest === undefined ? {} : { ...latest.replaces, [latest.writer]: latest.time },
+        deleted: false,
+        metadata,
+        conflictOf: null,
+        ...content,
+        copies: Math.min(content.copies, this.#context.cluster.writable().length),
+      };
+      const record = key.sealRecord(version, Buffer.from(env.randomHex(12), 'hex'));
+      return { ...version, copies: Math.min(version.copies, await this.#publish([record], needed, version)) };
+    } finally {
+      this.#open.delete(id);
+    }
+  }
+
+  /** Refuses before anything is written. Returns the copies that the write needs. */
+  async #admit(kind: 'accepting' | 'writable', acceptRisk: boolean): Promise<number> {
+    const { env, cluster, replicator } = this.#context;
+    const needed = cluster.copiesNeeded(acceptRisk);
+    if (cluster.peer(env.self).report?.state === 'read-only') throw new Fault(errors['RN-OBJECT-007'], `${env.disk.description} is read-only`);
+    if (cluster[kind]().length >= needed) return needed;
+    await replicator.pullAll();
+    const able = cluster[kind]().map(({ id }) => id);
+    if (able.length < needed) throw cluster.tooFew(able, needed);
+    return needed;
+  }
+
+  /** Returns the number of nodes on which the records are durable. */
+  async #publish(records: readonly SealedRecord[], needed: number, version?: Version): Promise<number> {
+    const { env, database, log, cluster, replicator } = this.#context;
+    const local = database.commit(() => records.forEach((record) => log.apply(record, version)));
+    // Holders keep claims only while the writer has the write open or has its record.
+    if (version?.isInline === false) await local;
+    const [others] = await Promise.all([replicator.push(records, cluster.copiesWanted() - 1), local]);
+    if (others.length + 1 < needed) throw cluster.tooFew([env.self, ...others], needed, 'The change is on too few nodes. It takes effect unless they are lost.');
+    return others.length + 1;
+  }
+
+  #seal(pieces: Pieces, length: number): ReturnType<Context['key']['sealChunk']> {
+    const scratch = (this.#scratch ??= Buffer.allocUnsafeSlow(this.#context.env.policy().chunkBytes));
+    let at = 0;
+    for (const piece of pieces) {
+      scratch.set(piece, at);
+      at += piece.length;
+    }
+    return this.#context.key.sealChunk(scratch.subarray(0, length));
+  }
+
+  /** Stores a chunk on its best nodes, and on the next in rank for each that fails. Returns its copies. */
+  async #place(claim: Claim, data: Pieces, needed: number, holders: string[] = []): Promise<number> {
+    const { cluster } = this.#context;
+    const candidates = rank(claim[1], cluster.accepting()).filter(({ id }) => !holders.includes(id));
+    const placeOne = async (): Promise<void> => {
+      for (let node = candidates.shift(); node !== undefined; node = candidates.shift())
+        if ((await cluster.call(node.id, 'put', { claim }, data))?.value === true) return void holders.push(node.id);
+    };
+    await Promise.all(Array.from({ length: cluster.copiesWanted() - holders.length }, placeOne));
+    if (holders.length >= needed) return holders.length;
+    await this.#context.replicator.pullAll();
+    throw cluster.tooFew(holders, needed);
+  }
+
+  /** Claims existing chunks for a new record. Returns the copies of the least replicated one. */
+  async #claim(record: string, chunks: readonly ChunkReference[], needed: number, name: string): Promise<number> {
+    const { cluster } = this.#context;
+    let copies = cluster.copiesWanted();
+    for (const ids of batchesOf([...new Set(chunks.map(({ id }) => id))], CLAIMS_PER_REQUEST)) {
+      const claims = ids.map((id): Claim => [record, id]);
+      const nodes = cluster.writable().map(({ id }) => id);
+      const responses = await Promise.all(nodes.map((node) => cluster.call(node, 'claim', { claims })));
+      await forEachLimited([...claims.entries()], LIMITS.transferWindow, async ([index, claim]) => {
+        const holders = nodes.filter((_, position) => responses[position]?.value[index] === true);
+        if (holders.length < needed) {
+          const chunk = await this.#reader.fetch(claim[1]);
+          if (chunk === undefined) throw this.#reader.unavailable(name);
+          await this.#place(claim, chunk.sealed, needed, holders);
+        }
+        copies = Math.min(copies, holders.length);
+      });
+    }
+    return copies;
+  }
+}
+
+function checkSize(bytes: number, chunks: number): void {
+  if (bytes > LIMITS.objectBytesMax || chunks > LIMITS.chunksMax)
+    throw new Fault(errors['RN-OBJECT-005'], `an object can have at most ${formatBytes(LIMITS.objectBytesMax)}`, { next: 'Split the file.' });
+}

@@ -1,0 +1,116 @@
+/** The store's status, problems and metrics. */
+import type { Problem, Sample } from '#agent/platform/feature.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import type { NodeStatus, StoreStatus } from './contract.ts';
+import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
+import type { StorageNode, Unlocked } from './engine/storage-node.ts';
+import { counted } from './wording.ts';
+
+/** Damage stays a problem for this long after it was found. */
+const DAMAGE_SHOWN_MS = 7 * 86_400_000;
+const NO_REPORT = { hasKey: false, disk: '', usedBytes: 0, freeBytes: 0, writtenTodayBytes: 0, dailyBytesMax: null, damaged: 0, damagedAt: null };
+
+const totalsCache = new WeakMap<Unlocked, { seq: number; objects: number; bytes: number; conflicts: number }>();
+
+export function emptyStatus(copies: number): StoreStatus {
+  const none = { objects: 0, bytes: 0, degraded: 0, unavailable: 0, pendingBytes: 0, conflicts: 0 };
+  return { ...none, copiesWanted: copies, copiesNow: copies, settled: true, waitingFor: [], nodes: [] };
+}
+
+export function statusOf(node: Unlocked): StoreStatus {
+  const { env, cluster, catalog, log, repair } = node;
+  let totals = totalsCache.get(node);
+  if (totals?.seq !== log.durableSeq)
+    totalsCache.set(node, (totals = { seq: log.durableSeq, ...catalog.totals(), conflicts: catalog.conflictCopies(LIMITS.pageEntriesMax).length }));
+  const { objects, bytes, conflicts } = totals;
+  const copiesWanted = cluster.copiesWanted();
+  const { degraded, unavailable } = repair.shortfall();
+  const isShortOfNodes = cluster.reachable().length < copiesWanted;
+  return {
+    objects,
+    bytes,
+    conflicts,
+    copiesWanted,
+    copiesNow: Math.min(copiesWanted, cluster.accepting().length),
+    degraded: isShortOfNodes ? Math.max(objects, degraded) : degraded,
+    unavailable,
+    pendingBytes: repair.isSettled ? 0 : repair.pendingBytes,
+    settled: repair.isSettled,
+    waitingFor: cluster.inGrace().map(({ name }) => name),
+    nodes: env
+      .members()
+      .map(({ id, name, isDraining }): NodeStatus => {
+        const { report, absentSince } = cluster.peer(id);
+        const { hasKey, disk, usedBytes, freeBytes, writtenTodayBytes, dailyBytesMax, damaged, damagedAt } = report ?? NO_REPORT;
+        const state = absentSince !== null || report === undefined ? 'offline' : isDraining ? 'draining' : report.state;
+        return { name, state, hasKey, disk, usedBytes, freeBytes, writtenTodayBytes, dailyBytesMax, damaged, damagedAt };
+      })
+      .sort((a, b) => a.name.localeCompare(b.name)),
+  };
+}
+
+export function problemsOf({ nodes, objects, degraded, unavailable, copiesWanted }: StoreStatus, now: number): Problem[] {
+  const problems = nodes.flatMap((node) => diskProblems(node, now));
+  const next = 'See `robonet store status`.';
+  if (unavailable > 0) problems.push({ code: 'OBJECT_REDUNDANCY', severity: 'critical', text: `${counted(unavailable, 'stored version')} cannot be read`, next });
+  else if (degraded > 0)
+    problems.push({ code: 'OBJECT_REDUNDANCY', severity: 'warning', text: `fewer than ${copiesWanted} copies of ${counted(degraded, 'stored version')}`, next });
+  const keyHolders = nodes.filter(({ hasKey }) => hasKey);
+  if (objects > 0 && nodes.length > 1 && keyHolders.length === 1 && nodes.every(({ state }) => state !== 'offline'))
+    problems.push({
+      code: 'OBJECT_KEY',
+      severity: 'notice',
+      text: `only ${keyHolders[0]?.name} has the store's key`,
+      next: 'Save it with `robonet store key`, and run `robonet node verify NODE` for the nodes that you trust.',
+    });
+  return problems;
+}
+
+function diskProblems({ name, state, disk, dailyBytesMax, damaged, damagedAt }: NodeStatus, now: number): Problem[] {
+  const problems: Problem[] = [];
+  const add = (severity: Problem['severity'], text: string, next: string): number => problems.push({ code: 'OBJECT_DISK', severity, text, next });
+  if (state === 'full' || state === 'overfull')
+    add('warning', `${name} is full and takes no more stored data`, 'Free space on it, add a node, or run `robonet store rm --purge NAME`.');
+  if (state === 'read-only') add('warning', `${name} cannot write to ${disk}; its data is copied to other nodes`, 'Check or replace the disk.');
+  if (state === 'budget')
+    add(
+      'notice',
+      `${name} has used its daily write budget of ${formatBytes(dailyBytesMax ?? 0)} and takes no more stored data until midnight UTC`,
+      'To raise it, run `robonet config set objects.daily_writes SIZE`.',
+    );
+  if (damagedAt !== null && now - damagedAt < DAMAGE_SHOWN_MS)
+    problems.push({
+      code: 'OBJECT_DAMAGED',
+      severity: 'warning',
+      text: `${counted(damaged, 'damaged copy', 'damaged copies')} found on ${name} in ${disk}`,
+      next: 'Run `robonet store scrub`. If the number grows, replace the disk.',
+    });
+  return problems;
+}
+
+export function metricsOf(node: StorageNode): Sample[] {
+  const sample = (name: string, help: string, value: number): Sample => ({
+    name: `robonet_objects_${name}`,
+    help,
+    value,
+    type: name.endsWith('_total') ? 'counter' : 'gauge',
+  });
+  const report = node.report();
+  const own = [
+    sample('held_bytes', 'Chunk bytes on this node.', report.usedBytes),
+    sample('free_bytes', 'Bytes that the store may still use on this node.', report.freeBytes),
+    sample('written_today_bytes', 'Chunk bytes written on this node since midnight UTC.', report.writtenTodayBytes),
+    sample('damaged_total', 'Damaged copies found on this node.', report.damaged),
+  ];
+  if (node.unlocked === undefined) return own;
+  const status = statusOf(node.unlocked);
+  return [
+    ...own,
+    sample('current', 'Objects in the store.', status.objects),
+    sample('current_bytes', 'Size of all objects in the store.', status.bytes),
+    sample('degraded', 'Versions with fewer copies than wanted.', status.degraded),
+    sample('unavailable', 'Versions with a part that no reachable node holds.', status.unavailable),
+    sample('repair_pending_bytes', 'Bytes that repair and rebalancing still have to copy.', status.pendingBytes),
+    sample('repair_bytes_total', 'Bytes that this node has copied for repair and rebalancing.', node.unlocked.repair.copiedBytes),
+  ];
+}

@@ -1,0 +1,107 @@
+/** The store's folder on this node: the database, and one file per chunk. */
+import { accessSync, constants, mkdirSync, rmSync, statfsSync } from 'node:fs';
+import { type FileHandle, open, opendir, rename, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import type { DatabaseSync } from 'node:sqlite';
+import { openDatabase } from '#agent/platform/database.ts';
+import { STATE_FILE_MODE, STATE_FOLDER_MODE } from '#core/node/disk.ts';
+import { MIGRATIONS } from './engine/database.ts';
+import type { Disk } from './engine/environment.ts';
+import { lengthOf, type Pieces } from './engine/protocol.ts';
+
+/** Errors that mean the copy is gone. Others, such as too many open files, say nothing about it. */
+const LOST = new Set(['ENOENT', 'EIO', 'EBADMSG', 'EUCLEAN']);
+
+export class LocalDisk implements Disk {
+  readonly description: string;
+  readonly database: DatabaseSync;
+  readonly #writeAheadLog: FileHandle;
+  readonly #chunks: FileHandle;
+
+  private constructor(folder: string, database: DatabaseSync, writeAheadLog: FileHandle, chunks: FileHandle) {
+    this.description = folder;
+    this.database = database;
+    this.#writeAheadLog = writeAheadLog;
+    this.#chunks = chunks;
+  }
+
+  static async open(folder: string): Promise<LocalDisk> {
+    const database = openDatabase(join(folder, 'index.sqlite'), MIGRATIONS);
+    rmSync(join(folder, 'incoming'), { recursive: true, force: true });
+    for (const name of ['chunks', 'incoming']) mkdirSync(join(folder, name), { recursive: true, mode: STATE_FOLDER_MODE });
+    for (const path of [folder, dirname(folder), dirname(dirname(folder))]) {
+      const handle = await open(path);
+      await handle.sync().finally(() => handle.close());
+    }
+    const disk = new LocalDisk(folder, database, await open(join(folder, 'index.sqlite-wal')), await open(join(folder, 'chunks')));
+    // An agent that was killed may have left commits that are not durable yet.
+    await disk.flush();
+    return disk;
+  }
+
+  /** Equivalent to `synchronous = FULL`, but on the thread pool, so that a slow card does not stall the agent. */
+  flush(): Promise<void> {
+    return this.#writeAheadLog.datasync();
+  }
+
+  async write(chunk: string, data: Pieces): Promise<void> {
+    const incoming = join(this.description, 'incoming', chunk);
+    try {
+      const file = await open(incoming, 'w', STATE_FILE_MODE);
+      try {
+        if ((await file.writev([...data])).bytesWritten !== lengthOf(data)) throw new Error(`no space left in ${this.description}`);
+        await file.datasync();
+      } finally {
+        await file.close();
+      }
+      await rename(incoming, this.#pathOf(chunk));
+    } catch (error) {
+      await rm(incoming, { force: true });
+      throw error;
+    }
+    await this.#chunks.sync();
+  }
+
+  async read(chunk: string): Promise<Uint8Array | undefined> {
+    let file: FileHandle | undefined;
+    try {
+      file = await open(this.#pathOf(chunk));
+      const { buffer, bytesRead } = await file.read(Buffer.allocUnsafeSlow((await file.stat()).size));
+      return buffer.subarray(0, bytesRead);
+    } catch (error) {
+      if (LOST.has((error as NodeJS.ErrnoException).code ?? '')) return undefined;
+      throw error;
+    } finally {
+      await file?.close();
+    }
+  }
+
+  remove(chunk: string): Promise<void> {
+    return rm(this.#pathOf(chunk), { force: true });
+  }
+
+  async *list(): AsyncGenerator<string> {
+    for await (const { name } of await opendir(join(this.description, 'chunks'))) yield name;
+  }
+
+  space(): ReturnType<Disk['space']> {
+    let [totalBytes, freeBytes] = [0, 0];
+    try {
+      const { blocks, bavail, bsize } = statfsSync(this.description);
+      [totalBytes, freeBytes] = [blocks * bsize, bavail * bsize];
+      accessSync(this.description, constants.W_OK);
+      return { totalBytes, freeBytes, isReadOnly: false };
+    } catch {
+      return { totalBytes, freeBytes, isReadOnly: true };
+    }
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.#writeAheadLog.close(), this.#chunks.close()]);
+    this.database.close();
+  }
+
+  #pathOf(chunk: string): string {
+    return join(this.description, 'chunks', chunk);
+  }
+}

@@ -1,0 +1,28 @@
+/** Object names as typed, and as paths. */
+import type { AgentClient } from '#agent/api/client.ts';
+import type { ObjectInfo } from './contract.ts';
+
+export function asFolder(name: string): string {
+  return name === '' || name === '/' ? '' : name.replace(/\/?$/, '/');
+}
+
+export async function* objectsUnder(client: AgentClient, prefix: string, signal: AbortSignal): AsyncGenerator<ObjectInfo> {
+  for (let after: string | null = ''; after !== null; ) {
+    const page: { objects: ObjectInfo[]; next: string | null } = await client.call('objects.list', { prefix, after }, { signal, timeoutMs: 0 });
+    yield* page.objects;
+    after = page.next;
+  }
+}
+
+/** The latest version of each name under a prefix, deletions included. */
+export async function latestUnder(client: AgentClient, prefix: string, signal: AbortSignal): Promise<ObjectInfo[]> {
+  const latest: ObjectInfo[] = [];
+  for await (const object of client.stream('objects.versions', { name: prefix, isPrefix: true }, { signal }))
+    if (object.name !== latest.at(-1)?.name) latest.push(object);
+  return latest;
+}
+
+/** As rclone writes it: seconds since 1970. */
+export function mtimeText(mtimeMs: number): string {
+  return (Math.round(mtimeMs) / 1_000).toFixed(3);
+}

@@ -1,0 +1,228 @@
+/** The operations on stored objects, for the API and for other features. Callers validate names. */
+import { createHash } from 'node:crypto';
+import { Fault } from '#core/errors/fault.ts';
+import type { Location, ObjectInfo } from './contract.ts';
+import type { Entry, Page, PageRequest } from './engine/catalog.ts';
+import { errors, notFound } from './engine/errors.ts';
+import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
+import { UPLOADS_PREFIX } from './engine/retention.ts';
+import type { Unlocked } from './engine/storage-node.ts';
+import { type Summary, SYSTEM_PREFIX } from './engine/version.ts';
+import type { PutOptions, WriteOptions } from './engine/writer.ts';
+
+export type Body = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+
+export interface ObjectPage extends Omit<Page, 'entries'> {
+  readonly objects: readonly ObjectInfo[];
+}
+
+export interface UploadId {
+  readonly name: string;
+  readonly upload: string;
+}
+
+export interface Part {
+  readonly number: number;
+  readonly etag: string;
+}
+
+/** A name that users cannot see, for a feature's own records. */
+export function systemName(path: string): string {
+  return SYSTEM_PREFIX + path;
+}
+
+const HEADS_PREFIX = `${UPLOADS_PREFIX}heads/`;
+const headOf = ({ name, upload }: UploadId): string => HEADS_PREFIX + name + SYSTEM_PREFIX + upload;
+const partsOf = ({ upload }: UploadId): string => `${UPLOADS_PREFIX}parts/${upload}/`;
+const partOf = (id: UploadId, number: number): string => partsOf(id) + String(number).padStart(5, '0');
+
+/** A view of the store for one request. */
+export class ObjectStore {
+  readonly #node: Unlocked;
+
+  constructor(node: Unlocked) {
+    this.#node = node;
+  }
+
+  async put(name: string, body: Body, options: PutOptions = {}): Promise<ObjectInfo> {
+    return this.#written(await this.#node.writer.put(name, body, options));
+  }
+
+  has(name: string): boolean {
+    return this.#find(name) !== undefined;
+  }
+
+  /** With a version, the result may be a deletion. */
+  stat(name: string, version?: string): ObjectInfo | undefined {
+    const entry = this.#find(name, version);
+    return entry === undefined ? undefined : this.#describe([entry])[0];
+  }
+
+  async *read({ name, version }: { readonly name: string; readonly version?: string | undefined }, offset = 0, length?: number): AsyncGenerator<Uint8Array> {
+    const { reader } = this.#node;
+    const entry = this.#require(name, version);
+    if (offset > entry.size) throw new Fault(errors['RN-OBJECT-005'], `"${name}" has only ${entry.size} bytes`);
+    yield* reader.read(await reader.load(entry), offset, Math.min(entry.size, offset + (length ?? entry.size)));
+  }
+
+  list(request: PageRequest): ObjectPage {
+    return this.#page(this.#node.catalog.list(request));
+  }
+
+  listVersions(request: PageRequest, afterVersion?: string): ObjectPage {
+    return this.#page(this.#node.catalog.listVersions(request, afterVersion));
+  }
+
+  /** Newest first, deletions included. */
+  versions(name: string): ObjectInfo[] {
+    return this.#describe(this.#node.catalog.versions(name));
+  }
+
+  latestVersion(name: string): string | undefined {
+    return this.#node.catalog.latest(name)?.id;
+  }
+
+  conflicts(): ObjectInfo[] {
+    return this.#describe(this.#node.catalog.conflictCopies(LIMITS.pageEntriesMax));
+  }
+
+  /** Undefined if there was nothing to delete. */
+  async remove(name: string, options?: WriteOptions): Promise<ObjectInfo | undefined> {
+    return this.has(name) ? this.#written(await this.#node.writer.remove(name, options)) : undefined;
+  }
+
+  /** Deletes one version, or all of them, for good. Returns false if there was none. */
+  async purge(name: string, version?: string, acceptRisk?: boolean): Promise<boolean> {
+    const ids = this.#node.catalog.versions(name).flatMap(({ id }) => (version === undefined || id === version ? [id] : []));
+    if (ids.length > 0) await this.#node.writer.purge(ids.reverse(), acceptRisk);
+    return ids.length > 0;
+  }
+
+  /** Shares the source's chunks. */
+  async copy(source: ObjectInfo, name: string, options: WriteOptions = {}): Promise<ObjectInfo> {
+    const entry = this.#require(source.name, source.version);
+    return this.#written(await this.#node.writer.copy(name, [entry], { metadata: entry.metadata, ...options, etag: entry.etag }));
+  }
+
+  async where(name: string, version?: string): Promise<Location> {
+    const { env, repair, cluster } = this.#node;
+    const entry = this.#require(name, version);
+    const { bytes, copies } = await repair.locate(entry);
+    const holders = env.members().flatMap((member) => (bytes.has(member.id) ? [{ aid: member.id, name: member.name, bytes: bytes.get(member.id) ?? 0 }] : []));
+    return {
+      object: infoOf(entry, copies, cluster.copiesWanted()),
+      holders: holders.sort((a, b) => b.bytes - a.bytes || a.name.localeCompare(b.name)),
+      unreachable: env.members().flatMap((member) => (cluster.peer(member.id).absentSince === null ? [] : [member.name])),
+    };
+  }
+
+  /** In the order in which this node learns of them. */
+  async *watch(prefix: string, since: number | undefined, signal: AbortSignal): AsyncGenerator<ObjectInfo> {
+    const { log, catalog } = this.#node;
+    const known = log.durableSeq;
+    let wake = (): void => undefined;
+    const listener = (): void => wake();
+    log.onVersion.add(listener);
+    signal.addEventListener('abort', listener);
+    try {
+      for (let seq = since === undefined ? known : 0; !signal.aborted; ) {
+        const entries = catalog.since(seq, LIMITS.pageEntriesMax).filter((entry) => entry.seq <= log.durableSeq);
+        seq = entries.at(-1)?.seq ?? seq;
+        if (entries.length === 0) await new Promise<void>((resolve) => (wake = resolve));
+        const isWanted = (entry: Entry): boolean => entry.name.startsWith(prefix) && (entry.seq > known || entry.time >= (since ?? 0));
+        yield* this.#describe(entries.filter((entry) => isWanted(entry) && !entry.name.startsWith(SYSTEM_PREFIX)));
+      }
+    } finally {
+      log.onVersion.delete(listener);
+      signal.removeEventListener('abort', listener);
+    }
+  }
+
+  async beginUpload(id: UploadId, options: WriteOptions): Promise<void> {
+    await this.put(headOf(id), [], options);
+  }
+
+  hasUpload(id: UploadId): boolean {
+    return this.has(headOf(id));
+  }
+
+  /** By name and id. */
+  uploads(prefix: string): (UploadId & { readonly startedAt: number })[] {
+    return this.#all(HEADS_PREFIX + prefix, 'list').map(({ name: head, time }) => {
+      const [name = '', upload = ''] = head.slice(HEADS_PREFIX.length).split(SYSTEM_PREFIX);
+      return { name, upload, startedAt: time };
+    });
+  }
+
+  putPart(id: UploadId, number: number, body: Body, options: PutOptions): Promise<ObjectInfo> {
+    this.#head(id);
+    return this.put(partOf(id, number), body, { ...options, isPart: true });
+  }
+
+  parts(id: UploadId): (Part & { readonly size: number; readonly storedAt: number })[] {
+    return this.#all(partsOf(id), 'list').map(({ name, etag, size, time }) => ({ number: Number(name.slice(-5)), etag, size, storedAt: time }));
+  }
+
+  async completeUpload(id: UploadId, parts: readonly Part[], acceptRisk = false): Promise<ObjectInfo> {
+    const { metadata } = this.#head(id);
+    const digest = createHash('md5');
+    const sources = parts.map(({ number, etag }) => {
+      const entry = this.#find(partOf(id, number));
+      if (entry?.etag !== etag) throw new Fault(errors['RN-OBJECT-005'], `part ${number} of "${id.name}" is missing or has other content`);
+      digest.update(etag, 'hex');
+      return entry;
+    });
+    const written = await this.#node.writer.copy(id.name, sources, { metadata, acceptRisk, etag: `${digest.digest('hex')}-${parts.length}` });
+    // The object is stored. Parts that cannot be purged now expire later.
+    await this.abortUpload(id).catch(this.#node.env.onError);
+    return this.#written(written);
+  }
+
+  async abortUpload(id: UploadId): Promise<void> {
+    const entries = [...this.#node.catalog.versions(headOf(id)), ...this.#all(partsOf(id), 'listVersions')];
+    await this.#node.writer.purge(
+      entries.map((entry) => entry.id),
+      true,
+    );
+  }
+
+  #head(id: UploadId): Entry {
+    const head = this.#find(headOf(id));
+    if (head === undefined) throw new Fault(errors['RN-OBJECT-001'], `the upload of "${id.name}" was finished, cancelled or has expired`);
+    return head;
+  }
+
+  #all(prefix: string, method: 'list' | 'listVersions'): Entry[] {
+    return [...this.#node.catalog[method]({ prefix, after: '', delimiter: '', limit: Number.MAX_SAFE_INTEGER - 1 }).entries];
+  }
+
+  #find(name: string, version?: string): Entry | undefined {
+    const { catalog } = this.#node;
+    const entry = version === undefined ? catalog.latest(name) : catalog.byId(version);
+    return entry?.name === name && (version !== undefined || !entry.deleted) ? entry : undefined;
+  }
+
+  #require(name: string, version?: string): Entry {
+    const entry = this.#find(name, version);
+    if (entry === undefined || entry.deleted) throw notFound(name, version);
+    return entry;
+  }
+
+  #page({ entries, ...rest }: Page): ObjectPage {
+    return { ...rest, objects: this.#describe(entries) };
+  }
+
+  #describe(entries: readonly Entry[]): ObjectInfo[] {
+    const { cluster, repair } = this.#node;
+    const [nodes, wanted] = [cluster.reachable(), cluster.copiesWanted()];
+    return entries.map((entry) => infoOf(entry, repair.copiesOf(entry, nodes), wanted));
+  }
+
+  #written(version: Summary): ObjectInfo {
+    return infoOf(version, version.copies, this.#node.cluster.copiesWanted());
+  }
+}
+
+function infoOf({ name, id, size, etag, time, writerName, metadata, deleted, conflictOf }: Summary, copies: number, copiesWanted: number): ObjectInfo {
+  return { name, version: id, size, etag, storedAt: time, storedBy: writerName, metadata, deleted, conflictOf, copies, copiesWanted };
+}

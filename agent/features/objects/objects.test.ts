@@ -1,0 +1,181 @@
+import { randomBytes } from 'node:crypto';
+import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { eventually, startAgents } from '#test/kit/agents.ts';
+import { documents } from './documents.ts';
+import { panels } from './panels.ts';
+
+const MIB = 1024 * 1024;
+let mesh, a, b, c;
+beforeAll(async () => {
+  mesh = await startAgents(['a', 'b', 'c']);
+  [a, b, c] = mesh.agents;
+});
+afterAll(() => mesh.stop());
+
+const path = (name) => join(mesh.folder, 'files', name);
+const file = (name, content) => {
+  mkdirSync(dirname(path(name)), { recursive: true });
+  writeFileSync(path(name), content);
+  return path(name);
+};
+const store = (agent, ...words) => agent.robonet(['store', ...words]);
+const json = async (agent, ...words) => {
+  const document = JSON.parse((await store(agent, ...words, '--json')).out);
+  return documents[document.type]?.parse(document) ?? document;
+};
+const put = (agent, name, content) => agent.client.call('objects.put', { name }, { body: [Buffer.from(content)] });
+const get = (agent, name, more = {}) => buffer(agent.client.stream('objects.get', { name, ...more }));
+const storeFolder = (agent) => {
+  const { directory } = agent.platform('objects');
+  return join(directory, readdirSync(directory)[0]);
+};
+const chunkFiles = (agent) => readdirSync(join(storeFolder(agent), 'chunks')).map((name) => join(storeFolder(agent), 'chunks', name));
+
+test('reading an unused store creates nothing, and a watch waits for the first write', async () => {
+  expect((await store(b, 'ls')).err).toContain('the store is empty');
+  expect((await store(b, 'get', 'x')).err).toContain('there is no object "x"');
+  expect(await json(b, 'status')).toMatchObject({ objects: 0, copiesWanted: 3, nodes: [] });
+  expect(existsSync(b.platform('objects').directory)).toBe(false);
+  const watch = c.client.stream('objects.watch', { prefix: 'first/' })[Symbol.asyncIterator]();
+  const next = watch.next();
+  const [one, other] = await Promise.all([put(a, 'first/one', 'x'), put(b, 'other', 'y')]);
+  expect([one.copies, other.copies]).toEqual([3, 3]);
+  expect((await next).value).toMatchObject({ name: 'first/one', version: one.version });
+  await watch.return();
+});
+
+test.each([0, 1, 4096, 4097, MIB, 2 * MIB + 1])('%i bytes are readable at once on another node, whole and by range', async (size) => {
+  const content = randomBytes(size);
+  await put(a, 'sized', content);
+  expect((await get(b, 'sized')).equals(content)).toBe(true);
+  const offset = Math.floor(size / 3);
+  expect((await get(c, 'sized', { offset, length: offset + 1 })).equals(content.subarray(offset, 2 * offset + 1))).toBe(true);
+});
+
+test('a folder comes back with its Unicode names, empty files and modes, and a second run copies nothing', async () => {
+  const names = ['empty', 'grüße 🐈/猫.txt', 'a/..b/c..'];
+  for (const name of names) file(`tree/${name}`, name === 'empty' ? '' : name);
+  writeFileSync(path('tree/run'), '#!/bin/sh', { mode: 0o755 });
+  symlinkSync('/etc', path('tree/link'));
+  expect(await store(a, 'put', path('tree'), '--dry-run')).toMatchObject({ out: expect.stringContaining('as tree/empty') });
+  expect(await store(a, 'put', path('tree'))).toMatchObject({ code: 0, out: expect.stringMatching(/stored 4 objects .*3 copies/), err: expect.stringMatching(/skipped .*link/) });
+  expect((await json(b, 'put', path('tree'))).unchanged).toHaveLength(4);
+  expect(await json(c, 'ls', 'tree')).toMatchObject({ folders: ['tree/a/', 'tree/grüße 🐈/'], objects: [{ name: 'tree/empty' }, { name: 'tree/run' }] });
+  expect((await json(c, 'get', 'tree', path('back'))).done).toHaveLength(4);
+  for (const name of names) expect(readFileSync(path(`back/${name}`))).toEqual(readFileSync(path(`tree/${name}`)));
+  expect(statSync(path('back/run')).mode & 0o100).toBe(0o100);
+  expect((await json(c, 'get', 'tree', path('back'))).unchanged).toHaveLength(4);
+});
+
+test('no download writes outside its target folder', async () => {
+  for (const name of ['evil/../escaped', 'evil//absolute', 'evil/link/through', 'evil/fine']) await put(a, name, 'x');
+  mkdirSync(path('target'));
+  symlinkSync(path(''), path('target/link'));
+  const { code, err } = await store(b, 'get', 'evil', path('target'));
+  expect(code).toBe(2);
+  expect(err.match(/^failed: /gm)).toHaveLength(3);
+  expect(readdirSync(path('target')).sort()).toEqual(['fine', 'link']);
+  expect(['escaped', 'through'].filter((name) => existsSync(path(name)))).toEqual([]);
+  expect((await store(b, 'get', 'evil/../escaped', path('named'))).code).toBe(0);
+});
+
+test('bad input names its cause', async () => {
+  expect((await store(a, 'put', path('absent'))).err).toMatch(/absent: no such file/);
+  expect((await store(a, 'put', file('x', 'x'), 'two\nlines')).err).toContain('control character');
+  expect((await store(a, 'put', '-')).err).toContain('needs a name');
+  expect((await store(a, 'rm', 'tree')).err).toContain('Add -r');
+  expect((await store(a, 'restore', 'other')).err).toContain('no earlier version');
+});
+
+test('an upload that is cut off leaves the old version, and its chunks are collected', async () => {
+  await put(a, 'cut', 'old');
+  const before = chunkFiles(b).length;
+  async function* body() {
+    yield randomBytes(2 * MIB);
+    await eventually(() => expect(chunkFiles(b)).toHaveLength(before + 2));
+    expect(String(await get(b, 'cut'))).toBe('old');
+    throw new Error('cable pulled');
+  }
+  await expect(a.client.call('objects.put', { name: 'cut' }, { body: body() })).rejects.toThrow('cable pulled');
+  await eventually(() => expect(chunkFiles(b)).toHaveLength(before));
+  expect(String(await get(c, 'cut'))).toBe('old');
+});
+
+test('a file that changes during the upload is refused', async () => {
+  const growing = file('growing', Buffer.alloc(4 * MIB));
+  const timer = setInterval(() => appendFileSync(growing, 'x'), 1);
+  const { err } = await store(a, 'put', growing).finally(() => clearInterval(timer));
+  expect(err).toContain('changed while it was being read');
+  expect(await a.client.call('objects.stat', { name: 'growing' })).toBeNull();
+});
+
+test('a download resumes from its partial file', async () => {
+  const { version } = await put(a, 'resumed', 'hello world');
+  file(`resume/.robonet-${version}.part`, 'HELLO');
+  await store(b, 'get', 'resumed', path('resume'));
+  expect(readdirSync(path('resume'))).toEqual(['resumed']);
+  expect(readFileSync(path('resume/resumed'), 'utf8')).toBe('HELLO world');
+});
+
+test('versions are restored, and purging frees their chunks', async () => {
+  const before = chunkFiles(c).length;
+  const first = randomBytes(5_000);
+  const { version } = await put(a, 'doc', first);
+  await put(b, 'doc', 'second');
+  await store(c, 'rm', 'doc');
+  expect((await json(a, 'ls', '--deleted')).objects).toMatchObject([{ name: 'doc' }]);
+  await store(a, 'restore', 'doc');
+  expect(String(await get(b, 'doc'))).toBe('second');
+  await store(a, 'restore', 'doc', '--version-id', version);
+  expect(await get(b, 'doc')).toEqual(first);
+  expect((await json(c, 'versions', 'doc')).objects.map(({ size }) => size)).toEqual([5_000, 6, 0, 6, 5_000]);
+  expect((await json(c, 'conflicts')).objects).toEqual([]);
+  await store(b, 'rm', '--purge', 'doc');
+  expect((await store(a, 'versions', 'doc')).code).toBe(1);
+  await eventually(() => expect(chunkFiles(c)).toHaveLength(before));
+  await store(a, 'rm', '-r', 'tree');
+  expect((await json(b, 'restore', '-r', 'tree')).done).toHaveLength(4);
+});
+
+test('a scrub names the disk of a damaged copy, which is then replaced', async () => {
+  const [chunk] = chunkFiles(b);
+  const intact = readFileSync(chunk);
+  writeFileSync(chunk, intact.subarray(1));
+  expect(await json(a, 'scrub')).toMatchObject({ damaged: [{ node: 'b', disk: storeFolder(b), copies: 1 }], unavailable: [] });
+  await eventually(() => expect(readFileSync(chunk).equals(intact)).toBe(true));
+  await eventually(() => expect(c.platform('objects').problems()).toContainEqual(expect.objectContaining({ code: 'OBJECT_DAMAGED' })));
+});
+
+test('a backup is incremental, and restores on another mesh with its key', async () => {
+  const first = await json(a, 'backup', path('backup'));
+  expect((await json(a, 'backup', path('backup'))).unchanged).toHaveLength(first.done.length);
+  expect((await store(a, 'backup', path('tree'))).err).toContain('is not empty');
+  const key = file('key', `\uFEFF# home\r\n${(await store(a, 'key')).out.toUpperCase().replace('-', '\r\n')}`);
+  const versionOf = (name) => path(`backup/data/${first.done.find((object) => object.name === name).version}`);
+  rmSync(versionOf('other'));
+  writeFileSync(versionOf('cut'), 'rot');
+  const fresh = await startAgents(['new']);
+  try {
+    const restore = ['restore', '--from', path('backup')];
+    expect((await store(fresh.agents[0], ...restore)).err).toContain('--key-file');
+    const { done, failed } = await json(fresh.agents[0], ...restore, '--key-file', key);
+    expect(Object.fromEntries(failed.map(({ name, error }) => [name, error]))).toEqual({ cut: 'damaged in the backup', other: 'missing from the backup' });
+    expect(done).toHaveLength(first.done.length - 2);
+    expect((await get(fresh.agents[0], 'sized')).equals(await get(a, 'sized'))).toBe(true);
+    expect((await store(fresh.agents[0], 'where', 'sized')).out).toContain('1 copy – at risk; it is lost if one disk fails');
+  } finally {
+    await fresh.stop();
+  }
+});
+
+test('the panel and the metrics show the store', async () => {
+  const [figures, disks, objects] = await panels[0].load({ api: a.client, item: undefined });
+  expect(figures.figures[0].value).toBeGreaterThan(5);
+  expect(disks.rows).toHaveLength(3);
+  expect(objects.rows[0].cells[0].link.item).toBe('evil/');
+  expect((await panels[0].load({ api: a.client, item: 'sized' }))[0].rows[1].actions[0].method).toBe('objects.restore');
+  expect(a.platform('objects').metrics()).toContainEqual(expect.objectContaining({ name: 'robonet_objects_current', value: figures.figures[0].value }));
+});

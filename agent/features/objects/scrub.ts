@@ -1,0 +1,54 @@
+/** `store scrub`: every node with the key verifies its part, and the results are added up. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Platform } from '#agent/platform/feature.ts';
+import { isFault } from '#core/errors/fault.ts';
+import type { ScrubReport } from './contract.ts';
+import type { ScrubProgress } from './engine/repair.ts';
+import type { StorageNode, Unlocked } from './engine/storage-node.ts';
+
+const PROGRESS_MS = 500;
+const NAMES_MAX = 100;
+
+export async function* scrubNode(node: StorageNode): AsyncGenerator<ScrubProgress> {
+  const progress: ScrubProgress = { checkedBytes: 0, unavailable: [] };
+  yield* snapshots(node.scrub(progress), () => ({ ...progress, unavailable: progress.unavailable.slice(0, NAMES_MAX) }));
+}
+
+export async function* scrubMesh({ streams }: Platform, { env, cluster, replicator }: Unlocked, signal: AbortSignal): AsyncGenerator<ScrubReport> {
+  await replicator.pullAll();
+  const before = cluster.reachable();
+  const progress = new Map<string, ScrubProgress>();
+  const skipped = env.members().flatMap(({ id, name }) => (before.some((node) => node.id === id) ? [] : [name]));
+  let done = false;
+  const scrubbing = before
+    .filter(({ report }) => report.hasKey)
+    .map(async ({ id, name }) => {
+      try {
+        for await (const latest of streams.open(id, 'objects.scrub-node', {}, { signal })) progress.set(id, latest);
+      } catch (error) {
+        if (!isFault(error)) throw error;
+        skipped.push(name);
+      }
+    });
+  const finished = Promise.all(scrubbing).then(async () => {
+    await replicator.openWrites();
+    done = true;
+  });
+  yield* snapshots(finished, () => ({
+    done,
+    skipped,
+    checkedBytes: [...progress.values()].reduce((sum, { checkedBytes }) => sum + checkedBytes, 0),
+    unavailable: [...new Set([...progress.values()].flatMap(({ unavailable }) => unavailable))].sort(),
+    damaged: before.flatMap(({ id, name, report }) => {
+      const copies = (cluster.peer(id).report?.damaged ?? 0) - report.damaged;
+      return copies > 0 ? [{ node: name, disk: report.disk, copies }] : [];
+    }),
+  }));
+}
+
+async function* snapshots<Value>(work: Promise<void>, snapshot: () => Value): AsyncGenerator<Value> {
+  const ended = work.then(() => true);
+  ended.catch(() => undefined); // awaited below, unless the reader leaves
+  while (!(await Promise.race([ended, sleep(PROGRESS_MS, false)]))) yield snapshot();
+  yield snapshot();
+}

@@ -1,0 +1,69 @@
+/** `store status`, `where` and `scrub`. */
+import { clientFor } from '#agent/cli/connection.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
+import { counted, guarantee, redundancy, repairState, STATE_WORDS, summary } from './wording.ts';
+import { patient, progressLine } from './transfer.ts';
+
+const right = (heading: string): { heading: string; align: 'right' } => ({ heading, align: 'right' });
+
+export async function status(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output } = context;
+  const store = await clientFor(invocation).call('objects.status', {}, patient(context));
+  const { copiesNow, copiesWanted, conflicts, nodes } = store;
+  output.document('store-status', store);
+  const isRefused = copiesNow < Math.min(2, copiesWanted);
+  output.line(
+    ...renderPairs([
+      ['stored', summary(store)],
+      ['new writes', isRefused ? `refused: ${counted(copiesNow, 'node')} can take them` : redundancy({ copies: copiesNow, copiesWanted })],
+      ['repair', printable(repairState(store))],
+      ...(conflicts === 0 ? [] : [['conflicts', `${conflicts}; see \`robonet store conflicts\``] as const]),
+    ]),
+  );
+  const rows = nodes.map((node) => [
+    printable(node.name),
+    STATE_WORDS[node.state],
+    formatBytes(node.usedBytes),
+    formatBytes(node.freeBytes),
+    formatBytes(node.writtenTodayBytes) + (node.dailyBytesMax === null ? '' : ` of ${formatBytes(node.dailyBytesMax)}`),
+    node.disk === '' ? '' : node.hasKey ? 'yes' : 'no',
+    String(node.damaged),
+  ]);
+  const columns = [{ heading: 'NODE' }, { heading: 'STATE' }, right('USED'), right('FREE'), right('WRITTEN TODAY'), { heading: 'KEY' }, right('DAMAGED')];
+  if (rows.length > 0) output.line('', ...renderTable(columns, rows, output.palette.dim));
+}
+
+export async function where(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output } = context;
+  const input = { name: invocation.argument(0) ?? '', version: invocation.text('versionId') };
+  const location = await clientFor(invocation).call('objects.where', input, patient(context));
+  const { object, holders, unreachable } = location;
+  output.document('store-where', location);
+  output.line(printable(`${object.name} (${formatBytes(object.size)}): ${redundancy(object)}; ${guarantee(object.copies)}`));
+  const rows = holders.map(({ name, bytes }) => [printable(name), formatBytes(bytes)]);
+  output.line(...renderTable([{ heading: 'NODE' }, right('HOLDS')], rows, output.palette.dim));
+  if (unreachable.length > 0) output.line(printable(`unreachable, and not counted: ${unreachable.join(', ')}`));
+}
+
+export async function scrub(invocation: Invocation, context: VerbContext): Promise<number> {
+  const { output } = context;
+  const startedAt = performance.now();
+  for await (const report of clientFor(invocation).stream('objects.scrub', {}, patient(context))) {
+    const { done, checkedBytes, damaged, unavailable, skipped } = report;
+    if (output.noteInteractive) output.noteRaw(`\r\u001B[K${done ? '' : progressLine(checkedBytes, 0, performance.now() - startedAt)}`);
+    if (!done) continue;
+    output.document('store-scrub', report);
+    const findings = [
+      ...damaged.map(({ node, disk, copies }) => `${counted(copies, 'damaged copy', 'damaged copies')} on ${node} in ${disk}; repair has started`),
+      ...unavailable.map((name) => `no intact copy is reachable: ${name}`),
+      ...skipped.map((name) => `not checked: ${name} is unreachable`),
+    ];
+    output.line(`verified ${formatBytes(checkedBytes)}${findings.length === 0 ? '; no damage found' : ''}`, ...findings.map(printable));
+    return unavailable.length + skipped.length > 0 ? EXIT.failed : EXIT.ok;
+  }
+  return EXIT.failed;
+}

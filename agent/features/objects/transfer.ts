@@ -1,0 +1,95 @@
+/** Runs a command over many objects, with a progress bar and one report. */
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { printable } from '#core/terminal/table.ts';
+import type { ObjectInfo } from './contract.ts';
+import { forEachLimited } from './engine/concurrency.ts';
+import { errors } from './engine/errors.ts';
+import { counted } from './wording.ts';
+
+const FILES_AT_ONCE = 4;
+const REDRAW_MS = 200;
+const BAR_WIDTH = 24;
+const CLEAR_LINE = '\r\u001B[K';
+/** Errors that concern one object. Any other ends the command. */
+const OF_ONE_OBJECT = ['RN-OBJECT-001', 'RN-OBJECT-003', 'RN-OBJECT-005', 'RN-OBJECT-006', 'RN-OBJECT-008', 'RN-AGENT-008'];
+
+/** For calls that wait for other nodes, which have their own deadlines. */
+export const patient = ({ signal }: VerbContext): { signal: AbortSignal; timeoutMs: number } => ({ signal, timeoutMs: 0 });
+
+export type Advance = (bytes: number) => void;
+
+export interface TransferReport {
+  readonly done: ObjectInfo[];
+  readonly unchanged: string[];
+  readonly failed: { readonly name: string; readonly error: string }[];
+}
+
+/** `work` returns undefined for an unchanged item. With `isSingle`, a failure is thrown instead of listed. */
+export async function transfer<Item extends { readonly name: string; readonly size: number }>(
+  { output, signal }: VerbContext,
+  items: readonly Item[],
+  isSingle: boolean,
+  work: (item: Item, advance: Advance) => Promise<ObjectInfo | undefined>,
+): Promise<TransferReport> {
+  const report: TransferReport = { done: [], unchanged: [], failed: [] };
+  const [total, startedAt] = [items.reduce((sum, { size }) => sum + size, 0), performance.now()];
+  let bytes = 0;
+  const draw = (): void => output.noteRaw(CLEAR_LINE + progressLine(bytes, total, performance.now() - startedAt));
+  const timer = output.noteInteractive ? setInterval(draw, REDRAW_MS) : undefined;
+  try {
+    await forEachLimited(items, FILES_AT_ONCE, async (item) => {
+      let left = item.size;
+      try {
+        const object = await work(item, (count) => void ([bytes, left] = [bytes + count, left - count]));
+        if (object === undefined) report.unchanged.push(item.name);
+        else report.done.push(object);
+      } catch (error) {
+        signal.throwIfAborted();
+        const fault = localFault(error);
+        if (isSingle || !isFault(fault) || !OF_ONE_OBJECT.includes(fault.code)) throw fault;
+        report.failed.push({ name: item.name, error: fault.message });
+      }
+      bytes += Math.max(0, left);
+    });
+  } finally {
+    clearInterval(timer);
+    if (timer !== undefined) output.noteRaw(CLEAR_LINE);
+  }
+  return report;
+}
+
+export function progressLine(bytes: number, total: number, elapsedMs: number): string {
+  const rate = `${formatBytes((1_000 * bytes) / elapsedMs)}/s`;
+  if (total === 0) return `${formatBytes(bytes)}, ${rate}`;
+  const bar = '#'.repeat(Math.round(BAR_WIDTH * Math.min(1, bytes / total))).padEnd(BAR_WIDTH, '-');
+  return `[${bar}] ${formatBytes(bytes)} of ${formatBytes(total)}, ${rate}`;
+}
+
+/** Prints "VERB what (size)SUFFIX" and the failures. */
+export function finish({ output }: VerbContext, report: TransferReport, verb: string, suffix = ''): ExitCode {
+  const { done, unchanged, failed } = report;
+  const only = done.length + unchanged.length + failed.length === 1 ? (done[0]?.name ?? unchanged[0]) : undefined;
+  const size = formatBytes(done.reduce((sum, object) => sum + object.size, 0));
+  const rest = (unchanged.length > 0 ? `; ${unchanged.length} unchanged` : '') + (failed.length > 0 ? `; ${failed.length} failed` : '');
+  output.document('store-transfer', report);
+  if (only !== undefined && done.length === 0) output.line(printable(`${only} is unchanged`));
+  else output.line(printable(`${verb} ${only ?? counted(done.length, 'object')} (${size})${suffix}${rest}`));
+  if (!output.json) output.complain(...failed.map(({ name, error }) => printable(`failed: ${name}: ${error}`)));
+  return failed.length > 0 ? EXIT.partlyFailed : EXIT.ok;
+}
+
+/** Words an error of the local file system. */
+export function localFault(error: unknown): unknown {
+  if (isFault(error) || !(error instanceof Error) || !('syscall' in error)) return error;
+  const { path } = error as NodeJS.ErrnoException;
+  const cause = /^\w+: ([^,]+)/.exec(error.message)?.[1] ?? messageOf(error);
+  return new Fault(errors['RN-OBJECT-006'], path === undefined ? cause : `${path}: ${cause}`, { cause: error });
+}
+
+export function rethrowLocal(error: unknown): never {
+  throw localFault(error);
+}

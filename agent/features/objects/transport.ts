@@ -1,0 +1,119 @@
+/** Requests between storage nodes, multiplexed over one stream per node and access right. */
+import * as z from 'zod';
+import type { StreamContext } from '#agent/platform/contract.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { validate } from '#agent/platform/validate.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { Semaphore } from './engine/concurrency.ts';
+import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
+import { type Input, type Message, type Method, type Output, REQUESTS } from './engine/protocol.ts';
+import type { StorageNode } from './engine/storage-node.ts';
+import { FrameWriter, readFrames } from './frames.ts';
+
+/** An idle stream is closed, which returns its buffers. */
+const IDLE_MS = 5_000;
+const SERVED_AT_ONCE = 16;
+
+const requestHeader = z.tuple([z.int(), z.string(), z.unknown()]);
+const responseHeader = z.tuple([z.int(), z.string().nullable(), z.unknown()]);
+
+class Channel {
+  readonly closed = new AbortController();
+  readonly #frames = new FrameWriter();
+  readonly #pending = new Map<number, { resolve(response: Message<unknown>): void; reject(error: unknown): void }>();
+  readonly #timer: NodeJS.Timeout;
+  #lastId = 0;
+  #quietTicks = 0;
+
+  constructor({ streams }: Platform, node: string, name: 'objects.read' | 'objects.write') {
+    this.#timer = setInterval(() => {
+      this.#quietTicks += 1;
+      if (this.#quietTicks * IDLE_MS > (this.#pending.size === 0 ? IDLE_MS : LIMITS.responseMsMax)) this.close(new Error('no response'));
+    }, IDLE_MS).unref();
+    this.#receive(streams.open(node, name, {}, { upload: this.#frames, signal: this.closed.signal })).catch((error: unknown) => this.close(error));
+  }
+
+  call(method: Method, { value, data }: Message<unknown>): Promise<Message<unknown>> {
+    if (this.#pending.size === 0) this.#quietTicks = 0;
+    this.#lastId += 1;
+    this.#frames.write([this.#lastId, method, value], data);
+    return new Promise((resolve, reject) => this.#pending.set(this.#lastId, { resolve, reject }));
+  }
+
+  close(error: unknown): void {
+    clearInterval(this.#timer);
+    this.closed.abort();
+    this.#frames.end();
+    for (const { reject } of this.#pending.values()) reject(error);
+    this.#pending.clear();
+  }
+
+  async #receive(source: AsyncIterable<Uint8Array>): Promise<void> {
+    for await (const { header, data } of readFrames(source)) {
+      const [id, error, value] = validate(responseHeader, header);
+      this.#quietTicks = 0;
+      if (error === null) this.#pending.get(id)?.resolve({ value, data });
+      else this.#pending.get(id)?.reject(new Error(error));
+      this.#pending.delete(id);
+    }
+    throw new Error('the stream ended');
+  }
+}
+
+export class Transport {
+  readonly #platform: Platform;
+  readonly #channels = { read: new Map<string, Channel>(), work: new Map<string, Channel>() };
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+  }
+
+  async call<Name extends Method>(node: string, method: Name, request: Message<Input<Name>>): Promise<Message<Output<Name>>> {
+    // The regular poll is a plain call, so that an idle store keeps no stream open.
+    if (method === 'changes') return { value: (await this.#platform.rpc.call(node, 'objects.changes', request.value as Input<'changes'>)) as Output<Name> };
+    const { access, output } = REQUESTS[method];
+    let channel = this.#channels[access].get(node);
+    if (channel === undefined || channel.closed.signal.aborted) {
+      channel = new Channel(this.#platform, node, access === 'read' ? 'objects.read' : 'objects.write');
+      this.#channels[access].set(node, channel);
+    }
+    const { value, data } = await channel.call(method, request);
+    return { value: validate(output, value) as Output<Name>, data };
+  }
+
+  /** Fails the pending requests to all other nodes. */
+  keepOnly(nodes: readonly string[]): void {
+    for (const channels of Object.values(this.#channels))
+      for (const [node, channel] of channels)
+        if (!nodes.includes(node)) {
+          channel.close(new Error('the node is down'));
+          channels.delete(node);
+        }
+  }
+}
+
+export async function* serveRequests(node: StorageNode, access: 'read' | 'work', { from, upload }: StreamContext<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const responses = new FrameWriter();
+  const slots = new Semaphore(SERVED_AT_ONCE);
+  const handle = async (method: string, value: unknown, data: Message<unknown>['data']): Promise<Message<unknown>> => {
+    const spec = Object.hasOwn(REQUESTS, method) ? REQUESTS[method as Method] : undefined;
+    if (spec?.access !== access) throw new Fault('RN-AGENT-008', `this stream does not serve ${method.slice(0, 40)}`);
+    return node.serve(from, method as Method, { value: validate(spec.input, value), data });
+  };
+  const receiving = (async () => {
+    for await (const { header, data } of readFrames(upload)) {
+      const [id, method, value] = validate(requestHeader, header);
+      await slots.acquire();
+      void handle(method, value, data)
+        .then(
+          (response) => responses.write([id, null, response.value], response.data),
+          (error: unknown) => responses.write([id, messageOf(error), null]),
+        )
+        .finally(() => slots.release());
+    }
+  })().finally(() => responses.end());
+  receiving.catch(() => undefined); // awaited below, unless the caller has gone
+  yield* responses;
+  await receiving;
+}

@@ -1,0 +1,41 @@
+/** Phrases that commands, sentences and the panel share. */
+import { formatBytes } from '#core/terminal/size.ts';
+import type { NodeStatus, ObjectInfo, StoreStatus } from './contract.ts';
+
+export const STATE_WORDS: Readonly<Record<NodeStatus['state'], string>> = {
+  ok: 'ok',
+  full: 'full',
+  overfull: 'full, moving data away',
+  budget: 'daily write budget used',
+  'read-only': 'read-only',
+  draining: 'draining',
+  offline: 'offline',
+};
+
+export function counted(count: number, one: string, many = `${one}s`): string {
+  return `${count} ${count === 1 ? one : many}`;
+}
+
+export function redundancy({ copies, copiesWanted }: Pick<ObjectInfo, 'copies' | 'copiesWanted'>): string {
+  if (copies === 0) return 'unavailable';
+  if (copies === 1) return '1 copy – at risk';
+  return copies < copiesWanted ? `${copies} of ${copiesWanted} copies` : `${copies} copies`;
+}
+
+export function guarantee(copies: number): string {
+  if (copies === 0) return 'a part has no reachable copy';
+  return copies === 1 ? 'it is lost if one disk fails' : `it survives the loss of ${copies === 2 ? 'one node' : `any ${copies - 1} nodes`}`;
+}
+
+export function summary({ objects, bytes, copiesWanted, degraded, unavailable }: StoreStatus): string {
+  const size = `${counted(objects, 'object')}, ${formatBytes(bytes)}`;
+  if (unavailable > 0) return `${size}; ${counted(unavailable, 'version')} cannot be read`;
+  if (degraded > 0) return `${size}; ${counted(degraded, 'version')} with fewer than ${copiesWanted} copies`;
+  return `${size}, ${redundancy({ copies: copiesWanted, copiesWanted })}`;
+}
+
+export function repairState({ settled, pendingBytes, waitingFor }: StoreStatus): string {
+  if (waitingFor.length > 0) return `waiting for ${waitingFor.join(', ')} to return`;
+  if (settled) return 'idle';
+  return pendingBytes > 0 ? `${formatBytes(pendingBytes)} left to copy` : 'checking';
+}
