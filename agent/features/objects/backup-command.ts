@@ -34,7 +34,9 @@ export async function backup(invocation: Invocation, context: VerbContext): Prom
   const keyId = await backupKeyId(path).catch(rethrowLocal);
   const isUsed = keyId === undefined ? (await readdir(path).catch(() => [])).some((name) => name !== 'lost+found') : keyId !== storeKey.id;
   if (isUsed)
-    throw new Fault(errors['RN-OBJECT-008'], `${path} ${keyId === undefined ? 'is not empty' : 'holds the backup of another store'}`, { next: 'Choose a new folder.' });
+    throw new Fault(errors['RN-OBJECT-008'], `${path} ${keyId === undefined ? 'is not empty' : 'holds the backup of another store'}`, {
+      next: 'Choose a new folder.',
+    });
   const folder = new BackupFolder(path, storeKey);
   const objects = await Array.fromAsync(objectsUnder(client, '', signal));
   const isDryRun = invocation.flag('dryRun');
@@ -83,13 +85,22 @@ export async function restoreBackup(invocation: Invocation, context: VerbContext
     }
     // The ETag of an object that was stored in parts changes, so a second run needs the origin to recognise it.
     const metadata = etag.includes('-') ? { ...entry.metadata, 'restored-from': version } : entry.metadata;
-    return client.call('objects.put', { name, metadata, acceptRisk: invocation.flag('acceptRisk') }, { ...options, body: counting(folder.read(entry), advance) });
+    return client.call(
+      'objects.put',
+      { name, metadata, acceptRisk: invocation.flag('acceptRisk') },
+      { ...options, body: counting(folder.read(entry), advance) },
+    );
   });
   if (isDryRun) {
     sayWould(context, ...would, ...report.failed.map(({ name, error }) => `fail to restore ${name}: ${error}`));
     return report.failed.length > 0 ? EXIT.partlyFailed : EXIT.ok;
   }
-  output.line([...report.done.map(({ name }) => name), ...report.unchanged].map((name) => printable(`verified: ${name}`)).sort().join('\n'));
+  output.line(
+    [...report.done.map(({ name }) => name), ...report.unchanged]
+      .map((name) => printable(`verified: ${name}`))
+      .sort()
+      .join('\n'),
+  );
   return finish(context, report, 'restored');
 }
 

@@ -21,7 +21,9 @@ export type BackupEntry = z.infer<typeof index>[number];
 
 /** The id of the key that the backup was made with; undefined if the folder holds no backup. */
 export async function backupKeyId(folder: string): Promise<string | undefined> {
-  const text = await readFile(join(folder, 'backup.json'), 'utf8').catch((error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? undefined : Promise.reject(error)));
+  const text = await readFile(join(folder, 'backup.json'), 'utf8').catch((error: NodeJS.ErrnoException) =>
+    error.code === 'ENOENT' ? undefined : Promise.reject(error),
+  );
   if (text === undefined) return undefined;
   try {
     return marker.parse(JSON.parse(text)).key;
@@ -69,7 +71,7 @@ export class BackupFolder {
       const block = Buffer.allocUnsafe(BLOCK_BYTES);
       let length = 0;
       for await (const piece of content)
-        for (let at = 0; at < piece.length; ) {
+        for (let at = 0; at < piece.length;) {
           const part = piece.subarray(at, at + BLOCK_BYTES - (length % BLOCK_BYTES));
           block.set(part, length % BLOCK_BYTES);
           [at, length] = [at + part.length, length + part.length];

@@ -22,7 +22,8 @@ export async function get(invocation: Invocation, context: VerbContext): Promise
   if (object === null ? objects.length === 0 : object.deleted) throw notFound(name, version);
   collectBuffersEarly();
   if (typed === '-') {
-    if (object === null || output.json) throw new Fault('RN-CLI-001', 'standard output takes one object, without --json', { next: 'Name a file or folder instead of -.' });
+    if (object === null || output.json)
+      throw new Fault('RN-CLI-001', 'standard output takes one object, without --json', { next: 'Name a file or folder instead of -.' });
     if (invocation.flag('dryRun')) return sayWould(context, `write ${name} to standard output`);
     for await (const piece of client.stream('objects.get', { name, version: object.version }, { signal })) {
       output.passOn('stdout', piece);

@@ -52,9 +52,15 @@ export function statusOf(node: Unlocked): StoreStatus {
 export function problemsOf({ nodes, objects, degraded, unavailable, copiesWanted }: StoreStatus, now: number): Problem[] {
   const problems = nodes.flatMap((node) => diskProblems(node, now));
   const next = 'See `robonet store status`.';
-  if (unavailable > 0) problems.push({ code: 'OBJECT_REDUNDANCY', severity: 'critical', text: `${counted(unavailable, 'stored version')} cannot be read`, next });
+  if (unavailable > 0)
+    problems.push({ code: 'OBJECT_REDUNDANCY', severity: 'critical', text: `${counted(unavailable, 'stored version')} cannot be read`, next });
   else if (degraded > 0)
-    problems.push({ code: 'OBJECT_REDUNDANCY', severity: 'warning', text: `fewer than ${copiesWanted} copies of ${counted(degraded, 'stored version')}`, next });
+    problems.push({
+      code: 'OBJECT_REDUNDANCY',
+      severity: 'warning',
+      text: `fewer than ${copiesWanted} copies of ${counted(degraded, 'stored version')}`,
+      next,
+    });
   const keyHolders = nodes.filter(({ hasKey }) => hasKey);
   if (objects > 0 && nodes.length > 1 && keyHolders.length === 1 && nodes.every(({ state }) => state !== 'offline'))
     problems.push({

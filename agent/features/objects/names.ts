@@ -7,7 +7,7 @@ export function asFolder(name: string): string {
 }
 
 export async function* objectsUnder(client: AgentClient, prefix: string, signal: AbortSignal): AsyncGenerator<ObjectInfo> {
-  for (let after: string | null = ''; after !== null; ) {
+  for (let after: string | null = ''; after !== null;) {
     const page: { objects: ObjectInfo[]; next: string | null } = await client.call('objects.list', { prefix, after }, { signal, timeoutMs: 0 });
     yield* page.objects;
     after = page.next;

@@ -125,7 +125,7 @@ export class ObjectStore {
     log.onVersion.add(listener);
     signal.addEventListener('abort', listener);
     try {
-      for (let seq = since === undefined ? known : 0; !signal.aborted; ) {
+      for (let seq = since === undefined ? known : 0; !signal.aborted;) {
         const entries = catalog.since(seq, LIMITS.pageEntriesMax).filter((entry) => entry.seq <= log.durableSeq);
         seq = entries.at(-1)?.seq ?? seq;
         if (entries.length === 0) await new Promise<void>((resolve) => (wake = resolve));

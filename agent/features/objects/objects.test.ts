@@ -61,7 +61,11 @@ test('a folder comes back with its Unicode names, empty files and modes, and a s
   writeFileSync(path('tree/run'), '#!/bin/sh', { mode: 0o755 });
   symlinkSync('/etc', path('tree/link'));
   expect(await store(a, 'put', path('tree'), '--dry-run')).toMatchObject({ out: expect.stringContaining('as tree/empty') });
-  expect(await store(a, 'put', path('tree'))).toMatchObject({ code: 0, out: expect.stringMatching(/stored 4 objects .*3 copies/), err: expect.stringMatching(/skipped .*link/) });
+  expect(await store(a, 'put', path('tree'))).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/stored 4 objects .*3 copies/),
+    err: expect.stringMatching(/skipped .*link/),
+  });
   expect((await json(b, 'put', path('tree'))).unchanged).toHaveLength(4);
   expect(await json(c, 'ls', 'tree')).toMatchObject({ folders: ['tree/a/', 'tree/grüße 🐈/'], objects: [{ name: 'tree/empty' }, { name: 'tree/run' }] });
   expect((await json(c, 'get', 'tree', path('back'))).done).toHaveLength(4);

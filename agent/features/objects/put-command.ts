@@ -94,7 +94,9 @@ async function putFile(session: Session, { path, name }: Source, advance: Advanc
     const stats = await file.stat();
     const { size } = stats;
     if (size > LIMITS.objectBytesMax)
-      throw new Fault(errors['RN-OBJECT-005'], `${path} has ${formatBytes(size)}; the limit is ${formatBytes(LIMITS.objectBytesMax)}`, { next: 'Split the file.' });
+      throw new Fault(errors['RN-OBJECT-005'], `${path} has ${formatBytes(size)}; the limit is ${formatBytes(LIMITS.objectBytesMax)}`, {
+        next: 'Split the file.',
+      });
     if (await isStored(session, name, stats)) return undefined;
     const metadata = { mtime: mtimeText(stats.mtimeMs), mode: stats.mode.toString(8) };
     const range = (start: number, count: Advance): AsyncGenerator<Uint8Array> => readUnchanged(file, path, stats, start, count);

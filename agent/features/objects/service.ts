@@ -88,7 +88,7 @@ export function start(platform: Platform): Service<'objects'> {
       async *'objects.versions'({ name, isPrefix }) {
         const objects = await ifCreated();
         if (objects === undefined || !isPrefix) return yield* objects?.versions(name) ?? [];
-        for (let next: { after: string; afterVersion?: string | undefined } | null = { after: '' }; next !== null; ) {
+        for (let next: { after: string; afterVersion?: string | undefined } | null = { after: '' }; next !== null;) {
           const page = objects.listVersions({ prefix: name, after: next.after, delimiter: '', limit: LIMITS.pageEntriesMax }, next.afterVersion);
           yield* page.objects;
           ({ next } = page);
@@ -145,7 +145,8 @@ export function start(platform: Platform): Service<'objects'> {
       },
     },
     problems: () => {
-      if (failure !== undefined) return [{ code: 'OBJECT_DISK', severity: 'warning', text: `the object store did not start: ${failure}`, next: 'Run `robonet doctor`.' }];
+      if (failure !== undefined)
+        return [{ code: 'OBJECT_DISK', severity: 'warning', text: `the object store did not start: ${failure}`, next: 'Run `robonet doctor`.' }];
       const node = lifecycle.node?.unlocked;
       return node === undefined ? [] : problemsOf(statusOf(node), clock.now().wall);
     },

@@ -36,13 +36,18 @@ export const vocabulary: Vocabulary = {
       phrases: ['where is {name} stored'],
       slots: { name: 'word' },
       input: ({ name = '' }) => ({ name }),
-      answer: ({ object, holders }) => ({ text: `${object.name} is on ${holders.map(({ name }) => name).join(', ') || 'no reachable node'}: ${redundancy(object)}.` }),
+      answer: ({ object, holders }) => ({
+        text: `${object.name} is on ${holders.map(({ name }) => name).join(', ') || 'no reachable node'}: ${redundancy(object)}.`,
+      }),
     }),
     intent({
       method: 'objects.conflicts',
       phrases: ['store conflict'],
       input: () => ({}),
-      answer: (copies) => ({ text: `${counted(copies.length, 'conflict')}.`, rows: copies.map(({ name, conflictOf }) => ({ name: conflictOf, 'kept as': name })) }),
+      answer: (copies) => ({
+        text: `${counted(copies.length, 'conflict')}.`,
+        rows: copies.map(({ name, conflictOf }) => ({ name: conflictOf, 'kept as': name })),
+      }),
     }),
     intent({
       method: 'objects.restore',

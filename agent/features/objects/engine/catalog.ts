@@ -132,7 +132,11 @@ export class Catalog {
   }
 
   /** Seeks past each folder, so a page costs the same however many objects its folders hold. */
-  #page({ prefix, after, delimiter, limit }: PageRequest, first: readonly Entry[], read: (from: string, after: string, to: string, limit: number) => Entry[]): Page {
+  #page(
+    { prefix, after, delimiter, limit }: PageRequest,
+    first: readonly Entry[],
+    read: (from: string, after: string, to: string, limit: number) => Entry[],
+  ): Page {
     const folderOf = (name: string): string | undefined => {
       const end = delimiter === '' || !name.startsWith(prefix) ? -1 : name.indexOf(delimiter, prefix.length);
       return end < 0 ? undefined : name.slice(0, end + delimiter.length);

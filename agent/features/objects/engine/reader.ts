@@ -44,7 +44,7 @@ export class Reader {
     if (version.isInline && offset < end) yield version.content.subarray(offset, end);
     const window: { readonly start: number; readonly chunk: Promise<Pieces | undefined> }[] = [];
     const references = chunksOf(version);
-    for (let position = 0; ; ) {
+    for (let position = 0; ;) {
       while (window.length < LIMITS.transferWindow && position < end) {
         const next = references.next();
         if (next.done === true) break;

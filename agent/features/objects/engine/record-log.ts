@@ -39,7 +39,7 @@ export class RecordLog {
   async unlock(key: StoreKey): Promise<void> {
     const database = this.#database;
     if (database.readState('indexed') === key.id) this.key = key;
-    for (let after = 0; this.key === undefined; )
+    for (let after = 0; this.key === undefined;)
       await database.commit(() => {
         const rows = database.all<Row>('SELECT * FROM records WHERE seq > ? AND purged = 0 ORDER BY seq LIMIT ?', after, INDEX_BATCH);
         for (const { seq, id, body } of rows) {

@@ -171,7 +171,7 @@ export class Repair {
       }
       [group, claims] = [[], 0];
     };
-    for (let seq = after; ; ) {
+    for (let seq = after; ;) {
       const entries = catalog.chunkedSince(seq, VERSIONS_PER_STEP);
       for (const entry of entries) {
         seq = entry.seq;

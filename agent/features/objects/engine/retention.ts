@@ -32,8 +32,8 @@ export async function purgeExpired({ catalog, database, log, key, env }: Context
     for (const { id } of entries) log.apply(key.purgeRecord(id));
     return entries.length;
   };
-  for (let count = 1; count > 0; ) count = await database.commit(() => purge(catalog.expired(env.now() - env.policy().keepMs, PURGES_PER_COMMIT)));
-  for (let after: string | undefined = ''; after !== undefined; ) {
+  for (let count = 1; count > 0;) count = await database.commit(() => purge(catalog.expired(env.now() - env.policy().keepMs, PURGES_PER_COMMIT)));
+  for (let after: string | undefined = ''; after !== undefined;) {
     const { entries, next } = catalog.list({ prefix: UPLOADS_PREFIX, after, delimiter: '', limit: PURGES_PER_COMMIT });
     await database.commit(() => purge(entries.filter(({ time }) => env.now() - time > LIMITS.uploadMsMax)));
     after = next?.after;

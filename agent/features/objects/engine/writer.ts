@@ -70,7 +70,7 @@ export class Writer {
         size += piece.length;
         checkSize(size, chunks.length);
         md5.update(piece);
-        for (let at = 0; at < piece.length; ) {
+        for (let at = 0; at < piece.length;) {
           const part = piece.subarray(at, at + chunkBytes - pendingBytes);
           pending.push(part);
           pendingBytes += part.length;
@@ -178,7 +178,8 @@ export class Writer {
     // Holders keep claims only while the writer has the write open or has its record.
     if (version?.isInline === false) await local;
     const [others] = await Promise.all([replicator.push(records, cluster.copiesWanted() - 1), local]);
-    if (others.length + 1 < needed) throw cluster.tooFew([env.self, ...others], needed, 'The change is on too few nodes. It takes effect unless they are lost.');
+    if (others.length + 1 < needed)
+      throw cluster.tooFew([env.self, ...others], needed, 'The change is on too few nodes. It takes effect unless they are lost.');
     return others.length + 1;
   }
 
