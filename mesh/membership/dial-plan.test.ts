@@ -98,15 +98,17 @@ it('M-15, A-49: dials a member without a standing link only on demand, and obeys
   expect(plan.wakeAt()).toBe(30_010);
 });
 
-it('a joining node that is queued at a voter dials other hints only once its turn has passed', () => {
+it('a joining node that is queued at a voter dials other hints one at a time', () => {
   const plan = new DialPlan('a', createRng('1'));
   plan.addHint(there, 0);
   const [{ target }] = plan.due(0);
   plan.retryAfter(target, 3_000, 0);
-  plan.queueAt(target.key);
+  plan.queueAt(target.key, 0);
   const other = { host: '10.0.0.3', port: 7411 };
   plan.addHint(other, 0);
+  plan.addHint({ host: '10.0.0.4', port: 7411 }, 0);
   expect([plan.due(2_999), plan.wakeAt()]).toEqual([[], 3_000]);
   expect(plan.due(3_000).map(({ address }) => address)).toEqual([there]);
-  expect(plan.due(3_000 + MEMBERSHIP_LIMITS.queueGraceMs).map(({ address }) => address)).toEqual([other]);
+  expect(plan.due(MEMBERSHIP_LIMITS.queuedDialPeriodMs).map(({ address }) => address)).toEqual([other]);
+  expect(plan.wakeAt()).toBe(2 * MEMBERSHIP_LIMITS.queuedDialPeriodMs);
 });

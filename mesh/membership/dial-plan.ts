@@ -40,8 +40,8 @@ export class DialPlan {
   /** When the next of those that are away may be dialled. */
   #absentAt: Millis = Number.NEGATIVE_INFINITY;
   #standing: ReadonlySet<string> | null = null;
-  /** The hint that answered with a retry-after, and until when the other hints wait for it. */
-  #queuedAt: { readonly key: string; readonly until: Millis } | null = null;
+  /** The hint that is busy, and when the next of the other hints may be dialled. */
+  #queuedAt: { readonly key: string; until: Millis } | null = null;
 
   /** @param self text form that orders identities; the smaller one dials first */
   constructor(self: string, rng: Rng) {
@@ -90,10 +90,13 @@ export class DialPlan {
     entry.notBefore = Math.max(entry.notBefore, now + Math.min(LIMITS.retryAfterMsMax, Math.max(LIMITS.demandSweepMs, waitMs)));
   }
 
-  /** A joining node has a place in this hint's queue. Dialling every other member meanwhile would only add to the load. */
-  queueAt(key: string): void {
-    const entry = this.#targets.get(`hint ${key}`);
-    if (entry !== undefined) this.#queuedAt = { key, until: entry.notBefore + LIMITS.queueGraceMs };
+  /** This hint is busy admitting others. Dialling every member meanwhile would add to the load, so other hints go one at a time. */
+  queueAt(key: string, now: Millis): void {
+    this.#queuedAt = { key, until: this.#queuedAt?.until ?? now + LIMITS.queuedDialPeriodMs };
+  }
+
+  leaveQueue(): void {
+    this.#queuedAt = null;
   }
 
   /** No longer a member. */
@@ -161,7 +164,7 @@ export class DialPlan {
 
   /** Forget all hints; a node that has become a member dials members. */
   clearHints(): void {
-    this.#queuedAt = null;
+    this.leaveQueue();
     for (const [key, entry] of this.#targets) if (entry.target.kind === 'hint') this.#targets.delete(key);
   }
 
@@ -272,6 +275,7 @@ export class DialPlan {
       const address = entry.addresses[entry.turn % Math.max(1, entry.addresses.length)];
       if (address === undefined) continue;
       entry.dialling = true;
+      if (this.#queuedAt !== null && this.#isPaced(entry)) this.#queuedAt.until = now + LIMITS.queuedDialPeriodMs;
       if (entry === absent) this.#absentAt = now + LIMITS.absentPeriodMs;
       under += 1;
       dials.push({ target: entry.target, address });
@@ -303,9 +307,12 @@ export class DialPlan {
     return found;
   }
 
-  #dueAt({ target: of, dueAt, notBefore }: Target): Millis {
-    const queued = this.#queuedAt;
-    return Math.max(dueAt, notBefore, queued !== null && of.kind === 'hint' && of.key !== queued.key ? queued.until : 0);
+  #dueAt(entry: Target): Millis {
+    return Math.max(entry.dueAt, entry.notBefore, this.#isPaced(entry) ? (this.#queuedAt?.until ?? 0) : 0);
+  }
+
+  #isPaced({ target: of }: Target): boolean {
+    return this.#queuedAt !== null && of.kind === 'hint' && of.key !== this.#queuedAt.key;
   }
 
   #isWanted({ target: of, demandedUntil }: Target): boolean {

@@ -33,6 +33,6 @@ export const MEMBERSHIP_LIMITS = {
   factsRequestMs: 1 * SECOND,
   /** Longest wait accepted from a retry-after, which is not authenticated. */
   retryAfterMsMax: 30 * SECOND,
-  /** After its turn at a busy voter, a joining node waits this long before it tries other members. */
-  queueGraceMs: 5 * SECOND,
+  /** While the voter of its invitation is busy, a joining node tries one other member in each such period. */
+  queuedDialPeriodMs: 8 * SECOND,
 } as const;

@@ -106,6 +106,7 @@ export class Joining {
     if (joiner.command !== null) this.#awaitsLedger = { command: joiner.command, until: this.#node.now.mono + LIMITS.firstLedgerMsMax };
     this.#joiner = null;
     this.#lobbyMesh = null;
+    this.#node.dials.leaveQueue();
     return undefined;
   }
 
@@ -140,12 +141,16 @@ export class Joining {
   }
 
   #onBusy(where: string): void {
+    this.#joiner?.onBusy(where, this.#node.now.mono);
+    this.#queueAt(where);
+  }
+
+  /** Anybody can seem busy, so only an address from the invitation or the user slows the search. */
+  #queueAt(where: string): void {
     const joiner = this.#joiner;
     if (joiner === null) return;
-    joiner.onBusy(where, this.#node.now.mono);
-    // Anybody can answer "busy", so only an address from the invitation or the user holds up the others.
     const named = [...joiner.intent.options.peers, ...(joiner.intent.token?.peers ?? [])];
-    if (named.some((text) => addressTextOf(text, this.#node.options.port) === where)) this.#node.dials.queueAt(where);
+    if (named.some((text) => addressTextOf(text, this.#node.options.port) === where)) this.#node.dials.queueAt(where, this.#node.now.mono);
   }
 
   #joinAmbiguous(): void {
@@ -176,6 +181,7 @@ export class Joining {
     if (joiner === null) return;
     const typed = target.kind === 'hint' && joiner.intent.options.peers.some((text) => addressTextOf(text, this.#node.options.port) === target.key);
     const where = addressText(context.session.remote);
+    if (code === 'HS_TIMEOUT') this.#queueAt(where);
     if (code === null) return this.#joinFailed(target, { code: 'RN-MESH-035', text: `${where} closed the connection: ${ending.why}` }, false);
     const known = JOIN_REFUSALS[code] ?? { code: 'RN-MESH-035' as const, final: false };
     // Before both ends have keys anybody who answers may say anything: such a word counts only where a person typed the
