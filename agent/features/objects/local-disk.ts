@@ -1,5 +1,5 @@
 /** The store's folder on this node: the database, and one file per chunk. */
-import { accessSync, constants, mkdirSync, rmSync, statfsSync } from 'node:fs';
+import { closeSync, mkdirSync, openSync, rmSync, statfsSync } from 'node:fs';
 import { type FileHandle, open, opendir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
@@ -11,6 +11,8 @@ import { lengthOf, type Pieces } from './engine/protocol.ts';
 
 /** Errors that mean the copy is gone. Others, such as too many open files, say nothing about it. */
 const LOST = new Set(['ENOENT', 'EIO', 'EBADMSG', 'EUCLEAN']);
+
+const WRITE_AHEAD_LOG = 'index.sqlite-wal';
 
 export class LocalDisk implements Disk {
   readonly description: string;
@@ -33,7 +35,7 @@ export class LocalDisk implements Disk {
       const handle = await open(path);
       await handle.sync().finally(() => handle.close());
     }
-    const disk = new LocalDisk(folder, database, await open(join(folder, 'index.sqlite-wal')), await open(join(folder, 'chunks')));
+    const disk = new LocalDisk(folder, database, await open(join(folder, WRITE_AHEAD_LOG)), await open(join(folder, 'chunks')));
     // An agent that was killed may have left commits that are not durable yet.
     await disk.flush();
     return disk;
@@ -89,7 +91,8 @@ export class LocalDisk implements Disk {
     try {
       const { blocks, bavail, bsize } = statfsSync(this.description);
       [totalBytes, freeBytes] = [blocks * bsize, bavail * bsize];
-      accessSync(this.description, constants.W_OK);
+      // After an error, ext4 may refuse writes while access(2) still allows them.
+      closeSync(openSync(join(this.description, WRITE_AHEAD_LOG), 'r+'));
       return { totalBytes, freeBytes, isReadOnly: false };
     } catch {
       return { totalBytes, freeBytes, isReadOnly: true };

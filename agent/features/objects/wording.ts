@@ -35,7 +35,7 @@ export function summary({ objects, bytes, copiesWanted, degraded, unavailable }:
 }
 
 export function repairState({ settled, pendingBytes, waitingFor }: StoreStatus): string {
-  if (waitingFor.length > 0) return `waiting for ${waitingFor.join(', ')} to return`;
   if (settled) return 'idle';
-  return pendingBytes > 0 ? `${formatBytes(pendingBytes)} left to copy` : 'checking';
+  const left = pendingBytes > 0 ? `${formatBytes(pendingBytes)} left to copy` : 'checking';
+  return waitingFor.length > 0 ? `${left}; waiting for ${waitingFor.join(', ')} to return first` : left;
 }

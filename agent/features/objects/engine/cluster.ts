@@ -58,9 +58,9 @@ export class Cluster {
     return this.reachable().filter(({ report, isDraining }) => report.state === 'ok' && !isDraining);
   }
 
-  /** Nodes that take new records. */
+  /** Nodes that count as copies of new records. */
   writable(): ReachableNode[] {
-    return this.reachable().filter(({ report }) => report.state !== 'read-only');
+    return this.reachable().filter(({ report, isDraining }) => report.state !== 'read-only' && !isDraining);
   }
 
   /** Nodes that may hold chunks and have been absent for less than the grace time. */
@@ -69,6 +69,10 @@ export class Cluster {
       const { absentSince, report } = this.peer(id);
       return absentSince !== null && report?.usedBytes !== 0 && this.#env.now() - absentSince < this.#env.policy().graceMs;
     });
+  }
+
+  isDraining(): boolean {
+    return this.#env.members().some(({ id, isDraining }) => id === this.#env.self && isDraining);
   }
 
   copiesWanted(): number {

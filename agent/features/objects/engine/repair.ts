@@ -87,19 +87,18 @@ export class Repair {
     const isRetry = env.now() >= this.#retry.at;
     const [known, until] = [this.#auditedSeq, log.durableSeq];
     if (!isFull && !isRetry && known === until) return;
-    const isChosen = ({ seq }: Entry): boolean => isFull || seq > known || ((this.#health[seq] ?? 0) & UNSETTLED) !== 0;
+    const isChosen = ({ seq }: Entry): boolean => isFull || seq > known || (this.#health[seq] ?? 0) >= UNSETTLED;
     const after = isFull || isRetry ? 0 : known;
+    if (isFull) [this.#topology, this.#auditedAt, this.#retry] = [topology, env.now(), { at: env.now(), delay: 0 }];
     // Counting comes first, so that listings and progress are right while a long repair runs.
     const pendingBytes = await this.#audit(after, isChosen, async () => undefined);
     this.pendingBytes = (after === 0 ? 0 : this.pendingBytes) + pendingBytes;
-    if (isFull) [this.#topology, this.#auditedAt, this.#retry.delay] = [topology, env.now(), 0];
     this.#auditedSeq = until;
     const isUnsettled = (): boolean => this.#health.some((value) => value >= UNSETTLED);
     if (isUnsettled()) {
       this.#retry.at = env.now();
-      const move = async (placements: readonly Placement[]): Promise<void> => this.#move(placements);
       if (this.#context.cluster.inGrace().length === 0)
-        await this.#audit(after, ({ seq }) => (this.#health[seq] ?? 0) >= UNSETTLED && topology === this.#currentTopology(), move);
+        await this.#audit(after, ({ seq }) => (this.#health[seq] ?? 0) >= UNSETTLED && topology === this.#topology, (placements) => this.#move(placements));
     }
     const delay = Math.min(RETRY_MS_MAX, this.#retry.delay + LIMITS.syncMs / 2);
     this.#retry = isUnsettled() ? { at: env.now() + delay, delay } : { at: Number.POSITIVE_INFINITY, delay: 0 };
@@ -119,7 +118,8 @@ export class Repair {
       const nodes = cluster.reachable();
       await forEachLimited(placements, 2, async (placement) => {
         const { claim, size, holders } = placement;
-        const keyless = this.#isCoordinator(placement, nodes) ? nodes.filter(({ report }) => !report.hasKey) : [];
+        // Holders change during a scrub, so they must not decide who verifies.
+        const keyless = this.#isCoordinator({ ...placement, holders: new Set() }, nodes) ? nodes.filter(({ report }) => !report.hasKey) : [];
         for (const id of [env.self, ...keyless.map((node) => node.id)].filter((each) => holders.has(each))) {
           const isIntact = id === env.self ? await holder.verify(claim[1]) : (await this.#reader.fetchFrom(id, claim[1])) !== undefined;
           if (!isIntact) holders.delete(id);
@@ -159,6 +159,8 @@ export class Repair {
         await act(batch);
       }
       const nodes = cluster.reachable();
+      // The nodes may change and change back before the next step, which must then audit again.
+      if (this.#topology !== this.#currentTopology()) this.#topology = '';
       for (const { seq, placements } of group) {
         let [copies, unsettled] = [cluster.copiesWanted(), 0];
         for (const placement of placements) {

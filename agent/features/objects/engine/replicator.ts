@@ -53,19 +53,19 @@ export class Replicator {
     return results.includes(false) ? undefined : others.flatMap(({ id }) => this.#cluster.peer(id).openWrites);
   }
 
-  /** Resolves to the other nodes that have made the records durable. It waits only briefly for more than `enough`. */
+  /** Resolves to the other nodes, draining ones aside, that have made the records durable. It waits only briefly for more than `enough`. */
   push(records: readonly SealedRecord[], enough: number): Promise<string[]> {
-    const targets = this.#cluster.writable().filter(({ id }) => id !== this.#env.self);
+    const targets = this.#cluster.reachable().filter(({ id, report }) => id !== this.#env.self && report.state !== 'read-only');
     if (targets.length === 0) return Promise.resolve([]);
     return new Promise((resolve) => {
       const stored: string[] = [];
       let waiting = targets.length;
       let cancel: (() => void) | undefined;
-      for (const { id } of targets)
+      for (const { id, isDraining } of targets)
         this.#enqueue(id, {
           records,
           done: (isDurable) => {
-            if (isDurable) stored.push(id);
+            if (isDurable && !isDraining) stored.push(id);
             waiting -= 1;
             if (waiting === 0) {
               cancel?.();

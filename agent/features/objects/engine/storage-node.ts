@@ -39,6 +39,9 @@ export class StorageNode {
   readonly #log: RecordLog;
   readonly #epoch: string;
   readonly #openWrites = new Set<string>();
+  /** The end of the log when this node began to drain. Later writes do not rely on it. */
+  #inServiceSeq = 0;
+  #wasDraining = false;
 
   constructor(env: Environment) {
     this.#env = env;
@@ -102,6 +105,8 @@ export class StorageNode {
 
   /** Also refreshes what this node's own placement decisions use. */
   report(): Report {
+    if (!this.#wasDraining || !this.cluster.isDraining()) this.#inServiceSeq = this.#log.durableSeq;
+    this.#wasDraining = this.cluster.isDraining();
     const report = { ...this.holder.report(), epoch: this.#epoch, hasKey: this.unlocked !== undefined };
     Object.assign(this.cluster.peer(this.#env.self), { report, absentSince: null, isSlow: false });
     return report;
@@ -126,8 +131,9 @@ export class StorageNode {
 
   /** What the mesh would miss if this node were unplugged now. */
   soleHoldings(): { readonly bytes: number; readonly hasRecords: boolean; readonly hasKey: boolean } {
+    this.report();
     const others = this.cluster.reachable().filter(({ id, isDraining }) => id !== this.#env.self && !isDraining);
-    const upToDate = others.filter(({ id }) => this.cluster.peer(id).copiedSeq >= this.#log.durableSeq);
+    const upToDate = others.filter(({ id }) => this.cluster.peer(id).copiedSeq >= this.#inServiceSeq);
     const isEmpty = this.#log.durableSeq === 0;
     return {
       bytes: this.holder.neededBytes([...this.#openWrites, ...others.flatMap(({ id }) => this.cluster.peer(id).openWrites)]),
@@ -161,10 +167,7 @@ export class StorageNode {
       await this.#database.commit(() => records.forEach((record) => this.#log.apply(record)));
       return { value: null };
     },
-    put: async ({ claim }, _, data) => {
-      const isDraining = this.#env.members().some((member) => member.id === this.#env.self && member.isDraining);
-      return { value: !isDraining && (await this.holder.put(claim, data)) };
-    },
+    put: async ({ claim }, _, data) => ({ value: !this.cluster.isDraining() && (await this.holder.put(claim, data)) }),
     get: async ({ chunk }) => {
       const data = await this.holder.get(chunk);
       return data === undefined ? { value: false } : { value: true, data: [data] };

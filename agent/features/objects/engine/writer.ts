@@ -177,10 +177,11 @@ export class Writer {
     const local = database.commit(() => records.forEach((record) => log.apply(record, version)));
     // Holders keep claims only while the writer has the write open or has its record.
     if (version?.isInline === false) await local;
-    const [others] = await Promise.all([replicator.push(records, cluster.copiesWanted() - 1), local]);
-    if (others.length + 1 < needed)
-      throw cluster.tooFew([env.self, ...others], needed, 'The change is on too few nodes. It takes effect unless they are lost.');
-    return others.length + 1;
+    const own = cluster.isDraining() ? [] : [env.self];
+    const [others] = await Promise.all([replicator.push(records, cluster.copiesWanted() - own.length), local]);
+    const stored = [...own, ...others];
+    if (stored.length < needed) throw cluster.tooFew(stored, needed, 'The change is on too few nodes. It takes effect unless they are lost.');
+    return stored.length;
   }
 
   #seal(pieces: Pieces, length: number): ReturnType<Context['key']['sealChunk']> {

@@ -1,0 +1,195 @@
+/** Real storage nodes, with real SQLite and encryption, on a virtual clock, network and disk. */
+import { DatabaseSync } from 'node:sqlite';
+import { setImmediate as settle } from 'node:timers/promises';
+import { MIGRATIONS } from '#agent/features/objects/engine/database.ts';
+import type { Disk, Environment, Policy } from '#agent/features/objects/engine/environment.ts';
+import { REQUESTS } from '#agent/features/objects/engine/protocol.ts';
+import { StorageNode } from '#agent/features/objects/engine/storage-node.ts';
+import { StoreKey } from '#agent/features/objects/engine/store-key.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { createRng, type Rng } from '#core/random/random.ts';
+
+export const KEY = new StoreKey(Buffer.alloc(32, 7));
+export const POLICY: Policy = { copies: 3, graceMs: 2_000, keepMs: 3_600_000, capacityBytes: null, dailyBytesMax: null, chunkBytes: 16, inlineBytesMax: 8 };
+const TIMEOUT_MS = 1_500;
+
+interface SimEvent {
+  readonly at: number;
+  run: (() => void) | undefined;
+}
+
+export class Machine {
+  node: StorageNode | undefined;
+  /** Always inside a transaction: a flush commits it, and a power cut rolls it back. */
+  database = newDatabase();
+  files = new Map<string, Uint8Array>();
+  side = 0;
+  totalBytes = 1_000_000;
+  isFull = false;
+  isDraining = false;
+  clockOffsetMs = 0;
+  /** The failure detector's view, which lags behind. */
+  readonly seenDown = new Set<Machine>();
+  readonly id: string;
+  readonly isTrusted: boolean;
+
+  constructor(id: string, isTrusted: boolean) {
+    this.id = id;
+    this.isTrusted = isTrusted;
+  }
+}
+
+export class World {
+  readonly machines: readonly Machine[];
+  readonly errors: unknown[] = [];
+  /** Requests served and events raised, by name. */
+  readonly counts = new Map<string, number>();
+  /** Share of messages and disk writes that are delayed, and of messages that are lost. */
+  trouble = 0;
+  onBoot: (node: StorageNode) => void = () => undefined;
+  now = 1_800_000_000_000;
+  readonly #rng: Rng;
+  /** Latest first. */
+  readonly #events: SimEvent[] = [];
+
+  constructor(seed: string, trusted: readonly boolean[]) {
+    this.#rng = createRng(seed);
+    this.machines = trusted.map((isTrusted, index) => new Machine(`n${index}`, isTrusted));
+  }
+
+  below(bound: number): number {
+    return Math.floor(this.#rng.next() * bound);
+  }
+
+  chance(share: number): boolean {
+    return this.#rng.next() < share;
+  }
+
+  after(ms: number, run: () => void): () => void {
+    const event: SimEvent = { at: this.now + ms, run };
+    this.#events.splice(this.#events.findLastIndex(({ at }) => at > event.at) + 1, 0, event);
+    return () => (event.run = undefined);
+  }
+
+  async run(ms: number, isDone = (): boolean => false): Promise<void> {
+    const end = this.now + ms;
+    await settle();
+    while (!isDone() && (this.#events.at(-1)?.at ?? end) < end) {
+      const { at, run } = this.#events.pop() as SimEvent;
+      if (run === undefined) continue;
+      this.now = at;
+      run();
+      await settle();
+    }
+    if (!isDone()) this.now = end;
+  }
+
+  async finish<Value>(work: Promise<Value>): Promise<Value> {
+    let isDone = false;
+    const done = (): boolean => (isDone = true);
+    work.then(done, done);
+    await this.run(60_000, () => isDone);
+    if (!isDone) throw new Error('an operation hangs');
+    return work;
+  }
+
+  boot(machine: Machine): void {
+    if (machine.node !== undefined) return;
+    const node: StorageNode = new StorageNode(this.#environment(machine, () => machine.node === node));
+    machine.node = node;
+    node.start(machine.isTrusted ? KEY : undefined).then(
+      () => this.onBoot(node),
+      (error: unknown) => this.errors.push(error),
+    );
+    this.updateViews();
+  }
+
+  /** Unflushed commits may or may not survive. */
+  cutPower(machine: Machine): void {
+    machine.node = undefined;
+    machine.database.exec(`${this.chance(0.3) ? 'COMMIT' : 'ROLLBACK'}; BEGIN`);
+    this.updateViews();
+  }
+
+  replaceDisk(machine: Machine): void {
+    this.cutPower(machine);
+    machine.database.close();
+    [machine.database, machine.files] = [newDatabase(), new Map<string, Uint8Array>()];
+  }
+
+  updateViews(): void {
+    for (const observer of this.machines)
+      this.after(this.below(2_000), () => {
+        observer.seenDown.clear();
+        for (const other of this.machines) if (other !== observer && (other.node === undefined || other.side !== observer.side)) observer.seenDown.add(other);
+      });
+  }
+
+  close(): void {
+    for (const { database } of this.machines) database.close();
+  }
+
+  #delay(): number {
+    return this.chance(this.trouble) ? this.below(1_200) : 1 + this.below(20);
+  }
+
+  #count(name: string): void {
+    this.counts.set(name, (this.counts.get(name) ?? 0) + 1);
+  }
+
+  /** After a power cut nothing of the old node runs again, because all its continuations are events. */
+  #environment(machine: Machine, isAlive: () => boolean): Environment {
+    const { database, files } = machine;
+    const after = (ms: number, run: () => void): (() => void) => this.after(ms, () => isAlive() && run());
+    const later = <Value>(action: () => Value): Promise<Value> =>
+      new Promise((resolve) =>
+        after(this.#delay(), () => {
+          const value = action();
+          after(1, () => resolve(value));
+        }),
+      );
+    const disk: Disk = {
+      description: machine.id,
+      flush: () => later(() => database.exec('COMMIT; BEGIN')),
+      write: (chunk, data) => later(() => void files.set(chunk, Buffer.concat(data))),
+      read: (chunk) => later(() => files.get(chunk)),
+      remove: (chunk) => later(() => void (files.delete(chunk) && this.#count('file removed'))),
+      list: () => [...files.keys()],
+      space: () => ({ totalBytes: machine.totalBytes, freeBytes: machine.isFull ? 0 : machine.totalBytes, isReadOnly: false }),
+    };
+    return {
+      self: machine.id,
+      database,
+      disk,
+      after,
+      policy: () => POLICY,
+      members: () =>
+        this.machines.map((each) => ({ id: each.id, name: each.id, isUp: !machine.seenDown.has(each), isTrusted: each.isTrusted, isDraining: each.isDraining, sleeps: false })),
+      call: (id, method, request) =>
+        new Promise((resolve, reject) => {
+          const peer = this.machines.find((each) => each.id === id) as Machine;
+          if (REQUESTS[method].access === 'work' && !machine.isTrusted) this.errors.push(new Error(`an untrusted node called ${method}`));
+          const cancel = after(TIMEOUT_MS, () => reject(new Error('timeout')));
+          const passes = (): boolean => peer.side === machine.side && !this.chance(this.trouble / 4);
+          this.after(this.#delay(), () => {
+            if (peer.node === undefined || !passes()) return;
+            this.#count(method);
+            peer.node.serve(machine.id, method, request).then(
+              (response) => passes() && after(this.#delay(), () => [cancel(), resolve(response)]),
+              (error: unknown) => this.errors.push(error),
+            );
+          });
+        }),
+      now: () => this.now + machine.clockOffsetMs,
+      randomHex: (bytes) => Buffer.from(Array.from({ length: bytes }, () => this.below(256))).toString('hex'),
+      notify: (code) => this.#count(code),
+      onError: (error) => void (isFault(error) || this.errors.push(error)),
+    };
+  }
+}
+
+function newDatabase(): DatabaseSync {
+  const database = new DatabaseSync(':memory:');
+  database.exec(`${MIGRATIONS.join(';')}; BEGIN`);
+  return database;
+}
