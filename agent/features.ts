@@ -19,6 +19,7 @@ import { onboarding } from './features/onboarding/feature.ts';
 import { plans } from './features/plans/feature.ts';
 import { pools } from './features/pools/feature.ts';
 import { queries } from './features/queries/feature.ts';
+import { s3 } from './features/s3/feature.ts';
 import { secrets } from './features/secrets/feature.ts';
 import { services } from './features/services/feature.ts';
 import { sentinel } from './features/sentinel/feature.ts';
@@ -43,6 +44,7 @@ export const features: readonly Feature[] = [
   onboarding,
   kv,
   objects,
+  s3,
   tasks,
   metrics,
   alerts,

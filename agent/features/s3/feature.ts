@@ -1,0 +1,14 @@
+/** An S3 endpoint for the object store. */
+import type { Feature } from '#agent/platform/feature.ts';
+import { isEndpointEnabled } from '#agent/platform/http/endpoint-file.ts';
+import { commands } from './commands.ts';
+
+export const s3: Feature = {
+  name: 's3',
+  requires: ['objects'],
+  commands: () => commands,
+  contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  service: () => import('./service.ts'),
+  background: ({ directory }, wake) => void (isEndpointEnabled(directory, 's3') && wake()),
+};

@@ -1,0 +1,45 @@
+import { clientFor } from '#agent/cli/connection.ts';
+import { isLoopback, listenSettings, securityNotes } from '#agent/platform/http/settings.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatHostPort } from '#core/terminal/address.ts';
+import { renderPairs } from '#core/terminal/table.ts';
+import { S3_PORT } from './limits.ts';
+
+export async function s3(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const client = clientFor(invocation);
+  const [isDryRun, rotate] = [invocation.flag('dryRun'), invocation.flag('rotate')];
+  if (invocation.flag('off')) {
+    if (isDryRun) return sayWould({ output }, 'stop the S3 endpoint');
+    output.document('store-s3', await client.call('s3.disable', {}, { signal }));
+    output.line('the S3 endpoint is off');
+    return;
+  }
+  const wanted = listenSettings(invocation, S3_PORT);
+  const isGiven = ['listen', 'tls', 'tlsCert'].some((name) => invocation.value(name) !== undefined) || wanted.allowedHosts.length > 0;
+  if (isDryRun) {
+    const isKept = !isGiven && (await client.call('s3.status', {}, { signal })).enabled;
+    const endpoint = isKept ? 'leave the S3 endpoint as it is' : `serve S3 on ${formatHostPort(wanted.host, wanted.port)}`;
+    return sayWould({ output }, endpoint, ...(rotate ? ['replace the credentials on all nodes'] : []));
+  }
+  const access = await client.call('s3.enable', { listen: isGiven ? wanted : undefined, rotate }, { signal, timeoutMs: 0 });
+  const { urls, region, accessKeyId, secretAccessKey } = access;
+  const [url = ''] = urls;
+  output.document('store-s3', access);
+  if (invocation.flag('env')) {
+    const aws = { AWS_ENDPOINT_URL: url, AWS_REGION: region, AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey };
+    const rclone = Object.entries({ TYPE: 's3', PROVIDER: 'Other', ENV_AUTH: 'true', ENDPOINT: url }).map(([name, value]) => [`RCLONE_CONFIG_ROBONET_${name}`, value]);
+    output.line(...[...Object.entries(aws), ...rclone].map(([name, value]) => `export ${name}='${value}'`));
+  } else
+    output.line(
+      ...renderPairs([
+        ['endpoint', urls.join(', ')],
+        ['region', region],
+        ['access key', accessKeyId],
+        ['secret key', secretAccessKey],
+      ]),
+    );
+  output.note(...securityNotes(access));
+  if (!invocation.flag('env') && isLoopback(new URL(url).hostname)) output.note(`only programs on that node can connect; for the network, add --listen :${S3_PORT}`);
+}

@@ -1,0 +1,45 @@
+import * as z from 'zod';
+import type { Objects } from '#agent/features/objects/service.ts';
+import type { Platform, Service } from '#agent/platform/feature.ts';
+import { HttpEndpoint } from '#agent/platform/http/endpoint.ts';
+import { LOOPBACK } from '#agent/platform/http/options.ts';
+import { S3_PORT } from './limits.ts';
+import type { Credentials } from './signature.ts';
+
+/** Requests may be signed for any region. This is the one that clients assume. */
+const REGION = 'us-east-1';
+
+export async function start(platform: Platform): Promise<Service<'s3'>> {
+  const objects: Objects = await platform.use('objects');
+  const generation = platform.store.at('trusted/generation', z.int());
+  let cached: Credentials | undefined;
+  const credentials = async (): Promise<Credentials> => {
+    if (cached !== undefined) return cached;
+    const number = generation.local.get('')?.value ?? 0;
+    const [id, secret] = await Promise.all([objects.deriveSecret(`s3 id ${number}`), objects.deriveSecret(`s3 secret ${number}`)]);
+    if (number !== (generation.local.get('')?.value ?? 0)) return credentials();
+    return (cached = { accessKeyId: `RN${Buffer.from(id).toString('hex', 0, 9).toUpperCase()}`, secretAccessKey: Buffer.from(secret).toString('hex', 0, 20) });
+  };
+  const forget = (): void => (cached = undefined);
+  const unsubscribe = [generation.onChange('', forget), platform.members.onChange(forget)];
+  const endpoint = new HttpEndpoint(platform, 's3', async () => (await import('./application.ts')).application(() => objects.open(), credentials));
+  await endpoint.restore();
+  return {
+    api: {
+      's3.status': () => endpoint.status(),
+      's3.enable': async ({ listen, rotate }) => {
+        await objects.open();
+        const isKept = listen === undefined && endpoint.status().urls.length > 0;
+        const status = isKept ? endpoint.status() : await endpoint.enable(listen ?? { host: LOOPBACK, port: S3_PORT, tls: 'off', allowedHosts: [] });
+        if (rotate) await generation.put('', ((await generation.get(''))?.value ?? 0) + 1).then(forget);
+        return { ...status, region: REGION, ...(await credentials()) };
+      },
+      's3.disable': () => endpoint.disable(),
+    },
+    problems: () => endpoint.problems(),
+    stop: () => {
+      for (const stop of unsubscribe) stop();
+      return endpoint.stop();
+    },
+  };
+}

@@ -1,0 +1,107 @@
+/** AWS Signature Version 4, in the Authorization header or in a presigned URL. */
+import { createHmac, hash, timingSafeEqual } from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
+import { S3_LIMITS as LIMITS } from './limits.ts';
+import { S3Error } from './s3-error.ts';
+import { encode, type Target } from './target.ts';
+
+const ALGORITHM = 'AWS4-HMAC-SHA256';
+export const UNSIGNED_PAYLOAD = 'UNSIGNED-PAYLOAD';
+
+export interface Credentials {
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+}
+
+export interface Signed {
+  /** A SHA-256 in hex, or the name of a payload format. */
+  readonly payload: string;
+  /** Checks the next signature in the chain that begins with the request's. */
+  verifyNext(kind: 'PAYLOAD' | 'TRAILER', hashes: string, signature: string): void;
+}
+
+const signingKeys = new WeakMap<Credentials, { readonly scope: string; readonly key: Buffer }>();
+
+export function authenticate(request: Pick<IncomingMessage, 'method' | 'headers' | 'headersDistinct'>, target: Target, credentials: Credentials, now: number): Signed {
+  const { headers } = request;
+  const { credential, signedHeaders, signature, date, payload, expiresMs } = claimOf(headers, target);
+  const [, accessKeyId, scope = '', day = ''] = /^([^/]*)\/((\d{8})\/[^/]*\/s3\/aws4_request)$/.exec(credential) ?? [];
+  const time = Date.parse(date.replace(/^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/, '$1-$2-$3T$4:$5:$6Z'));
+  if (accessKeyId === undefined || Number.isNaN(time) || !date.startsWith(day))
+    throw new S3Error('AuthorizationHeaderMalformed', 'The credential scope or x-amz-date is malformed.');
+  if (accessKeyId !== credentials.accessKeyId) throw new S3Error('InvalidAccessKeyId', 'The access key is unknown. `robonet store s3` prints the current one.');
+  if (expiresMs !== undefined && now > time + expiresMs) throw new S3Error('AccessDenied', 'Request has expired');
+  if ((expiresMs === undefined ? Math.abs(time - now) : time - now) > LIMITS.clockSkewMsMax)
+    throw new S3Error('RequestTimeTooSkewed', `The request is dated ${date}, and this node's clock says ${new Date(now).toISOString()}.`);
+  const names = signedHeaders.split(';');
+  const unsigned = Object.keys(headers).find((name) => (name === 'host' || name.startsWith('x-amz-')) && !names.includes(name));
+  if (unsigned !== undefined) throw new S3Error('AccessDenied', `The header ${unsigned} is not signed.`);
+
+  const key = signingKey(credentials, scope);
+  const verify = (kind: string, lines: string, given: string): void => {
+    const expected = createHmac('sha256', key).update(`${kind}\n${date}\n${scope}\n${lines}`).digest();
+    if (!/^[0-9a-f]{64}$/.test(given) || !timingSafeEqual(expected, Buffer.from(given, 'hex')))
+      throw new S3Error('SignatureDoesNotMatch', 'The signature does not match. Check the secret key.');
+  };
+  const query = [...target.query].filter(([name]) => name !== 'X-Amz-Signature').map((pair) => pair.map(encode));
+  const canonical = [
+    request.method,
+    `/${target.segments.map(encode).join('/')}`,
+    query
+      .sort(([a = ''], [b = '']) => (a < b ? -1 : 1))
+      .map((pair) => pair.join('='))
+      .join('&'),
+    ...names.map((name) => `${name}:${(request.headersDistinct[name] ?? []).join(',').replaceAll(/[ \t]+/g, ' ')}`),
+    '',
+    signedHeaders,
+    payload,
+  ];
+  // Node reads header bytes as Latin-1.
+  verify(ALGORITHM, hash('sha256', Buffer.from(canonical.join('\n'), 'latin1')), signature);
+  let previous = signature;
+  return {
+    payload,
+    verifyNext: (kind, hashes, given) => {
+      verify(`${ALGORITHM}-${kind}`, `${previous}\n${hashes}`, given);
+      previous = given;
+    },
+  };
+}
+
+interface Claim {
+  readonly credential: string;
+  readonly signedHeaders: string;
+  readonly signature: string;
+  readonly date: string;
+  readonly payload: string;
+  readonly expiresMs?: number;
+}
+
+function claimOf(headers: IncomingMessage['headers'], { query }: Target): Claim {
+  const { authorization } = headers;
+  if (authorization === undefined && query.get('X-Amz-Algorithm') === ALGORITHM) {
+    const field = (name: string): string => query.get(`X-Amz-${name}`) ?? '';
+    const expiresMs = 1_000 * Number(field('Expires'));
+    if (!(expiresMs > 0 && expiresMs <= LIMITS.presignedMsMax))
+      throw new S3Error('AuthorizationQueryParametersError', 'X-Amz-Expires must be between 1 second and 7 days.');
+    const payload = field('Content-Sha256') || UNSIGNED_PAYLOAD;
+    return { credential: field('Credential'), signedHeaders: field('SignedHeaders'), signature: field('Signature'), date: field('Date'), payload, expiresMs };
+  }
+  if (authorization === undefined && !query.has('Signature') && !query.has('X-Amz-Algorithm')) throw new S3Error('AccessDenied', 'The request is not signed.');
+  if (authorization?.startsWith(`${ALGORITHM} `) !== true)
+    throw new S3Error('InvalidRequest', `The authorization mechanism you have provided is not supported. Please use ${ALGORITHM}.`);
+  const [credential = '', signedHeaders = '', signature = ''] = [/Credential=([^,\s]+)/, /SignedHeaders=([^,\s]+)/, /Signature=([^,\s]+)/].map(
+    (pattern) => pattern.exec(authorization)?.[1],
+  );
+  const payload = headers['x-amz-content-sha256'];
+  if (typeof payload !== 'string') throw new S3Error('InvalidRequest', 'Missing required header for this request: x-amz-content-sha256');
+  return { credential, signedHeaders, signature, date: String(headers['x-amz-date']), payload };
+}
+
+function signingKey(credentials: Credentials, scope: string): Buffer {
+  const known = signingKeys.get(credentials);
+  if (known?.scope === scope) return known.key;
+  const key = scope.split('/').reduce<Buffer>((last, part) => createHmac('sha256', last).update(part).digest(), Buffer.from(`AWS4${credentials.secretAccessKey}`));
+  signingKeys.set(credentials, { scope, key });
+  return key;
+}

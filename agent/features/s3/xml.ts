@@ -1,0 +1,39 @@
+import { parseXml, XmlElement } from '@rgrove/parse-xml';
+import { S3Error } from './s3-error.ts';
+
+const NAMESPACE = 'http://s3.amazonaws.com/doc/2006-03-01/';
+
+/** A list repeats its element, and undefined omits it. */
+export interface Fields {
+  readonly [name: string]: string | number | boolean | undefined | Fields | readonly Fields[];
+}
+
+export function renderXml(root: string, content: Fields | string): string {
+  return `<?xml version="1.0" encoding="UTF-8"?>\n<${root}${root === 'Error' ? '' : ` xmlns="${NAMESPACE}"`}>${render(content)}</${root}>`;
+}
+
+function render(content: Fields | string | number | boolean): string {
+  if (typeof content !== 'object') return String(content).replaceAll(/[<>&\p{Cc}]/gu, (mark) => (mark < ' ' ? '\uFFFD' : `&#${mark.charCodeAt(0)};`));
+  let text = '';
+  for (const [name, value] of Object.entries(content))
+    if (value !== undefined) for (const item of (Array.isArray(value) ? value : [value]) as Fields[]) text += `<${name}>${render(item)}</${name}>`;
+  return text;
+}
+
+export function readXml(text: string, root: string): XmlElement {
+  try {
+    const element = parseXml(text).root;
+    if (element?.name === root) return element;
+  } catch (error) {
+    if (!(error instanceof Error)) throw error;
+  }
+  throw new S3Error('MalformedXML', `The body is not a well-formed ${root} document.`);
+}
+
+export function childrenOf(parent: XmlElement, name?: string): XmlElement[] {
+  return parent.children.filter((child): child is XmlElement => child instanceof XmlElement && (name === undefined || child.name === name));
+}
+
+export function textOf(parent: XmlElement, name: string): string | undefined {
+  return childrenOf(parent, name)[0]?.text;
+}
