@@ -40,7 +40,7 @@ export async function* decodeChunks(
     }
   };
   for await (const piece of source)
-    for (let at = 0; at < piece.length; ) {
+    for (let at = 0; at < piece.length;) {
       if (left > 0) {
         const data = piece.subarray(at, at + left);
         [at, left] = [at + data.length, left - data.length];

@@ -14,7 +14,9 @@ export function requireBucket(store: ObjectStore, bucket: string): void {
 }
 
 export function listBuckets({ store }: S3Request): Reply {
-  const created = new Map(store.list({ prefix: MARKERS, after: '', delimiter: '', limit: ALL }).objects.map(({ name, storedAt }) => [name.slice(MARKERS.length), storedAt]));
+  const created = new Map(
+    store.list({ prefix: MARKERS, after: '', delimiter: '', limit: ALL }).objects.map(({ name, storedAt }) => [name.slice(MARKERS.length), storedAt]),
+  );
   const folders = store.list({ prefix: '', after: '', delimiter: '/', limit: ALL }).folders.map((folder) => folder.slice(0, -1));
   const names = [...new Set([...created.keys(), ...folders.filter(isBucketName)])].sort();
   const buckets = names.map((name) => ({ Name: name, CreationDate: new Date(created.get(name) ?? 0).toISOString() }));

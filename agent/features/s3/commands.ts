@@ -11,7 +11,8 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 's3',
         summary: 'serve the store over S3 on this node, and print the address and credentials',
-        description: 'A bucket is a top-level folder of the store. The credentials give full access and are the same on all nodes. The endpoint stays on after a restart.',
+        description:
+          'A bucket is a top-level folder of the store. The credentials give full access and are the same on all nodes. The endpoint stays on after a restart.',
         options: [
           ...listenOptions(S3_PORT),
           { flags: '--env', text: 'print shell variables for AWS tools, restic and rclone' },

@@ -86,7 +86,12 @@ export function listVersions(request: S3Request): Reply {
   const versions = (deleted: boolean): Fields[] =>
     listing.page.objects
       .filter((object) => object.deleted === deleted)
-      .map((object) => ({ ...listing.describe(object), VersionId: object.version, IsLatest: store.latestVersion(object.name) === object.version, Owner: OWNER }));
+      .map((object) => ({
+        ...listing.describe(object),
+        VersionId: object.version,
+        IsLatest: store.latestVersion(object.name) === object.version,
+        Owner: OWNER,
+      }));
   return xmlReply('ListVersionsResult', {
     ...listing.fields,
     KeyMarker: listing.encode(marker),

@@ -44,7 +44,8 @@ export async function completeUpload(request: S3Request): Promise<Reply> {
     etag: (textOf(part, 'ETag') ?? '').replaceAll('"', ''),
   }));
   if (parts.length === 0) throw new S3Error('MalformedXML', 'The upload needs at least one part.');
-  if (parts.some(({ number }, index) => number <= (parts[index - 1]?.number ?? -1))) throw new S3Error('InvalidPartOrder', 'The parts must be in ascending order.');
+  if (parts.some(({ number }, index) => number <= (parts[index - 1]?.number ?? -1)))
+    throw new S3Error('InvalidPartOrder', 'The parts must be in ascending order.');
   const stored = new Map(store.parts(id).map((part) => [part.number, part]));
   for (const [index, { number, etag }] of parts.entries()) {
     const part = stored.get(number);
@@ -74,13 +75,20 @@ export function listParts(request: S3Request): Reply {
     NextPartNumberMarker: parts.at(-1)?.number,
     MaxParts: limit,
     IsTruncated: rest.length > limit,
-    Part: parts.map(({ number, etag, size, storedAt }) => ({ PartNumber: number, ETag: `"${etag}"`, Size: size, LastModified: new Date(storedAt).toISOString() })),
+    Part: parts.map(({ number, etag, size, storedAt }) => ({
+      PartNumber: number,
+      ETag: `"${etag}"`,
+      Size: size,
+      LastModified: new Date(storedAt).toISOString(),
+    })),
   });
 }
 
 export function listUploads(request: S3Request): Reply {
   const { store, bucket, query } = request;
-  const [prefix = '', delimiter = '', marker = '', idMarker = ''] = ['prefix', 'delimiter', 'key-marker', 'upload-id-marker'].map((name) => checkKey(query.get(name) ?? ''));
+  const [prefix = '', delimiter = '', marker = '', idMarker = ''] = ['prefix', 'delimiter', 'key-marker', 'upload-id-marker'].map((name) =>
+    checkKey(query.get(name) ?? ''),
+  );
   const [encode, limit] = [keyEncoder(request), pageSize(request, 'max-uploads')];
   const rest = store
     .uploads(`${bucket}/${prefix}`)
@@ -103,7 +111,9 @@ export function listUploads(request: S3Request): Reply {
     NextUploadIdMarker: page.at(-1)?.upload,
     MaxUploads: limit,
     IsTruncated: rest.length > limit,
-    Upload: page.flatMap(({ key, upload, startedAt }) => (upload === '' ? [] : { Key: encode(key), UploadId: upload, ...OWNERSHIP, Initiated: new Date(startedAt).toISOString() })),
+    Upload: page.flatMap(({ key, upload, startedAt }) =>
+      upload === '' ? [] : { Key: encode(key), UploadId: upload, ...OWNERSHIP, Initiated: new Date(startedAt).toISOString() },
+    ),
     CommonPrefixes: page.flatMap(({ key, upload }) => (upload === '' ? { Prefix: encode(key) } : [])),
   });
 }

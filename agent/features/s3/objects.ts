@@ -88,7 +88,9 @@ function find(store: ObjectStore, bucket: string, key: string, version: string |
   if (object?.deleted === true) throw new S3Error('MethodNotAllowed', 'This version is a delete marker.');
   if (object !== undefined) return object;
   requireBucket(store, bucket);
-  throw version === undefined ? new S3Error('NoSuchKey', 'The specified key does not exist.') : new S3Error('NoSuchVersion', 'The specified version does not exist.');
+  throw version === undefined
+    ? new S3Error('NoSuchKey', 'The specified key does not exist.')
+    : new S3Error('NoSuchVersion', 'The specified version does not exist.');
 }
 
 /** With a version, deletes it for good. */

@@ -96,7 +96,8 @@ export class S3Request {
       yield piece;
     }
     if (!Number.isNaN(declared) && length !== declared) throw new S3Error('IncompleteBody', `The body has ${length} bytes instead of ${declared}.`);
-    if (sha256 !== undefined && sha256.digest('hex') !== payload) throw new S3Error('XAmzContentSHA256Mismatch', 'The body does not match x-amz-content-sha256.');
+    if (sha256 !== undefined && sha256.digest('hex') !== payload)
+      throw new S3Error('XAmzContentSHA256Mismatch', 'The body does not match x-amz-content-sha256.');
     for (const { name, sum } of checksums) {
       this.checksums[name] = sum.digest().toString('base64');
       if (this.checksums[name] !== (trailers.get(name) ?? this.headers.get(name))) throw new S3Error('BadDigest', `The body does not match ${name}.`);

@@ -83,7 +83,8 @@ export function dispatch(method: string, request: S3Request): Promise<Reply> | R
   const isAccepted = (name: string): boolean => ALWAYS.has(name) || when.includes(name) || accepts.includes(name.startsWith('x-amz-meta-') ? METADATA : name);
   for (const name of query.keys()) if (!isAccepted(name)) throw notImplemented(`the parameter ${name} in this request`);
   for (const [name, value] of headers)
-    if (/^(?:x-amz-|if-)/.test(name) && !isAccepted(name) && DEFAULTS[name]?.includes(value) !== true) throw notImplemented(`the header ${name} in this request`);
+    if (/^(?:x-amz-|if-)/.test(name) && !isAccepted(name) && DEFAULTS[name]?.includes(value) !== true)
+      throw notImplemented(`the header ${name} in this request`);
   if (route.checksBucket !== true) requireBucket(request.store, bucket);
   return route.run(request);
 }

@@ -29,7 +29,10 @@ export async function s3(invocation: Invocation, { output, signal }: VerbContext
   output.document('store-s3', access);
   if (invocation.flag('env')) {
     const aws = { AWS_ENDPOINT_URL: url, AWS_REGION: region, AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey };
-    const rclone = Object.entries({ TYPE: 's3', PROVIDER: 'Other', ENV_AUTH: 'true', ENDPOINT: url }).map(([name, value]) => [`RCLONE_CONFIG_ROBONET_${name}`, value]);
+    const rclone = Object.entries({ TYPE: 's3', PROVIDER: 'Other', ENV_AUTH: 'true', ENDPOINT: url }).map(([name, value]) => [
+      `RCLONE_CONFIG_ROBONET_${name}`,
+      value,
+    ]);
     output.line(...[...Object.entries(aws), ...rclone].map(([name, value]) => `export ${name}='${value}'`));
   } else
     output.line(
@@ -41,5 +44,6 @@ export async function s3(invocation: Invocation, { output, signal }: VerbContext
       ]),
     );
   output.note(...securityNotes(access));
-  if (!invocation.flag('env') && isLoopback(new URL(url).hostname)) output.note(`only programs on that node can connect; for the network, add --listen :${S3_PORT}`);
+  if (!invocation.flag('env') && isLoopback(new URL(url).hostname))
+    output.note(`only programs on that node can connect; for the network, add --listen :${S3_PORT}`);
 }

@@ -22,7 +22,12 @@ export interface Signed {
 
 const signingKeys = new WeakMap<Credentials, { readonly scope: string; readonly key: Buffer }>();
 
-export function authenticate(request: Pick<IncomingMessage, 'method' | 'headers' | 'headersDistinct'>, target: Target, credentials: Credentials, now: number): Signed {
+export function authenticate(
+  request: Pick<IncomingMessage, 'method' | 'headers' | 'headersDistinct'>,
+  target: Target,
+  credentials: Credentials,
+  now: number,
+): Signed {
   const { headers } = request;
   const { credential, signedHeaders, signature, date, payload, expiresMs } = claimOf(headers, target);
   const [, accessKeyId, scope = '', day = ''] = /^([^/]*)\/((\d{8})\/[^/]*\/s3\/aws4_request)$/.exec(credential) ?? [];
@@ -101,7 +106,9 @@ function claimOf(headers: IncomingMessage['headers'], { query }: Target): Claim 
 function signingKey(credentials: Credentials, scope: string): Buffer {
   const known = signingKeys.get(credentials);
   if (known?.scope === scope) return known.key;
-  const key = scope.split('/').reduce<Buffer>((last, part) => createHmac('sha256', last).update(part).digest(), Buffer.from(`AWS4${credentials.secretAccessKey}`));
+  const key = scope
+    .split('/')
+    .reduce<Buffer>((last, part) => createHmac('sha256', last).update(part).digest(), Buffer.from(`AWS4${credentials.secretAccessKey}`));
   signingKeys.set(credentials, { scope, key });
   return key;
 }

@@ -62,6 +62,11 @@ export const commands: readonly CommandGroup[] = [
           ]),
           ...under('What it gets', [
             { flags: '--file <path>', text: 'a file of this machine that it finds in its folder (repeatable)', repeatable: true },
+            {
+              flags: '--from-store <name>',
+              text: 'a stored object that it finds in its folder; nodes that hold it are preferred (repeatable)',
+              repeatable: true,
+            },
             { flags: '--script <path>', text: 'run this file of this machine, by the interpreter that its first line names (default: sh)' },
             { flags: '--skill <name>', text: 'run a skill of a plugin, or one from the setting `skills`', conflicts: ['script'] },
             { flags: '--env <name=value>', text: 'a variable for it (repeatable)', repeatable: true },
@@ -69,7 +74,14 @@ export const commands: readonly CommandGroup[] = [
             { flags: '--memory <size>', text: "the most that it may take (default: half of the node's)", parse: parseBytes },
             { flags: '--timeout <duration>', text: 'stop it after this time, at most 24h', parse: parseDuration, default: 3_600_000, defaultText: '1h' },
           ]),
-          ...under('Result files', outputOptions),
+          ...under('Result files', [
+            ...outputOptions,
+            {
+              flags: '--to-store <folder>',
+              text: 'put them into this folder of the store instead; from many nodes, in a subfolder for each',
+              conflicts: ['outputDir'],
+            },
+          ]),
           ...grantOptions,
           ...under('When it has to wait, or its node is lost', [
             { flags: '--priority <level>', text: 'who goes first where there is no room for all (default: normal)', choices: PRIORITIES },

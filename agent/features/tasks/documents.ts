@@ -46,6 +46,7 @@ export const documents = {
         running: z.array(heldTask).describe('tasks that run there'),
         results: z.array(heldTask).describe('tasks whose result no other node has'),
         more: count.describe('tasks that are not named'),
+        stored: z.strictObject({ bytes: count, hasRecords: z.boolean(), hasKey: z.boolean() }).optional().describe('what the object store still needs it for'),
       })
       .nullable()
       .describe('what it holds alone; null where this node was not told'),

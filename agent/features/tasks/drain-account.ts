@@ -1,5 +1,6 @@
 /** What a node that is taken out of service still holds alone, as it tells the others. */
 import * as z from 'zod';
+import { formatBytes } from '#core/terminal/size.ts';
 import type { DrainStage } from '#mesh/node/state/views.ts';
 import { DRAIN_LIMITS as LIMITS } from './limits.ts';
 import type { TaskView } from './task.ts';
@@ -21,6 +22,8 @@ export const accountSchema = z.strictObject({
   results: z.array(heldTask).max(LIMITS.namedMax).readonly(),
   /** Tasks that are not named. */
   more: z.int().min(0),
+  /** What the object store still needs it for; absent if nothing. */
+  stored: z.strictObject({ bytes: z.int().min(0), hasRecords: z.boolean(), hasKey: z.boolean() }).optional(),
 });
 
 export type DrainAccount = z.infer<typeof accountSchema>;
@@ -33,28 +36,39 @@ export interface Holdings {
   readonly vote: DrainAccount['vote'];
   readonly running: readonly TaskView[];
   readonly results: readonly TaskView[];
+  readonly stored?: DrainAccount['stored'];
 }
 
-export function accountOf({ since, vote, running, results }: Holdings): DrainAccount {
+export function accountOf({ since, vote, running, results, stored }: Holdings): DrainAccount {
   const named = (tasks: readonly TaskView[]): HeldTask[] =>
     tasks.slice(0, LIMITS.namedMax).map(({ id, command, by }) => ({ id, command: command.join(' ').slice(0, LIMITS.commandCharactersMax), by: by.name }));
   const more = [running, results].reduce((sum, { length }) => sum + Math.max(0, length - LIMITS.namedMax), 0);
-  return { since, vote, running: named(running), results: named(results), more };
+  return { since, vote, running: named(running), results: named(results), more, ...(storedWords(stored).length > 0 && { stored }) };
 }
 
 /** What is to be given away next: the vote last, because it is of use until then. `done`: nothing would be missed if it were unplugged now. */
-export function stageOf({ vote, running, results }: Pick<DrainAccount, 'vote' | 'running' | 'results'>): DrainStage {
-  if (running.length + results.length > 0) return 'tasks';
+export function stageOf({ vote, running, results, stored }: Pick<DrainAccount, 'vote' | 'running' | 'results' | 'stored'>): DrainStage {
+  if (running.length + results.length > 0 || stored !== undefined) return 'tasks';
   return vote === 'none' ? 'done' : 'vote';
 }
 
+export function storedWords(stored: DrainAccount['stored']): readonly string[] {
+  if (stored === undefined) return [];
+  return [
+    ...(stored.bytes > 0 ? [`${formatBytes(stored.bytes)} of stored data has not moved to other nodes yet`] : []),
+    ...(stored.hasRecords ? ["too few other nodes have the store's index"] : []),
+    ...(stored.hasKey ? ["no other reachable node has the store's key"] : []),
+  ];
+}
+
 /** Tasks of an account in one line. */
-export function heldWords({ running, results, more }: Pick<DrainAccount, 'running' | 'results' | 'more'>): string {
+export function heldWords({ running, results, more, stored }: Pick<DrainAccount, 'running' | 'results' | 'more' | 'stored'>): string {
   const list = (tasks: readonly HeldTask[]): string => tasks.map(({ id, command, by }) => `${id} (${command}, asked for at ${by})`).join(', ');
   return [
     running.length === 0 ? '' : `not finished there: ${list(running)}`,
     results.length === 0 ? '' : `with a result that is nowhere else: ${list(results)}`,
     more === 0 ? '' : `${String(more)} more`,
+    ...storedWords(stored),
   ]
     .filter((text) => text !== '')
     .join('; ');

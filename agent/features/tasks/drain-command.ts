@@ -13,6 +13,7 @@ import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { DrainView } from './contract.ts';
+import { storedWords } from './drain-account.ts';
 
 const POLL_MS = 300;
 /** A node that was told begins within this. */
@@ -28,7 +29,7 @@ export async function drainNode(invocation: Invocation, context: VerbContext): P
   if (invocation.flag('dryRun')) {
     const would = isOver
       ? `take ${name} back into service`
-      : `begin nothing new on ${name}, wait for what runs there, copy results that only it has, and hand on its vote`;
+      : `begin nothing new on ${name}, wait for what runs there, copy results that only it has, move its stored data, and hand on its vote`;
     const isInService = node.capabilities?.drain === undefined;
     if (node.self || isInService === isOver) return sayWould(context, would);
     if (!isOver) checkReachable(node);
@@ -97,14 +98,15 @@ async function settled(client: AgentClient, node: NodeView, { output, signal }: 
 
 function heldLines({ stage, account }: DrainView): readonly string[] {
   if (account === null) return ['  what it holds is not known at this node'];
-  const { running, results, more, vote } = account;
+  const { running, results, more, vote, stored } = account;
   const isGone = stage === 'cut-short';
   return [
     ...running.map(({ id, command, by }) => printable(`  task ${id} ${isGone ? 'ran' : 'runs'} there, asked for at ${by}: ${command}`)),
     ...results.map(({ id, command, by }) => printable(`  the result of task ${id} is nowhere else, asked for at ${by}: ${command}`)),
     ...(more === 0 ? [] : [`  ${String(more)} more tasks`]),
+    ...storedWords(stored).map((text) => `  ${text}`),
     ...(vote === 'none' ? [] : [vote === 'only' ? '  it has the only vote of the mesh' : '  it has a vote']),
-    ...(running.length + results.length + more === 0 && vote === 'none' ? ['  nothing'] : []),
+    ...(running.length + results.length + more === 0 && vote === 'none' && stored === undefined ? ['  nothing'] : []),
   ];
 }
 

@@ -18,6 +18,8 @@ export interface DrainParts {
   readonly node: Pick<MeshNode, 'status' | 'request' | 'record'>;
   /** Null where this node has never had to do with tasks. */
   readonly handOver: () => Promise<HandOver | null>;
+  /** Undefined if the object store is not in use. */
+  readonly stored: () => Promise<DrainAccount['stored']>;
   readonly since: number;
   /** Tell the mesh. */
   readonly onStage: (stage: DrainStage) => void;
@@ -68,9 +70,10 @@ export class Drain {
     const { state } = node.status();
     if (state === 'unjoined') return onLeft();
     const { running, results } = (await (await handOver())?.left()) ?? { running: [], results: [] };
+    const stored = await this.#parts.stored();
     if (this.#isOver) return;
     const status = node.status();
-    this.#account = accountOf({ since, vote: voteOf(status), running, results });
+    this.#account = accountOf({ since, vote: voteOf(status), running, results, stored });
     const stage = stageOf(this.#account);
     // The others know what it holds before they hear that it may go, and what it holds again before anything else.
     await this.#tell(status);

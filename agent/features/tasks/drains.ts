@@ -15,7 +15,7 @@ import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { DrainStage, EventRecord, NodeView } from '#mesh/node/state/views.ts';
 import type { DrainView } from './contract.ts';
 import type { DrainAccount } from './drain-account.ts';
-import type { Drain } from './drain-progress.ts';
+import type { Drain, DrainParts } from './drain-progress.ts';
 import type { HandOver } from './hand-over.ts';
 
 /** In the state folder: since when, in milliseconds since 1970. */
@@ -28,6 +28,7 @@ export interface DrainsOptions {
   readonly node: MeshNode;
   readonly stateDirectory: string;
   readonly handOver: () => Promise<HandOver | null>;
+  readonly stored: DrainParts['stored'];
   /** The stage of this node is another one. */
   readonly onChange: () => void;
   readonly log: Log;
@@ -116,12 +117,13 @@ export class Drains {
   }
 
   #work(since: number): void {
-    const { node, handOver, log } = this.#options;
+    const { node, handOver, stored, log } = this.#options;
     this.#own = import('#agent/features/tasks/drain-progress.ts').then(
       ({ Drain }) =>
         new Drain({
           node,
           handOver,
+          stored,
           since,
           log,
           onStage: (stage) => {

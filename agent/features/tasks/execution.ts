@@ -18,6 +18,19 @@ export interface Execution {
 /** Starts the skill that the order names, or returns undefined if it has no such skill. */
 export type SkillProvider = (order: TaskOrder) => Execution | undefined;
 
+/** Puts the object store between a task and its standard input and output. */
+export interface StoreAttachment {
+  /** With the stored inputs as its first files. */
+  readonly order: TaskOrder;
+  connect(child: Execution): Execution;
+}
+
+export type StoreAttacher = (order: TaskOrder) => Promise<StoreAttachment>;
+
+export function usesStore({ fromStore, toStore }: Pick<TaskOrder, 'fromStore' | 'toStore'>): boolean {
+  return fromStore !== undefined || toStore !== undefined;
+}
+
 export function spawnConfined(confined: Confined, hasInput: boolean): Execution {
   const [program = '', ...words] = confined.argv;
   let child: ChildProcessByStdio<Writable | null, Readable, Readable>;

@@ -23,11 +23,19 @@ interface RunIdentity {
 }
 
 /** The digest covers a random token that is not in the log, so only the requester can use the approval. */
-export function identifyRun({ grantToken, command, isSkill = false, environment, files = [], outputs = [] }: Omit<TaskOrder, 'id' | 'attempt'>): RunIdentity {
+export function identifyRun({
+  grantToken,
+  command,
+  isSkill = false,
+  environment,
+  files = [],
+  outputs = [],
+  fromStore = [],
+}: Omit<TaskOrder, 'id' | 'attempt'>): RunIdentity {
   const variables = Object.entries(environment)
     .map(([name, value]) => `${name}=${value}`)
     .sort();
-  const covered = [grantToken, command, isSkill, variables, files.map(({ name, bytes }) => [name, bytes]), outputs];
+  const covered = [grantToken, command, isSkill, variables, files.map(({ name, bytes }) => [name, bytes]), outputs, ...fromStore.map(({ name }) => name)];
   return { command: [...command, ...variables].join(' ').slice(0, 300), digest: createHash('sha256').update(JSON.stringify(covered)).digest('hex') };
 }
 
@@ -96,7 +104,7 @@ export class Grants {
     return run;
   }
 
-  #forSkill({ command: [name = ''], isSkill, environment, files = [], outputs = [] }: TaskOrder): Privileges | undefined {
+  #forSkill({ command: [name = ''], isSkill, environment, files = [], outputs = [], fromStore = [] }: TaskOrder): Privileges | undefined {
     const granted = isSkill === true ? this.list().find(({ skill }) => skill === name) : undefined;
     if (granted === undefined) return undefined;
     if (!isDeepStrictEqual(granted.command, this.#commandOf(name)))
@@ -104,7 +112,7 @@ export class Grants {
         next: `Run \`robonet task grant ${name}\` again, or revoke it.`,
       });
     // Each would let a caller use the privileges for something other than the skill.
-    if (Object.keys(environment).length + files.length > 0 || (outputs.length > 0 && granted.grant.workdir !== undefined))
+    if (Object.keys(environment).length + files.length + fromStore.length > 0 || (outputs.length > 0 && granted.grant.workdir !== undefined))
       throw new Fault('RN-TASK-003', `skill ${name} has a grant, so it accepts no --env or --file, and no --output from a granted working directory`, {
         next: 'Use arguments, standard input and standard output.',
       });

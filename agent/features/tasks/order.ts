@@ -35,6 +35,20 @@ export const orderFields = {
     .max(LIMITS.filesMax)
     .readonly()
     .optional(),
+  fromStore: z
+    .array(
+      z.strictObject({
+        name: plainText.max(1_100).regex(/(?:^|\/)(?!\.\.?$)[^/]{1,200}$/, { error: 'expected the name of one object' }),
+        version: z.string().max(32).optional(),
+      }),
+    )
+    .max(LIMITS.filesMax)
+    .readonly()
+    .optional(),
+  toStore: z
+    .string()
+    .regex(/^\P{Cc}{1,800}\/$/u, { error: 'expected a folder of the store, such as results/' })
+    .optional(),
   grantToken: z.string().max(64).optional(),
 };
 

@@ -3,6 +3,7 @@ import { factsOf, findMember, membersOf, nobodyFits, termsOf } from '#agent/plat
 import { Fault } from '#core/errors/fault.ts';
 import { type Choice, choose, chooseSet, missesOf, type Request } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
+import type { Term } from '#mesh/routing/terms.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { atLeastOne, type Share } from './waves.ts';
@@ -13,6 +14,8 @@ export interface PlacementConstraints {
   readonly prefers: string;
   /** A node by name, fingerprint or identity, chosen by the person; null leaves it to the mesh. */
   readonly on: string | null;
+  /** Set if the task uses the object store: the nodes that hold its inputs. */
+  readonly holders?: readonly string[] | undefined;
 }
 
 /** Several nodes that a person wants for the same work. */
@@ -46,7 +49,7 @@ export type AskBusy = (node: NodeFacts, withinMs?: number) => Promise<number | n
 export function fitting(status: StatusView, constraints: PlacementConstraints, seed: string): Choice {
   const members = membersOf(status);
   const nodes = members.map(factsOf);
-  const request = requestOf(constraints, nodes, seed);
+  const request = requestOf(constraints, members, seed);
   if (constraints.on !== null) return chosenByPerson(members, constraints.on, request);
   const choice = choose(nodes, request);
   if (choice.ranked.length === 0) throw nobodyFits(choice, nodes.length);
@@ -63,7 +66,7 @@ export async function place(status: StatusView, constraints: PlacementConstraint
   const asked = await Promise.all(best.map(async (node, at) => ({ ...node, busyPercent: await askBusy(node, patience(at)) })));
   const willing = asked.filter(({ busyPercent }) => busyPercent !== null);
   if (willing.length === 0) throw new Fault('RN-TASK-002', `${asked.map(({ name }) => name).join(', ')}: none of them takes work from this node now`);
-  const choice = { ...choose(willing, requestOf(constraints, membersOf(status).map(factsOf), seed)), fitting: first.fitting };
+  const choice = { ...choose(willing, requestOf(constraints, membersOf(status), seed)), fitting: first.fitting };
   const [favourite] = asked;
   return favourite?.busyPercent === null
     ? { ...choice, deciding: `${favourite.name} is silent or takes no work; of the others: ${choice.deciding ?? ''}` }
@@ -73,7 +76,7 @@ export async function place(status: StatusView, constraints: PlacementConstraint
 /** As many as were wished for, or a fault. All that fit are asked how busy they are: the best of each place may be anywhere in the ranking. */
 export async function placeSet(status: StatusView, { command, size, spread, ...constraints }: SetConstraints, askBusy: AskBusy): Promise<Choice> {
   const nodes = membersOf(status).map(factsOf);
-  const request = requestOf(constraints, nodes, command.join('\0'));
+  const request = requestOf(constraints, membersOf(status), command.join('\0'));
   if (size.count === 0) throw new Fault('RN-TASK-003', 'on no node nothing can run: ask for one at least');
   if (spread !== null && !nodes.some(({ skills }) => skills.some((skill) => skill.startsWith(`${spread}=`))))
     throw new Fault('RN-TASK-001', `no node has a label '${spread}' to spread by`);
@@ -95,8 +98,17 @@ export async function placeSet(status: StatusView, { command, size, spread, ...c
   return { ...chooseSet(willing, request, { count, spread }), fitting: able.length };
 }
 
-function requestOf({ needs, prefers }: Omit<PlacementConstraints, 'on'>, nodes: readonly NodeFacts[], seed: string): Request {
-  return { needs: termsOf(needs, nodes), preferences: termsOf(prefers, nodes), seed };
+function requestOf({ needs, prefers, holders }: Omit<PlacementConstraints, 'on'>, members: readonly NodeView[], seed: string): Request {
+  const nodes = members.map(factsOf);
+  const request = { needs: termsOf(needs, nodes), preferences: termsOf(prefers, nodes), seed };
+  if (holders === undefined) return request;
+  const oneOf = (aids: readonly string[], miss: string): Term => ({ text: 'store', what: 'store', miss: ({ aid }) => (aids.includes(aid) ? null : miss) });
+  const withKey = members.filter(({ self, access }) => self || access?.rights.work === true).map(({ aid }) => aid);
+  return {
+    needs: [...request.needs, oneOf(withKey, 'may not use the store until `robonet node verify`')],
+    preferences: [...request.preferences, oneOf(holders, 'does not hold the input')],
+    seed,
+  };
 }
 
 /** Who names a node has decided: neither trust nor load is asked about, needs are. */

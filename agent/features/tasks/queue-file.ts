@@ -37,7 +37,7 @@ const keptTask = z.strictObject({
     dismissals: z.array(z.strictObject({ node: z.string(), attempt: count, ends: z.boolean() })),
   }),
   order: z.strictObject({ id, attempt: count, ...orderFields }),
-  wish: z.strictObject({ needs: z.string(), prefers: z.string(), on: z.string().nullable() }),
+  wish: z.strictObject({ needs: z.string(), prefers: z.string(), on: z.string().nullable(), holders: z.array(z.string()).readonly().optional() }),
 });
 const record = z.strictObject({ kept: keptTask.optional(), dropped: id.optional() });
 

@@ -24,21 +24,52 @@ export function withOutputs({ id, outputs }: Pick<TaskOrder, 'id' | 'outputs'>, 
   return outputs === undefined ? command : ['/bin/sh', '-c', SEND_FILES, 'sh', markerOf(id), outputs.join('\n'), ...command];
 }
 
+export interface ResultFile {
+  write(bytes: Uint8Array): void;
+  /** Returns where it is. */
+  finish(): string;
+  abort(): void;
+}
+
+export interface ResultSink {
+  open(path: string, mode: number): ResultFile;
+}
+
+function openInFolder(folder: string, name: string, mode: number): ResultFile {
+  const path = join(folder, name);
+  const partial = join(dirname(path), `.robonet-${String(process.pid)}.part`);
+  mkdirSync(dirname(path), { recursive: true });
+  const descriptor = openSync(partial, 'wx', mode);
+  return {
+    write: (bytes) => writeFileSync(descriptor, bytes),
+    finish: () => {
+      closeSync(descriptor);
+      renameSync(partial, path);
+      return path;
+    },
+    abort: () => {
+      closeSync(descriptor);
+      rmSync(partial, { force: true });
+    },
+  };
+}
+
 /** Separates a task's standard output from its files, and saves those under the wanted paths. A file appears only when complete. */
 export class ResultFiles {
   readonly saved: string[] = [];
   readonly #marker: Buffer;
   readonly #wanted: readonly string[];
-  readonly #folder: string;
+  readonly #target: string | ResultSink;
   #phase: 'output' | 'files' | 'done' = 'output';
   #pending: Buffer = Buffer.alloc(0);
   #left = 0;
-  #file: { readonly path: string; readonly partial: string; readonly descriptor: number } | undefined;
+  #file: ResultFile | undefined;
 
-  constructor(id: string, wanted: readonly string[], folder: string) {
+  /** `target` is a local folder, or a sink. */
+  constructor(id: string, wanted: readonly string[], target: string | ResultSink) {
     this.#marker = Buffer.from(`\u00FF${markerOf(id)}`, 'latin1');
     this.#wanted = wanted.map((path) => posix.join('/', path, '/'));
-    this.#folder = folder;
+    this.#target = target;
   }
 
   /** Returns the part that is ordinary output. */
@@ -48,7 +79,8 @@ export class ResultFiles {
     try {
       while (this.#phase === 'files' && this.#takeFile());
     } catch (error) {
-      throw new Fault('RN-TASK-003', `a result file cannot be saved in ${this.#folder}: ${fileTrouble(error)}`, {
+      if (typeof this.#target !== 'string') throw error;
+      throw new Fault('RN-TASK-003', `a result file cannot be saved in ${this.#target}: ${fileTrouble(error)}`, {
         cause: error,
         effect: 'The command has run.',
         next: 'Give another --output-dir.',
@@ -61,10 +93,7 @@ export class ResultFiles {
   end(): { readonly rest: Uint8Array; readonly isComplete: boolean } {
     const rest = this.#take(Infinity);
     const result = { rest: this.#phase === 'output' ? rest : Buffer.alloc(0), isComplete: this.#phase === 'done' || this.#wanted.length === 0 };
-    if (this.#file !== undefined) {
-      closeSync(this.#file.descriptor);
-      rmSync(this.#file.partial, { force: true });
-    }
+    this.#file?.abort();
     [this.#phase, this.#left, this.#file] = ['output', 0, undefined];
     return result;
   }
@@ -91,13 +120,11 @@ export class ResultFiles {
     }
     const bytes = this.#take(this.#left);
     this.#left -= bytes.length;
-    if (this.#file !== undefined) writeFileSync(this.#file.descriptor, bytes);
+    this.#file?.write(bytes);
     if (this.#file !== undefined && this.#left === 0) {
-      const { descriptor, partial, path } = this.#file;
+      const file = this.#file;
       this.#file = undefined;
-      closeSync(descriptor);
-      renameSync(partial, path);
-      this.saved.push(path);
+      this.saved.push(file.finish());
     }
     return this.#left === 0;
   }
@@ -107,10 +134,8 @@ export class ResultFiles {
     if (name === undefined || name.split(/[/\\]/).includes('..')) throw new Error('its header is invalid');
     this.#left = Number(size);
     if (!this.#wanted.some((prefix) => posix.join('/', name, '/').startsWith(prefix))) return;
-    const path = join(this.#folder, name);
-    const partial = join(dirname(path), `.robonet-${String(process.pid)}.part`);
-    mkdirSync(dirname(path), { recursive: true });
-    this.#file = { path, partial, descriptor: openSync(partial, 'wx', Number.parseInt(mode, 8) & 0o777) };
+    const permissions = Number.parseInt(mode, 8) & 0o777;
+    this.#file = typeof this.#target === 'string' ? openInFolder(this.#target, name, permissions) : this.#target.open(name, permissions);
   }
 
   #take(count: number): Buffer {

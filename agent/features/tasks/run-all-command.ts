@@ -113,7 +113,10 @@ async function runWave(
     const copy = input?.() ?? null;
     // A task that has stopped reading must not hold up the input of the others.
     if (request.input) void sendInput(client, task.id, files, copy, (text) => output.complain(text)).then(() => copy?.destroy());
-    const resultFiles = request.outputs && new ResultFiles(task.id, request.outputs, join(outputFolder, task.node.name.replace(/[^\w-]/g, '_')));
+    const resultFiles =
+      request.outputs === undefined || request.toStore !== undefined
+        ? undefined
+        : new ResultFiles(task.id, request.outputs, join(outputFolder, task.node.name.replace(/[^\w-]/g, '_')));
     const result = await collectOrEnd(client, task, signal, resultFiles);
     copy?.destroy();
     if (live) {

@@ -48,6 +48,8 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
     input: reads || files.length > 0,
     ...given(files),
     ...(invocation.texts('output').length === 0 ? {} : { outputs: invocation.texts('output') }),
+    ...(invocation.texts('fromStore').length === 0 ? {} : { fromStore: invocation.texts('fromStore').map((name) => ({ name })) }),
+    ...(invocation.text('toStore') === undefined ? {} : { toStore: invocation.text('toStore')?.replace(/\/?$/, '/') }),
     needs: [...invocation.texts('needs'), ...(skill === undefined ? [] : [`skill=${skill}`])].join(','),
   };
   const on = invocation.texts('on');
@@ -109,7 +111,7 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
 }
 
 async function watched(client: AgentClient, { placement }: RunAnswer, task: TaskView, context: VerbContext, invocation: Invocation): Promise<number> {
-  const files = invocation.texts('output').length === 0 ? undefined : resultFilesOf(task, invocation);
+  const files = invocation.texts('output').length === 0 || invocation.text('toStore') !== undefined ? undefined : resultFilesOf(task, invocation);
   try {
     return await replay(client, task, context, { live: invocation.flag('follow'), extra: { placement }, files });
   } catch (error) {

@@ -4,7 +4,7 @@ import type { Readable } from 'node:stream';
 import { Fault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { type Execution, type SkillProvider, spawnConfined } from './execution.ts';
+import { type Execution, type SkillProvider, spawnConfined, type StoreAttacher, usesStore } from './execution.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { LiveOutput } from './live-output.ts';
 import type { Access } from './grants.ts';
@@ -28,12 +28,14 @@ export class Runner {
   readonly #findSandbox: () => Promise<Sandbox>;
   readonly #skills: Skills;
   readonly #provided: SkillProvider;
+  readonly #attachStore: StoreAttacher | undefined;
   #sandbox: Promise<Sandbox> | null = null;
   readonly #running = new Map<string, Running>();
   readonly slots = Math.max(2, LIMITS.tasksPerCore * availableParallelism());
 
   /** The sandbox is looked for when it is first needed; its fault is the answer to whoever asked. */
-  constructor(findSandbox: () => Promise<Sandbox>, skills: Skills = {}, provided: SkillProvider = () => undefined) {
+  constructor(findSandbox: () => Promise<Sandbox>, skills: Skills = {}, provided: SkillProvider = () => undefined, attachStore?: StoreAttacher) {
+    this.#attachStore = attachStore;
     this.#provided = provided;
     this.#skills = skills;
     this.#findSandbox = findSandbox;
@@ -58,10 +60,17 @@ export class Runner {
   /** Start it; a fault means that nothing has run. */
   async start(order: TaskOrder & Access, task: Task): Promise<void> {
     const sandbox = await this.ready();
+    const store = usesStore(order) ? await this.#attachStore?.(order) : undefined;
+    const given = { ...order, ...store?.order };
     if (this.#running.has(order.id)) throw new Fault('RN-TASK-003', `task ${order.id} runs here already`);
     if (this.#running.size >= this.slots) throw new Fault('RN-TASK-005', `${String(this.slots)} commands run here already`);
     const provided = order.isSkill === true && !Object.hasOwn(this.#skills, order.command[0] ?? '') ? this.#provided(order) : undefined;
-    const child = provided ?? spawnConfined(sandbox({ ...order, command: withOutputs(order, commandFor(order, this.#skills)) }), order.input);
+    if (provided !== undefined && store !== undefined) {
+      provided.stop();
+      throw new Fault('RN-TASK-003', "a plugin's skill has no working directory for --from-store or --to-store");
+    }
+    const started = provided ?? spawnConfined(sandbox({ ...given, command: withOutputs(order, commandFor(order, this.#skills)) }), given.input);
+    const child = store?.connect(started) ?? started;
     const secrets = Object.values(order.secrets ?? {});
     const masked = (pipe: Readable): Readable => (secrets.length === 0 ? pipe : pipe.pipe(secretMask(secrets)));
     const pipes = [masked(child.stdout), masked(child.stderr)] as const;

@@ -1,13 +1,15 @@
 /** The tasks feature inside the running agent. */
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { isStoreInUse } from '#agent/features/objects/usage.ts';
 import { type Platform, type Service, wireHandlers } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { Drains } from './drains.ts';
-import type { SkillProvider } from './execution.ts';
+import { type SkillProvider, usesStore } from './execution.ts';
 import type { Grants } from './grants.ts';
 import type { TaskMethod } from './messages.ts';
+import type { LocatedInputs, StoreOrder } from './store-files.ts';
 import type { Tasks } from './tasks.ts';
 
 const METHODS = ['task.busy?', 'task.start', 'task.read?', 'task.write', 'task.cancel', 'task.dismiss', 'task.copy'] as const satisfies readonly TaskMethod[];
@@ -29,6 +31,7 @@ export function start(platform: Platform): Service<'tasks'> {
       accessFor: async (order, from) => (await loadGrants()).accessFor(order, from),
       skills: settings.skills,
       providedSkills: (order) => providedSkills?.(order),
+      attachStore: async (order) => (await import('./store-files.ts')).attachStore(platform.api, order),
       get isOpen() {
         return settings.tasks;
       },
@@ -40,10 +43,12 @@ export function start(platform: Platform): Service<'tasks'> {
     });
   };
   const load = (): Promise<Tasks> => (loaded ??= open());
+  const locateInputs = async (order: StoreOrder): Promise<LocatedInputs> => (await import('./store-files.ts')).locateInputs(platform.api, order);
   const drains: Drains = new Drains({
     node,
     stateDirectory,
     handOver: async () => (loaded === null && !existsSync(folder) ? null : (await load()).handOver),
+    stored: async () => (isStoreInUse(node) ? (await platform.use('objects')).soleHoldings() : undefined),
     onChange: () => announce({ drain: drains.stage ?? undefined }),
     log,
   });
@@ -84,8 +89,8 @@ export function start(platform: Platform): Service<'tasks'> {
       },
       'tasks.input': async ({ task }, { body, signal }) => (await load()).input(task, body, signal).then(() => null),
       ...drains.handlers,
-      run: async (request) => (await load()).run(request),
-      'run-all': async (request) => (await load()).runAll(request),
+      run: async (request) => (await load()).run({ ...request, ...(usesStore(request) && (await locateInputs(request))) }),
+      'run-all': async (request) => (await load()).runAll({ ...request, ...(usesStore(request) && { fromStore: (await locateInputs(request)).fromStore }) }),
       'place-set': async (constraints) => (await load()).placeSet(constraints),
       'task-read': async ({ task, offset, waitMs }) => (await load()).read(task, offset, waitMs),
       'task-write': async ({ task, offset, data }) => ({

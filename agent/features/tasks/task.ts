@@ -26,6 +26,10 @@ export interface TaskOrder {
   readonly files?: readonly GivenFile[] | undefined;
   /** Files and folders in the working directory to send back. */
   readonly outputs?: readonly string[] | undefined;
+  /** Objects of the store that appear in the working directory. */
+  readonly fromStore?: readonly { readonly name: string; readonly version?: string | undefined }[] | undefined;
+  /** A folder of the store, with a final slash. The outputs go there instead of back to the client. */
+  readonly toStore?: string | undefined;
   /** Claims a grant that was approved for this run. */
   readonly grantToken?: string | undefined;
   /** From 1 on; more where the node before was lost. */

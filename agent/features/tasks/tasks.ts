@@ -13,7 +13,7 @@ import { missesOf } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
 import { attachInput, attachOutput, type TaskOutput } from './attach.ts';
 import { Dispatcher, type SchedulingOptions } from './dispatcher.ts';
-import type { SkillProvider } from './execution.ts';
+import type { SkillProvider, StoreAttacher } from './execution.ts';
 import type { Access } from './grants.ts';
 import { follow, giveUp } from './follower.ts';
 import { HandOver } from './hand-over.ts';
@@ -36,6 +36,7 @@ export interface TasksOptions {
   readonly sandbox: () => Promise<Sandbox>;
   readonly skills?: Skills;
   readonly providedSkills?: SkillProvider;
+  readonly attachStore?: StoreAttacher;
   /** What a task is granted. Throws if it claims a grant that it does not have. */
   readonly accessFor?: ((order: TaskOrder, from: string) => Promise<Access>) | undefined;
   /** The owner lets others run commands here. */
@@ -95,7 +96,7 @@ export class Tasks {
   constructor(options: TasksOptions) {
     const { accessFor, mesh, streams, folder, sandbox, skills, isDraining, log } = options;
     this.#peers = new Peers(mesh, streams);
-    this.runner = new Runner(sandbox, skills, options.providedSkills);
+    this.runner = new Runner(sandbox, skills, options.providedSkills, options.attachStore);
     this.#results = new ResultStore(folder, log);
     this.#log = log;
     this.#options = options;
@@ -131,8 +132,8 @@ export class Tasks {
     this.#results.sweep(Date.now());
   }
 
-  async run({ needs, prefers, on, dryRun, owner, priority, repeatable, ...order }: RunRequest): Promise<RunAnswer> {
-    const wish = { needs, prefers, on };
+  async run({ needs, prefers, on, holders, dryRun, owner, priority, repeatable, ...order }: RunRequest): Promise<RunAnswer> {
+    const wish = { needs, prefers, on, ...(holders && { holders }) };
     if (dryRun) return { placement: placementView(await this.#launcher.place(wish, order.command)), task: null };
     if (repeatable && order.input) throw new Fault('RN-TASK-003', 'what may be repeated cannot read standard input: nobody could give it again');
     const { choice, task } = await this.#dispatcher.submit({ order: { ...order, id: newId(), attempt: 1 }, wish }, { owner, priority, repeatable });
@@ -156,7 +157,8 @@ export class Tasks {
         if (!node.online) return { aid, name, why: 'offline', isSilent: true };
         if (!node.trusted && !isTrustAsked) return { aid, name, why: missesOf(node, []).join(', '), isSilent: false };
         try {
-          return (await this.#startOn(node, { ...order, id: newId(), attempt: 1 })).view;
+          const ownFolder = order.toStore === undefined ? {} : { toStore: `${order.toStore}${name}/` };
+          return (await this.#startOn(node, { ...order, ...ownFolder, id: newId(), attempt: 1 })).view;
         } catch (error) {
           if (!isFault(error)) throw error;
           return { aid, name, why: error.message, isSilent: isUnanswered(error) };

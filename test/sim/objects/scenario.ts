@@ -174,10 +174,17 @@ class Scenario {
     const nodes = this.#unlocked();
     const node = this.#pick(nodes);
     const everything = ({ catalog }: Unlocked): readonly Entry[] => catalog.listVersions({ prefix: '', after: '', delimiter: '', limit: 1_000 }).entries;
-    const listings = new Set(nodes.map((each) => everything(each).map(({ id, isCurrent }) => `${id} ${isCurrent}`).join()));
+    const listings = new Set(
+      nodes.map((each) =>
+        everything(each)
+          .map(({ id, isCurrent }) => `${id} ${isCurrent}`)
+          .join(),
+      ),
+    );
     if (listings.size > 1) throw new Error('the nodes list different versions');
     const needed = new Set(everything(node).flatMap(({ id }) => Array.from(chunksOf(this.#versionOf(node, id)), (chunk) => chunk.id)));
-    for (const { id, files } of world.machines) for (const chunk of files.keys()) if (!needed.has(chunk)) throw new Error(`${id} keeps the unused chunk ${chunk}`);
+    for (const { id, files } of world.machines)
+      for (const chunk of files.keys()) if (!needed.has(chunk)) throw new Error(`${id} keeps the unused chunk ${chunk}`);
 
     const survivors = this.#acknowledged.splice(0).filter(({ version, copies }) => copies > this.#destructions && !this.#purged.has(version.id));
     for (const { version } of survivors) {

@@ -164,7 +164,14 @@ export class World {
       after,
       policy: () => POLICY,
       members: () =>
-        this.machines.map((each) => ({ id: each.id, name: each.id, isUp: !machine.seenDown.has(each), isTrusted: each.isTrusted, isDraining: each.isDraining, sleeps: false })),
+        this.machines.map((each) => ({
+          id: each.id,
+          name: each.id,
+          isUp: !machine.seenDown.has(each),
+          isTrusted: each.isTrusted,
+          isDraining: each.isDraining,
+          sleeps: false,
+        })),
       call: (id, method, request) =>
         new Promise((resolve, reject) => {
           const peer = this.machines.find((each) => each.id === id) as Machine;

@@ -98,7 +98,11 @@ export class Repair {
     if (isUnsettled()) {
       this.#retry.at = env.now();
       if (this.#context.cluster.inGrace().length === 0)
-        await this.#audit(after, ({ seq }) => (this.#health[seq] ?? 0) >= UNSETTLED && topology === this.#topology, (placements) => this.#move(placements));
+        await this.#audit(
+          after,
+          ({ seq }) => (this.#health[seq] ?? 0) >= UNSETTLED && topology === this.#topology,
+          (placements) => this.#move(placements),
+        );
     }
     const delay = Math.min(RETRY_MS_MAX, this.#retry.delay + LIMITS.syncMs / 2);
     this.#retry = isUnsettled() ? { at: env.now() + delay, delay } : { at: Number.POSITIVE_INFINITY, delay: 0 };
