@@ -31,6 +31,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     return { figures: { rows, dispatch, scatter }, table: workTable(rows) + dispatchTable(dispatch) + scatterTable(scatter) };
   },
   sentinel: async (options) => (await import('./sentinel/run.ts')).run(options),
+  sentences: async (options) => (await import('./sentences/run.ts')).run(options),
   failover: async (options) => (await import('./failover/run.ts')).run(options),
   config: async (options) => (await import('./config/run.ts')).run(options),
   transfer: ({ rounds }) => runTransfer(rounds),

@@ -50,21 +50,10 @@ export function intent<Method extends UnaryMethod, const Slots extends Readonly<
   return declaration as unknown as AnyIntent;
 }
 
-/** A read-only query that is installed at run time. Its name and its columns' names work in conditions and rankings, like the built-in ones. */
-export interface NodeQuery {
-  readonly name: string;
-  readonly summary: string;
-  /** The first numeric column is the one that "humidity above 60" compares. */
-  readonly columns: readonly { readonly name: string; readonly unit: 'text' | 'count' | 'bytes' | 'percent' | 'celsius' | 'ms' | 'seconds' }[];
-  /** Other words for it. */
-  readonly nouns?: readonly string[];
-  /** The rows of one node. Throw a `Fault` if the node cannot answer. */
-  ask(api: ApiCaller, aid: string): Promise<readonly Readonly<Record<string, Cell>>[]>;
-}
-
-/** Runs in the agent or in the command, so it reaches its feature only through `api`. */
+/**
+ * Runs in the agent or in the command, so it reaches its feature only through the API. Queries that are added at run time need no intent:
+ * sentences use all that `queries.installed` lists.
+ */
 export interface Vocabulary {
-  readonly intents?: readonly AnyIntent[];
-  /** Called only for a sentence that the other words do not cover, and for speech grammars. */
-  readonly queries?: (api: ApiCaller) => Promise<readonly NodeQuery[]>;
+  readonly intents: readonly AnyIntent[];
 }

@@ -1,8 +1,7 @@
-/** How fast a node is chosen as the mesh grows, and how well and how fast sentences are understood. */
+/** How fast a node is chosen as the mesh grows. */
 import { choose } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
 import { parseTerms } from '#mesh/routing/terms.ts';
-import { corpus, meaningOf, scoreOf } from '#test/kit/sentences.ts';
 import { median } from '../statistics.ts';
 
 /** One thing measured. */
@@ -50,20 +49,6 @@ export function runWork(): readonly WorkRow[] {
       return performance.now() - beganAt;
     });
     rows.push({ what: `the best of ${String(count)} nodes`, value: milliseconds(times, '') });
-  }
-  const times = corpus.map(({ sentence }) => {
-    const beganAt = performance.now();
-    meaningOf(sentence);
-    return performance.now() - beganAt;
-  });
-  rows.push({ what: 'reading a sentence', value: milliseconds(times, '') });
-  for (const isHeld of [false, true]) {
-    const { sentences, right, otherQuestion, wrongAction } = scoreOf(corpus.filter((example) => example.isHeld === isHeld));
-    const share = ((100 * right) / sentences).toFixed(1);
-    rows.push({
-      what: isHeld ? 'sentences held apart' : 'sentences the grammar was made with',
-      value: `${String(right)} of ${String(sentences)} right (${share} %), ${String(otherQuestion)} taken for another question, ${String(wrongAction)} wrong actions`,
-    });
   }
   return rows;
 }

@@ -17,7 +17,7 @@ function fewestSlips(word: string, candidates: readonly string[]): string | unde
   let best: string | undefined;
   let bestDistance = DISTANCE_MAX + 1;
   for (const candidate of candidates) {
-    const distance = slips(word.toLowerCase(), candidate.toLowerCase());
+    const distance = editDistance(word.toLowerCase(), candidate.toLowerCase());
     const length = Math.max(word.length, candidate.length);
     if (distance < bestDistance && (length - distance) / length > SIMILARITY_MIN) {
       best = candidate;
@@ -28,7 +28,7 @@ function fewestSlips(word: string, candidates: readonly string[]): string | unde
 }
 
 /** Damerau–Levenshtein distance, optimal string alignment: insertions, deletions, replacements, swapped neighbours. */
-function slips(a: string, b: string): number {
+export function editDistance(a: string, b: string): number {
   if (Math.abs(a.length - b.length) > DISTANCE_MAX) return Math.max(a.length, b.length);
   let beforePrevious: number[] = [];
   let previous = Array.from({ length: b.length + 1 }, (_, index) => index);

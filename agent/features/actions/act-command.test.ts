@@ -116,7 +116,7 @@ describe('a sentence that orders something', () => {
   it('does nothing where no node is as it says', async () => {
     expect(await robonet('do', 'reboot attic if it is hotter than 90 degrees')).toMatchObject({
       code: 0,
-      out: 'no node is as the sentence says: nothing is done.\n',
+      out: expect.stringMatching(/above 90 °C.*, so nothing was done\.\n$/),
     });
     expect(agent.calls.map(([method]) => method)).toEqual(['status', 'ask']);
   });

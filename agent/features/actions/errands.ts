@@ -15,7 +15,6 @@ export const ERRANDS = [
     term: 'code-execution',
     done: 'output, errors and exit code of each node',
     isErrand: true,
-    forms: ['run|execute (the) script ** …'],
   },
   {
     name: 'run-skill',
@@ -26,7 +25,6 @@ export const ERRANDS = [
     term: 'skill=*',
     done: 'output, errors and exit code of each node',
     isErrand: true,
-    forms: ['run|execute (the) skill ** …'],
   },
   {
     name: 'fetch-file',
@@ -36,8 +34,6 @@ export const ERRANDS = [
     needs: 'the file, which everybody there may read',
     done: 'the file of each node in this folder, as NODE-NAME, with the right checksum',
     isErrand: true,
-    forms: ['fetch|get|download (the) (file) * from …'],
-    otherwise: { word: 'fetch', question: 'fetch which file, and from where? Say its whole path: "fetch /etc/os-release from attic".' },
   },
   {
     name: 'push-file',
@@ -47,7 +43,6 @@ export const ERRANDS = [
     needs: 'the folder',
     done: 'the file is in its place, with the right checksum',
     isErrand: true,
-    forms: ['push|put|upload (the) file ** to|at|as * …', 'push|put|upload * to|at|as * …'],
   },
 ] as const satisfies readonly Orderable[];
 

@@ -1,4 +1,4 @@
-/** The declaration of a verb that has machines do something: what it takes, gives, needs and risks, and how people say it. Pure. */
+/** The declaration of a verb that has machines do something: what it takes, gives, needs and risks. Pure. */
 import { type OperationName, operationOf, type Risk } from '#mesh/approvals/catalogue.ts';
 
 export interface Orderable {
@@ -23,18 +23,6 @@ export interface Orderable {
   readonly done: string;
   /** It takes files from the terminal that orders it, or brings something there: no schedule can keep it. */
   readonly isErrand?: true;
-  /**
-   * How it is ordered; without them, by its name. `a|b` is either word, `(a)` may be missing, `*` is a word of its input that has no other meaning, `**` one that may have,
-   * and `…` are the nodes.
-   */
-  readonly forms?: readonly string[];
-  /** Asked where a sentence begins with this word and has none of the forms. */
-  readonly otherwise?: { readonly word: string; readonly question: string };
-}
-
-/** Its forms; `flush-cache <name>` without any is said "flush cache NAME on attic". */
-export function formsOf({ name, input, forms }: Orderable): readonly string[] {
-  return forms ?? [name, name.replaceAll('-', ' (the) ')].map((said) => `${said} ${'* '.repeat(input?.wordsMin ?? 0)}…`);
 }
 
 /** Its class of risk. */

@@ -17,7 +17,6 @@ export const ACTIONS = [
     input: null,
     needs: 'systemd, or a program `reboot`',
     done: 'the node is back with a new boot of its kernel',
-    forms: ['reboot|power-cycle …', 'power cycle …'],
   },
   {
     name: 'shutdown',
@@ -26,7 +25,6 @@ export const ACTIONS = [
     input: null,
     needs: 'systemd, or a program `poweroff`',
     done: 'the node has said that it goes, and is gone',
-    forms: ['shutdown …', 'shut|power down …', 'turn|switch|power off …', 'shut|power … down', 'turn|switch|power … off'],
   },
   {
     name: 'restart-service',
@@ -36,8 +34,6 @@ export const ACTIONS = [
     input: { form: '<service>', text: 'as systemd calls it, e.g. nginx', patterns: [/^[A-Za-z0-9_][A-Za-z0-9:_.@\\-]{0,127}$/], wordsMin: 1, wordsMax: 1 },
     needs: 'a service of this name that runs',
     done: 'the service runs again, and still does some seconds later',
-    forms: ['restart (the) service * …', 'restart (the) * (service) …'],
-    otherwise: { word: 'restart', question: 'restart which service? Say "restart nginx on attic", or "reboot attic" for the whole machine.' },
   },
   {
     name: 'update-packages',
@@ -53,12 +49,6 @@ export const ACTIONS = [
     },
     needs: 'apt',
     done: 'the package manager has ended well; how many were updated is told',
-    forms: [
-      'update|upgrade (all) (the) packages …',
-      'install (all) (the) (package) updates …',
-      'update|upgrade (the) package * …',
-      'update|upgrade (the) * package …',
-    ],
   },
   {
     name: 'put-file',
@@ -83,8 +73,6 @@ export const ACTIONS = [
     needs: 'a folder of this name (`folders` in its configuration)',
     done: 'every file of it is there, with the right checksum',
     term: 'folder=*',
-    // Its words are folders that nodes have named: agent/features/language/read-copy.ts.
-    forms: [],
     isPart: true,
   },
 ] as const satisfies readonly Action[];

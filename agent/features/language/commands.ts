@@ -1,10 +1,10 @@
 /** The language commands. Their handlers load only when they run. */
 import { machineFailed, noSuitableNode } from '#agent/cli/options.ts';
-import type { CommandGroup } from '#agent/platform/feature.ts';
+import type { CommandGroup, Feature } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption } from '#core/node/command-line/verb.ts';
 
-export const commands: readonly CommandGroup[] = [
+export const commands = (features: readonly Feature[]): readonly CommandGroup[] => [
   {
     topic: 'Run work',
     commands: [
@@ -12,11 +12,12 @@ export const commands: readonly CommandGroup[] = [
         name: 'do',
         summary: 'ask, or have machines do something, in plain English; the plan is shown first',
         description:
-          'Every word must have a meaning: nothing is guessed, and an unknown word brings a suggestion. What a sentence orders (reboot, shut down, restart a service, update packages, copy a named folder, run a script or a skill, fetch or push a file) is shown with every node that it means, and done when you have typed it again and, where it takes rights, the mesh approves it; other words of change are refused. "Every night", "every 10 minutes" or "every monday at 8:30" at the beginning or the end makes this node do it again and again (`robonet schedule`), and "tell me if …" at the end puts it into `robonet status`. It works without the internet, and the same sentence gives the same plan on every node.',
+          'Every word reaches the plan, or you are asked. A change (reboot, shut down, restart a service, update packages, copy a named folder, run a script or a skill, fetch or push a file) shows its nodes and needs your confirmation, then the approval of the mesh. "Every night" or "tomorrow at 6 am" schedules it (`robonet schedule`), and "tell me if …" adds a notification. It works offline, and a sentence has the same plan on every node.',
         arguments: [{ form: '<sentence...>', text: 'best in quotes' }],
         options: [
           { flags: '--plan', text: 'only show how it is read; no node is asked' },
           { flags: '--confirm <plan>', text: 'the number of the plan: for a script that orders something, or makes a schedule' },
+          { flags: '--save <file>', text: 'write the plan as a workflow file, and run nothing' },
           {
             flags: '--model <url>',
             text: 'a language model that may propose a plan where words are not known, http://localhost:11434/v1#NAME (default: none)',
@@ -28,6 +29,8 @@ export const commands: readonly CommandGroup[] = [
           ['robonet do "which nodes are hot and low on disk?"', 'those that are both, with their values'],
           ['robonet do "run a security scan on all nodes with AI capability and report anomalies"', 'what one has and the others have not'],
           ['robonet do "restart nginx on all nodes in the kitchen"', 'shows which, and wants to be told again'],
+          ['robonet do "update all nodes except attic, then reboot them"', 'two steps, one confirmation'],
+          ['robonet do "is nginx running on attic?"', 'one sentence, then the details'],
           ['robonet do "run the script ./check.sh on attic and cellar"', 'without rights there; equal results together'],
           ['robonet do "reboot attic if its memory is over 90 %"', 'looks first'],
           ['robonet do "every hour tell me if any node is hotter than 70 degrees"', 'asks you once, then this node keeps it'],
@@ -42,7 +45,7 @@ export const commands: readonly CommandGroup[] = [
           [EXIT.tryAgain, 'some were silent, none refused'],
           noSuitableNode,
         ],
-        run: async (invocation, context) => (await import('./do-command.ts')).doSentence(invocation, context),
+        run: async (invocation, context) => (await import('./do-command.ts')).doSentence(features, invocation, context),
       },
       {
         name: 'verbs',

@@ -15,7 +15,7 @@ export interface SentencePlan {
   readonly summary: string;
   /** The selected nodes, before any condition is checked. */
   readonly targets: readonly string[];
-  /** `none`, or the risk class of the change. */
+  /** `none`, the risk class of an action, or `change` for a feature's method. */
   readonly risk: string;
   /** The plan changes something or adds a schedule, so `language.run` needs its id in `confirm`. */
   readonly needsConfirmation: boolean;
@@ -72,6 +72,7 @@ export const contract = {
       output: z.custom<SpeechGrammar>(),
     },
   },
+  events: { SENTENCE_STOPPED: 'a step of a spoken or web sentence failed or was not approved, so its later steps did not run' },
 } as const satisfies Contract;
 
 declare module '#agent/platform/contract.ts' {

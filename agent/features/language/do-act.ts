@@ -1,69 +1,62 @@
-/** What a sentence orders: the nodes that it has chosen are shown, a person types the order again, and the mesh is asked. */
-import type { AgentClient } from '#agent/api/client.ts';
-import { confirmed } from '#agent/cli/confirm.ts';
+/** Runs the actions of one stage for `robonet do`: preview, confirmation, approval. Each runs only if the one before it succeeded. */
 import { reportMissing } from '#agent/cli/gathered.ts';
 import { carryOut, preview, sayPlan, showPlan } from '#agent/features/actions/act-command.ts';
 import { ERRANDS } from '#agent/features/actions/errands.ts';
-import type { Found, Gathered } from '#agent/features/plans/findings.ts';
-import { type Graph, stepOf } from '#agent/features/plans/graph.ts';
-import { missing } from '#agent/features/queries/ask-command.ts';
-import type { Party } from '#agent/features/tasks/task.ts';
-import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
-import { Fault } from '#core/errors/fault.ts';
-import type { Invocation } from '#core/node/command-line/invocation.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { stepsOf } from '#agent/features/plans/graph.ts';
 import { named } from '#agent/features/plans/verbs.ts';
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+import { answerOf } from './answer.ts';
+import type { StageRun } from './do-answer.ts';
+import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
+import { targetsOf } from './outlook.ts';
+import type { Act } from './parse-order.ts';
+import { actionTargets, queryOf } from './stage.ts';
 
-/** A sentence that was read, and what nodes have said to it. */
-export interface OrderedPlan {
-  readonly client: AgentClient;
-  readonly sentence: string;
-  readonly id: string;
-  readonly steps: Graph;
-  /** Whom its query finds. */
-  readonly meant: readonly Party[];
-  readonly gathered: Gathered;
-  /** Null where nobody had to be asked. */
-  readonly found: readonly Found[] | null;
+interface Consent {
+  readonly isDryRun: boolean;
+  /** Asks once for the whole plan. Rejects if the user declines. */
+  confirm(action: string): Promise<void>;
 }
 
-export async function actBySentence(
-  { client, sentence, id, steps, meant, gathered, found }: OrderedPlan,
-  invocation: Invocation,
+export async function runActions(run: StageRun, consent: Consent, context: VerbContext): Promise<{ readonly exit: ExitCode; readonly hasFailed: boolean }> {
+  const { plan, stage, mesh, conclusion } = run;
+  const { output } = context;
+  const exit = reportMissing(output, 1, [], [...conclusion.failed, ...conclusion.silent]);
+  if (conclusion.found?.length === 0) {
+    const answer = answerOf(stage, conclusion, mesh.lexicon.verbs).replace(/\.$/, ', so nothing was done.');
+    output.line(printable(answer));
+    output.document('sentence', { ...plan, answer, nodes: [], unknown: conclusion.unknown });
+    return { exit, hasFailed: false };
+  }
+  const offline = actionTargets(stage, mesh, conclusion).offline.map((name) => ({ name, why: 'offline' }));
+  for (const { name, why } of [...conclusion.unknown, ...offline]) output.note(`${output.notePalette.warn('left out')} ${printable(`${name}: ${why}`)}`);
+  for (const act of stepsOf(stage, 'act')) {
+    const ended = await runAction(act, run, consent, context);
+    if (ended !== EXIT.ok) return { exit: ended, hasFailed: true };
+  }
+  return { exit, hasFailed: false };
+}
+
+async function runAction(
+  { action, words }: Act,
+  { client, plan, stage, mesh, conclusion }: StageRun,
+  { confirm, isDryRun }: Consent,
   context: VerbContext,
 ): Promise<ExitCode> {
-  const [query, act] = [stepOf(steps, 'query'), stepOf(steps, 'act')];
-  if (query === undefined || act === undefined) throw new Fault('RN-TASK-007', 'this plan orders nothing');
-  const { output } = context;
-  const absent = [...gathered.values()].flat().filter(({ kind }) => kind !== 'answered');
-  // Nobody knows whether these are meant, too.
-  const exit = reportMissing(output, 1, [], [...new Map(absent.map((outcome) => [outcome.aid, missing(outcome)])).values()]);
-  if (found?.length === 0) {
-    output.line('no node is as the sentence says: nothing is done.');
-    output.document('sentence', { sentence, id, steps, nodes: [] });
-    return exit;
-  }
-  const request = {
-    action: act.action,
-    words: act.words,
-    needs: found === null ? query.needs.join(',') : '',
-    on: found === null ? query.on : found.map(({ aid }) => aid),
-    reason: sentence.slice(0, 160),
-  };
-  const errand = named(ERRANDS, act.action);
+  const reason = plan.sentence.slice(0, LIMITS.reasonCharactersMax);
+  const errand = named(ERRANDS, action);
   if (errand !== undefined) {
-    const { CARRIERS } = await import('#agent/features/language/do-errand.ts');
-    const confirm = (): Promise<void> => confirmed(act.action, id, invocation, context);
-    const ended = await CARRIERS[errand.name](
-      { client, query, nodes: found ?? meant, words: act.words, reason: request.reason, dryRun: invocation.flag('dryRun'), confirm },
-      context,
-    );
-    return ended === EXIT.ok ? exit : ended;
+    const { CARRIERS } = await import('./do-errand.ts');
+    const nodes = conclusion.found ?? targetsOf(stage, mesh.status);
+    return CARRIERS[errand.name]({ client, query: queryOf(stage), nodes, words, reason, dryRun: isDryRun, confirm: () => confirm(action) }, context);
   }
-  const plan = await preview(client, request, context);
-  if (invocation.flag('dryRun')) return sayPlan(plan, context);
-  showPlan(plan, context);
-  await confirmed(act.action, id, invocation, context);
-  const done = await carryOut(client, request, plan, context);
-  return done === EXIT.ok ? exit : done;
+  const { needs, on } = actionTargets(stage, mesh, conclusion);
+  const request = { action, words, needs, on, reason };
+  const previewed = await preview(client, request, context);
+  if (isDryRun) return sayPlan(previewed, context);
+  showPlan(previewed, context);
+  await confirm(action);
+  return carryOut(client, request, previewed, context);
 }

@@ -2,17 +2,29 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text as textOf } from 'node:stream/consumers';
 import { afterEach, describe, expect, it } from 'vitest';
+import type { Row } from '#agent/features/queries/declarations/question.ts';
 import type { Outcome } from '#agent/features/queries/questions.ts';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type FakeAgent, startFakeAgent } from '#test/kit/fake-agent.ts';
 
 const NAMES = ['attic', 'cellar', 'shed'];
-const values = {
+const values: Record<string, readonly (readonly Row[])[]> = {
   temperature: [[{ temperature: 45 }], [{ temperature: 83.2 }], [{ temperature: 71 }]],
   disk: [[{ mount: '/', size: 9, free: 1, used: 97 }], [{ mount: '/', size: 9, free: 1, used: 91 }], [{ mount: '/', size: 9, free: 8, used: 20 }]],
   health: [[], [], []],
-} as const;
+  load: [[{ busy: 80, uptime: 60, cpu: 70 }], [{ busy: null, uptime: 7_200, cpu: null }], [{ busy: 5, uptime: 864_000, cpu: 2 }]],
+  services: [
+    [{ service: 'nginx', state: 'running' }],
+    [
+      { service: 'nginx', state: 'failed' },
+      { service: 'cron', state: 'running' },
+    ],
+    [{ service: null, state: null }],
+  ],
+  security: [[{ finding: 'outdated packages', what: 'all', count: 12 }], [], []],
+  addresses: [[{ interface: 'eth0', address: '10.0.0.7', mac: 'dc:a6:32:00:00:01' }], [], []],
+};
 
 let agent: FakeAgent;
 afterEach(() => agent.stop());
@@ -26,15 +38,20 @@ async function said(...words: readonly string[]): Promise<{ readonly code: numbe
           aid: `rn1${name}`,
           fingerprint: name,
           conditions: [],
+          liveness: 'up',
           capabilities: { cpu: {}, storage: {}, skills: ['ai-inference', 'code-execution', `skill=${name}-work`] },
         })),
       }) as unknown as StatusAnswer, // as much as sentences look at
-    act: ({ action, dryRun }) => {
+    act: ({ action, dryRun, on }) => {
+      const targets = on.map((aid) => ({ aid, name: aid.replace('rn1', ''), voter: false, text: 'ready' }));
       if (!dryRun) throw new Fault('RN-ACT-001', 'the mesh was asked');
-      return { action, what: action, risk: 'service', targets: [], left: [], needed: 2, voters: 3, person: false, request: null };
+      return { action, what: action, risk: 'service', targets, left: [], needed: 2, voters: 3, person: false, request: null };
     },
     'run-all': () => ({ tasks: [], refused: [] }),
-    ask: ({ question }) => NAMES.map((name, at): Outcome => ({ kind: 'answered', aid: `rn1${name}`, name, left: 0, rows: values[question as 'disk'][at]! })),
+    ask: ({ question, on }) =>
+      NAMES.map((name, at): Outcome => ({ kind: 'answered', aid: `rn1${name}`, name, left: 0, rows: values[question]![at]! })).filter(
+        ({ aid, name }) => on.length === 0 || on.includes(aid) || on.includes(name),
+      ),
   });
   return agent.robonet(['do', ...words]);
 }
@@ -42,13 +59,15 @@ async function said(...words: readonly string[]): Promise<{ readonly code: numbe
 describe('robonet do', () => {
   it('shows the plan, carries it out, and names who fits with the values that speak for it (K-14)', async () => {
     const { code, out, err } = await said('which nodes are hot and low on disk?');
-    expect([code, out]).toEqual([0, 'NODE    BECAUSE\ncellar  temperature 83.2 °C; disk / used 91 %\n']);
+    expect([code, out.split('\n')[0]]).toEqual([0, '1 of 3 nodes is hot and is low on disk space: cellar (83.2 °C and 91 %).']);
     expect(err).toContain('reads only, changes nothing');
     expect(err).toContain('filter      temperature: temperature >= 70 and disk: used >= 85');
   });
 
   it('shows what was asked of the nodes that something else has chosen', async () => {
-    expect((await said('show the disk usage of the hottest node')).out).toMatch(/cellar +temperature 83.2 °C\nNODES.*\ncellar .* 91 %\n$/);
+    expect((await said('show the disk usage of the hottest node')).out).toMatch(
+      /^cellar \(83.2 °C\) has the highest temperature; cellar has .*91 % used\)\.\nNODES.*\ncellar .* 91 %\n/,
+    );
   });
 
   it('only shows the plan where that is asked for', async () => {
@@ -72,19 +91,60 @@ describe('robonet do', () => {
   });
 
   it.each([
-    ['how many nodes are hot?', '2 of 3 nodes: cellar, shed\n'],
-    ['the 2 hottest nodes', 'NODE    BECAUSE\ncellar  temperature 83.2 °C\nshed    temperature 71 °C\n'],
-    ['which nodes have problems?', '0 of 3 nodes\n'],
-    ['report anomalies in the disk usage of nodes with AI capability', 'shed: /, used 20 %: usual is 91 %\n'],
+    ['how many nodes are hot?', '2 of 3 nodes are hot: cellar (83.2 °C) and shed (71 °C).'],
+    ['the 2 hottest nodes', 'cellar (83.2 °C) and shed (71 °C) have the highest temperature.'],
+    ['which nodes have problems?', 'None of 3 nodes has problems.'],
+    ['report anomalies in the disk usage of nodes with AI capability', 'shed stands out among 3 nodes.'],
+    ['is everything ok?', 'All 3 nodes are healthy.'],
+    ['is attic hot?', 'attic is not hot (45 °C).'],
+    ['temperatures', 'Temperature ranges from 45 °C on attic to 83.2 °C on cellar.'],
+    ['temperature everywhere except cellar', 'attic is at 45 °C; shed is at 71 °C.'],
+    ['which nodes are not busy?', '1 of 2 nodes is not busy: shed (5 %); it is unknown for cellar (no value for load).'],
+    ['is cellar busy?', 'It is unknown for cellar (no value for load).'],
+    ['which nodes are hot or busy?', '3 of 3 nodes are hot or are busy: attic (80 %), cellar (83.2 °C) and shed (71 °C).'],
+    ['is nginx running on attic?', 'attic is running nginx.'],
+    ['is nginx running on cellar?', 'cellar is not running nginx.'],
+    ['which services failed?', '1 of 2 nodes has failed services: cellar (nginx); it is unknown for shed (no value for services).'],
+    ['any updates?', '1 of 3 nodes has pending updates: attic (12).'],
+    ['is attic up to date?', 'attic has pending updates.'],
+    ["what is attic's IP address?", 'attic has the address 10.0.0.7.'],
   ])('%s', async (sentence, answer) => {
-    expect((await said(sentence)).out).toBe(answer);
-    expect(JSON.parse((await agent.robonet(['do', sentence, '--json'])).out)).toMatchObject({ type: 'sentence', sentence });
+    expect((await said(sentence)).out.split('\n')[0]).toBe(answer);
+    expect(JSON.parse((await agent.robonet(['do', sentence, '--json'])).out)).toMatchObject({ type: 'sentence', sentence, answer });
+  });
+
+  it('prints no table of empty rows, and says how it read a typo', async () => {
+    expect(await said('is everythng ok?')).toMatchObject({
+      out: 'All 3 nodes are healthy.\n',
+      err: expect.stringContaining('reading "everythng" as "everything"'),
+    });
+  });
+
+  it('shows the plan and says so when no node has a capability', async () => {
+    expect(await said('scan all nodes with a camera')).toMatchObject({ code: 69, err: expect.stringMatching(/scatter[^]*no node matches[^]*camera/) });
+  });
+
+  it('leaves a node with an unknown value out of an order, and says so', async () => {
+    expect((await said('--dry-run', 'reboot all nodes that are not busy')).err).toContain('left out cellar: no value for load');
+    expect(agent.calls.at(-2)).toMatchObject(['act', { on: ['rn1shed'] }]);
+  });
+
+  it('sends an order with "except" to the others only, and stops at a step that fails', async () => {
+    const sentence = 'update everything except cellar, then reboot them';
+    const { id } = JSON.parse((await said('--plan', '--json', sentence)).out);
+    expect((await agent.robonet(['do', sentence, '--confirm', id])).err).toContain('the mesh was asked');
+    expect(agent.calls.filter(([method]) => method === 'act').map(([, request]) => request)).toMatchObject([
+      { action: 'update-packages', on: ['rn1attic', 'rn1shed'], dryRun: true },
+      { action: 'update-packages', dryRun: false },
+    ]);
   });
 
   it.each([
     ['wipe the old ones', 77, '"wipe" changes something (class: irreversible), and no sentence does that'],
     ['wipe the old ones', 77, 'Which nodes do you mean? None was chosen, and nothing was done'],
-    ['show the temprature', 65, 'did you mean "temperature"?'],
+    ['rebot attic', 65, 'Did you mean: 1. "reboot attic"'],
+    ['can I reboot attic?', 77, 'is not an order'],
+    ["don't reboot attic", 77, 'this says not to reboot'],
     ['attic', 65, 'what do you want to know of attic?'],
   ])('%s: nothing is asked and nothing is done (K-15)', async (sentence, exit, words) => {
     const { code, err } = await said(sentence);
@@ -100,23 +160,23 @@ describe('robonet verbs', () => {
       /^push-file: .*\n +takes +<from> <path>.*\n +gives .*checksum\n +needs +the folder\n +risk +service; the mesh approves it as file-put$/m,
     );
     expect(JSON.parse((await agent.robonet(['verbs', '--json'])).out).verbs).toContainEqual(
-      expect.objectContaining({ name: 'load', input: null, output: 'busy (percent), uptime (seconds)', needs: '/proc/loadavg', risk: 'none' }),
+      expect.objectContaining({ name: 'load', input: null, output: 'busy (percent), uptime (seconds), cpu (percent)', needs: '/proc/loadavg', risk: 'none' }),
     );
   });
 });
 
 describe('an errand in a sentence (K-15)', () => {
   const done = (): readonly unknown[] =>
-    agent.calls.filter(([method, request]) => !['status', 'ask'].includes(method) && !(request as { readonly dryRun?: boolean }).dryRun);
+    agent.calls.filter(([method, request]) => !['status', 'ask', 'approvals.preview'].includes(method) && !(request as { readonly dryRun?: boolean }).dryRun);
 
   it.each([
-    'run the script package.json on attic',
-    'run the skill shed-work on all nodes',
-    'fetch /etc/motd from attic',
-    'push package.json to /srv/a on attic',
-  ])('is not done before it is confirmed: %s', async (sentence) => {
+    ['run the script package.json on attic', 'would run sh ./package.json on attic'],
+    ['run the skill shed-work on all nodes', 'would run shed-work on shed'],
+    ['fetch /etc/motd from attic', 'would fetch /etc/motd from attic into attic-motd'],
+    ['push package.json to /srv/a on attic', 'Would put-file on attic.'],
+  ])('is not done before it is confirmed: %s', async (sentence, preview) => {
     expect(await said(sentence)).toMatchObject({ code: 77, err: expect.stringContaining('--confirm') });
-    expect(await agent.robonet(['do', sentence, '--dry-run'])).toMatchObject({ code: 0, out: expect.stringMatching(/^would /) });
+    expect(await agent.robonet(['do', sentence, '--dry-run'])).toMatchObject({ code: 0, out: expect.stringContaining(preview) });
     expect(done()).toEqual([]);
   });
 
@@ -182,7 +242,7 @@ describe('a language model (K-33)', () => {
 
   it('gets an order no further than anybody: a person confirms that very plan, and then the mesh is asked', async () => {
     const ordered = (): readonly unknown[] => agent.calls.filter(([method, request]) => method === 'act' && !(request as { readonly dryRun: boolean }).dryRun);
-    const sentence = 'bounce whoever is sweating';
+    const sentence = 'zap whoever is sweating';
     const { code, err } = await withModel(plan(...hot, act('reboot')), sentence);
     expect([code, err, ordered()]).toEqual([77, expect.stringMatching(/risk +service/), []]);
     const id = /--confirm (\w{16})/.exec(err)![1]!;

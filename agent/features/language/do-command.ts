@@ -1,103 +1,128 @@
-/** `robonet do "a sentence"`: read, shown as a plan, carried out. */
-import { select } from '#agent/platform/peers/selection.ts';
-import { concludeFrom } from '#agent/features/plans/conclusion.ts';
-import type { Gathered } from '#agent/features/plans/findings.ts';
-import { type Graph, graphId, stepOf, stepWords } from '#agent/features/plans/graph.ts';
-import { Lexicon, type Surroundings } from '#agent/features/language/lexicon.ts';
-import { costWords, outlookOf } from '#agent/features/language/outlook.ts';
-import type { Reading } from '#agent/features/language/reading.ts';
-import { mayBeProposed, readSentence } from '#agent/features/language/read-sentence.ts';
+/** `robonet do "a sentence"`: parse it, show the plan, and run it. */
+import { createInterface } from 'node:readline/promises';
 import type { AgentClient } from '#agent/api/client.ts';
-import { askAll } from '#agent/features/queries/ask-command.ts';
-import { conclusionDocument, tellConclusion } from '#agent/features/plans/print-conclusion.ts';
+import { confirmed } from '#agent/cli/confirm.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { someNames } from '#agent/cli/gathered.ts';
+import { type Graph, graphId, stagesOf, stepOf, stepWords } from '#agent/features/plans/graph.ts';
+import { workflowFault } from '#agent/features/plans/type-check.ts';
+import type { Feature } from '#agent/platform/feature.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
+import { callIntent, printAnswer } from './do-answer.ts';
+import { costWords, outlookOf, targetsOf } from './outlook.ts';
+import { faultOf, interpret, loadMesh, type Mesh } from './planner.ts';
+import { mayBeProposed } from './read-sentence.ts';
+import type { PlanReading, Rejection } from './reading.ts';
+import { bound, conclude } from './stage.ts';
+import { asSchedule } from './wait.ts';
 
-export async function doSentence(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+export async function doSentence(features: readonly Feature[], invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const { output, signal } = context;
   const client = clientFor(invocation);
-  const sentence = invocation.arguments.join(' ');
-  const { nodes, self } = await client.call('status', {}, { signal });
-  const members = nodes.length === 0 ? [self] : nodes;
-  const around = { names: members.map(({ name }) => name), skills: members.flatMap(({ capabilities }) => capabilities?.skills ?? []) };
-  const lexicon = new Lexicon(around);
+  const api = bound(client, { signal });
+  const mesh = await loadMesh(api);
+  let sentence = invocation.arguments.join(' ');
+  let reading = await interpret(sentence, mesh, features, api);
   const model = invocation.text('model');
-  const proposal = model !== undefined && mayBeProposed(sentence, lexicon) ? await proposed(model, sentence, around, context) : undefined;
-  const graph = proposal ?? graphOf(readSentence(sentence, lexicon));
+  if (model !== undefined && mayBeProposed(sentence, reading, mesh.lexicon)) reading = (await proposal(model, sentence, mesh, context)) ?? reading;
+  if (reading.kind !== 'graph') {
+    sentence = await choose(reading, context);
+    reading = await interpret(sentence, mesh, features, api);
+    if (reading.kind !== 'graph') throw faultOf(reading);
+  }
+  for (const [typed, read] of reading.corrections ?? []) output.note(printable(`reading "${typed}" as "${read}"`));
+  const { graph } = reading;
   const plan = { sentence, id: graphId(graph), steps: graph };
-  if (stepOf(graph, 'schedule') !== undefined)
-    return (await import('#agent/features/language/do-schedule.ts')).keepSchedule({ client, ...plan }, invocation, context);
-  const act = stepOf(graph, 'act');
-  const { needs = [], on = [] } = stepOf(graph, 'query') ?? {};
-  // Who is named in an order is meant: one that lacks what it needs is not quietly left out.
-  if (act !== undefined) for (const name of on) select({ nodes, self }, { needs: needs.join(','), on: [name] });
-  const meant = select({ nodes, self }, { needs: needs.join(','), on });
-  const targets = meant.map(({ name }) => name);
-  const outlook = outlookOf(graph, targets);
-  const isNarrowed = graph.some(({ kind }) => kind === 'filter' || kind === 'rank');
+  const path = invocation.text('save');
+  if (path !== undefined) {
+    const fault = workflowFault(graph);
+    if (fault !== undefined) throw new Fault('RN-TASK-007', fault);
+    const { saveWorkflow } = await import('#agent/features/workflows/save-plan.ts');
+    return saveWorkflow(path, { sentence, steps: asSchedule(graph, Date.now()) }, context, invocation.flag('dryRun') || invocation.flag('plan'));
+  }
+  if (reading.intent !== undefined) return callIntent(client, plan, reading.intent, invocation, context);
+  if ((stepOf(graph, 'schedule') ?? stepOf(graph, 'wait')) !== undefined)
+    return (await import('./do-schedule.ts')).keepSchedule({ client, ...plan, steps: asSchedule(graph, Date.now()) }, invocation, context);
+  return runNow(client, plan, mesh, invocation, context);
+}
+
+async function runNow(
+  client: AgentClient,
+  plan: { readonly sentence: string; readonly id: string; readonly steps: Graph },
+  mesh: Mesh,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<ExitCode> {
+  const { output, signal } = context;
+  const stages = stagesOf(plan.steps);
+  const heading = `plan ${plan.id}: ${stepOf(plan.steps, 'act') === undefined ? 'reads only, changes nothing' : 'has machines do something'}`;
+  const stepLines = (stage: Graph): readonly string[] => stage.map((step) => `  ${stepWords(step)}`);
+  let targets: readonly (readonly string[])[];
+  try {
+    targets = stages.map((stage) => targetsOf(stage, mesh.status).map(({ name }) => name));
+  } catch (error) {
+    if (isFault(error, 'RN-TASK-001')) output.note(...[heading, ...stepLines(plan.steps), '  targets     no node matches'].map(printable));
+    throw error;
+  }
+  const outlook = outlookOf(plan.steps, targets, mesh.lexicon.verbs);
+  const isNarrowed = (stage: Graph): boolean => stage.some((step) => step.kind === 'filter' || (step.kind === 'rank' && step.of === undefined));
   const lines = [
-    `plan ${plan.id}: ${act === undefined ? 'reads only, changes nothing' : 'has machines do something'}`,
-    ...graph.map((step) => `  ${stepWords(step)}`),
-    `  targets     ${someNames(targets)}${isNarrowed ? ', of these those that fit' : ''}`,
+    heading,
+    ...stages.flatMap((stage, at) => [
+      ...stepLines(stage),
+      `  targets     ${someNames(targets[at] ?? [])}${isNarrowed(stage) ? ', of these those that fit' : ''}`,
+    ]),
     `  cost        ${costWords(outlook)}`,
     `  risk        ${outlook.risk}`,
   ].map(printable);
   if (invocation.flag('plan')) {
-    output.document('sentence', { ...plan, outlook });
+    output.document('sentence', { ...plan, outlook, ...(stages.length > 1 && { stages: targets.map((names) => ({ targets: names })) }) });
     output.line(...lines);
     return EXIT.ok;
   }
   output.note(...lines.map(output.notePalette.dim));
-  const gathered = await gather(client, graph, signal);
-  const conclusion = concludeFrom(graph, gathered);
-  if (act !== undefined)
-    return (await import('#agent/features/language/do-act.ts')).actBySentence(
-      { client, ...plan, meant, gathered, found: conclusion.found },
-      invocation,
-      context,
-    );
-  output.document('sentence', { ...plan, ...conclusionDocument(conclusion) });
-  return tellConclusion(graph, conclusion, context);
+  let confirmation: Promise<void> | undefined;
+  const confirm = (action: string): Promise<void> => (confirmation ??= confirmed(action, plan.id, invocation, context));
+  let exit: ExitCode = EXIT.ok;
+  for (const stage of stages) {
+    const conclusion = await conclude(stage, mesh, bound(client, { signal }));
+    const run = { client, plan, stage, mesh, conclusion };
+    const ended =
+      stepOf(stage, 'act') === undefined
+        ? { exit: printAnswer(run, context), hasFailed: false }
+        : await (await import('./do-act.ts')).runActions(run, { confirm, isDryRun: invocation.flag('dryRun') }, context);
+    if (ended.hasFailed) return ended.exit;
+    if (exit === EXIT.ok) exit = ended.exit;
+  }
+  return exit;
 }
 
-/** What a language model makes of a sentence that nobody understood, where that is of any help. From here on its graph is one like any other. */
-async function proposed(model: string, sentence: string, around: Surroundings, { output, signal }: VerbContext): Promise<Graph | undefined> {
-  const proposal = await (await import('#agent/features/language/model.ts')).askModel(model, sentence, around, signal);
-  if (proposal.kind === 'none') {
-    output.note(printable(`the language model is of no help: ${proposal.why}`));
+/** At a terminal, the user picks one of the choices. Otherwise they are part of the error. */
+async function choose(rejection: Rejection, { output, signal }: VerbContext): Promise<string> {
+  const { message, choices } = rejection;
+  if (choices.length === 0 || output.json || !process.stdin.isTTY || !output.noteInteractive) throw faultOf(rejection);
+  const lines = createInterface({ input: process.stdin, output: process.stderr });
+  try {
+    const prompt = [message, ...choices.map((choice, at) => `  ${String(at + 1)}. ${choice}`)].map(printable).join('\n');
+    const chosen = choices[Number(await lines.question(`${prompt}\nType a number, or press Enter to cancel: `, { signal })) - 1];
+    if (chosen === undefined) throw faultOf({ ...rejection, choices: [] });
+    return chosen;
+  } finally {
+    lines.close();
+  }
+}
+
+/** A model can only propose a graph, which is type-checked, previewed and confirmed like any other. */
+async function proposal(model: string, sentence: string, { lexicon }: Mesh, { output, signal }: VerbContext): Promise<PlanReading | undefined> {
+  const proposed = await (await import('./model.ts')).askModel(model, sentence, lexicon, signal);
+  if (proposed.kind === 'none') {
+    output.note(printable(`the language model is of no help: ${proposed.why}`));
     return undefined;
   }
   output.complain('this plan is the proposal of a language model: see whether it is what you mean');
-  return proposal.graph;
-}
-
-function graphOf(reading: Reading): Graph {
-  switch (reading.kind) {
-    case 'graph':
-      return reading.graph;
-    case 'refused': {
-      const text = `"${reading.word}" changes something (class: ${reading.risk}), and no sentence does that`;
-      if (reading.question === undefined) throw new Fault('RN-TASK-008', text);
-      throw new Fault('RN-TASK-008', `${text}. ${reading.question} None was chosen, and nothing was done`, {
-        next: '`robonet status` lists the nodes. Name those that you mean to a command: `robonet --help` lists them, each with --dry-run.',
-      });
-    }
-    case 'unknown':
-      throw new Fault('RN-TASK-007', `"${reading.word}" has no meaning here${reading.suggestion === null ? '' : `; did you mean "${reading.suggestion}"?`}`);
-    case 'unclear':
-      throw new Fault('RN-TASK-007', reading.question);
-  }
-}
-
-async function gather(client: AgentClient, graph: Graph, signal: AbortSignal): Promise<Gathered> {
-  const query = stepOf(graph, 'query');
-  const questions = stepOf(graph, 'scatter')?.questions ?? [];
-  const meant = { needs: query?.needs ?? [], on: query?.on ?? [] };
-  const answers = await Promise.all(questions.map(async (question) => [question, await askAll(client, question, meant, signal)] as const));
-  return new Map(answers);
+  return proposed;
 }

@@ -2,7 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { confirmed } from '#agent/cli/confirm.ts';
 import { someNames } from '#agent/cli/gathered.ts';
-import { type Graph, stepOf, stepWords } from '#agent/features/plans/graph.ts';
+import { type Graph, stepOf, type StoredGraph, stepWords } from '#agent/features/plans/graph.ts';
 import { localTime, planWords } from '#agent/features/workflows/schedule-command.ts';
 import type { Draft } from '#agent/features/workflows/schedule.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
@@ -19,7 +19,7 @@ export interface ScheduledPlan {
   readonly client: AgentClient;
   readonly sentence: string;
   readonly id: string;
-  readonly steps: Graph;
+  readonly steps: StoredGraph;
 }
 
 export async function keepSchedule({ client, sentence, id, steps }: ScheduledPlan, invocation: Invocation, context: VerbContext): Promise<ExitCode> {
@@ -56,7 +56,7 @@ function draftLines(id: string, steps: Graph, { nextAt, targets, risk, needed, v
   return [
     `plan ${id}: ${isOrder ? 'has machines do something, again and again' : 'reads only, changes nothing'}`,
     ...steps.map((step) => `  ${stepWords(step)}`),
-    `  cost        each time ${costWords(outlookOf(steps, targets))}`,
+    `  cost        each time ${costWords(outlookOf(steps, [targets]))}`,
     `  next        ${localTime(nextAt)}`,
     `  targets     ${someNames(targets)}${stepOf(steps, 'filter') === undefined && stepOf(steps, 'rank') === undefined ? '' : ', of these those that fit then'}`,
     `  risk        ${risk}${isOrder ? `; ${approval}` : ': it only asks'}`,

@@ -1,6 +1,6 @@
 /** What the language commands print with `--json`. */
 import * as z from 'zod';
-import { found, steps } from '#agent/platform/documents/results.ts';
+import { answerRows, found, steps } from '#agent/platform/documents/results.ts';
 import { count, documentOf, flag, millis, name, text, wall } from '#agent/platform/documents/shared.ts';
 
 export const documents = {
@@ -18,6 +18,12 @@ export const documents = {
       })
       .optional()
       .describe('`--plan` without a schedule'),
+    stages: z
+      .array(z.strictObject({ targets: z.array(name) }))
+      .optional()
+      .describe('`--plan` with several `query` steps: the nodes of each'),
+    answer: text.optional().describe('one plain sentence'),
+    rows: answerRows.optional().describe("details from a feature's method"),
     draft: z
       .strictObject({
         nextAt: wall.describe('when it would run first'),

@@ -4,7 +4,9 @@ import { commands } from './commands.ts';
 
 export const language: Feature = {
   name: 'language',
-  requires: ['actions', 'files', 'plans', 'queries', 'status', 'tasks', 'workflows'],
-  commands: () => commands,
+  requires: ['actions', 'approvals', 'files', 'plans', 'queries', 'status', 'tasks', 'workflows'],
+  commands,
+  contract: () => import('./contract.ts'),
+  service: () => import('./service.ts'),
   documents: () => import('./documents.ts'),
 };

@@ -8,6 +8,16 @@ export const SENTENCE_LIMITS = {
   charactersMax: 2_000,
   /** Words of one phrase of the lexicon. */
   phraseWordsMax: 6,
+  /** Characters of a sentence that go into the audit as the reason for a change. */
+  reasonCharactersMax: 160,
+  /** Steps of one sentence. */
+  clausesMax: 5,
+  /** Choices offered for an ambiguous sentence. */
+  choicesMax: 3,
+  /** Unknown words that are checked for typos; a sentence with more is not corrected. */
+  typosMax: 4,
+  /** A number without a unit is taken as a percentage only above this: "load over 2" is asked about. */
+  barePercentMin: 16,
   /** How many "the hottest nodes" are. */
   severalMax: 3,
   /** Nodes that are shown where they are only to be sorted. */

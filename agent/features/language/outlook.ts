@@ -1,12 +1,16 @@
-/** Whom a plan means now, what it costs and what it risks: from what its verbs declare, without asking anybody. No part of the plan, whose number is the same everywhere. Pure. */
+/** Which nodes a plan selects now, and its cost and risk. No node is asked, and none of this is part of the plan's id. Pure. */
 import { riskOf } from '#agent/features/actions/orderable.ts';
+import { type Graph, stagesOf, stepOf, stepsOf } from '#agent/features/plans/graph.ts';
+import { selectNodes } from '#agent/features/plans/select.ts';
+import { select } from '#agent/platform/peers/selection.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import type { Millis } from '#core/time/time.ts';
-import { type Graph, stepOf } from '#agent/features/plans/graph.ts';
-import { BUILT_IN, named } from '#agent/features/plans/verbs.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { BUILT_IN, named, type Verbs } from '#agent/features/plans/verbs.ts';
+import type { StatusAnswer } from '#agent/features/status/contract.ts';
 
 export interface Outlook {
-  /** Before any condition is looked at. */
+  /** Before any condition is checked. If the plan changes nodes, only the nodes of those stages. */
   readonly targets: readonly string[];
   readonly questionCount: number;
   readonly tookMsMax: Millis;
@@ -15,16 +19,32 @@ export interface Outlook {
   readonly risk: string;
 }
 
-/** `targets`: the nodes that its query finds. */
-export function outlookOf(graph: Graph, targets: readonly string[], verbs = BUILT_IN): Outlook {
-  const questions = stepOf(graph, 'scatter')?.questions ?? [];
-  const action = named(verbs.orders, stepOf(graph, 'act')?.action);
+/** The risk classes of actions, lowest first. Any other class outranks them. */
+const RISKS = ['none', 'service', 'policy'];
+
+/** Throws RN-TASK-001 if no node matches. */
+export function targetsOf(stage: Graph, status: StatusAnswer): readonly NodeView[] {
+  const query = stepOf(stage, 'query');
+  if (query === undefined) return [];
+  // A node that an order names is not silently left out for lacking a need.
+  if (stepOf(stage, 'act') !== undefined) for (const name of query.on) select(status, { needs: query.needs.join(','), on: [name] });
+  return selectNodes(status, query);
+}
+
+/** `targets`: the names that each stage selects. */
+export function outlookOf(graph: Graph, targets: readonly (readonly string[])[], verbs: Verbs = BUILT_IN): Outlook {
+  const stages = stagesOf(graph).map((stage, at) => ({ stage, names: targets[at] ?? [], questions: stepOf(stage, 'scatter')?.questions ?? [] }));
+  const acting = stages.filter(({ stage }) => stepOf(stage, 'act') !== undefined);
+  const risks = stepsOf(graph, 'act')
+    .flatMap(({ action }) => named(verbs.orders, action) ?? [])
+    .map(riskOf);
+  const levelOf = (risk: string): number => (RISKS.includes(risk) ? RISKS.indexOf(risk) : RISKS.length);
   return {
-    targets,
-    questionCount: questions.length * targets.length,
-    tookMsMax: Math.max(0, ...questions.map((name) => named(verbs.questions, name)?.tookMsMax ?? 0)),
-    turnCountMax: action === undefined ? 0 : Math.min(targets.length, stepOf(graph, 'rank')?.count ?? Infinity),
-    risk: action === undefined ? 'none' : riskOf(action),
+    targets: [...new Set((acting.length > 0 ? acting : stages).flatMap(({ names }) => names))],
+    questionCount: stages.reduce((sum, { names, questions }) => sum + names.length * questions.length, 0),
+    tookMsMax: Math.max(0, ...stages.flatMap(({ questions }) => questions.map((name) => named(verbs.questions, name)?.tookMsMax ?? 0))),
+    turnCountMax: acting.reduce((sum, { stage, names }) => sum + Math.min(names.length, stepOf(stage, 'rank')?.count ?? Infinity), 0),
+    risk: risks.toSorted((a, b) => levelOf(b) - levelOf(a))[0] ?? 'none',
   };
 }
 

@@ -3,8 +3,8 @@ import { type Graph, stepOf } from '#agent/features/plans/graph.ts';
 import { checkedGraph } from '#agent/features/plans/graph-schema.ts';
 import { Lexicon, type Surroundings } from './lexicon.ts';
 import { readSentence } from './read-sentence.ts';
+import { tokenize } from './tokenize.ts';
 import { BUILT_IN, signaturesOf } from '#agent/features/plans/verbs.ts';
-import { wordsOf } from './words.ts';
 
 /** What came of asking it. */
 export type Proposal = { readonly kind: 'graph'; readonly graph: Graph } | { readonly kind: 'none'; readonly why: string };
@@ -42,7 +42,8 @@ export function proposalOf(answer: string, sentence: string): Proposal {
   if (!Array.isArray(steps) || steps.length === 0) return { kind: 'none', why: 'its answer is no plan' };
   const read = checkedGraph.safeParse(steps);
   if (!read.success) return { kind: 'none', why: `its plan fails the type check: ${read.error.issues[0]?.message ?? ''}` };
-  const invented = stepOf(read.data, 'act')?.words.find((word) => !wordsOf(sentence).includes(word));
+  const said = tokenize(sentence, () => false).map(({ raw }) => raw);
+  const invented = stepOf(read.data, 'act')?.words.find((word) => !said.includes(word));
   if (invented !== undefined) return { kind: 'none', why: `its plan names "${invented}", which nobody has said` };
   return { kind: 'graph', graph: read.data.map((step) => (step.kind === 'query' ? { ...step, needs: step.needs.toSorted(), on: step.on.toSorted() } : step)) };
 }

@@ -1,36 +1,114 @@
-/**
- * From a sentence to its graph. It is cut into the longest phrases that have a meaning; every word must belong to one, and together they must say what is asked, or nothing is done: an unknown word
- * brings a suggestion, a missing part a question, a word of change a refusal, unless the sentence orders an action (read-order.ts). Pure, and the same everywhere.
- */
+/** From a sentence to a plan, a question back, or a refusal (docs/internals/sentences.md). Pure, and the same on every node. */
+import { type Graph, stepOf } from '#agent/features/plans/graph.ts';
+import { planFault } from '#agent/features/plans/type-check.ts';
+import { COURTESY_WORDS, POLITE_WORDS, removeCourtesy, type Utterance } from './courtesy.ts';
+import { type LoadedIntent, matchIntent } from './intents.ts';
 import type { Lexicon } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
-import { phrasesOf } from './phrases.ts';
-import { readCopy } from './read-copy.ts';
-import { readOrder } from './read-order.ts';
-import { readQuestion } from './read-question.ts';
-import { readSchedule } from './read-schedule.ts';
-import { type Reading, unclear } from './reading.ts';
-import { graphFault } from '#agent/features/plans/type-check.ts';
-import { wordFault } from './word-fault.ts';
-import { wordsOf } from './words.ts';
+import { beginsOrder } from './parse-clauses.ts';
+import { ORDER_WORDS } from './parse-order.ts';
+import { parseSentence, SCHEDULE_WORDS } from './parse-schedule.ts';
+import { TIME_WORDS } from './parse-time.ts';
+import { applyEdits, ask, type Edit, ParseError, type PlanReading, type Reading, type Rejection } from './reading.ts';
+import { suggest } from './spelling.ts';
+import { literalsOf } from './template.ts';
+import { NUMBER_WORDS, tokenize, type Word } from './tokenize.ts';
 
-/** Marks that are no words, and say something all the same ("< 4 cores", "!attic"), or were meant for a shell. */
-const SIGN = /[<>&|$`]|!(?=\w)|(?<=\s)\.(?=\d)/;
+const dictionaries = new WeakMap<Lexicon, ReadonlySet<string>>();
 
-export function readSentence(sentence: string, lexicon: Lexicon): Reading {
-  const words = wordsOf(sentence);
-  if (words.length > LIMITS.wordsMax) return unclear(`these are ${String(words.length)} words; can you say it with ${String(LIMITS.wordsMax)}?`);
-  const once = (part: readonly string[]): Reading => readOrder(part, lexicon) ?? readCopy(part, lexicon) ?? readQuestion(part, lexicon);
-  const reading = readSchedule(words, lexicon, once) ?? once(words);
-  const sign = SIGN.exec(sentence)?.[0];
-  if ((reading.kind === 'graph' || reading.kind === 'unclear') && sign !== undefined) return unclear(`what does "${sign}" mean here? Say it in words.`);
-  const fault = reading.kind === 'graph' ? graphFault(reading.graph, lexicon.verbs) : undefined;
-  return fault === undefined ? reading : unclear(fault);
+export function readSentence(sentence: string, lexicon: Lexicon, intents: readonly LoadedIntent[] = []): Reading {
+  const read = (text: string): Reading => readExactly(text, lexicon, intents);
+  const exact = read(sentence);
+  if (exact.kind === 'graph') return exact;
+  const withChoices = (rejection: Rejection, candidates: readonly string[]): Rejection => ({
+    ...rejection,
+    choices: [...new Set(candidates)].filter((candidate) => read(candidate).kind === 'graph').slice(0, LIMITS.choicesMax),
+  });
+  const typos = exact.isNotAnOrder === true ? [] : typosIn(sentence, lexicon, intents);
+  if (typos.length === 0) return withChoices(exact, exact.choices);
+  const edits = typos.map(({ word, words }): Edit => ({ ...word, text: words[0] ?? '' }));
+  const corrected = applyEdits(sentence, edits);
+  const reading = read(corrected);
+  // A change is never planned from a guess. Only its courtesy words may be misspelt.
+  const isSafe = reading.kind === 'graph' && (!changesSomething(reading) || edits.every(({ text }) => COURTESY_WORDS.has(text)));
+  if (isSafe && typos.every(({ isCertain }) => isCertain)) return { ...reading, corrections: typos.map(({ word, words }) => [word.raw, words[0] ?? '']) };
+  const alternatives = typos.flatMap(({ word, words }, at) => words.slice(1).map((text) => applyEdits(sentence, edits.with(at, { ...word, text }))));
+  const offered = withChoices(exact, [corrected, ...alternatives, ...exact.choices, ...(reading.kind === 'graph' ? [] : reading.choices)]);
+  if (offered.choices.length > 0)
+    return exact.kind === 'refused' ? { ...offered, kind: 'unknown', message: `"${typos[0]?.word.raw ?? ''}" has no meaning here` } : offered;
+  const [{ word, words } = { word: undefined, words: [] }] = typos;
+  return exact.kind === 'unknown' && exact.message.startsWith(`"${word?.raw ?? ''}"`)
+    ? { ...offered, message: `${exact.message}; did you mean "${words[0] ?? ''}"?` }
+    : offered;
 }
 
-/** Whether a language model may try: only words that nobody knows stand in the way, and it has no word of change, no order and no sign for a shell. */
-export function mayBeProposed(sentence: string, lexicon: Lexicon): boolean {
-  if (readSentence(sentence, lexicon).kind !== 'unknown' || SIGN.test(sentence)) return false;
-  const words = wordsOf(sentence);
-  return wordFault(phrasesOf(words, lexicon), lexicon)?.kind !== 'refused' && words.every((_, at) => readOrder(words.slice(at), lexicon) === undefined);
+export function changesSomething({ graph, intent }: PlanReading): boolean {
+  return stepOf(graph, 'act') !== undefined || intent?.isReadOnly === false;
+}
+
+/** Undefined if the sentence cannot be split into words. */
+export function utteranceOf(sentence: string, lexicon: Lexicon): Utterance | undefined {
+  try {
+    return removeCourtesy(wordsOf(sentence, lexicon), lexicon.isName);
+  } catch (error) {
+    if (error instanceof ParseError) return undefined;
+    throw error;
+  }
+}
+
+/** A language model may try only where unknown words are in the way, and no verb of change or order is present. */
+export function mayBeProposed(sentence: string, reading: Reading, lexicon: Lexicon): boolean {
+  const words = utteranceOf(sentence, lexicon)?.words;
+  if (reading.kind !== 'unknown' || reading.choices.length > 0 || words === undefined) return false;
+  return words.every(({ text }, at) => lexicon.get(text)?.kind !== 'change' && !beginsOrder(words.slice(at), lexicon));
+}
+
+function wordsOf(sentence: string, lexicon: Lexicon): readonly Word[] {
+  if (sentence.length > LIMITS.charactersMax || sentence.trim().split(/[\s,;?]+/).length > LIMITS.wordsMax)
+    ask(`a sentence has at most ${String(LIMITS.wordsMax)} words.`);
+  const words = tokenize(sentence, lexicon.isName);
+  return words.length > 2 * LIMITS.wordsMax ? ask(`a sentence has at most ${String(LIMITS.wordsMax)} words.`) : words;
+}
+
+function readExactly(sentence: string, lexicon: Lexicon, intents: readonly LoadedIntent[]): Reading {
+  const attempt = (parse: (utterance: Utterance) => PlanReading | undefined): Reading | undefined => {
+    try {
+      return parse(removeCourtesy(wordsOf(sentence, lexicon), lexicon.isName));
+    } catch (error) {
+      if (!(error instanceof ParseError)) throw error;
+      const { kind, message, edits, isNotAnOrder } = error;
+      return { kind, message, isNotAnOrder, choices: edits.map((edit) => applyEdits(sentence, [edit]).trim()) };
+    }
+  };
+  const own = attempt((utterance) => ({ kind: 'graph', graph: checked(parseSentence(utterance, lexicon), lexicon) })) ?? ask('');
+  // Features cannot change what a sentence of the grammar means, except that they know their own services better than systemd does.
+  if (intents.length === 0 || (own.kind === 'graph' && stepOf(own.graph, 'scatter')?.questions.includes('services') !== true)) return own;
+  return attempt((utterance) => matchIntent(utterance, sentence, intents, lexicon)) ?? own;
+}
+
+function checked(graph: Graph, lexicon: Lexicon): Graph {
+  const fault = planFault(graph, lexicon.verbs);
+  return fault === undefined ? graph : ask(fault);
+}
+
+function typosIn(
+  sentence: string,
+  lexicon: Lexicon,
+  intents: readonly LoadedIntent[],
+): readonly { readonly word: Word; readonly words: readonly string[]; readonly isCertain: boolean }[] {
+  const builtIn = dictionaries.get(lexicon) ?? dictionaryOf(lexicon);
+  dictionaries.set(lexicon, builtIn);
+  const declared = intents.flatMap(({ templates, lists }) => [...templates.flatMap(literalsOf), ...Object.values(lists).flat()]);
+  const dictionary = declared.length === 0 ? builtIn : new Set([...builtIn, ...declared]);
+  const unknown = (utteranceOf(sentence, lexicon)?.words ?? []).filter(({ text }) => !dictionary.has(text) && lexicon.get(text) === undefined);
+  return (unknown.length > LIMITS.typosMax ? [] : unknown).flatMap((word) => {
+    const suggestion = suggest(word.text, dictionary, lexicon);
+    return suggestion === undefined ? [] : [{ word, ...suggestion }];
+  });
+}
+
+function dictionaryOf(lexicon: Lexicon): ReadonlySet<string> {
+  const words = lexicon.words();
+  const plurals = words.filter((word) => word.length > 2 && !word.endsWith('s') && lexicon.get(word)?.kind === 'topic').map((word) => `${word}s`);
+  return new Set([...words, ...plurals, ...POLITE_WORDS, ...ORDER_WORDS, ...TIME_WORDS, ...SCHEDULE_WORDS, ...NUMBER_WORDS, 'unless', 'rebooted', 'restarted']);
 }

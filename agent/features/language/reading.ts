@@ -1,13 +1,61 @@
-/** What can come of a sentence. */
+/** The possible results of parsing a sentence. */
 import type { Graph } from '#agent/features/plans/graph.ts';
+import type { Answer } from '#agent/platform/vocabulary.ts';
 
-export type Reading =
-  | { readonly kind: 'graph'; readonly graph: Graph }
-  | { readonly kind: 'unknown'; readonly word: string; readonly suggestion: string | null }
-  | { readonly kind: 'unclear'; readonly question: string }
-  | { readonly kind: 'refused'; readonly word: string; readonly risk: string; readonly question?: string };
+export interface PlanReading {
+  readonly kind: 'graph';
+  readonly graph: Graph;
+  /** Typos that were corrected, as typed and as read. */
+  readonly corrections?: readonly (readonly [typed: string, read: string])[];
+  /** Present if a feature's intent matched. */
+  readonly intent?: { readonly phrase: string; readonly isReadOnly: boolean; answer(output: unknown): Answer };
+}
 
-/** Something is missing: one question back. */
-export function unclear(question: string): Reading {
-  return { kind: 'unclear', question };
+export interface Rejection {
+  /** `refused`: the sentence is about a change, and is not an order that sentences can give. */
+  readonly kind: 'unknown' | 'unclear' | 'refused';
+  readonly message: string;
+  /** Whole sentences that the user may have meant. */
+  readonly choices: readonly string[];
+  /** A prohibition, or a question about a change. */
+  readonly isNotAnOrder?: boolean;
+}
+
+export type Reading = PlanReading | Rejection;
+
+/** A part of the sentence, by character offsets. */
+export interface Span {
+  readonly start: number;
+  readonly end: number;
+}
+
+export interface Edit extends Span {
+  readonly text: string;
+}
+
+/** Ends the parse. Each edit turns the sentence into one that the user may have meant. */
+export class ParseError extends Error {
+  readonly kind: Rejection['kind'];
+  readonly edits: readonly Edit[];
+  readonly isNotAnOrder: boolean;
+
+  constructor(kind: Rejection['kind'], message: string, edits: readonly Edit[] = [], isNotAnOrder = false) {
+    super(message);
+    this.kind = kind;
+    this.edits = edits;
+    this.isNotAnOrder = isNotAnOrder;
+  }
+}
+
+/** Asks the user, offering each text in place of the span. */
+export function ask(question: string, span?: Span, ...texts: readonly string[]): never {
+  throw new ParseError('unclear', question, span === undefined ? [] : texts.map((text) => ({ start: span.start, end: span.end, text })));
+}
+
+export function spanOf(parts: readonly Span[]): Span {
+  return { start: Math.min(...parts.map(({ start }) => start)), end: Math.max(...parts.map(({ end }) => end)) };
+}
+
+export function applyEdits(sentence: string, edits: readonly Edit[]): string {
+  return edits.toSorted((a, b) => b.start - a.start).reduce((text, edit) => text.slice(0, edit.start) + edit.text + text.slice(edit.end), sentence);
 }

@@ -1,63 +1,40 @@
 import { describe, expect, it } from 'vitest';
-import type { Orderable } from '#agent/features/actions/orderable.ts';
+import { features } from '#agent/features.ts';
+import { BUILT_IN } from '#agent/features/plans/verbs.ts';
 import type { Question } from '#agent/features/queries/declarations/question.ts';
-import { meaningOf } from '#test/kit/sentences.ts';
+import { corpusLexicon, meaningOf } from '#test/kit/sentences.ts';
 import { Lexicon } from './lexicon.ts';
-import { outlookOf } from './outlook.ts';
-import { readSentence } from './read-sentence.ts';
-import { graphFault } from '#agent/features/plans/type-check.ts';
-import { BUILT_IN, type Verbs } from '#agent/features/plans/verbs.ts';
+import { loadIntents } from './planner.ts';
+import { changesSomething, readSentence } from './read-sentence.ts';
+import { speechGrammar } from './speech-grammar.ts';
+import { parseTemplate, type Template } from './template.ts';
 
-describe('a new verb (K-32)', () => {
-  const silent: Question = {
+describe('an installed query (K-32)', () => {
+  const fan: Question = {
     name: 'fan-speed',
     summary: 'how fast its fan turns',
     needs: 'a fan',
-    columns: [{ name: 'turns', unit: 'count', text: 'a minute' }],
+    columns: [{ name: 'rpm', unit: 'count', text: 'a minute' }],
     isPrivate: false,
     tookMsMax: 700,
   };
   const noise: Question = {
-    ...silent,
+    ...fan,
     name: 'noise',
-    columns: [{ name: 'level', unit: 'count', text: 'decibels' }],
-    speech: {
-      measure: 'level',
-      most: ['loudest'],
-      above: ['louder than'],
-      units: ['db'],
-      adjectives: [{ says: ['loud'], column: 'level', is: '>=', value: 60 }],
-    },
+    columns: [{ name: 'decibels', unit: 'count', text: 'dB' }],
+    speech: { measure: 'decibels', most: ['loudest'], above: ['louder'], adjectives: [{ says: ['loud'], column: 'decibels', is: '>=', value: 60 }] },
   };
-  const shred: Orderable = { name: 'shred-cache', operation: 'wipe', summary: 'destroy the cache', input: null, needs: 'a cache', done: 'it is gone' };
-  const input = { form: '<tune>', text: 'a tune', patterns: [/^[a-z]+$/], wordsMin: 1, wordsMax: 1 };
-  const play: Orderable = { ...shred, name: 'play', operation: null, input, term: 'audio', forms: ['play|hum (the) (tune) * …'] };
-  const verbs: Verbs = { questions: [...BUILT_IN.questions, silent, noise], orders: [...BUILT_IN.orders, shred, play] };
-  const lexicon = new Lexicon({ names: ['attic'], skills: [] }, verbs);
+  const lexicon = new Lexicon({ names: ['attic'], skills: [] }, { ...BUILT_IN, questions: [...BUILT_IN.questions, fan, noise] });
 
   it.each([
     ['show the fan speed of attic', 'attic | fan-speed | - | table'],
-    ['which nodes are loud and hot?', 'all | noise,temperature | noise.level >= 60, temperature.temperature >= 70 | table'],
-    ['every night tell me if any node is louder than 40 db', 'all | noise | noise.level > 40 | table | every day at 03:00 | tell any'],
-    ['reboot attic if its noise is over 80 db', 'attic | noise | noise.level > 80 | do reboot'],
-    ['shred the cache on the 2 loudest nodes', 'all | noise | - | top 2 noise.level do shred-cache'],
-    ['hum the tune greensleeves on attic', 'attic {audio} |  | - | do play greensleeves'],
+    ['nodes with a fan speed above 3000', 'all | fan-speed | fan-speed.rpm > 3000 | table'],
+    ['top 2 nodes by rpm', 'all | fan-speed | - | top 2 fan-speed.rpm'],
+    ['which nodes are loud and hot?', 'all | noise,temperature | noise.decibels >= 60, temperature.temperature >= 70 | table'],
+    ['reboot attic if it is louder than 80 decibels', 'attic | noise | noise.decibels > 80 | do reboot'],
+    ['reboot the 2 loudest nodes', 'all | noise | - | top 2 noise.decibels do reboot'],
   ])('is speakable by its declaration alone: %s', (sentence, meaning) => {
     expect([meaningOf(sentence), meaningOf(sentence, lexicon)]).toEqual(['unknown', meaning]);
-  });
-
-  it.each(['shred the cache', 'do not shred the cache on attic', 'shred the cache on the old ones', 'hum 4711 on attic'])(
-    'is as strict as all others: %s',
-    (sentence) => {
-      expect(readSentence(sentence, lexicon).kind).not.toBe('graph');
-    },
-  );
-
-  it('brings its cost and risk into the preview, and passes the type check only where it is registered', () => {
-    const reading = readSentence('shred the cache on all loud nodes', lexicon);
-    const graph = reading.kind === 'graph' ? reading.graph : [];
-    expect(outlookOf(graph, ['attic'], verbs)).toMatchObject({ risk: 'irreversible', tookMsMax: 700 });
-    expect(graphFault(graph, BUILT_IN)).toBe('there is no question "noise"');
   });
 });
 
@@ -84,4 +61,45 @@ describe('every built-in verb is speakable (K-32)', () => {
   it.each(['./Check.sh', '../check.sh', '.check', '/srv/check'])('with the very file that was said: %s', (path) => {
     expect(meaningOf(`run the script '${path}' on attic.`)).toBe(`attic {code-execution} |  | - | do run-script ${path}`);
   });
+});
+
+describe('node names', () => {
+  const lexicon = new Lexicon({ names: ['server', 'router', 'pi-attic', 'pi4', 'node-1', 'node-2', 'Media.Box'], skills: [] });
+
+  it.each([
+    ['reboot the server', 'server'],
+    ['reboot the router', 'router'],
+    ['reboot pi attic', 'pi-attic'],
+    ['reboot the attic pi', 'pi-attic'],
+    ['reboot pi four', 'pi4'],
+    ['reboot node one and node two', 'node-1,node-2'],
+    ['reboot media box', 'Media.Box'],
+    ['reboot the pis', 'pi-attic,pi4'],
+  ])('are understood as they are spoken: %s', (sentence, nodes) => {
+    expect(meaningOf(sentence, lexicon)).toBe(`${nodes} |  | - | do reboot`);
+  });
+
+  it('need not have a capability for it to be a known word', () => {
+    expect(meaningOf('Run a security scan on all nodes with AI capability and report anomalies', lexicon)).toBe('{ai-inference} | security | - | odd');
+  });
+});
+
+it("every sentence of the speech grammar has a plan, including those of the features' vocabularies", async () => {
+  const intents = (await loadIntents(features)).map((loaded) => {
+    const loadedSlots = Object.entries(loaded.intent.slots ?? {}).filter(([, slot]) => typeof slot === 'function');
+    return { ...loaded, lists: Object.fromEntries(loadedSlots.map(([name]) => [name, ['wedding-album']])) };
+  });
+  const { templates, lists } = speechGrammar(corpusLexicon, intents);
+  const expand = ([part, ...rest]: Template): readonly string[] => {
+    if (part === undefined) return [''];
+    const heads = 'word' in part ? [part.word] : 'choices' in part ? part.choices.flatMap(expand) : lists[part.slot]!.slice(part.slot === 'node' ? -2 : 0);
+    return heads.flatMap((head) => expand(rest).map((tail) => `${head} ${tail}`.trim()));
+  };
+  const wrong = templates.flatMap(({ template, changes }) =>
+    expand(parseTemplate(template)).filter((sentence) => {
+      const reading = readSentence(sentence, corpusLexicon, intents);
+      return reading.kind !== 'graph' || changesSomething(reading) !== changes || reading.corrections !== undefined;
+    }),
+  );
+  expect(wrong).toEqual([]);
 });

@@ -1,11 +1,12 @@
 /** What a graph has found out, from what nodes have answered: for whoever reads it now, and for the schedule that is to tell of it. Pure. */
 import { anomaliesOf, type Anomaly } from '#agent/features/queries/compare.ts';
 import type { Outcome } from '#agent/features/queries/questions.ts';
-import { questionOf } from '#agent/features/queries/registry.ts';
+import type { Question } from '#agent/features/queries/declarations/question.ts';
 import { cell } from '#agent/features/queries/values.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { findingsOf, type Found, type Gathered, type Reason } from './findings.ts';
+import { findingsOf, type Found, rankRows, unknownOf, type Gathered, type Reason } from './findings.ts';
 import { type Graph, stepOf } from './graph.ts';
+import { BUILT_IN, named, type Verbs } from './verbs.ts';
 
 type Answered = Extract<Outcome, { readonly kind: 'answered' }>;
 
@@ -20,14 +21,22 @@ export interface Conclusion {
   readonly answered: readonly { readonly question: string; readonly answers: readonly Answered[] }[];
   /** Nodes that fit; null where the graph does not ask which. */
   readonly found: readonly Found[] | null;
+  /** Nodes that answered without the value that a condition or ranking needs. */
+  readonly unknown: readonly Absent[];
   /** What sets a node apart; null where the graph does not compare. */
   readonly anomalies: readonly Anomaly[] | null;
   readonly failed: readonly Absent[];
   readonly silent: readonly Absent[];
 }
 
-export function concludeFrom(graph: Graph, gathered: Gathered): Conclusion {
-  const answered = [...gathered].map(([question, outcomes]) => ({ question, answers: outcomes.filter((outcome) => outcome.kind === 'answered') }));
+export function concludeFrom(graph: Graph, gathered: Gathered, verbs = BUILT_IN): Conclusion {
+  const rank = stepOf(graph, 'rank');
+  const answered = [...gathered].map(([question, outcomes]) => ({
+    question,
+    answers: outcomes
+      .filter((outcome) => outcome.kind === 'answered')
+      .map((answer) => (rank?.of === 'rows' && rank.question === question ? { ...answer, rows: rankRows(answer.rows, rank) } : answer)),
+  }));
   const absent = (kind: 'failed' | 'silent'): readonly Absent[] => [
     ...new Map(
       [...gathered.values()].flat().flatMap((one) => (one.kind === kind ? [[one.aid, { aid: one.aid, name: one.name, why: one.why }] as const] : [])),
@@ -35,24 +44,26 @@ export function concludeFrom(graph: Graph, gathered: Gathered): Conclusion {
   ];
   return {
     answered,
-    found: stepOf(graph, 'filter') === undefined && stepOf(graph, 'rank') === undefined ? null : findingsOf(graph, gathered),
-    anomalies: stepOf(graph, 'synthesize')?.as === 'anomalies' ? answered.flatMap(({ question, answers }) => anomaliesOf(declared(question), answers)) : null,
+    found: stepOf(graph, 'filter') === undefined && (rank === undefined || rank.of === 'rows') ? null : findingsOf(graph, gathered),
+    unknown: unknownOf(graph, gathered),
+    anomalies:
+      stepOf(graph, 'synthesize')?.as === 'anomalies' ? answered.flatMap(({ question, answers }) => anomaliesOf(declared(question, verbs), answers)) : null,
     failed: absent('failed'),
     silent: absent('silent'),
   };
 }
 
 /** "temperature 83.2 °C", "disk / used 97 %". */
-export function reasonWords({ question, column, row }: Reason): string {
-  const { columns } = declared(question);
+export function reasonWords({ question, column, row }: Reason, verbs = BUILT_IN): string {
+  const { columns } = declared(question, verbs);
   const subjects = columns.filter(({ isSubject, name }) => isSubject === true && name !== column).map((subject) => cell(subject, row[subject.name] ?? null));
   const measured = columns.find(({ name }) => name === column);
   const value = measured === undefined ? '-' : cell(measured, row[column] ?? null);
   return [question, ...subjects, ...(column === question ? [] : [column]), value].join(' ');
 }
 
-function declared(name: string): NonNullable<ReturnType<typeof questionOf>> {
-  const question = questionOf(name);
+function declared(name: string, { questions }: Verbs): Question {
+  const question = named(questions, name);
   if (question === undefined) throw new Fault('RN-AGENT-009', `there is no question ${name}`);
   return question;
 }

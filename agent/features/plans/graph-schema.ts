@@ -9,7 +9,19 @@ const WORDS_MAX = 64;
 const word = z.string().max(300);
 const verb = z.string().max(32);
 const measured = { question: verb, column: z.string().max(32) };
-const conditions = z.array(z.strictObject({ ...measured, is: z.enum(['>=', '<=', '>', '<', 'exists']), value: z.number() })).max(WORDS_MAX);
+const conditions = z
+  .array(
+    z.strictObject({
+      ...measured,
+      is: z.enum(['>=', '<=', '>', '<', '=', 'exists']),
+      value: z.number(),
+      match: z.record(verb, word).optional(),
+      rows: z.enum(['all', 'none']).optional(),
+    }),
+  )
+  .max(WORDS_MAX);
+const needs = z.array(word).max(WORDS_MAX);
+const names = z.array(word).max(1_000);
 
 const timing = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('once'), at: z.int().min(0).max(Date.UTC(9999, 0)) }),
@@ -23,12 +35,31 @@ const timing = z.discriminatedUnion('kind', [
 
 const step = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('schedule'), timing }),
-  z.strictObject({ kind: z.literal('query'), needs: z.array(word).max(WORDS_MAX), on: z.array(word).max(1_000) }),
+  z.strictObject({
+    kind: z.literal('query'),
+    needs,
+    on: names,
+    except: names.optional(),
+    without: needs.optional(),
+    anyOf: z
+      .array(z.strictObject({ needs, on: names }))
+      .min(1)
+      .max(WORDS_MAX)
+      .optional(),
+  }),
   z.strictObject({ kind: z.literal('scatter'), questions: z.array(verb).min(1).max(BUILT_IN.questions.length) }),
   z.strictObject({ kind: z.literal('gather') }),
-  z.strictObject({ kind: z.literal('filter'), conditions }),
-  z.strictObject({ kind: z.literal('rank'), ...measured, order: z.enum(['top', 'bottom']), count: z.int().min(1) }),
-  z.strictObject({ kind: z.literal('synthesize'), as: z.enum(['table', 'count', 'anomalies']) }),
+  z.strictObject({
+    kind: z.literal('filter'),
+    conditions,
+    anyOf: z
+      .array(z.strictObject({ on: names, conditions }))
+      .min(1)
+      .max(WORDS_MAX)
+      .optional(),
+  }),
+  z.strictObject({ kind: z.literal('rank'), ...measured, order: z.enum(['top', 'bottom']), count: z.int().min(1), of: z.literal('rows').optional() }),
+  z.strictObject({ kind: z.literal('synthesize'), as: z.enum(['table', 'count', 'anomalies', 'presence']) }),
   z.strictObject({ kind: z.literal('act'), action: verb, words: z.array(word).max(WORDS_MAX) }),
   z.strictObject({ kind: z.literal('tell'), if: z.enum(['failed', 'odd', 'any']), conditions }),
 ]);

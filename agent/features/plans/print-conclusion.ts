@@ -3,6 +3,7 @@ import { questionOf } from '#agent/features/queries/registry.ts';
 import { type Conclusion, reasonWords } from '#agent/features/plans/conclusion.ts';
 import type { Found } from '#agent/features/plans/findings.ts';
 import { type Graph, stepOf } from '#agent/features/plans/graph.ts';
+import { BUILT_IN } from '#agent/features/plans/verbs.ts';
 import { anomalyLines, answerLines } from '#agent/features/queries/ask-command.ts';
 import { reportMissing } from '#agent/cli/gathered.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
@@ -10,10 +11,12 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 
 /** The part of a document that says what was found out. */
-export function conclusionDocument({ answered, found, anomalies, failed, silent }: Conclusion): object {
+export function conclusionDocument({ answered, found, unknown, anomalies, failed, silent }: Conclusion, verbs = BUILT_IN): object {
   return {
     answers: answered.map(({ question, answers }) => ({ question, answers: answers.map(({ aid, name, rows }) => ({ aid, name, rows })) })),
-    ...(found === null ? {} : { nodes: found.map(({ aid, name, reasons }) => ({ aid, name, values: reasons.map(reasonWords) })) }),
+    ...(found === null
+      ? {}
+      : { nodes: found.map(({ aid, name, reasons }) => ({ aid, name, values: reasons.map((reason) => reasonWords(reason, verbs)) })), unknown }),
     ...(anomalies === null ? {} : { anomalies }),
     failed,
     silent,
@@ -40,7 +43,7 @@ function foundLines(found: readonly Found[], count: number, isCount: boolean, di
     return [`${String(found.length)} of ${String(count)} nodes${found.length === 0 ? '' : `: ${found.map(({ name }) => printable(name)).join(', ')}`}`];
   return renderTable(
     ['NODE', 'BECAUSE'].map((heading) => ({ heading })),
-    found.map(({ name, reasons }) => [printable(name), reasons.map(reasonWords).join('; ')]),
+    found.map(({ name, reasons }) => [printable(name), reasons.map((reason) => reasonWords(reason)).join('; ')]),
     dim,
   );
 }

@@ -1,6 +1,6 @@
 /** Whether the steps of a graph fit each other and what their verbs declare. Every graph passes it, whoever made it: the grammar, a language model, an earlier release. Pure. */
 import { termsFor, wordsFault } from '#agent/features/actions/orderable.ts';
-import { type Graph, stepOf } from '#agent/features/plans/graph.ts';
+import { conditionsOf, type Graph, stagesOf, type Step, stepOf, stepsOf } from '#agent/features/plans/graph.ts';
 import { named, type Verbs } from './verbs.ts';
 
 const FINDING = 'scatter gather( filter)?( rank)?';
@@ -11,7 +11,31 @@ const SEQUENCE = new RegExp(`^(${ONCE}|schedule ${ONCE}( tell)?)$`);
 export function graphFault(graph: Graph, verbs: Verbs): string | undefined {
   const kinds = graph.map(({ kind }) => kind);
   if (!SEQUENCE.test(kinds.join(' '))) return `its steps do not follow from each other: ${kinds.join(', ')}`;
-  return findingFault(graph, verbs) ?? actFault(graph, verbs);
+  return findingFault(graph, verbs) ?? actFault(graph, verbs) ?? (kinds[0] === 'schedule' ? workflowFault(graph) : undefined);
+}
+
+/** Why a plan cannot be scheduled or saved: it has a part that workflows cannot express. */
+export function workflowFault(graph: Graph): string | undefined {
+  const { except, without, anyOf } = stepOf(graph, 'query') ?? {};
+  if (stepOf(graph, 'call') !== undefined) return 'this sentence cannot be scheduled or saved; write a workflow with a `call` step';
+  if (stagesOf(graph).length > 1 || stepsOf(graph, 'act').length > 1)
+    return 'a schedule or saved sentence takes one step; say one sentence for each, or write a workflow';
+  if ((except ?? without ?? anyOf ?? stepOf(graph, 'filter')?.anyOf) !== undefined)
+    return 'a schedule or saved sentence cannot select with "except", "without" or "or"; name the nodes';
+  return stepOf(graph, 'rank')?.of === undefined ? undefined : 'a schedule or saved sentence cannot rank processes';
+}
+
+/** The same for a sentence's plan. Unless it is scheduled, it may have several stages and several actions in a stage. */
+export function planFault(graph: Graph, verbs: Verbs): string | undefined {
+  // A plan that waits is stored as a schedule.
+  const steps = graph.map((step): Step => (step.kind === 'wait' ? { kind: 'schedule', timing: { kind: 'interval', minutes: 1 } } : step));
+  const unscheduled = steps[0]?.kind === 'schedule' ? workflowFault(steps) : undefined;
+  if (unscheduled !== undefined) return unscheduled;
+  const singles = stagesOf(steps).flatMap((stage) => {
+    const acts = stepsOf(stage, 'act');
+    return acts.length < 2 ? [stage] : acts.map((act) => stage.filter((step) => step.kind !== 'act' || step === act));
+  });
+  return singles.map((single) => graphFault(single, verbs)).find((fault) => fault !== undefined);
 }
 
 function findingFault(graph: Graph, { questions }: Verbs): string | undefined {
@@ -19,12 +43,17 @@ function findingFault(graph: Graph, { questions }: Verbs): string | undefined {
   const unknown = asked.find((name) => named(questions, name) === undefined);
   if (unknown !== undefined) return `there is no question "${unknown}"`;
   const [filter, rank, tell] = [stepOf(graph, 'filter'), stepOf(graph, 'rank'), stepOf(graph, 'tell')];
-  if (filter?.conditions.length === 0) return 'its filter has no condition';
+  if (filter !== undefined && conditionsOf(graph).length === 0) return 'its filter has no condition';
   if (rank !== undefined && !(Number.isInteger(rank.count) && rank.count > 0)) return `${String(rank.count)} is no number of nodes`;
-  for (const use of [...(filter?.conditions ?? []), ...(tell?.conditions ?? []), ...(rank === undefined ? [] : [rank])]) {
+  if (rank?.of === 'rows' && stepOf(graph, 'act') !== undefined) return 'a ranking of rows selects no nodes';
+  for (const use of [...conditionsOf(graph), ...(tell?.conditions ?? []), ...(rank === undefined ? [] : [rank])]) {
     if (!asked.includes(use.question)) return `it looks at ${use.question}, which nobody is asked`;
     const column = named(named(questions, use.question)?.columns ?? [], use.column);
     if (column === undefined) return `${use.question} has no such column: "${use.column}"`;
+    const unmatched = Object.keys(('match' in use ? use.match : undefined) ?? {}).find(
+      (name) => named(named(questions, use.question)?.columns ?? [], name) === undefined,
+    );
+    if (unmatched !== undefined) return `${use.question} has no such column: "${unmatched}"`;
     if (column.unit === 'text' && !('is' in use && use.is === 'exists')) return `${use.column} of ${use.question} is no number`;
   }
   return undefined;

@@ -113,10 +113,11 @@ export function anomalyLines(anomalies: readonly Anomaly[], count: number, paint
 }
 
 /** Equal answers in one row; a matrix where every node tells one value of each of the others. */
-export function answerLines(question: Question, answers: readonly Answered[], dim: (text: string) => string): readonly string[] {
+export function answerLines(question: Question, answers: readonly Answered[], dim: (text: string) => string, keepsOrder = false): readonly string[] {
   const { matrix } = question;
   if (matrix !== undefined && answers.length > 1) return matrixLines(question, matrix, answers, dim);
-  const rows = groupsOf(question, answers).flatMap(({ names, rows: group }) => {
+  const groups = keepsOrder ? answers.map(({ name, rows }) => ({ names: [name], rows })) : groupsOf(question, answers);
+  const rows = groups.flatMap(({ names, rows: group }) => {
     const cells = group.map((row) => question.columns.map((column) => cell(column, row[column.name] ?? null)));
     const shown = cells.length === 0 ? [question.columns.map(() => '-')] : cells;
     return shown.map((row, place) => [place === 0 ? someNames(names) : '', ...row]);

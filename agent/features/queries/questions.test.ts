@@ -106,8 +106,8 @@ describe('asking everybody', () => {
     await expect(ask('temprature')).rejects.toThrow('(did you mean temperature?)');
   });
 
-  // Some machines have no log, and a whole disk is much to search: these two have tests of their own.
-  it.each(QUESTIONS.filter(({ name }) => name !== 'security' && name !== 'logs').map(({ name }) => [name]))(
+  // Some machines have no log or no systemd, and a whole disk is much to search: these have tests of their own.
+  it.each(QUESTIONS.filter(({ name }) => !['security', 'logs', 'services'].includes(name)).map(({ name }) => [name]))(
     '%s has the columns that it declares',
     async (name) => {
       const [answer] = await ask(name, { on: ['attic'] });

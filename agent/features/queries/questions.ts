@@ -15,13 +15,28 @@ import { disk, health, inventory, load, memory, temperature } from './answers/ma
 import { logs } from './answers/logs.ts';
 import { ping, processes } from './answers/others.ts';
 import { ports } from './answers/ports.ts';
+import { addresses, services } from './answers/system.ts';
 import { security } from './answers/security.ts';
 import { Fresh } from './fresh.ts';
 import { KNOCK_VERB, Outside } from './outside.ts';
 import type { Question, Row } from './declarations/question.ts';
 import { type QuestionName, questionOf, QUESTIONS } from './registry.ts';
 
-const ANSWERERS: Readonly<Record<QuestionName, Answerer>> = { inventory, health, temperature, disk, memory, load, processes, ping, security, ports, logs };
+const ANSWERERS: Readonly<Record<QuestionName, Answerer>> = {
+  inventory,
+  health,
+  temperature,
+  disk,
+  memory,
+  load,
+  processes,
+  ping,
+  security,
+  ports,
+  logs,
+  services,
+  addresses,
+};
 
 /** What members ask: the first needs the right `read`, the second `work`. */
 export const PUBLIC_VERB = 'question?';
@@ -30,7 +45,7 @@ export const PRIVATE_VERB = 'question';
 /** Everything that questions have members ask of this node. */
 export type QuestionVerb = typeof PUBLIC_VERB | typeof PRIVATE_VERB | typeof KNOCK_VERB;
 
-const asked = z.strictObject({ name: z.string().max(32), bytesMax: z.int().min(0) });
+const asked = z.strictObject({ name: z.string().max(32), bytesMax: z.int().min(0), subject: z.string().max(64).optional() });
 /** What a newcomer may send, and others, in one answer; the frame around it needs a little. */
 const BYTES_NEWCOMER = 3_600;
 const BYTES = 60_000;
@@ -42,6 +57,8 @@ export interface AskRequest {
   /** Nodes by name; empty for all that have what is needed. */
   readonly on: readonly string[];
   readonly deadlineMs: Millis;
+  /** Only rows about this are wanted. A node may skip the work for others. */
+  readonly subject?: string | undefined;
 }
 
 /** What came of asking one node. */
@@ -74,27 +91,28 @@ export class Questions {
   /** What a member asks of this node. */
   async answer(body: Uint8Array, verb: QuestionVerb, from: string): Promise<Uint8Array> {
     if (verb === KNOCK_VERB) return this.#outside.answer(body, from);
-    const { name, bytesMax } = decodeMessage(asked, body);
+    const { name, bytesMax, subject } = decodeMessage(asked, body);
     const question = questionOf(name);
     if (question === undefined) throw new Fault('RN-TASK-003', `this node knows no question "${name}"`);
     if (question.isPrivate && verb === PUBLIC_VERB) throw new Fault('RN-TASK-003', `"${name}" is answered only to members that may start work`);
-    return packAnswer(await this.#own(question), bytesMax);
+    return packAnswer(await this.#own(question, subject), bytesMax);
   }
 
   /** Every node that is meant, in the order of their names. */
-  async ask({ question: typed, needs, on, deadlineMs }: AskRequest): Promise<readonly Outcome[]> {
+  async ask({ question: typed, needs, on, deadlineMs, subject }: AskRequest): Promise<readonly Outcome[]> {
     const [question, { source }] = [questionOf(typed), this];
     const askAll = (wanted: string, answerOf: (node: NodeView) => Promise<AnswerRows>): Promise<readonly Outcome[]> => {
       const nodes = [...select(this.#mesh.status(), { needs: wanted, on })].sort((a, b) => (a.name < b.name ? -1 : 1));
       return Promise.all(nodes.map((node) => this.#askOne(node, answerOf, deadlineMs)));
     };
-    if (question !== undefined) return askAll(needs, (node) => this.#answerOf(node, question, deadlineMs));
+    if (question !== undefined) return askAll(needs, (node) => this.#answerOf(node, question, deadlineMs, subject));
     if (source?.questions().some(({ name }) => name === typed) !== true) return unknownQuestion(typed);
     return askAll(`${needs} query=${typed}`, async ({ aid }) => ({ rows: await source.ask(typed, aid, deadlineMs), left: 0 }));
   }
 
-  #own({ name }: Question & { readonly name: QuestionName }): Promise<readonly Row[]> {
-    return this.#fresh.get(name, async () => ANSWERERS[name]({ facts: this.#facts, mesh: this.#mesh }));
+  #own({ name }: Question & { readonly name: QuestionName }, wanted: string | undefined): Promise<readonly Row[]> {
+    const subject = questionOf(name)?.subjects?.find((known) => known === wanted);
+    return this.#fresh.get(`${name} ${subject ?? ''}`, async () => ANSWERERS[name]({ facts: this.#facts, mesh: this.#mesh, subject }));
   }
 
   async #askOne(node: NodeView, answerOf: (node: NodeView) => Promise<AnswerRows>, deadlineMs: Millis): Promise<Outcome> {
@@ -119,15 +137,23 @@ export class Questions {
     }
   }
 
-  async #answerOf(node: NodeView, question: Question & { readonly name: QuestionName }, deadlineMs: Millis): Promise<AnswerRows> {
-    const packed = node.self ? packAnswer(await this.#own(question), BYTES) : await this.#request(node, question, deadlineMs);
+  async #answerOf(node: NodeView, question: Question & { readonly name: QuestionName }, deadlineMs: Millis, subject: string | undefined): Promise<AnswerRows> {
+    const packed = node.self ? packAnswer(await this.#own(question, subject), BYTES) : await this.#request(node, question, deadlineMs, subject);
     const answer = unpackAnswer(question, packed);
     return question.name === 'ports' ? { ...answer, rows: await this.#outside.complete(node, answer) } : answer;
   }
 
-  #request(node: NodeView, { name, isPrivate }: Question, deadlineMs: Millis): Promise<Uint8Array> {
+  async #request(node: NodeView, { name, isPrivate }: Question, deadlineMs: Millis, subject: string | undefined): Promise<Uint8Array> {
     const bytesMax = node.trust?.may.includes('call-read-only') === true ? BYTES : BYTES_NEWCOMER;
-    return this.#mesh.request(node.aid, isPrivate ? PRIVATE_VERB : PUBLIC_VERB, encodeMessage({ name, bytesMax }), deadlineMs);
+    const send = (fields: object): Promise<Uint8Array> =>
+      this.#mesh.request(node.aid, isPrivate ? PRIVATE_VERB : PUBLIC_VERB, encodeMessage({ name, bytesMax, ...fields }), deadlineMs);
+    if (subject === undefined) return send({});
+    try {
+      return await send({ subject });
+    } catch (error) {
+      if (!isFault(error) || error.code === 'RN-MESH-021') throw error;
+      return send({}); // version 0.1 rejects the field
+    }
   }
 }
 

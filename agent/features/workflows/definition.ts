@@ -15,7 +15,16 @@ const duration = z
   .describe('a duration such as 30s, 15m, 1h30m or 2d');
 
 const conditions = z
-  .array(z.strictObject({ question: text, column: text, is: z.enum(['>=', '<=', '>', '<', 'exists']), value: z.number() }))
+  .array(
+    z.strictObject({
+      question: text,
+      column: text,
+      is: z.enum(['>=', '<=', '>', '<', '=', 'exists']),
+      value: z.number(),
+      match: z.record(text, text).optional(),
+      rows: z.enum(['all', 'none']).optional(),
+    }),
+  )
   .describe('conditions such as { question: temperature, column: temperature, is: ">", value: 60 }');
 
 const query = z
@@ -23,7 +32,7 @@ const query = z
     ask: z.array(text).optional().describe('questions from `robonet verbs`; without any, the step only selects nodes'),
     where: conditions.optional(),
     rank: z.strictObject({ question: text, column: text, order: z.enum(['top', 'bottom']), count: z.int().min(1) }).optional(),
-    as: z.enum(['table', 'count', 'anomalies']).optional(),
+    as: z.enum(['table', 'count', 'anomalies', 'presence']).optional(),
     alert: z
       .strictObject({ if: z.enum(['failed', 'odd', 'any']), where: conditions.optional() })
       .optional()

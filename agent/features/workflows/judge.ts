@@ -47,7 +47,7 @@ function withConditions(steps: Graph, { conditions }: Extract<Step, { readonly k
 }
 
 function foundWords(found: readonly Found[]): string {
-  return found.map(({ name, reasons }) => `${name}${reasons.length === 0 ? '' : ` (${reasons.map(reasonWords).join('; ')})`}`).join(', ');
+  return found.map(({ name, reasons }) => `${name}${reasons.length === 0 ? '' : ` (${reasons.map((reason) => reasonWords(reason)).join('; ')})`}`).join(', ');
 }
 
 /** "shed (offline), attic (no answer within 5 s)". */

@@ -6,7 +6,9 @@ export const party = z.strictObject({ aid, name });
 
 export const answerRows = z.array(z.record(text, z.union([text, count, z.null()]))).describe('`robonet ask --help`');
 
-export const steps = z.array(z.looseObject({ kind: z.enum(['schedule', 'query', 'scatter', 'gather', 'filter', 'rank', 'synthesize', 'act', 'tell']) }));
+export const steps = z.array(
+  z.looseObject({ kind: z.enum(['schedule', 'query', 'scatter', 'gather', 'filter', 'rank', 'synthesize', 'act', 'tell', 'wait', 'call']) }),
+);
 
 export const found = {
   answers: z.array(z.strictObject({ question: text, answers: z.array(z.strictObject({ ...party.shape, rows: answerRows })) })).optional(),
@@ -14,6 +16,10 @@ export const found = {
     .array(z.strictObject({ ...party.shape, values: z.array(text).describe('what speaks for it') }))
     .optional()
     .describe('those that fit, where the sentence asks which'),
+  unknown: z
+    .array(z.strictObject({ ...party.shape, why: text }))
+    .optional()
+    .describe('nodes that lack the value that a condition or ranking needs'),
   anomalies: z.array(z.strictObject({ name, text })).optional().describe('what sets a node apart, where that is asked for'),
   failed: z.array(z.strictObject({ ...party.shape, why: text })).optional(),
   silent: z.array(z.strictObject({ ...party.shape, why: text })).optional(),

@@ -6,6 +6,8 @@ import type { Row } from '#agent/features/queries/declarations/question.ts';
 export interface Around {
   readonly facts: FactsRoot;
   readonly mesh: Pick<MeshNode, 'status' | 'ping'>;
+  /** One of the question's `subjects`: only rows about it are wanted. */
+  readonly subject?: string | undefined;
 }
 
 /** Answers one question. */

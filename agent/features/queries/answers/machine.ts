@@ -1,5 +1,8 @@
 /** Answers from what the agent knows of its machine anyway. */
 import { availableParallelism } from 'node:os';
+import { setTimeout } from 'node:timers/promises';
+import type { FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
+import { QUESTION_LIMITS as LIMITS } from '#agent/features/queries/declarations/limits.ts';
 import { Sensors } from '#agent/features/hardware/facts/sensors.ts';
 import { mountOf, readMounts } from '#agent/features/hardware/facts/storage.ts';
 import type { Row } from '#agent/features/queries/declarations/question.ts';
@@ -22,13 +25,32 @@ export const memory: Answerer = ({ facts }) => {
   return found === null ? [] : [space(found.bytes, found.availableBytes)];
 };
 
-export const load: Answerer = ({ facts }) => {
+export const load: Answerer = async ({ facts }) => {
   const wanting = Number.parseFloat(facts.text('/proc/loadavg') ?? '');
   const uptime = new Sensors(facts).read().uptimeSeconds;
   return [
-    { busy: Number.isFinite(wanting) ? Math.round((100 * wanting) / availableParallelism()) : null, uptime: uptime === null ? null : Math.floor(uptime) },
+    {
+      busy: Number.isFinite(wanting) ? Math.round((100 * wanting) / availableParallelism()) : null,
+      uptime: uptime === null ? null : Math.floor(uptime),
+      cpu: await cpuUse(facts),
+    },
   ];
 };
+
+async function cpuUse(facts: FactsRoot): Promise<number | null> {
+  const before = facts.text('/proc/stat');
+  if (before === null) return null;
+  await setTimeout(LIMITS.cpuSampleMs);
+  return cpuUseBetween(before, facts.text('/proc/stat') ?? '');
+}
+
+/** From two readings of /proc/stat. Its first line counts ticks: user, nice, system, idle, iowait, irq, softirq, steal. */
+export function cpuUseBetween(before: string, after: string): number | null {
+  const [first = [], second = []] = [before, after].map((text) => text.split(/\s+/, 9).slice(1).map(Number));
+  const ticks = second.map((value, at) => value - (first[at] ?? 0));
+  const total = ticks.reduce((sum, value) => sum + value, 0);
+  return total > 0 ? Math.round((100 * (total - (ticks[3] ?? 0) - (ticks[4] ?? 0))) / total) : null;
+}
 
 /** File systems of real disks, each once, and the one under the agent's state whatever it is. */
 export const disk: Answerer = ({ facts }) => {

@@ -7,6 +7,7 @@ import type { FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
 import { DAY, SECOND } from '#core/time/time.ts';
 import { QUESTION_LIMITS as LIMITS } from '#agent/features/queries/declarations/limits.ts';
 import type { Row } from '#agent/features/queries/declarations/question.ts';
+import { OUTDATED } from '#agent/features/queries/declarations/watch.ts';
 import type { Answerer } from './answer.ts';
 import { listenersOf } from './listeners.ts';
 import { outputOf } from './program.ts';
@@ -15,9 +16,10 @@ const SEARCHED = ['/bin', '/sbin', '/usr', '/etc', '/opt', '/srv', '/var', '/hom
 /** UDP ports from here on are taken at random by whoever asks something. */
 const RANDOM_PORT_FIRST = 32_768;
 
-export const security: Answerer = async ({ facts }) => {
+export const security: Answerer = async ({ facts, subject }) => {
+  if (subject === OUTDATED) return (await outdatedPackages()) ?? [{ finding: OUTDATED, what: 'unknown without apt', count: null }];
   const searches = await Promise.all([riskyFiles(), outdatedPackages()]);
-  return [...openPorts(facts), ...sshSettings(facts), ...failedLogins(Date.now()), ...searches.flat()];
+  return [...openPorts(facts), ...sshSettings(facts), ...failedLogins(Date.now()), ...searches.flatMap((rows) => rows ?? [])];
 };
 
 /** Ports that others may be able to reach, with the names that `/etc/services` has for them. Exported for its test, as are the others. */
@@ -84,8 +86,10 @@ export async function riskyFiles(folders: readonly string[] = SEARCHED): Promise
   return [...named('s', 'setuid file'), ...named('w', 'file that all may change')];
 }
 
-async function outdatedPackages(): Promise<readonly Row[]> {
-  const lines = ((await outputOf('apt-get', ['-s', '-o', 'Debug::NoLocking=1', 'upgrade'])) ?? '').split('\n');
+/** Undefined without apt. */
+async function outdatedPackages(): Promise<readonly Row[] | undefined> {
+  const lines = (await outputOf('apt-get', ['-s', '-o', 'Debug::NoLocking=1', 'upgrade']))?.split('\n');
+  if (lines === undefined) return undefined;
   const count = lines.filter((line) => line.startsWith('Inst ')).length;
-  return count === 0 ? [] : [{ finding: 'outdated packages', what: 'all', count }];
+  return count === 0 ? [] : [{ finding: OUTDATED, what: 'all', count }];
 }

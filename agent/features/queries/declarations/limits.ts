@@ -16,6 +16,8 @@ export const QUESTION_LIMITS = {
   searchMsMax: 45 * SECOND,
   /** An answer is given again for as long as it took to find, and for so long at least. */
   freshMsMin: SECOND / 2,
+  /** How long CPU use is measured. */
+  cpuSampleMs: SECOND / 5,
   /** The largest processes that are told of. */
   processesMax: 10,
   /** Ports that one node is knocked at; more are not looked at. */

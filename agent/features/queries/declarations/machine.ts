@@ -1,6 +1,6 @@
 /** Questions about what a machine is, and how it is. */
 import { SECOND } from '#core/time/time.ts';
-import type { Question } from '#agent/features/queries/declarations/question.ts';
+import { phrases, type Question } from '#agent/features/queries/declarations/question.ts';
 
 export const MACHINE_QUESTIONS = [
   {
@@ -19,20 +19,10 @@ export const MACHINE_QUESTIONS = [
     isPrivate: false,
     tookMsMax: 2 * SECOND,
     speech: {
-      nouns: [
-        'inventory',
-        'hardware',
-        'kernel',
-        'kernels',
-        'kernel version',
-        'kernel versions',
-        'agent version',
-        'agent versions',
-        'model',
-        'models',
-        'system',
-        'systems',
-      ],
+      nouns: phrases(`inventory, hardware, kernel, agent, model, version, os, operating system, distro, distribution, linux, spec, specification, architecture,
+        arch, system info, system information, release, kind of, type of, robonet version, version of robonet`),
+      columns: { cores: phrases('core, cpus, processors, cpu count, core count') },
+      implied: phrases('info, information, details'),
     },
   },
   {
@@ -47,9 +37,22 @@ export const MACHINE_QUESTIONS = [
     isPrivate: false,
     tookMsMax: 2 * SECOND,
     speech: {
-      nouns: ['health', 'health check', 'condition', 'conditions', 'wrong', 'problems'],
-      adjectives: [{ says: ['unhealthy', 'in trouble', 'have problems', 'has problems', 'sick'], column: 'condition', is: 'exists', value: 0 }],
-      implied: ['check', 'how is', 'how are', 'ok', 'okay', 'healthy', 'fine'],
+      nouns: phrases('health, health check, healthcheck, checkup, check up, diagnostics, throttled, throttling, undervoltage, under-voltage, under voltage'),
+      generic:
+        phrases(`status, state, condition, wrong, problem, issue, trouble, ok, okay, healthy, fine, alright, all right, good, well, normal, working properly, happy,
+        broken, going on, the matter, worry about, worried about, should know, should know about, need to know about, smoothly, behaving, shape, concern, fault`),
+      adjectives: [
+        {
+          says: phrases(`unhealthy, in trouble, sick, have problem, has problem, with problem, having problem, have issue, has issue, with issue, having issue,
+            having trouble, need attention, acting up, misbehaving, unwell, unhappy`),
+          column: 'condition',
+          is: 'exists',
+          value: 0,
+        },
+      ],
+      implied: phrases(
+        'check, checking, check on, check in on, check up on, tell me about, how is, how are, how about, overview, summary, stats, statistics, things, holding up, what is up, what is up with',
+      ),
     },
   },
   {
@@ -60,17 +63,16 @@ export const MACHINE_QUESTIONS = [
     isPrivate: false,
     tookMsMax: 2 * SECOND,
     speech: {
-      nouns: ['temperature', 'temperatures', 'heat', 'cpu temperature', 'cpu temperatures'],
+      nouns: phrases('temperature, temp, heat, thermal'),
       adjectives: [
-        { says: ['hot', 'too hot', 'overheating', 'overheated'], column: 'temperature', is: '>=', value: 70 },
-        { says: ['cool', 'cold'], column: 'temperature', is: '<=', value: 40 },
+        { says: phrases('hot, overheating, overheated, overheat, overheats, warm, heating up, toasty'), column: 'temperature', is: '>=', value: 70 },
+        { says: phrases('cool, cold'), column: 'temperature', is: '<=', value: 40 },
       ],
-      most: ['hottest', 'warmest'],
-      least: ['coolest', 'coldest'],
+      most: phrases('hottest, warmest'),
+      least: phrases('coolest, coldest'),
       measure: 'temperature',
-      units: ['degrees', 'degree', '°c', 'c', 'celsius', 'degrees celsius'],
-      above: ['hotter than', 'warmer than'],
-      below: ['cooler than', 'colder than'],
+      above: phrases('hotter, warmer'),
+      below: phrases('cooler, colder'),
     },
   },
 ] as const satisfies readonly Question[];

@@ -25,7 +25,7 @@ export type Value = string | number | null;
 export type Row = Readonly<Record<string, Value>>;
 
 /** `exists`: there is any row. */
-export type Comparison = '>=' | '<=' | '>' | '<' | 'exists';
+export type Comparison = '>=' | '<=' | '>' | '<' | '=' | 'exists';
 
 /** A word that stands for a condition: "hot". */
 export interface Adjective {
@@ -33,17 +33,24 @@ export interface Adjective {
   readonly column: string;
   readonly is: Comparison;
   readonly value: number;
+  /** As in a plan's conditions. */
+  readonly match?: Readonly<Record<string, string>>;
+  readonly rows?: 'none';
 }
 
 /** How people speak of a question, besides by its name. */
 export interface Speech {
-  /** Names of the thing itself: "temperature". */
+  /** Names of the thing itself: "temperature". A plural in -s needs no entry. */
   readonly nouns?: readonly string[];
+  /** Nouns that give way to a more specific neighbour: "status" in "disk status". */
+  readonly generic?: readonly string[];
+  /** Nouns for one column: "uptime". */
+  readonly columns?: Readonly<Record<string, readonly string[]>>;
   readonly adjectives?: readonly Adjective[];
   /** "hottest", and its opposite. */
   readonly most?: readonly string[];
   readonly least?: readonly string[];
-  /** "hotter than", and its opposite. */
+  /** "hotter", and its opposite. */
   readonly above?: readonly string[];
   readonly below?: readonly string[];
   /** Words that mean it where no other question is named: "scan". */
@@ -51,8 +58,6 @@ export interface Speech {
   /** The column that is meant by "more than", "most" and "top 3"; `free` is its opposite, where there is one. */
   readonly measure?: string;
   readonly free?: string;
-  /** Units that only this is counted in. */
-  readonly units?: readonly string[];
   /** Strangers can bring it about, with a failed login for one: it never chooses the nodes that something is done to. */
   readonly isForeign?: true;
 }
@@ -67,8 +72,15 @@ export interface Question {
   readonly columns: readonly Column[];
   /** Answers of several nodes are best read as a matrix: a column for each value of `by`, and this value in it. */
   readonly matrix?: { readonly by: string; readonly value: string };
+  /** Kinds of rows that can be asked for alone, which is faster. */
+  readonly subjects?: readonly string[];
   /** The answer says something about people or weak points: members below T2 are not told. */
   readonly isPrivate: boolean;
   /** How long an ordinary node may take. */
   readonly tookMsMax: number;
+}
+
+/** Splits a comma-separated list. */
+export function phrases(list: string): readonly string[] {
+  return list.split(/,\s+/);
 }

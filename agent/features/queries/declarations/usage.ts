@@ -1,6 +1,6 @@
 /** Questions about how much of a machine is in use. */
 import { SECOND } from '#core/time/time.ts';
-import type { Question } from '#agent/features/queries/declarations/question.ts';
+import { phrases, type Question } from '#agent/features/queries/declarations/question.ts';
 
 export const USAGE_QUESTIONS = [
   {
@@ -16,28 +16,12 @@ export const USAGE_QUESTIONS = [
     isPrivate: false,
     tookMsMax: 2 * SECOND,
     speech: {
-      nouns: ['disk', 'disks', 'disk usage', 'disk space', 'storage', 'space'],
-      adjectives: [
-        {
-          says: [
-            'full',
-            'low on disk',
-            'low on disk space',
-            'low on space',
-            'low on storage',
-            'running out of disk space',
-            'running out of space',
-            'running out of disk',
-            'full disk',
-            'full disks',
-          ],
-          column: 'used',
-          is: '>=',
-          value: 85,
-        },
-      ],
-      most: ['fullest', 'fullest disk', 'fullest disks'],
-      least: ['emptiest', 'emptiest disk'],
+      nouns: phrases('disk, disc, storage, drive, hard drive, hard disk, hdd, ssd, sd card, sd, filesystem, file system, partition, volume, mount, df'),
+      columns: { free: phrases('space, room') },
+      adjectives: [{ says: phrases('full, nearly full, almost full, close to full, filling up, filled up, filled'), column: 'used', is: '>=', value: 85 }],
+      most: phrases('fullest, closest to full, closest to being full, closest to running out, closest to filling up'),
+      least: ['emptiest'],
+      above: ['fuller'],
       measure: 'used',
       free: 'free',
     },
@@ -54,8 +38,8 @@ export const USAGE_QUESTIONS = [
     isPrivate: false,
     tookMsMax: 2 * SECOND,
     speech: {
-      nouns: ['memory', 'memory usage', 'ram', 'ram usage'],
-      adjectives: [{ says: ['low on memory', 'low on ram', 'running out of memory', 'running out of ram'], column: 'used', is: '>=', value: 85 }],
+      nouns: phrases('memory, ram, mem'),
+      adjectives: [{ says: ['memory pressure', 'under memory pressure'], column: 'used', is: '>=', value: 85 }],
       measure: 'used',
       free: 'free',
     },
@@ -67,17 +51,25 @@ export const USAGE_QUESTIONS = [
     columns: [
       { name: 'busy', unit: 'percent', text: 'processes that want a processor, as a share of the processors; last minute' },
       { name: 'uptime', unit: 'seconds', text: 'since its last start' },
+      { name: 'cpu', unit: 'percent', text: 'share of processor time in use now' },
     ],
     isPrivate: false,
     tookMsMax: 2 * SECOND,
     speech: {
-      nouns: ['load', 'cpu load', 'cpu usage', 'uptime', 'uptimes', 'up'],
+      nouns: phrases('load, load average, loadavg, workload, how hard, slow, sluggish, laggy'),
+      generic: phrases('cpu, processor'),
+      columns: {
+        uptime:
+          phrases(`uptime, up, up time, since when, how long, how long ago, last boot, last booted, last reboot, last rebooted, last restart, last restarted, boot time, since boot,
+          since reboot, since the last reboot, since last reboot, since its last reboot`),
+      },
       adjectives: [
-        { says: ['busy', 'overloaded', 'under load'], column: 'busy', is: '>=', value: 75 },
-        { says: ['idle'], column: 'busy', is: '<=', value: 10 },
+        { says: phrases('busy, overloaded, under load, loaded, working hard, struggling, stressed, swamped'), column: 'busy', is: '>=', value: 75 },
+        { says: phrases('idle, idling, quiet, doing nothing'), column: 'busy', is: '<=', value: 10 },
       ],
-      most: ['busiest'],
-      least: ['idlest'],
+      most: phrases('busiest, working hardest, working the hardest, hardest working'),
+      least: phrases('idlest, quietest'),
+      above: ['busier'],
       measure: 'busy',
     },
   },
@@ -93,17 +85,8 @@ export const USAGE_QUESTIONS = [
     isPrivate: true,
     tookMsMax: 5 * SECOND,
     speech: {
-      nouns: [
-        'processes',
-        'programs',
-        'largest processes',
-        'largest programs',
-        'top processes',
-        'runs on',
-        'running on',
-        'programs use the most memory',
-        'processes use the most memory',
-      ],
+      nouns: phrases('process, processes, program, app, application, proc, ps, memory hog, ram hog, memory consumer, memory user'),
+      measure: 'memory',
     },
   },
 ] as const satisfies readonly Question[];

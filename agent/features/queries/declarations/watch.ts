@@ -1,6 +1,9 @@
 /** Questions about what goes on around a machine: links, weak points, ports, complaints. */
 import { SECOND } from '#core/time/time.ts';
-import type { Question } from '#agent/features/queries/declarations/question.ts';
+import { phrases, type Question } from '#agent/features/queries/declarations/question.ts';
+
+export const OUTDATED = 'outdated packages';
+const PENDING_UPDATES = { column: 'count', is: 'exists', value: 0, match: { finding: OUTDATED } } as const;
 
 export const WATCH_QUESTIONS = [
   {
@@ -14,7 +17,15 @@ export const WATCH_QUESTIONS = [
     matrix: { by: 'to', value: 'time' },
     isPrivate: false,
     tookMsMax: 15 * SECOND,
-    speech: { nouns: ['ping', 'ping matrix', 'latency', 'latencies', 'links', 'fast'] },
+    speech: {
+      nouns:
+        phrases(`ping, ping matrix, ping time, latency, latencies, link, rtt, round trip, round trip time, round-trip time, response time, lag, connectivity,
+        reach each other, see each other, talk to each other, reach the others, reach one another, can reach, reach`),
+      generic: phrases('network, connection, fast, each other, the others, the other nodes'),
+      measure: 'time',
+      above: ['slower'],
+      below: ['faster'],
+    },
   },
   {
     name: 'security',
@@ -30,11 +41,22 @@ export const WATCH_QUESTIONS = [
       { name: 'what', unit: 'text', text: 'which', isSubject: true },
       { name: 'count', unit: 'count', text: 'how many; empty for one thing' },
     ],
+    subjects: [OUTDATED],
     isPrivate: true,
     tookMsMax: 60 * SECOND,
     speech: {
-      nouns: ['security', 'security scan', 'security check', 'security problems', 'failed logins', 'outdated packages', 'packages', 'outdated'],
-      implied: ['scan', 'audit'],
+      nouns:
+        phrases(`security, secure, insecure, vulnerability, vulnerabilities, vulnerable, failed login, failed login attempt, failed ssh login, failed ssh login attempt,
+        package, outdated, setuid, setuid file, ssh setting, weak ssh setting, break-in attempt, login attempt, login failure, weak spot, weakness, security hole, security risk`),
+      adjectives: [
+        {
+          says: phrases(`updates, upgrades, patches, pending update, out of date, out-of-date, need updating, need an update, need update, need to be updated, need upgrading,
+            need patching, due for an update, upgradable, package to update, package to upgrade, anything to update, anything to upgrade, update available, can be updated, can be upgraded, update status`),
+          ...PENDING_UPDATES,
+        },
+        { says: phrases('up to date, up-to-date, patched'), ...PENDING_UPDATES, rows: 'none' },
+      ],
+      implied: phrases('scan, audit, scanning'),
     },
   },
   {
@@ -58,20 +80,8 @@ export const WATCH_QUESTIONS = [
     isPrivate: true,
     tookMsMax: 120 * SECOND,
     speech: {
-      nouns: [
-        'open ports',
-        'ports are open',
-        'ports open',
-        'are open',
-        'is open',
-        'have open',
-        'has open',
-        'port scan',
-        'listening',
-        'listening ports',
-        'reachable',
-        'reachable ports',
-      ],
+      nouns: phrases('port, portscan, listening, listen, exposed, expose, tcp'),
+      generic: ['open'],
       isForeign: true,
     },
   },
@@ -94,23 +104,16 @@ export const WATCH_QUESTIONS = [
     isPrivate: true,
     tookMsMax: 15 * SECOND,
     speech: {
-      nouns: [
-        'log',
-        'system log',
-        'system logs',
-        'log messages',
-        'log entries',
-        'logs of the last hour',
-        'journal',
-        'error',
-        'errors',
-        'error messages',
-        'warnings',
-        'kernel log',
-        'kernel messages',
-      ],
+      nouns:
+        phrases(`log, system log, syslog, log message, log entry, log entries, log file, journal, error, error message, warning, kernel log, kernel message, kernel error,
+        dmesg`),
       adjectives: [
-        { says: ['have errors', 'has errors', 'with errors', 'have warnings', 'has warnings', 'with warnings'], column: 'message', is: 'exists', value: 0 },
+        {
+          says: phrases('have error, has error, with error, have warning, has warning, with warning, logging error, logged error, throwing error'),
+          column: 'message',
+          is: 'exists',
+          value: 0,
+        },
       ],
       isForeign: true,
     },

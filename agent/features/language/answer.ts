@@ -1,0 +1,123 @@
+/** The result of a read-only stage as one plain sentence, and the rows behind it. Pure. */
+import type { Conclusion } from '#agent/features/plans/conclusion.ts';
+import { type Found, rowPasses } from '#agent/features/plans/findings.ts';
+import { conditionsOf, type Graph, stepOf } from '#agent/features/plans/graph.ts';
+import { named, type Verbs } from '#agent/features/plans/verbs.ts';
+import { COMPARED_MIN } from '#agent/features/queries/compare.ts';
+import type { Question, Row } from '#agent/features/queries/declarations/question.ts';
+import { cell } from '#agent/features/queries/values.ts';
+import { describeNodes } from './describe.ts';
+import { counted, filterWords, listOf, measureWords, predicateOf, valueWords } from './wording.ts';
+
+type Answers = Conclusion['answered'][number]['answers'];
+
+export interface Details {
+  readonly question: Question;
+  readonly answers: Answers;
+}
+
+export function answerOf(stage: Graph, conclusion: Conclusion, verbs: Verbs): string {
+  const names = [...new Set(conclusion.answered.flatMap(({ answers }) => answers.map(({ name }) => name)))];
+  const offline = conclusion.silent.filter(({ why }) => why === 'offline').map(({ name }) => name);
+  const mute = [...conclusion.silent, ...conclusion.failed].map(({ name }) => name).filter((name) => !offline.includes(name));
+  const clauses = [
+    ...(names.length === 0 ? [] : mainClauses(stage, conclusion, names, verbs)),
+    ...(conclusion.unknown.length === 0
+      ? []
+      : [`it is unknown for ${listOf(conclusion.unknown.map(({ name }) => name))} (${conclusion.unknown[0]?.why ?? ''})`]),
+    ...(offline.length === 0 ? [] : [`${listOf(offline)} ${offline.length === 1 ? 'is' : 'are'} offline`]),
+    ...(mute.length === 0 ? [] : [`${listOf(mute)} did not answer`]),
+  ];
+  const text = clauses.join('; ');
+  // A node's name keeps its case.
+  return `${[...names, ...offline, ...mute].some((name) => text.startsWith(`${name} `) || text.startsWith(`${name},`)) ? text : text.charAt(0).toUpperCase() + text.slice(1)}.`;
+}
+
+function mainClauses(stage: Graph, conclusion: Conclusion, names: readonly string[], verbs: Verbs): readonly string[] {
+  const { anomalies, found, unknown, silent, failed } = conclusion;
+  if (stepOf(stage, 'synthesize')?.as === 'presence') {
+    const { needs = [], without, anyOf } = stepOf(stage, 'query') ?? {};
+    const [one, several] = needs.length > 0 || (without ?? anyOf) !== undefined ? ['matches', 'match'] : ['is online', 'are online'];
+    return [names.length === 1 ? `${listOf(names)} ${one}` : `${counted(names.length, 'node')} ${several}: ${listOf(names)}`];
+  }
+  if (anomalies !== null) {
+    const odd = [...new Set(anomalies.map(({ name }) => name))];
+    if (odd.length > 0) return [`${listOf(odd)} ${odd.length === 1 ? 'stands' : 'stand'} out among ${counted(names.length, 'node')}`];
+    if (names.length >= COMPARED_MIN) return [`nothing stands out among ${counted(names.length, 'node')}`];
+  }
+  const isComplete = unknown.length + silent.length + failed.length === 0;
+  const used = [...conditionsOf(stage), ...stage.filter((step) => step.kind === 'rank')].map(({ question }) => question);
+  const shown = detailsOf(stage, conclusion, verbs).filter(({ question }) => found === null || !used.includes(question.name));
+  const described = shown.flatMap(({ question, answers }) => describeNodes(question, answers, isComplete && found === null));
+  if (found === null) return described;
+  const decided = names.filter((name) => ![...unknown, ...silent, ...failed].some((node) => node.name === name));
+  return found.length + decided.length === 0 ? [] : [matchClause(stage, conclusion, decided, verbs), ...described];
+}
+
+function matchClause(stage: Graph, { found: all, answered }: Conclusion, decided: readonly string[], verbs: Verbs): string {
+  const found = all ?? [];
+  const rank = stepOf(stage, 'rank');
+  const [condition, ...others] = conditionsOf(stage);
+  const rowsOf = (name: string, question: string): readonly Row[] =>
+    answered.find((one) => one.question === question)?.answers.find((answer) => answer.name === name)?.rows ?? [];
+  const withValues = ({ name, reasons }: Found): string => {
+    const values = reasons.flatMap((reason) => {
+      const test = conditionsOf(stage).find(({ question, column }) => question === reason.question && column === reason.column);
+      if (test?.is !== 'exists') return [valueWords(reason, reason.row, verbs)];
+      const isFinding =
+        reason.question === 'health' || reason.question === 'security' || (reason.question === 'services' && test.match?.['service'] === undefined);
+      return isFinding
+        ? rowsOf(name, reason.question)
+            .filter((row) => rowPasses(row, test))
+            .map((row) => valueWords(reason, row, verbs))
+        : [];
+    });
+    return values.length === 0 ? name : `${name} (${listOf([...new Set(values)], 3)})`;
+  };
+  const list = listOf(found.map(withValues));
+  if (rank !== undefined && rank.of === undefined && found.length > 0)
+    return `${list} ${found.length === 1 ? 'has' : 'have'} the ${rank.order === 'top' ? 'highest' : 'lowest'} ${measureWords(rank)}`;
+  const [only] = decided.length === 1 ? decided : [];
+  const predicate = filterWords(stage, verbs, found.length > 1) ?? 'has a value';
+  if (found.length > 0)
+    return only === undefined
+      ? `${String(found.length)} of ${counted(decided.length, 'node')} ${predicate}: ${list}`
+      : `${only} ${predicate}${list.slice(only.length)}`;
+  if (only === undefined || condition === undefined || others.length > 0)
+    return only === undefined ? `none of ${counted(decided.length, 'node')} ${predicate}` : `${only} does not match`;
+  const values = condition.is === 'exists' ? [] : rowsOf(only, condition.question).map((row) => valueWords(condition, row, verbs));
+  return `${only} ${predicateOf(condition, verbs, false, false)}${values.length === 0 ? '' : ` (${listOf(values, 3)})`}`;
+}
+
+/** The rows to show: those of the matching nodes, and for a query with conditions only the rows that pass one. */
+export function detailsOf(stage: Graph, { answered, found }: Conclusion, verbs: Verbs): readonly Details[] {
+  if (stepOf(stage, 'synthesize')?.as === 'presence') return [];
+  return answered.flatMap(({ question: name, answers }) => {
+    const question = named(verbs.questions, name);
+    const tests = conditionsOf(stage).filter((condition) => condition.question === name);
+    const chosen = found === null ? answers : found.flatMap(({ aid }) => answers.filter((answer) => answer.aid === aid));
+    const narrowed = chosen.map((answer) => ({
+      ...answer,
+      rows: answer.rows.filter((row) => tests.length === 0 || tests.some((test) => rowPasses(row, test))),
+    }));
+    return question === undefined || chosen.length === 0 ? [] : [{ question, answers: narrowed }];
+  });
+}
+
+/** The same as one table, with anomalies or missing nodes first. */
+export function rowsOf(stage: Graph, conclusion: Conclusion, verbs: Verbs): readonly Row[] {
+  const { anomalies, failed, silent, unknown } = conclusion;
+  const notes = [...failed, ...silent, ...unknown].map(({ name, why }) => ({ node: name, note: why }));
+  if (anomalies !== null && anomalies.length > 0) return [...anomalies.map(({ name, text }) => ({ node: name, note: text })), ...notes];
+  const details = detailsOf(stage, conclusion, verbs);
+  const values = details.flatMap(({ question, answers }) =>
+    answers.flatMap(({ name, rows }) =>
+      rows.map((row) => ({
+        node: name,
+        ...(details.length > 1 && { query: question.name }),
+        ...Object.fromEntries(question.columns.map((column) => [column.name, row[column.name] == null ? 'unknown' : cell(column, row[column.name] ?? null)])),
+      })),
+    ),
+  );
+  return [...notes, ...values];
+}

@@ -1,0 +1,91 @@
+/** Prints answers for `robonet do`: one sentence, then tables. */
+import type { AgentClient } from '#agent/api/client.ts';
+import { confirmed } from '#agent/cli/confirm.ts';
+import { reportMissing } from '#agent/cli/gathered.ts';
+import { approved } from '#agent/features/approvals/approval.ts';
+import type { Conclusion } from '#agent/features/plans/conclusion.ts';
+import { type Graph, stepOf, stepWords } from '#agent/features/plans/graph.ts';
+import { conclusionDocument } from '#agent/features/plans/print-conclusion.ts';
+import { anomalyLines, answerLines } from '#agent/features/queries/ask-command.ts';
+import { COMPARED_MIN } from '#agent/features/queries/compare.ts';
+import { assert } from '#core/errors/assert.ts';
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable, renderTable } from '#core/terminal/table.ts';
+import { answerOf, detailsOf } from './answer.ts';
+import type { Mesh } from './planner.ts';
+import type { PlanReading } from './reading.ts';
+import { bound, callByName, requestIn } from './stage.ts';
+
+interface Plan {
+  readonly sentence: string;
+  readonly id: string;
+  readonly steps: Graph;
+}
+
+/** One stage of a plan, after its nodes have answered. */
+export interface StageRun {
+  readonly client: AgentClient;
+  readonly plan: Plan;
+  readonly stage: Graph;
+  readonly mesh: Mesh;
+  readonly conclusion: Conclusion;
+}
+
+export function printAnswer({ plan, stage, mesh, conclusion }: StageRun, { output }: VerbContext): ExitCode {
+  const { verbs } = mesh.lexicon;
+  const { answered, anomalies, failed, silent } = conclusion;
+  const answer = answerOf(stage, conclusion, verbs);
+  const count = Math.max(0, ...answered.map(({ answers }) => answers.length));
+  output.document('sentence', { ...plan, answer, ...conclusionDocument(conclusion, verbs) });
+  output.line(printable(answer));
+  if (anomalies !== null && anomalies.length > 0) output.line(...anomalyLines(anomalies, count, output.palette.warn));
+  else if (anomalies === null || count < COMPARED_MIN)
+    for (const { question, answers } of detailsOf(stage, conclusion, verbs)) {
+      const withValues = answers.filter(({ rows }) => rows.some((row) => Object.values(row).some((value) => value !== null)));
+      const isRanked = stepOf(stage, 'rank') !== undefined;
+      if (withValues.length > 0) output.line(...answerLines(question, withValues, output.palette.dim, isRanked));
+    }
+  return reportMissing(output, count, failed, silent);
+}
+
+export async function callIntent(
+  client: AgentClient,
+  plan: Plan,
+  intent: NonNullable<PlanReading['intent']>,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<ExitCode> {
+  const { output, signal } = context;
+  const call = stepOf(plan.steps, 'call');
+  assert(call !== undefined, "an intent's plan is one call");
+  const lines = [`plan ${plan.id}: ${intent.isReadOnly ? 'reads only, changes nothing' : 'changes something'}`, `  ${stepWords(call)}`].map(printable);
+  if (invocation.flag('plan')) {
+    output.document('sentence', {
+      ...plan,
+      outlook: { targets: [], questionCount: 0, tookMsMax: 0, turnCountMax: 0, risk: intent.isReadOnly ? 'none' : 'change' },
+    });
+    output.line(...lines);
+    return EXIT.ok;
+  }
+  if (!intent.isReadOnly && invocation.flag('dryRun')) {
+    sayWould(context, printable(`call ${call.method} with ${JSON.stringify(call.input)}`));
+    return EXIT.ok;
+  }
+  output.note(...lines.map(output.notePalette.dim));
+  if (!intent.isReadOnly) await confirmed(call.method.split('.').at(-1) ?? call.method, plan.id, invocation, context);
+  const result = await callByName(bound(client, { signal }), call.method, call.input);
+  if (!intent.isReadOnly) await approved(client, { request: requestIn(result), value: null }, context);
+  const { text, rows = [] } = intent.answer(result);
+  output.document('sentence', { ...plan, answer: text, rows });
+  const keys = [...new Set(rows.flatMap((row) => Object.keys(row)))];
+  const table = renderTable(
+    keys.map((key) => ({ heading: printable(key.toUpperCase()) })),
+    rows.map((row) => keys.map((key) => printable(String(row[key] ?? '-')))),
+    output.palette.dim,
+  );
+  output.line(printable(text), ...(rows.length === 0 ? [] : table));
+  return EXIT.ok;
+}

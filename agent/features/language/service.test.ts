@@ -1,0 +1,116 @@
+import { mkdtempSync, readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { features } from '#agent/features.ts';
+import { intent } from '#agent/platform/vocabulary.ts';
+import { startAgents, type TestAgents } from '#test/kit/agents.ts';
+import type { SentencePlan } from './contract.ts';
+import { asSchedule } from './wait.ts';
+
+const calls: unknown[] = [];
+const intents = [
+  intent({
+    method: 'kv.put',
+    phrases: ['note {text} as {key}'],
+    slots: { text: 'text', key: 'word' },
+    input: ({ text = '', key = '' }) => ({ key, value: text }),
+    answer: (_, { key }) => ({ text: `Noted as ${key}.` }),
+  }),
+  intent({
+    method: 'kv.get',
+    phrases: ['note {key}'],
+    slots: { key: async () => (calls.push('keys'), ['shopping-list']) },
+    input: ({ key = '' }) => ({ key }),
+    answer: (output) => ({ text: 'Here it is.', rows: [{ note: JSON.stringify(output) }] }),
+  }),
+];
+
+let mesh: TestAgents;
+beforeAll(async () => {
+  const withNotes = features.map((feature) => (feature.name === 'kv' ? { ...feature, vocabulary: async () => ({ vocabulary: { intents } }) } : feature));
+  mesh = await startAgents(['attic', 'shed'], { features: withNotes });
+});
+afterAll(() => mesh.stop());
+
+const attic = () => mesh.agents[0]!;
+const plan = (sentence: string) => attic().client.call('language.plan', { sentence });
+const run = (sentence: string, confirm?: string) => attic().client.call('language.run', { sentence, confirm });
+const idOf = async (sentence: string) => ((await plan(sentence)) as SentencePlan).id;
+
+describe('the sentence API', () => {
+  it('gives a plan, choices or a refusal', async () => {
+    expect(await plan('reboot all nodes except attic')).toMatchObject({ summary: 'Reboot shed.', targets: ['shed'], risk: 'service', needsConfirmation: true });
+    expect(await plan('update all nodes and then reboot them')).toMatchObject({ summary: 'Update the packages on and then reboot 2 nodes: attic and shed.' });
+    expect(await plan('how hot is shed')).toMatchObject({ kind: 'plan', risk: 'none', needsConfirmation: false });
+    expect(await plan('reboot shde')).toMatchObject({ kind: 'choices', choices: ['reboot shed'] });
+    expect(await plan('can I reboot shed?')).toMatchObject({ kind: 'refusal', reason: 'not-an-order' });
+    expect(await plan('fetch /etc/motd from shed')).toMatchObject({ kind: 'refusal', reason: 'unsupported' });
+  });
+
+  it('answers with one sentence and rows', async () => {
+    expect(await run('how long has shed been up?')).toMatchObject({
+      answer: expect.stringMatching(/^shed has been up for \d.*CPU use of \d+ %\.$/),
+      rows: [{ node: 'shed' }],
+    });
+    expect((await run('which nodes are online')).answer).toBe('2 nodes are online: attic and shed.');
+    expect((await run('security scan on all nodes with AI capability')).answer).toBe('No node matches: none has ai-inference.');
+  });
+
+  it("changes nothing without the plan's id, or beyond the caller's role", async () => {
+    const sentence = 'restart xyzzy on shed';
+    await expect(run(sentence)).rejects.toThrow('needs confirmation');
+    await expect(run(sentence, await idOf('restart xyzzy on attic'))).rejects.toThrow('this is plan');
+    const asViewer = attic()
+      .platform('language')
+      .api.call('language.run', { sentence, confirm: await idOf(sentence) }, { caller: { name: 'guest', role: 'viewer' } });
+    await expect(asViewer).rejects.toThrow(/admin/);
+    await expect(run(sentence, await idOf(sentence))).rejects.toThrow(/shed: it has no .*xyzzy/);
+  });
+
+  it('schedules a single time under the id of the relative one', async () => {
+    const sentence = 'in 90 minutes check the memory';
+    expect((await run(sentence, await idOf(sentence))).answer).toMatch(/^Scheduled once/);
+    const [schedule] = await attic().client.call('schedules', {});
+    expect(Math.round((schedule!.nextAt - Date.now()) / 600_000)).toBe(9);
+  });
+});
+
+describe("a feature's vocabulary", () => {
+  it('confirms a change, keeps text as it was typed, and loads a list only when it may match', async () => {
+    const sentence = 'please note Milk, please, and 2 eggs as shopping-list';
+    await expect(run(sentence)).rejects.toThrow('needs confirmation');
+    expect((await run(sentence, await idOf(sentence))).answer).toBe('Noted as shopping-list.');
+    expect(calls).toEqual([]);
+    expect((await run('could you show me the note shopping list?')).rows[0]?.['note']).toContain('Milk, please, and 2 eggs');
+    expect(calls).toEqual(['keys']);
+  });
+
+  it.each(["don't note milk as list", 'note milk as list?', 'can I note milk as list', 'noet milk as list', 'note milk as everything'])(
+    'makes no change of: %s',
+    async (sentence) => {
+      expect((await plan(sentence)).kind).not.toBe('plan');
+    },
+  );
+
+  it('works in the command too', async () => {
+    expect(await attic().robonet(['do', 'list the workflows'])).toMatchObject({ code: 0, out: expect.stringMatching(/^Saved workflows: \d/) });
+  });
+});
+
+it('robonet do --save writes a workflow and runs nothing', async () => {
+  const path = join(mkdtempSync(join(tmpdir(), 'save-')), 'nightly.yaml');
+  expect((await attic().robonet(['do', 'every night reboot shed if it is hot', '--save', path])).code).toBe(0);
+  expect(readFileSync(path, 'utf8')).toMatch(/cron: 0 3 \* \* \*[^]*action: reboot/);
+});
+
+it.each([
+  ['next', '06:00', '2026-05-02T06:00'],
+  ['next', '23:00', '2026-05-01T23:00'],
+  ['tomorrow', '23:00', '2026-05-02T23:00'],
+  ['tomorrow', '00:00', '2026-05-02T00:00'],
+  ['monday', '06:00', '2026-05-04T06:00'],
+] as const)('on a Friday at noon, %s at %s is %s', (day, at, local) => {
+  const steps = asSchedule([{ kind: 'wait', day, at }], Date.parse('2026-05-01T12:00+02:00'), 'Europe/Berlin');
+  expect(steps).toEqual([{ kind: 'schedule', timing: { kind: 'once', at: Date.parse(`${local}+02:00`) } }]);
+});

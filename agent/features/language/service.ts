@@ -1,0 +1,78 @@
+/** Sentences for clients that have no terminal, such as voice and the web console. Every inner call has the caller's role. */
+import { ERRANDS } from '#agent/features/actions/errands.ts';
+import { type Graph, graphId, stagesOf, stepOf, stepsOf } from '#agent/features/plans/graph.ts';
+import { named } from '#agent/features/plans/verbs.ts';
+import type { ApiCaller, ApiContext } from '#agent/platform/contract.ts';
+import type { Platform, Service } from '#agent/platform/feature.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Interpretation, SentencePlan } from './contract.ts';
+import { outlookOf, targetsOf } from './outlook.ts';
+import { faultOf, interpret, loadIntents, loadMesh, type Mesh, withLists } from './planner.ts';
+import { changesSomething } from './read-sentence.ts';
+import type { PlanReading, Reading, Rejection } from './reading.ts';
+import { runPlan } from './run-plan.ts';
+import { speechGrammar } from './speech-grammar.ts';
+import { bound } from './stage.ts';
+import { sentenceOf, summaryOf } from './wording.ts';
+
+export function start(platform: Platform): Service<'language'> {
+  const apiOf = ({ caller, signal }: ApiContext): ApiCaller => bound(platform.api, { caller, signal });
+  const read = async (sentence: string, context: ApiContext): Promise<{ readonly mesh: Mesh; readonly reading: Reading }> => {
+    const mesh = await loadMesh(apiOf(context));
+    const reading = await interpret(sentence, mesh, platform.features, apiOf(context));
+    const errand = reading.kind === 'graph' ? stepsOf(reading.graph, 'act').find(({ action }) => named(ERRANDS, action) !== undefined) : undefined;
+    return {
+      mesh,
+      reading: errand === undefined ? reading : { kind: 'refused', message: `${errand.action} needs a terminal: use \`robonet do\``, choices: [] },
+    };
+  };
+  return {
+    api: {
+      'language.plan': async ({ sentence }, context) => {
+        const { mesh, reading } = await read(sentence, context);
+        return reading.kind === 'graph' ? planOf(reading, mesh) : rejectionOf(reading);
+      },
+      'language.run': async ({ sentence, confirm }, context) => {
+        const { mesh, reading } = await read(sentence, context);
+        if (reading.kind !== 'graph') throw faultOf(reading);
+        const { id, needsConfirmation } = planOf(reading, mesh);
+        if (confirm !== undefined && confirm !== id) throw new Fault('RN-ACT-005', `this is plan ${id}, not ${confirm}`);
+        if (needsConfirmation && confirm === undefined) throw new Fault('RN-ACT-005', `plan ${id} changes something and needs confirmation`);
+        return { id, ...(await runPlan({ sentence, reading, mesh, platform, context })) };
+      },
+      'language.grammar': async (_, context) => {
+        const intents = (await loadIntents(platform.features)).map((intent) => withLists(intent, apiOf(context)));
+        return speechGrammar((await loadMesh(apiOf(context))).lexicon, await Promise.all(intents));
+      },
+    },
+  };
+}
+
+function planOf(reading: PlanReading, { status, lexicon }: Mesh): SentencePlan {
+  const { graph, intent } = reading;
+  const namesOf = (stage: Graph): readonly string[] => {
+    try {
+      return targetsOf(stage, status).map(({ name }) => name);
+    } catch (error) {
+      if (isFault(error, 'RN-TASK-001')) return [];
+      throw error;
+    }
+  };
+  const names = stagesOf(graph).map(namesOf);
+  const { targets, risk } = outlookOf(graph, names, lexicon.verbs);
+  return {
+    kind: 'plan',
+    id: graphId(graph),
+    steps: graph,
+    summary: intent === undefined ? summaryOf(graph, names, lexicon.verbs) : sentenceOf(intent.phrase),
+    targets,
+    risk: intent?.isReadOnly === false ? 'change' : risk,
+    needsConfirmation: changesSomething(reading) || (stepOf(graph, 'schedule') ?? stepOf(graph, 'wait')) !== undefined,
+  };
+}
+
+function rejectionOf({ kind, message, choices, isNotAnOrder }: Rejection): Interpretation {
+  if (choices.length > 0) return { kind: 'choices', message, choices };
+  const reason = kind === 'refused' ? (isNotAnOrder === true ? 'not-an-order' : 'unsupported') : kind === 'unknown' ? 'unknown-word' : 'incomplete';
+  return { kind: 'refusal', reason, message };
+}

@@ -1,0 +1,68 @@
+/** Finds the words that a typo may stand for. Pure. */
+import { editDistance } from '#core/terminal/suggest.ts';
+import type { Lexicon } from './lexicon.ts';
+
+export interface Suggestion {
+  /** The nearest words, best first. */
+  readonly words: readonly string[];
+  /** The first is close and has no rival, so a question may use it without asking. */
+  readonly isCertain: boolean;
+}
+
+/** "Atic" is more likely a misspelt node than a service. */
+export function resemblesName(word: string, { names }: Lexicon): boolean {
+  return names.some((name) => name.length >= 4 && editDistance(word, name.toLowerCase()) <= (name.length >= 7 ? 2 : 1));
+}
+
+export function suggest(typed: string, dictionary: ReadonlySet<string>, lexicon: Lexicon): Suggestion | undefined {
+  if (typed.length < 3 || typed.length > 40 || !/^[a-z][a-z\d-]*$/.test(typed)) return undefined;
+  const parts = typed.split('-');
+  if (parts.length > 1 && parts.every((part) => dictionary.has(part) && !/\d/.test(part))) return { words: [parts.join(' ')], isCertain: true };
+  const limit = typed.length >= 7 ? 2 : 1;
+  const near: { readonly word: string; readonly cost: number }[] = [];
+  for (const word of dictionary) {
+    if (
+      Math.abs(word.length - typed.length) > limit ||
+      word.length < 3 ||
+      (word[0] !== typed[0] && word[0] !== typed[1] && word[1] !== typed[0] && !lexicon.isName(word))
+    )
+      continue;
+    const distance = editDistance(typed, word);
+    if (distance <= limit)
+      near.push({ word, cost: distance + (isReordering(typed, word) ? 0 : word.length === typed.length ? 0.4 : word.length > typed.length ? 0.1 : 0.2) });
+  }
+  near.sort((a, b) => a.cost - b.cost);
+  const [best] = near;
+  const split = (best?.cost ?? 2) >= 2 ? splitCompound(typed, lexicon) : undefined;
+  if (split !== undefined) return { words: [split], isCertain: true };
+  if (best === undefined) return undefined;
+  const meaning = (word: string): string => JSON.stringify(lexicon.get(word) ?? word);
+  const hasRival = near.some(
+    ({ word, cost }) => (cost === best.cost || (lexicon.isName(word) && lexicon.isName(best.word))) && meaning(word) !== meaning(best.word),
+  );
+  // A short word with one letter changed is usually another word ("lead", "load"), and pi-5 is not a typo of pi-4.
+  const isOtherWord =
+    typed.replaceAll(/\D/g, '') !== best.word.replaceAll(/\D/g, '') ||
+    (!isReordering(typed, best.word) && (typed[0] !== best.word[0] || (typed.length <= 4 && best.word.length <= typed.length && !/(.)\1/.test(typed))));
+  const isSubstitution = typed.length === best.word.length && !isReordering(typed, best.word);
+  const isDoubtful =
+    !lexicon.isName(best.word) &&
+    ((isSubstitution && typed.length <= 5 && !isVowelSlip(typed, best.word)) || (best.cost >= 2 && (lexicon.get(best.word)?.kind ?? 'filler') === 'filler'));
+  return { words: near.slice(0, 3).map(({ word }) => word), isCertain: !hasRival && !isOtherWord && !isDoubtful };
+}
+
+function isVowelSlip(a: string, b: string): boolean {
+  return a.replaceAll(/[aeiou]/g, '_') === b.replaceAll(/[aeiou]/g, '_');
+}
+
+function isReordering(a: string, b: string): boolean {
+  return a.length === b.length && a.split('').sort().join() === b.split('').sort().join();
+}
+
+/** "Diskspace", "cputemp". */
+function splitCompound(typed: string, lexicon: Lexicon): string | undefined {
+  const isNoun = (word: string): boolean => ['topic', 'aspect', 'implied', 'name'].includes(lexicon.get(word)?.kind ?? '');
+  for (let at = 3; at <= typed.length - 3; at += 1)
+    if (isNoun(typed.slice(0, at)) && isNoun(typed.slice(at))) return `${typed.slice(0, at)} ${typed.slice(at)}`;
+  return undefined;
+}

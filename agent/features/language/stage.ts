@@ -1,0 +1,68 @@
+/** The part of running one stage that the command and the agent share: query the nodes, then decide which of them an action goes to. */
+import { type Conclusion, concludeFrom } from '#agent/features/plans/conclusion.ts';
+import { conditionsOf, type Graph, type QueryStep, stepOf } from '#agent/features/plans/graph.ts';
+import { selectNodes, selectorOf } from '#agent/features/plans/select.ts';
+import type { Question } from '#agent/features/queries/declarations/question.ts';
+import type { ClientOptions } from '#agent/api/client.ts';
+import type { ApiCaller } from '#agent/platform/contract.ts';
+import { SECOND } from '#core/time/time.ts';
+import type { Mesh } from './planner.ts';
+
+const SLACK_MS = 3 * SECOND;
+
+/** The same API, with these options on every call. */
+export function bound(api: ApiCaller<ClientOptions>, fixed: ClientOptions): ApiCaller<ClientOptions> {
+  return {
+    call: (method, input, options) => api.call(method, input, { ...fixed, ...options }),
+    stream: (method, input, options) => api.stream(method, input, { ...fixed, ...options }),
+  };
+}
+
+/** Calls a method that a vocabulary names. The agent validates the input. */
+export function callByName(api: ApiCaller<ClientOptions>, method: string, input: unknown): Promise<unknown> {
+  return (api.call as (method: string, input: unknown) => Promise<unknown>)(method, input);
+}
+
+/** The id of the high-risk request that a method has made, if any. */
+export function requestIn(output: unknown): string | null {
+  return typeof output === 'object' && output !== null && 'request' in output && typeof output.request === 'string' ? output.request : null;
+}
+
+export function queryOf(stage: Graph): QueryStep {
+  return stepOf(stage, 'query') ?? { kind: 'query', needs: [], on: [] };
+}
+
+export async function conclude(stage: Graph, { status, lexicon }: Mesh, api: ApiCaller<ClientOptions>): Promise<Conclusion> {
+  const selector = selectorOf(status, queryOf(stage));
+  const answers = (stepOf(stage, 'scatter')?.questions ?? []).map(async (question) => {
+    const declared = lexicon.question(question);
+    const deadlineMs = (declared?.tookMsMax ?? 0) + SLACK_MS;
+    const subject = subjectOf(stage, declared);
+    const request = { question, ...selector, deadlineMs, ...(subject !== undefined && { subject }) };
+    return [question, await api.call('ask', request, { timeoutMs: deadlineMs + 2 * SLACK_MS })] as const;
+  });
+  return concludeFrom(stage, new Map(await Promise.all(answers)), lexicon.verbs);
+}
+
+/** "Any updates?" needs only one part of the security scan. */
+function subjectOf(stage: Graph, question: Question | undefined): string | undefined {
+  const conditions = conditionsOf(stage).filter((condition) => condition.question === question?.name);
+  return question?.subjects?.find((subject) => conditions.length > 0 && conditions.every(({ match = {} }) => Object.values(match).includes(subject)));
+}
+
+/** The `needs` and `on` of the stage's actions. `offline` nodes are left out, as they are from "all nodes"; a named one is not. */
+export function actionTargets(
+  stage: Graph,
+  { status }: Mesh,
+  { found }: Conclusion,
+): { readonly needs: string; readonly on: readonly string[]; readonly offline: readonly string[] } {
+  if (found !== null) return { needs: '', on: found.map(({ aid }) => aid), offline: [] };
+  const query = queryOf(stage);
+  const selector = selectorOf(status, query);
+  if (selector.on === query.on) return { ...selector, offline: [] };
+  const isNamed = (name: string): boolean => [query, ...(query.anyOf ?? [])].some(({ on }) => on.includes(name));
+  const offline = selectNodes(status, query).filter(({ self, liveness, name }) => !self && liveness !== 'up' && !isNamed(name));
+  const on = selector.on.filter((aid) => !offline.some((node) => node.aid === aid));
+  // An empty list would mean every node.
+  return on.length === 0 ? { ...selector, offline: [] } : { needs: selector.needs, on, offline: offline.map(({ name }) => name) };
+}

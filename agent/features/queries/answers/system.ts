@@ -1,0 +1,32 @@
+/** Answers about the operating system's services and network addresses. */
+import { networkInterfaces } from 'node:os';
+import type { Row } from '#agent/features/queries/declarations/question.ts';
+import { SECOND } from '#core/time/time.ts';
+import type { Answerer } from './answer.ts';
+import { outputOf } from './program.ts';
+
+/** By systemd's active state, in the order of the rows. */
+const STATES = new Map([
+  ['failed', 'failed'],
+  ['activating', 'starting'],
+  ['active', 'running'],
+  ['reloading', 'running'],
+]);
+
+export const services: Answerer = async () => {
+  const listed = await outputOf('systemctl', ['list-units', '--type=service', '--plain', '--no-legend', '--no-pager', '--full'], 4 * SECOND);
+  return listed === null ? [{ service: null, state: null }] : serviceRows(listed);
+};
+
+/** Lines of `systemctl list-units`: unit, load state, active state, sub-state, description. */
+export function serviceRows(listed: string): readonly Row[] {
+  const units = [...listed.matchAll(/^\s*(\S+)\.service\s+\S+\s+(\S+)/gm)];
+  return [...STATES].flatMap(([active, state]) => units.filter((unit) => unit[2] === active).map(([, service = '']) => ({ service, state })));
+}
+
+export const addresses: Answerer = () =>
+  Object.entries(networkInterfaces())
+    .flatMap(([name, infos = []]) => infos.map((info) => ({ name, ...info })))
+    .filter(({ internal, address }) => !internal && !/^(fe80:|169\.254\.)/.test(address))
+    .sort((a, b) => a.family.localeCompare(b.family))
+    .map(({ name, address, mac }) => ({ interface: name, address, mac }));
