@@ -21,12 +21,14 @@ import type {
   RpcContext,
   StreamHandlers,
 } from './contract.ts';
+import type { InstrumentedIo } from './instrumented-io.ts';
 import type { Leader } from './leader.ts';
 import type { Members } from './members.ts';
 import type { Operations } from './operations.ts';
 import type { Panel } from './panel.ts';
 import type { RpcClient } from './rpc.ts';
 import type { StreamClient } from './streams.ts';
+import type { LogFeed, Spans } from './telemetry.ts';
 import type { TopicClient } from './topics.ts';
 import type { Vocabulary } from './vocabulary.ts';
 
@@ -89,6 +91,13 @@ export interface Sample {
   readonly labels?: Readonly<Record<string, string>>;
 }
 
+/** A mesh-wide figure under the headline of `robonet status`, such as `{ name: 'tasks', value: 3, text: '3 tasks running' }`. */
+export interface OverviewItem {
+  readonly name: string;
+  readonly value: number;
+  readonly text: string;
+}
+
 export type WireHandler = (body: Uint8Array, from: string) => Promise<Uint8Array> | Uint8Array;
 
 /** One handler for several wire calls. */
@@ -105,6 +114,8 @@ interface ServiceHooks {
   ready?(): Promise<void> | void;
   problems?(): readonly Problem[];
   metrics?(): readonly Sample[];
+  /** Must answer within a fraction of a second, also while nodes are down. */
+  overview?(): Promise<readonly OverviewItem[]> | readonly OverviewItem[];
   stop?(): Promise<void> | void;
 }
 
@@ -144,6 +155,10 @@ export interface AgentEnvironment {
   readonly runDirectory: string;
   readonly clock: DriverClock;
   readonly log: Log;
+  readonly logFeed: LogFeed;
+  /** Timed steps for `robonet trace`. */
+  readonly spans: Spans;
+  readonly io: InstrumentedIo;
   binding(): BindingView;
   /** Stops the agent with this error. */
   fatal(error: unknown): void;
@@ -176,4 +191,5 @@ export interface Platform extends AgentEnvironment {
   /** From all running services. */
   problems(): readonly Problem[];
   metrics(): readonly Sample[];
+  overview(): Promise<readonly OverviewItem[]>;
 }

@@ -101,6 +101,7 @@ export class FeatureHost {
       announce: (part) => this.#announcer.set(feature.name, part),
       problems: () => [...this.#running.values()].flatMap((service) => service.problems?.() ?? []),
       metrics: () => [...this.#running.values()].flatMap((service) => service.metrics?.() ?? []),
+      overview: async () => (await Promise.all([...this.#running.values()].map(async (service) => service.overview?.() ?? []))).flat(),
     };
   }
 

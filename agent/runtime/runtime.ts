@@ -7,7 +7,9 @@ import { checkClockRate } from '#agent/platform/config/clock-rate.ts';
 import { LiveSettings } from '#agent/platform/config/live-settings.ts';
 import { Redactor } from '#agent/platform/config/redactor.ts';
 import type { AgentEnvironment, BindingView } from '#agent/platform/feature.ts';
+import { InstrumentedIo } from '#agent/platform/instrumented-io.ts';
 import { SOCKET_NAME } from '#agent/platform/paths.ts';
+import { LogFeed, Spans } from '#agent/platform/telemetry.ts';
 import { isLogged } from '#core/log/log.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -15,10 +17,13 @@ import { createNodeCrypto } from '#core/node/crypto.ts';
 import { createSystemClock } from '#mesh/driver/clock.ts';
 import { createMeshNode } from '#mesh/driver/create-mesh-node.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import { createTcpTransport } from '#mesh/transport/tcp.ts';
+import type { Transport } from '#mesh/transport/transport.ts';
 import { FeatureHost } from './feature-host.ts';
 import { type Stop, stopAll } from './stop-all.ts';
 
-export interface AgentOptions extends Omit<AgentEnvironment, 'node' | 'clock' | 'binding' | 'liveSettings' | 'redactor'> {
+export interface AgentOptions extends Omit<AgentEnvironment, 'node' | 'clock' | 'binding' | 'liveSettings' | 'redactor' | 'logFeed' | 'spans' | 'io'> {
+  readonly transport?: Transport;
   readonly createNode?: typeof createMeshNode;
 }
 
@@ -43,11 +48,15 @@ export async function startAgent(options: AgentOptions): Promise<Agent> {
   }
 }
 
-async function startParts({ createNode = createMeshNode, ...options }: AgentOptions, stops: Stop[]): Promise<Omit<Agent, 'stop'>> {
+async function startParts({ createNode = createMeshNode, transport = createTcpTransport(), ...options }: AgentOptions, stops: Stop[]): Promise<Omit<Agent, 'stop'>> {
   const { stateDirectory, fatal } = options;
   const redactor = new Redactor();
+  const logFeed = new LogFeed();
+  const io = new InstrumentedIo();
   const log = redactor.wrap((level, text, data) => {
-    if (isLogged(level, settings.log_level)) options.log(level, text, data);
+    if (!isLogged(level, settings.log_level)) return;
+    options.log(level, text, data);
+    logFeed.write({ at: Date.now(), level, text, data });
   });
   const liveSettings = new LiveSettings(options.settings, stateDirectory, log);
   const settings: AgentEnvironment['settings'] = liveSettings.settings;
@@ -58,6 +67,8 @@ async function startParts({ createNode = createMeshNode, ...options }: AgentOpti
     name: settings.name,
     clockRate: settings.clock_rate,
     software: `robonet ${buildIdentity.version}`,
+    transport: io.wrap(transport),
+    disk: io.disk,
     log,
     fatal,
     binding: async (kind) => {
@@ -72,6 +83,9 @@ async function startParts({ createNode = createMeshNode, ...options }: AgentOpti
     liveSettings,
     redactor,
     log,
+    logFeed,
+    spans: new Spans(),
+    io,
     node,
     clock: createSystemClock(settings.clock_rate),
     binding: () => binding,

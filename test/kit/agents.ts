@@ -52,7 +52,8 @@ function agentIn(folder: string, network: MemoryNetwork, name: string, host: str
         settings: { ...settingsSchema.parse({}), discovery: false, ...settings?.(name), name, source: null },
         stateDirectory: join(directory, 'state'),
         runDirectory: directory,
-        createNode: (options) => createMeshNode({ ...options, transport: network.machine(host), listenHosts: [host] }),
+        transport: network.machine(host),
+        createNode: (options) => createMeshNode({ ...options, listenHosts: [host] }),
         log: (level, text) => void logged.push(`${level} ${text}`),
         fatal: (error) => {
           throw error;

@@ -18,6 +18,7 @@ export const METRICS = {
   under_voltage: { title: 'Under-voltage', unit: 'flag' },
   power: { title: 'Power', unit: 'watts' },
   failed_services: { title: 'Failed services', unit: 'count' },
+  tasks: { title: 'Running tasks', unit: 'count' },
   nodes_up: { title: 'Nodes up', unit: 'count' },
   agent_cpu: { title: 'Agent CPU', unit: 'percent' },
   agent_memory: { title: 'Agent memory', unit: 'bytes' },

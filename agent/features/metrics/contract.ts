@@ -3,11 +3,13 @@ import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
 import { nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
+import type { Reading, Values } from './catalog.ts';
+import { METRICS_LIMITS as LIMITS } from './limits.ts';
 
 /** By metric name (catalog.ts). A metric that the machine has no sensor for is absent. */
 const values = z.record(z.string(), z.number());
 
-export const nodeMetrics = z.object({
+const nodeMetrics = z.object({
   aid: z.string(),
   name: z.string(),
   liveness: z.string(),
@@ -16,7 +18,7 @@ export const nodeMetrics = z.object({
   values,
 });
 
-export const history = z.object({
+const history = z.object({
   aid: z.string(),
   name: z.string(),
   stepMs: z.number(),
@@ -26,10 +28,51 @@ export const history = z.object({
   sources: z.array(z.string()).describe('the nodes that supplied samples'),
 });
 
+/** Per day, extrapolated from the time since the agent started. */
+const nodeCost = z.object({
+  uptimeMs: z.number(),
+  cpuPercent: z.number().describe('of one core'),
+  memoryBytes: z.number(),
+  networkBytesPerDay: z.number(),
+  writtenBytesPerDay: z.number().nullable(),
+});
+
+const stepMs = z.literal([LIMITS.sampleMs, LIMITS.rollupMs]);
+/** Rows as packed by rows.ts. */
+const rows = z.instanceof(Uint8Array);
+
+export interface MetricsInterface {
+  /** Calls back with each sample of this node. `details` names what is behind a value, such as the fullest disk. */
+  onSample(listener: (reading: Reading, details: Readonly<Partial<Record<keyof Values, string>>>) => void): void;
+}
+
+export type NodeCost = z.output<typeof nodeCost>;
 export type NodeMetrics = z.output<typeof nodeMetrics>;
 export type History = z.output<typeof history>;
 
 export const contract = {
+  settings: z.object({
+    enabled: z.boolean().default(true).describe('whether the node records its history and checks alert rules on metrics'),
+  }),
+  rpc: {
+    'metrics.read': { summary: 'The current values of this node.', access: 'read', input: z.object({}), output: z.object({ values, cost: nodeCost }) },
+    'metrics.copy': {
+      summary: "Keep a copy of the caller's samples that follow `after`. Returns the time of the newest one held.",
+      access: 'read',
+      input: z.object({ stepMs, after: z.number(), now: z.number(), rows }),
+      output: z.number(),
+    },
+  },
+  streams: {
+    'metrics.rows': {
+      summary: 'The samples of a node that are held here.',
+      access: 'read',
+      input: z.object({ node: nodeReference, stepMs, after: z.number() }),
+      output: rows,
+    },
+    'metrics.exposition': { summary: 'This node in the Prometheus text format.', access: 'read', input: z.object({}), output: z.string() },
+  },
+  events: { HISTORY_NOT_STORED: 'this node cannot write its metrics history; the agent keeps running and its peers still receive new samples' },
   api: {
     'metrics.current': {
       summary: 'The current values of all nodes. Answers within about two seconds, with the last known values of slow nodes.',
@@ -53,11 +96,28 @@ export const contract = {
       }),
       output: history,
     },
+    'metrics.cost': {
+      summary: 'The CPU, memory, network and disk writes that the agent uses on each node.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.object({ nodes: z.array(z.object({ aid: z.string(), name: z.string(), cost: nodeCost.nullable() })) }),
+    },
+    'metrics.prometheus': {
+      summary: "A node's metrics and its view of the mesh, in the Prometheus text format.",
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ node: nodeReference.optional() }),
+      output: z.object({ text: z.string() }),
+    },
   },
 } as const satisfies Contract;
 
 declare module '#agent/platform/contract.ts' {
   interface Contracts {
     metrics: typeof contract;
+  }
+  interface Provided {
+    metrics: MetricsInterface;
   }
 }

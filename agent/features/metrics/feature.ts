@@ -1,9 +1,14 @@
 /** Node metrics, their history and Prometheus output (docs/internals/monitoring.md). */
 import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
 
 export const metrics: Feature = {
   name: 'metrics',
   requires: ['hardware'],
   exports: ['catalog.ts'],
+  commands: () => commands,
   contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  service: () => import('./service.ts'),
+  background: true,
 };

@@ -1,0 +1,50 @@
+/** The current values of all nodes, requested only while somebody asks for them. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { OutputOf, Rpc } from '#agent/platform/contract.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { METRICS_LIMITS as LIMITS } from './limits.ts';
+
+type Answer = OutputOf<Rpc['metrics.read']> & { readonly at: number };
+
+interface NodeAnswer {
+  readonly node: NodeView;
+  readonly answer: Answer | undefined;
+  readonly stale: boolean;
+}
+
+export class CurrentValues {
+  readonly #platform: Platform;
+  readonly #answers = new Map<string, Answer>();
+  readonly #requests = new Map<string, Promise<void>>();
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+  }
+
+  /** A request that takes longer than `waitMs` continues, and serves the next caller. */
+  async read(waitMs: number): Promise<readonly NodeAnswer[]> {
+    const { members, streams } = this.#platform;
+    const ageOf = (aid: string): number => Math.abs(Date.now() - (this.#answers.get(aid)?.at ?? 0));
+    const due = members.online().filter(({ aid, self }) => ageOf(aid) >= LIMITS.currentMs / 2 && (self || streams.isSupportedBy(aid)));
+    await Promise.race([Promise.all(due.map(({ aid }) => this.#request(aid))), sleep(waitMs, undefined, { ref: false })]);
+    return members.list().map((node) => ({
+      node,
+      answer: this.#answers.get(node.aid),
+      stale: (!node.self && node.liveness !== 'up') || ageOf(node.aid) > LIMITS.sampleMs,
+    }));
+  }
+
+  #request(aid: string): Promise<void> {
+    const { rpc, signal } = this.#platform;
+    const request =
+      this.#requests.get(aid) ??
+      rpc
+        .call(aid, 'metrics.read', {}, { signal, timeoutMs: LIMITS.peerTimeoutMs })
+        .then((answer) => void this.#answers.set(aid, { ...answer, at: Date.now() }))
+        .catch(() => undefined) // The node is reported as stale.
+        .finally(() => this.#requests.delete(aid));
+    this.#requests.set(aid, request);
+    return request;
+  }
+}

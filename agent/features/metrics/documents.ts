@@ -1,0 +1,12 @@
+/** What the metrics commands print with `--json`. */
+import { documentOf } from '#agent/platform/documents/shared.ts';
+import { contract } from './contract.ts';
+
+const { api } = contract;
+
+export const documents = {
+  top: documentOf('top', api['metrics.current'].output.shape).describe('`top`'),
+  metrics: documentOf('metrics', api['metrics.history'].output.shape).describe('`metrics`'),
+  'metrics-cost': documentOf('metrics-cost', api['metrics.cost'].output.shape).describe('`metrics --cost`'),
+  'metrics-prometheus': documentOf('metrics-prometheus', api['metrics.prometheus'].output.shape).describe('`metrics --prometheus`'),
+} as const;

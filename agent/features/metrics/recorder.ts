@@ -1,0 +1,73 @@
+/** Samples this node on a timer, computes the five-minute means, and passes both to the store and the holders. */
+import type { Platform } from '#agent/platform/feature.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { Reading } from './catalog.ts';
+import { detailsOf, type Snapshot, valuesBetween } from './collector.ts';
+import type { MetricsInterface } from './contract.ts';
+import type { Copies } from './copies.ts';
+import type { HistoryStore } from './history-store.ts';
+import { METRICS_LIMITS as LIMITS } from './limits.ts';
+import { floorTo, meanOf } from './series.ts';
+
+export class Recorder {
+  readonly listeners: Parameters<MetricsInterface['onSample']>[0][] = [];
+  readonly #platform: Platform;
+  readonly #collect: () => Snapshot;
+  readonly #store: HistoryStore;
+  readonly #copies: Copies;
+  #previous: Snapshot;
+  /** The samples of the current rollup period. */
+  #period: Reading[] = [];
+  #flushedAt: number;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(platform: Platform, collect: () => Snapshot, store: HistoryStore, copies: Copies) {
+    this.#platform = platform;
+    this.#collect = collect;
+    this.#store = store;
+    this.#copies = copies;
+    this.#previous = collect();
+    this.#flushedAt = platform.clock.now().mono;
+    this.#schedule();
+  }
+
+  async stop(): Promise<void> {
+    clearTimeout(this.#timer);
+    await this.#store.flush();
+  }
+
+  /** Samples fall on multiples of the interval, so that those of all nodes line up. */
+  #schedule(): void {
+    const { clock, config, log } = this.#platform;
+    const { wall } = clock.now();
+    const waitMs = floorTo(wall + LIMITS.sampleMs / 10, LIMITS.sampleMs) + LIMITS.sampleMs - wall;
+    this.#timer = setTimeout(() => {
+      this.#schedule();
+      if (config.raw('enabled') !== false) this.#sample().catch((error: unknown) => log('warning', `metrics could not be collected: ${messageOf(error)}`));
+    }, clock.realDelay(waitMs)).unref();
+  }
+
+  async #sample(): Promise<void> {
+    const { wall, mono } = this.#platform.clock.now();
+    const snapshot = this.#collect();
+    const reading = { at: floorTo(wall + LIMITS.sampleMs / 10, LIMITS.sampleMs), values: valuesBetween(this.#previous, snapshot) };
+    this.#previous = snapshot;
+    const details = detailsOf(snapshot);
+    for (const listener of this.listeners) listener(reading, details);
+    await this.#record(LIMITS.sampleMs, reading);
+
+    const periodStart = floorTo((this.#period[0] ?? reading).at, LIMITS.rollupMs);
+    const ended = periodStart === floorTo(reading.at, LIMITS.rollupMs) ? [] : this.#period.splice(0);
+    this.#period.push(reading);
+    if (ended.length > 0) await this.#record(LIMITS.rollupMs, { at: periodStart, values: meanOf(ended) });
+
+    if (mono - this.#flushedAt < LIMITS.flushMs) return;
+    this.#flushedAt = mono;
+    await this.#store.flush();
+  }
+
+  async #record(stepMs: Parameters<Copies['send']>[0], reading: Reading): Promise<void> {
+    await this.#store.add({ node: this.#platform.members.self().aid, stepMs }, [reading]);
+    this.#copies.send(stepMs, reading);
+  }
+}

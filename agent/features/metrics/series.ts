@@ -1,0 +1,49 @@
+/** Pure functions over samples: means, chart columns and gaps. */
+import { METRIC_NAMES, type MetricName, type Reading, type Values } from './catalog.ts';
+import type { History } from './contract.ts';
+
+/** A late timer skips a sample or two; that is no outage. */
+const GAP_STEPS = 3;
+
+export const floorTo = (at: number, stepMs: number): number => Math.floor(at / stepMs) * stepMs;
+
+export function meanOf(readings: readonly Reading[]): Values {
+  const means: Partial<Record<MetricName, number>> = {};
+  for (const name of METRIC_NAMES) {
+    const known = readings.flatMap(({ values }) => values[name] ?? []);
+    if (known.length > 0) means[name] = known.reduce((sum, value) => sum + value, 0) / known.length;
+  }
+  return means;
+}
+
+interface Period {
+  readonly from: number;
+  readonly to: number;
+  /** The time between the samples. */
+  readonly sampleMs: number;
+}
+
+/** At most `points` steps, each a whole number of samples long. */
+export function toColumns(readings: readonly Reading[], { from, to, sampleMs }: Period, points: number): Pick<History, 'stepMs' | 'times' | 'series'> {
+  const stepMs = Math.ceil((to - from) / points / sampleMs) * sampleMs;
+  const count = Math.ceil((to - from) / stepMs);
+  const last = floorTo(to, stepMs);
+  const times = Array.from({ length: count }, (_, index) => last - (count - 1 - index) * stepMs);
+  const steps = Map.groupBy(readings, ({ at }) => floorTo(at, stepMs));
+  const means = times.map((at) => meanOf(steps.get(at) ?? []));
+  const present = METRIC_NAMES.filter((name) => means.some((values) => name in values));
+  const rounded = (value: number | undefined): number | null => (value === undefined ? null : Math.round(value * 100) / 100);
+  return { stepMs, times, series: Object.fromEntries(present.map((name) => [name, means.map((values) => rounded(values[name]))])) };
+}
+
+/** `readings` are in order. The end of a node that is down is a gap however short it is. */
+export function findGaps(readings: readonly Reading[], { from, to, sampleMs }: Period, isDown: boolean): History['gaps'] {
+  const gaps: History['gaps'] = [];
+  let covered = from;
+  for (const { at } of readings) {
+    if (at - covered >= GAP_STEPS * sampleMs) gaps.push({ from: covered, to: at });
+    covered = Math.max(covered, at + sampleMs);
+  }
+  if (isDown || to - covered >= GAP_STEPS * sampleMs) gaps.push({ from: Math.min(covered, to), to: null });
+  return gaps;
+}

@@ -1,0 +1,96 @@
+/** The metrics feature inside the running agent. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { OverviewItem, Platform, Problem, Service } from '#agent/platform/feature.ts';
+import { SECOND } from '#core/time/time.ts';
+import { costOf, createCollector, valuesBetween } from './collector.ts';
+import { Copies } from './copies.ts';
+import { CurrentValues } from './current.ts';
+import { HistoryStore } from './history-store.ts';
+import { METRICS_LIMITS as LIMITS } from './limits.ts';
+import { Recorder } from './recorder.ts';
+import { packRows } from './rows.ts';
+
+/** A rate over a shorter time is mostly rounding. */
+const RATE_MS_MIN = 200;
+const OVERVIEW_WAIT_MS = 400;
+
+export async function start(platform: Platform): Promise<Service<'metrics'>> {
+  const { members, node, streams, clock } = platform;
+  const collect = createCollector(platform, await platform.use('hardware'));
+  const store = new HistoryStore(platform);
+  const copies = new Copies(platform, store);
+  const recorder = new Recorder(platform, collect, store, copies);
+  const current = new CurrentValues(platform);
+  const exposition = async (): Promise<string> => (await import('./prometheus.ts')).exposition(collect(), node.status());
+  let lastRead = collect();
+  return {
+    provides: { onSample: (listener) => void recorder.listeners.push(listener) },
+    api: {
+      'metrics.current': async () => ({
+        nodes: (await current.read(LIMITS.currentMs)).map(({ node: { aid, name, liveness }, answer, stale }) => ({
+          aid,
+          name,
+          liveness,
+          at: answer?.at ?? null,
+          stale,
+          values: answer?.values ?? {},
+        })),
+      }),
+      'metrics.cost': async () => ({
+        nodes: (await current.read(LIMITS.currentMs)).map(({ node: { aid, name }, answer, stale }) => ({ aid, name, cost: stale ? null : (answer?.cost ?? null) })),
+      }),
+      'metrics.history': async (query, { signal }) => (await import('./history.ts')).readHistory(platform, query, signal),
+      'metrics.prometheus': async ({ node: reference = members.self().aid }, { signal }) => {
+        let text = '';
+        for await (const part of streams.open(reference, 'metrics.exposition', {}, { signal, idleTimeoutMs: 10 * SECOND })) text += part;
+        return { text };
+      },
+    },
+    rpc: {
+      'metrics.read': async () => {
+        const before = performance.now() - lastRead.uptimeMs > LIMITS.sampleMs ? collect() : lastRead;
+        await sleep(Math.max(0, before.uptimeMs + RATE_MS_MIN - performance.now()));
+        lastRead = collect();
+        return { values: valuesBetween(before, lastRead), cost: costOf(lastRead) };
+      },
+      'metrics.copy': (input, { from }) => copies.accept(from, input),
+    },
+    streams: {
+      async *'metrics.rows'({ after, ...series }) {
+        for (let from = after; ; ) {
+          const readings = await store.read(series, from, clock.now().wall + LIMITS.samplesKeptMs);
+          const last = readings.at(-1);
+          if (last === undefined) return;
+          yield packRows(readings);
+          from = last.at;
+        }
+      },
+      async *'metrics.exposition'() {
+        yield await exposition();
+      },
+    },
+    overview: async () => (node.status().mesh === null ? [] : overviewOf(current, copies)),
+    problems: () => (store.failure === null ? [] : [notStored(store.failure, platform.directory)]),
+    stop: () => recorder.stop(),
+  };
+}
+
+async function overviewOf(current: CurrentValues, copies: Copies): Promise<readonly OverviewItem[]> {
+  const nodes = await current.read(OVERVIEW_WAIT_MS);
+  const tasks = nodes.reduce((sum, { answer, stale }) => sum + (stale ? 0 : (answer?.values['tasks'] ?? 0)), 0);
+  // A node is never its own holder, so the node that is itself the first choice of holder has the fewest.
+  const holders = copies.holdersOf(copies.holdersOf('')[0]?.aid ?? '').length;
+  return [
+    { name: 'tasks', value: tasks, text: `${String(tasks)} task${tasks === 1 ? '' : 's'} running` },
+    { name: 'historyCopies', value: holders, text: holders === 0 ? 'history has no copy' : `history copied to ${String(holders)} peer${holders === 1 ? '' : 's'}` },
+  ];
+}
+
+function notStored(failure: string, directory: string): Problem {
+  return {
+    code: 'HISTORY_NOT_STORED',
+    severity: 'warning',
+    text: `the metrics history cannot be stored: ${failure}`,
+    next: `Free some disk space. If the file is damaged, delete ${directory} and restart the agent; peers keep their copies.`,
+  };
+}

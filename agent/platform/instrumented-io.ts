@@ -1,0 +1,116 @@
+/** The mesh node's network and disk, wrapped to count traffic and to let a drill inject faults. */
+import fs from 'node:fs';
+import type { DiskCalls } from '#core/node/disk.ts';
+import type { Address, Connection, ConnectionEvents, Transport } from '#mesh/transport/transport.ts';
+
+export class InstrumentedIo {
+  /** Bytes on all mesh connections, without TCP and IP headers. */
+  readonly traffic = { sent: 0, received: 0 };
+  /** Added to every flush of the mesh's state. */
+  diskDelayMs = 0;
+  readonly #connections = new Set<MeteredConnection>();
+  #isIsolated = false;
+
+  readonly disk: DiskCalls = {
+    ...fs,
+    fsyncSync: (descriptor) => {
+      this.#stall();
+      fs.fsyncSync(descriptor);
+    },
+    fdatasyncSync: (descriptor) => {
+      this.#stall();
+      fs.fdatasyncSync(descriptor);
+    },
+    fdatasync: (descriptor, done) => fs.fdatasync(descriptor, this.diskDelayMs === 0 ? done : (error) => void setTimeout(done, this.diskDelayMs, error)),
+  };
+
+  wrap(transport: Transport): Transport {
+    return {
+      listen: (address, accept) => transport.listen(address, (connection) => accept(this.#meter(connection))),
+      dial: (address, events) =>
+        transport.dial(address, { connected: (connection) => events.connected(this.#meter(connection)), failed: (why) => events.failed(why) }),
+    };
+  }
+
+  /** Drops all mesh traffic of this node until the returned function is called. */
+  isolate(): () => void {
+    this.#isIsolated = true;
+    for (const connection of this.#connections) connection.isCut = true;
+    return () => {
+      this.#isIsolated = false;
+      // Their byte streams have holes.
+      for (const connection of [...this.#connections]) connection.destroy();
+    };
+  }
+
+  #meter(inner: Connection): Connection {
+    const connection = new MeteredConnection(inner, this.traffic, this.#connections);
+    connection.isCut = this.#isIsolated;
+    return connection;
+  }
+
+  #stall(): void {
+    if (this.diskDelayMs > 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, this.diskDelayMs);
+  }
+}
+
+class MeteredConnection implements Connection {
+  isCut = false;
+  readonly remote: Address;
+  readonly local: Address;
+  readonly outgoing: boolean;
+  readonly #inner: Connection;
+  readonly #traffic: InstrumentedIo['traffic'];
+  readonly #open: Set<MeteredConnection>;
+
+  constructor(inner: Connection, traffic: InstrumentedIo['traffic'], open: Set<MeteredConnection>) {
+    this.remote = inner.remote;
+    this.local = inner.local;
+    this.outgoing = inner.outgoing;
+    this.#inner = inner;
+    this.#traffic = traffic;
+    this.#open = open;
+  }
+
+  get writableLength(): number {
+    return this.#inner.writableLength;
+  }
+
+  listen(events: ConnectionEvents): void {
+    this.#open.add(this);
+    this.#inner.listen({
+      bytes: (chunk) => {
+        if (this.isCut) return;
+        this.#traffic.received += chunk.length;
+        events.bytes(chunk);
+      },
+      drained: () => events.drained(),
+      closed: (reason) => {
+        this.#open.delete(this);
+        events.closed(reason);
+      },
+    });
+  }
+
+  write(bytes: Uint8Array): boolean {
+    if (this.isCut) return true;
+    this.#traffic.sent += bytes.length;
+    return this.#inner.write(bytes);
+  }
+
+  pause(): void {
+    this.#inner.pause();
+  }
+
+  resume(): void {
+    this.#inner.resume();
+  }
+
+  end(): void {
+    this.#inner.end();
+  }
+
+  destroy(): void {
+    this.#inner.destroy();
+  }
+}
