@@ -3,12 +3,14 @@ import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
 import { nodeReference } from '#agent/platform/inputs.ts';
 import { DAY, MINUTE } from '#core/time/time.ts';
+import { errors } from './errors.ts';
+import { ALERT_LIMITS as LIMITS } from './limits.ts';
+import { alertRecord, alertSettings, breach, rule, severity } from './records.ts';
 
-const severity = z.enum(['notice', 'warning', 'critical']);
 const ruleName = z.string().min(1).max(64);
 
 /** One period in which a rule fires, on any number of nodes, or a one-off notification. */
-export const alertView = z.object({
+const alertView = z.object({
   id: z.string().describe('the same on every node, from firing to resolution'),
   sequence: z.int().describe('grows with every change or repeat worth telling; deduplicate on `id` and `sequence`'),
   rule: z.string().describe("the rule's name, or the source of a notification"),
@@ -22,12 +24,33 @@ export const alertView = z.object({
   silenced: z.boolean(),
 });
 
-export const silenceView = z.object({ id: z.string(), rule: z.string().nullable(), node: z.string().nullable(), until: z.number(), by: z.string() });
+const silenceView = z.object({ id: z.string(), rule: z.string().nullable(), node: z.string().nullable(), until: z.number(), by: z.string() });
 
 export type AlertView = z.output<typeof alertView>;
 export type SilenceView = z.output<typeof silenceView>;
 
+const notification = { source: ruleName, summary: z.string().min(1).max(1_000), severity: severity.default('notice'), key: z.string().max(200).optional() };
+const published = z.object({ id: z.string(), receivers: z.array(z.string()) });
+const inEffect = z.object({ rules: z.array(rule), receivers: z.array(z.string()), repeatMs: z.number() });
+
 export const contract = {
+  errors,
+  events: {
+    ALERT_FIRING: 'an alert rule fires; see `robonet alerts`',
+    ALERT_RESOLVED: 'the condition of an alert has ended',
+    ALERT_UNDELIVERED: 'a receiver does not accept an alert; delivery is retried for a day',
+  },
+  rpc: {
+    'alerts.report': {
+      summary: "The rules whose condition holds on the caller's node.",
+      access: 'read',
+      input: z.object({ breaches: z.array(breach).max(2 * LIMITS.rulesMax) }),
+      output: z.null(),
+    },
+    'alerts.unsaved': { summary: 'Alerts that this node could not write to the store.', access: 'read', input: z.object({}), output: z.array(alertRecord) },
+    'alerts.mark': { summary: 'Acknowledge an alert.', access: 'read', input: z.object({ id: ruleName, by: z.string().max(80) }), output: alertRecord },
+    'alerts.publish': { summary: 'Queue a notification.', access: 'work', input: z.object({ ...notification, key: z.string().max(200) }), output: published },
+  },
   api: {
     'alerts.list': {
       summary: 'Firing alerts and silences. With `all`, also recent resolved alerts and notifications. Newest first.',
@@ -77,13 +100,24 @@ export const contract = {
       summary: "Send a one-off notification to the owner's receivers. Calls with the same `source` and `key` send only one.",
       role: 'user',
       risk: 'write',
-      input: z.strictObject({
-        source: ruleName,
-        summary: z.string().min(1).max(1_000),
-        severity: severity.default('notice'),
-        key: z.string().max(200).optional(),
-      }),
-      output: z.object({ id: z.string(), receivers: z.array(z.string()) }),
+      input: z.strictObject(notification),
+      output: published,
+    },
+    'alerts.deliveries': {
+      summary: 'The receivers that have not yet accepted an alert or notification.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ id: ruleName }),
+      output: z.object({ pending: z.array(z.object({ receiver: z.string(), error: z.string().nullable() })) }),
+    },
+    'alerts.rules': { summary: 'The rules and receivers in effect.', role: 'viewer', risk: 'read', input: z.strictObject({}), output: inEffect },
+    'alerts.source': { summary: 'The file that was last applied.', role: 'admin', risk: 'read', input: z.strictObject({}), output: z.object({ source: z.string() }) },
+    'alerts.apply': {
+      summary: 'Replace the custom rules and the receivers.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ settings: alertSettings, dryRun: z.boolean().default(false) }),
+      output: inEffect,
     },
   },
 } as const satisfies Contract;

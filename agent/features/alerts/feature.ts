@@ -1,8 +1,14 @@
 /** Alert rules, their state and their delivery (docs/internals/monitoring.md). */
 import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
 
 export const alerts: Feature = {
   name: 'alerts',
-  requires: ['metrics', 'tasks'],
+  requires: ['metrics', 'secrets', 'status', 'tasks'],
+  commands: () => commands,
   contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  service: () => import('./service.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
+  background: true,
 };

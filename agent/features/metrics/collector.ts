@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import type { HardwareInterface } from '#agent/features/hardware/contract.ts';
 import type { Platform, Sample } from '#agent/platform/feature.ts';
 import { DAY, SECOND } from '#core/time/time.ts';
+import type { ConditionKind } from '#mesh/node/state/views.ts';
 import type { MetricName, Values } from './catalog.ts';
 import type { NodeCost } from './contract.ts';
 import { type DeviceCounters, type Filesystem, Machine, type MachineSnapshot } from './machine.ts';
@@ -10,7 +11,8 @@ import { type DeviceCounters, type Filesystem, Machine, type MachineSnapshot } f
 export interface Snapshot extends MachineSnapshot {
   /** Since the process started. */
   readonly uptimeMs: number;
-  readonly isOverheating: boolean;
+  /** The hardware watch polls more often, so it also sees short voltage drops. */
+  readonly conditions: readonly ConditionKind[];
   readonly nodesUp: number;
   /** From the other features. */
   readonly samples: readonly Sample[];
@@ -31,7 +33,7 @@ export function createCollector(platform: Platform, { facts, watch }: HardwareIn
     return {
       ...machine.read(),
       uptimeMs: performance.now(),
-      isOverheating: watch.conditions.some(({ kind, until }) => kind === 'hot' && until === null),
+      conditions: watch.conditions.filter(({ until }) => until === null).map(({ kind }) => kind),
       nodesUp: platform.members.online().length,
       samples: platform.metrics(),
       agent: { cpuSeconds: (user + system) / 1e6, memoryBytes: process.memoryUsage.rss(), writtenBytes: writtenBytes(), sentBytes: sent, receivedBytes: received },
@@ -78,8 +80,8 @@ export function valuesBetween(before: Snapshot, after: Snapshot): Values {
     network_in: total('interfaces', 'input'),
     network_out: total('interfaces', 'output'),
     temperature: temperatureCelsius,
-    overheating: temperatureCelsius === null ? null : Number(after.isOverheating),
-    under_voltage: underVoltage === null ? null : Number(underVoltage),
+    overheating: temperatureCelsius === null ? null : Number(after.conditions.includes('hot')),
+    under_voltage: underVoltage === null ? null : Number(underVoltage || after.conditions.includes('under-voltage')),
     power: after.watts,
     failed_services: failedServices(after).length,
     tasks: after.samples.find(({ name }) => name === 'robonet_tasks_running')?.value ?? 0,

@@ -2,7 +2,10 @@
 import { nodeNames } from '#agent/cli/connection.ts';
 import { agentSilent } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
+import { listenOptions } from '#agent/platform/http/options.ts';
+import { dryRunOption } from '#core/node/command-line/verb.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
+import { METRICS_LIMITS as LIMITS } from './limits.ts';
 
 export const commands: readonly CommandGroup[] = [
   {
@@ -41,6 +44,36 @@ export const commands: readonly CommandGroup[] = [
         ],
         exits: [agentSilent],
         run: async (invocation, context) => (await import('./metrics-command.ts')).showMetrics(invocation, context),
+      },
+      {
+        name: 'prometheus',
+        summary: 'serve the metrics of all nodes to Prometheus',
+        examples: [['robonet prometheus enable', 'prints the scrape configuration']],
+        verbs: [
+          {
+            name: 'enable',
+            summary: 'open the endpoint on this node, also after restarts',
+            options: [...listenOptions(LIMITS.port), dryRunOption],
+            examples: [['robonet prometheus enable --listen :7419', 'for a Prometheus on another machine']],
+            exits: [agentSilent],
+            run: async (invocation, context) => (await import('./prometheus-command.ts')).enable(invocation, context),
+          },
+          {
+            name: 'status',
+            summary: 'print the scrape configuration again',
+            examples: [['robonet prometheus status', 'address, token and certificate']],
+            exits: [agentSilent],
+            run: async (invocation, context) => (await import('./prometheus-command.ts')).showEndpoint(invocation, context),
+          },
+          {
+            name: 'disable',
+            summary: 'close the endpoint and revoke its token',
+            options: [dryRunOption],
+            examples: [['robonet prometheus disable', 'on this node']],
+            exits: [agentSilent],
+            run: async (invocation, context) => (await import('./prometheus-command.ts')).disable(invocation, context),
+          },
+        ],
       },
     ],
   },

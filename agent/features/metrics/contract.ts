@@ -1,6 +1,7 @@
 /** What the metrics feature offers to clients and other features. */
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
+import { endpointStatusSchema, listenSchema } from '#agent/platform/http/settings.ts';
 import { nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
 import type { Reading, Values } from './catalog.ts';
@@ -37,6 +38,7 @@ const nodeCost = z.object({
   writtenBytesPerDay: z.number().nullable(),
 });
 
+const endpoint = endpointStatusSchema.extend({ token: z.string().nullable() });
 const stepMs = z.literal([LIMITS.sampleMs, LIMITS.rollupMs]);
 /** Rows as packed by rows.ts. */
 const rows = z.instanceof(Uint8Array);
@@ -102,6 +104,14 @@ export const contract = {
       risk: 'read',
       input: nothing,
       output: z.object({ nodes: z.array(z.object({ aid: z.string(), name: z.string(), cost: nodeCost.nullable() })) }),
+    },
+    'metrics.endpoint': { summary: "The state and token of this node's Prometheus endpoint.", role: 'admin', risk: 'read', input: nothing, output: endpoint },
+    'metrics.serve': {
+      summary: 'Open the Prometheus endpoint on this node, or close it with null.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ listen: listenSchema.nullable() }),
+      output: endpoint,
     },
     'metrics.prometheus': {
       summary: "A node's metrics and its view of the mesh, in the Prometheus text format.",

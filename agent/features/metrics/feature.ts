@@ -10,5 +10,6 @@ export const metrics: Feature = {
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   background: true,
 };

@@ -24,6 +24,8 @@ export const METRICS_LIMITS = {
   currentMs: 2 * SECOND,
   /** How long a peer may take to answer. */
   peerTimeoutMs: 3 * SECOND,
+  /** The default port of the Prometheus endpoint. */
+  port: 7_419,
   /** The most that an idle node in a mesh of five writes per day, with all features. */
   writeBudgetBytesPerDay: 50_000_000,
 } as const;

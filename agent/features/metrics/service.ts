@@ -1,6 +1,8 @@
 /** The metrics feature inside the running agent. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { OverviewItem, Platform, Problem, Service } from '#agent/platform/feature.ts';
+import { isEndpointEnabled } from '#agent/platform/http/endpoint-file.ts';
+import type { HttpEndpoint } from '#agent/platform/http/endpoint.ts';
 import { SECOND } from '#core/time/time.ts';
 import { costOf, createCollector, valuesBetween } from './collector.ts';
 import { Copies } from './copies.ts';
@@ -12,7 +14,8 @@ import { packRows } from './rows.ts';
 
 /** A rate over a shorter time is mostly rounding. */
 const RATE_MS_MIN = 200;
-const OVERVIEW_WAIT_MS = 400;
+const OVERVIEW_WAIT_MS = 500;
+const ENDPOINT = 'prometheus';
 
 export async function start(platform: Platform): Promise<Service<'metrics'>> {
   const { members, node, streams, clock } = platform;
@@ -23,6 +26,12 @@ export async function start(platform: Platform): Promise<Service<'metrics'>> {
   const current = new CurrentValues(platform);
   const exposition = async (): Promise<string> => (await import('./prometheus.ts')).exposition(collect(), node.status());
   let lastRead = collect();
+  let endpoint: HttpEndpoint | undefined;
+  const openEndpoint = async (): Promise<HttpEndpoint> => {
+    const { HttpEndpoint: Endpoint } = await import('#agent/platform/http/endpoint.ts');
+    return (endpoint ??= new Endpoint(platform, ENDPOINT, async () => (await import('./prometheus-app.ts')).application(platform)));
+  };
+  if (isEndpointEnabled(platform.directory, ENDPOINT)) await (await openEndpoint()).restore();
   return {
     provides: { onSample: (listener) => void recorder.listeners.push(listener) },
     api: {
@@ -39,10 +48,15 @@ export async function start(platform: Platform): Promise<Service<'metrics'>> {
       'metrics.cost': async () => ({
         nodes: (await current.read(LIMITS.currentMs)).map(({ node: { aid, name }, answer, stale }) => ({ aid, name, cost: stale ? null : (answer?.cost ?? null) })),
       }),
+      'metrics.endpoint': async () => ({ ...(await openEndpoint()).status(), token: endpoint?.token ?? null }),
+      'metrics.serve': async ({ listen }) => {
+        const opened = await openEndpoint();
+        return { ...(await (listen === null ? opened.disable() : opened.enable(listen))), token: opened.token ?? null };
+      },
       'metrics.history': async (query, { signal }) => (await import('./history.ts')).readHistory(platform, query, signal),
       'metrics.prometheus': async ({ node: reference = members.self().aid }, { signal }) => {
         let text = '';
-        for await (const part of streams.open(reference, 'metrics.exposition', {}, { signal, idleTimeoutMs: 10 * SECOND })) text += part;
+        for await (const part of streams.open(reference, 'metrics.exposition', {}, { signal, idleTimeoutMs: 5 * SECOND })) text += part;
         return { text };
       },
     },
@@ -70,8 +84,11 @@ export async function start(platform: Platform): Promise<Service<'metrics'>> {
       },
     },
     overview: async () => (node.status().mesh === null ? [] : overviewOf(current, copies)),
-    problems: () => (store.failure === null ? [] : [notStored(store.failure, platform.directory)]),
-    stop: () => recorder.stop(),
+    problems: () => [...(store.failure === null ? [] : [notStored(store.failure, platform.directory)]), ...(endpoint?.problems() ?? [])],
+    stop: async () => {
+      await endpoint?.stop();
+      await recorder.stop();
+    },
   };
 }
 

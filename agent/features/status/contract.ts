@@ -4,7 +4,7 @@ import { EVENTS_MAX } from '#agent/api/limits.ts';
 import type { PendingBoard } from '#agent/features/discovery/contract.ts';
 import type { DoctorReport } from '#agent/features/status/doctor/report.ts';
 import type { Contract } from '#agent/platform/contract.ts';
-import type { Problem } from '#agent/platform/feature.ts';
+import type { OverviewItem, Problem } from '#agent/platform/feature.ts';
 import { address, nothing } from '#agent/platform/inputs.ts';
 import type { HealReport } from '#mesh/node/log/heal-report.ts';
 import type { EventRecord, StatusView } from '#mesh/node/state/views.ts';
@@ -42,6 +42,13 @@ export const contract = {
       risk: 'read',
       input: nothing,
       output: z.custom<StatusAnswer>(),
+    },
+    'status.overview': {
+      summary: 'Mesh-wide figures, such as running tasks and firing alerts.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.custom<readonly OverviewItem[]>(),
     },
     events: {
       summary: 'The latest events, newest first.',

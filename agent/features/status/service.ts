@@ -32,6 +32,7 @@ export async function start(platform: Platform): Promise<Service<'status'>> {
           problems: problemsOf(status, interfaces.filter(({ used }) => used).length, Date.now(), platform.problems()),
         };
       },
+      'status.overview': () => platform.overview(),
       events: ({ limit }) => node.recentEvents(limit),
       'heal-report': async () => ({ report: await node.healReport() }),
       doctor: async ({ peers }) => {

@@ -1,8 +1,9 @@
 /** `status` and `nodes`: the mesh at a glance, problems first. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { closedWords, conditionWords, machineWords, onlineWords, roleWords, rttWords, trustWords } from '#agent/cli/node-text.ts';
-import type { Problem } from '#agent/platform/feature.ts';
+import type { OverviewItem, Problem } from '#agent/platform/feature.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import { isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { Output } from '#core/node/command-line/output.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -12,17 +13,24 @@ import { quorumWords } from './quorum-text.ts';
 
 /** `robonet status`. */
 export async function showStatus(invocation: Invocation, { output, signal }: VerbContext): Promise<ExitCode> {
-  const status = await clientFor(invocation).call('status', {}, { signal });
-  printStatus(status, output);
+  const client = clientFor(invocation);
+  const overview = await client.call('status.overview', {}, { signal }).catch((error: unknown) => {
+    // An older agent lacks the method.
+    if (isFault(error, 'RN-AGENT-008')) return [];
+    throw error;
+  });
+  const status = await client.call('status', {}, { signal });
+  printStatus(status, output, overview);
   return status.problems.some((problem) => problem.severity === 'critical') ? EXIT.failed : EXIT.ok;
 }
 
 /** The status document or page; also what `init` and `join` end with. */
-export function printStatus(status: StatusAnswer, output: Output): void {
-  output.document('status', status);
+export function printStatus(status: StatusAnswer, output: Output, overview: readonly OverviewItem[] = []): void {
+  output.document('status', overview.length === 0 ? status : { ...status, overview: Object.fromEntries(overview.map(({ name, value }) => [name, value])) });
   if (output.json) return;
   const paint = output.palette;
-  output.line(headline(status), ...problemLines(status.problems, output));
+  const figures = overview.length === 0 ? [] : [printable(overview.map(({ text }) => text).join('; '))];
+  output.line(headline(status), ...figures, ...problemLines(status.problems, output));
   if (status.nodes.length > 0) output.line('', ...nodeTable(status, output));
   if (output.verbose) {
     const { agent } = status;

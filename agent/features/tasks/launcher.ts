@@ -1,4 +1,5 @@
 /** Gets a task to run on a node, this one or another, and keeps up with it there. Knows nothing of queues. */
+import type { Spans } from '#agent/platform/telemetry.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Choice } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
@@ -13,6 +14,7 @@ interface Parts {
   readonly peers: Peers;
   readonly runner: Runner;
   readonly server: TaskServer;
+  readonly spans?: Spans | undefined;
   /** This node is taken out of service. */
   readonly isDraining: () => boolean;
 }
@@ -21,9 +23,11 @@ export class Launcher {
   readonly #peers: Peers;
   readonly #runner: Runner;
   readonly #server: TaskServer;
+  readonly #spans: Spans | undefined;
   readonly #isDraining: () => boolean;
 
-  constructor({ peers, runner, server, isDraining }: Parts) {
+  constructor({ peers, runner, server, isDraining, spans }: Parts) {
+    this.#spans = spans;
     this.#peers = peers;
     this.#runner = runner;
     this.#server = server;
@@ -72,9 +76,13 @@ export class Launcher {
   }
 
   async #startAt(aid: string, order: TaskOrder): Promise<boolean> {
+    const end = this.#spans?.begin(order.id, 'send', aid);
     try {
-      return (await this.#peers.ask(aid, 'task.start', order)).task !== null;
+      const { task } = await this.#peers.ask(aid, 'task.start', order);
+      end?.(task === null ? 'busy' : 'accepted');
+      return task !== null;
     } catch (error) {
+      end?.(isUnanswered(error) ? 'no answer' : 'refused');
       if (!isUnanswered(error)) throw error;
       // No answer: the order may have arrived all the same.
       if ((await this.#isKnownAt(aid, order.id)) === false) throw error;

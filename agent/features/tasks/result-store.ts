@@ -32,8 +32,10 @@ export class ResultStore {
   /** An upper bound of the stored output, corrected by each sweep. */
   #bytes = 0;
   readonly #writing = new Set<Promise<void>>();
+  readonly #onAdd: ((task: Task) => void) | undefined;
 
-  constructor(folder: string, log: Log) {
+  constructor(folder: string, log: Log, onAdd?: (task: Task) => void) {
+    this.#onAdd = onAdd;
     this.#folder = folder;
     this.#log = log;
     ensureDirectory(folder);
@@ -54,7 +56,9 @@ export class ResultStore {
   /** A task that is not over, here or elsewhere. */
   add(task: Task, isCopy = false): void {
     this.#fresh.set(task.view.id, task);
-    if (!isCopy) this.#running.track(task);
+    if (isCopy) return;
+    this.#running.track(task);
+    this.#onAdd?.(task);
   }
 
   /** Whether there is one of this number. */

@@ -41,6 +41,10 @@ export class Runner {
     this.#findSandbox = findSandbox;
   }
 
+  get runningCount(): number {
+    return this.#running.size;
+  }
+
   /** See {@link busyPercentOf}. */
   get busyPercent(): number {
     return busyPercentOf(loadavg()[0] ?? 0, availableParallelism(), this.#running.size >= this.slots);

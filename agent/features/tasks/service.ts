@@ -26,6 +26,7 @@ export function start(platform: Platform): Service<'tasks'> {
     return new module.Tasks({
       mesh: node,
       streams,
+      spans: platform.spans,
       folder,
       sandbox: openSandbox,
       accessFor: async (order, from) => (await loadGrants()).accessFor(order, from),
@@ -42,8 +43,9 @@ export function start(platform: Platform): Service<'tasks'> {
       log,
     });
   };
-  const load = (): Promise<Tasks> => (loaded ??= open());
   const locateInputs = async (order: StoreOrder): Promise<LocatedInputs> => (await import('./store-files.ts')).locateInputs(platform.api, order);
+  let opened: Tasks | undefined;
+  const load = (): Promise<Tasks> => (loaded ??= open().then((tasks) => (opened = tasks)));
   const drains: Drains = new Drains({
     node,
     stateDirectory,
@@ -105,6 +107,7 @@ export function start(platform: Platform): Service<'tasks'> {
       sandbox: async () => (await load()).runner.ready(),
       runForSite: async (request) => (await import('./site-command.ts')).runForSite(await load(), request),
     },
+    metrics: () => [{ name: 'robonet_tasks_running', help: 'Tasks that run on this node.', type: 'gauge', value: opened?.runner.runningCount ?? 0 }],
     stop: async () => {
       clearTimeout(recovery);
       await (await loaded)?.close();

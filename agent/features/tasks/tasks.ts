@@ -5,6 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { factsOf, select } from '#agent/platform/peers/selection.ts';
 import type { StreamClient } from '#agent/platform/streams.ts';
+import type { Spans } from '#agent/platform/telemetry.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -19,6 +20,7 @@ import { follow, giveUp } from './follower.ts';
 import { HandOver } from './hand-over.ts';
 import { Launcher } from './launcher.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
+import { traceTask } from './task-spans.ts';
 import { TaskServer } from './task-server.ts';
 import { isUnanswered, notAnswered, Peers, type TaskMesh } from './peers.ts';
 import { type PlacementView, placementView, type SetConstraints, type PlacementConstraints } from './placement.ts';
@@ -32,6 +34,7 @@ import type { Sandbox } from '#agent/platform/sandbox/sandbox.ts';
 export interface TasksOptions {
   readonly mesh: TaskMesh;
   readonly streams: StreamClient;
+  readonly spans?: Spans;
   readonly folder: string;
   readonly sandbox: () => Promise<Sandbox>;
   readonly skills?: Skills;
@@ -94,10 +97,10 @@ export class Tasks {
   readonly #unconfirmed = new WeakSet<Task>();
 
   constructor(options: TasksOptions) {
-    const { accessFor, mesh, streams, folder, sandbox, skills, isDraining, log } = options;
+    const { accessFor, mesh, streams, spans, folder, sandbox, skills, isDraining, log } = options;
     this.#peers = new Peers(mesh, streams);
     this.runner = new Runner(sandbox, skills, options.providedSkills, options.attachStore);
-    this.#results = new ResultStore(folder, log);
+    this.#results = new ResultStore(folder, log, (task) => spans && traceTask(spans, task, this.#peers.self.aid));
     this.#log = log;
     this.#options = options;
     const [peers, runner, results] = [this.#peers, this.runner, this.#results];
@@ -114,7 +117,7 @@ export class Tasks {
       recall: (task, reason) => this.#dispatcher.recall(task, reason),
     });
     this.handOver = new HandOver(peers, results);
-    this.#launcher = new Launcher({ peers, runner, server: this.server, isDraining });
+    this.#launcher = new Launcher({ peers, runner, server: this.server, isDraining, spans });
     this.#dispatcher = new Dispatcher({
       peers,
       launcher: this.#launcher,

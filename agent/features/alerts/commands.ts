@@ -1,0 +1,107 @@
+/** The alerts commands. Their handlers load only when they run. */
+import { nodeNames } from '#agent/cli/connection.ts';
+import { agentSilent } from '#agent/cli/options.ts';
+import type { CommandGroup } from '#agent/platform/feature.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
+import { parseDuration } from '#core/terminal/duration.ts';
+
+const unknown = [EXIT.badInput, 'no such alert, rule or silence'] as const;
+
+const FILE_FORMAT = `The file replaces all earlier custom rules and receivers:
+
+  receivers:
+    - ntfy: https://ntfy.sh/my-topic
+    - webhook: http://nas:8080/hook
+      secret: hook-token        # sent as a bearer token
+      severity: critical        # the lowest that it receives
+    - command: logger "$ALERT_SUMMARY"
+      on: nas
+  rules:
+    - name: busy
+      when: cpu > 90            # any metric of \`robonet metrics\`
+      for: 10m                  # default: 1m
+      severity: warning
+      on: [attic]
+      summary: High CPU load
+  disable: [heat]
+  repeat: 4h`;
+
+const verbs: readonly VerbSpec[] = [
+  {
+    name: 'acknowledge',
+    summary: 'stop the repeats of a firing alert',
+    arguments: [{ form: '<alert>', text: 'its id or rule' }],
+    options: [dryRunOption],
+    examples: [['robonet alerts acknowledge node-down', 'until it resolves or another node joins it']],
+    exits: [unknown, agentSilent],
+    run: async (invocation, context) => (await import('./alerts-command.ts')).acknowledge(invocation, context),
+  },
+  {
+    name: 'silence',
+    summary: 'send nothing about a rule or a node for some time',
+    arguments: [{ form: '[rule]', text: 'default: all rules' }],
+    options: [
+      { flags: '--on <node>', text: 'only this node', complete: nodeNames },
+      { flags: '--for <duration>', text: 'how long (default: 1h)', parse: parseDuration },
+      dryRunOption,
+    ],
+    examples: [['robonet alerts silence --on attic --for 2h', 'during maintenance']],
+    exits: [unknown, agentSilent],
+    run: async (invocation, context) => (await import('./alerts-command.ts')).silence(invocation, context),
+  },
+  {
+    name: 'unsilence',
+    summary: 'end a silence',
+    arguments: [{ form: '<id>', text: 'as listed by `robonet alerts`' }],
+    options: [dryRunOption],
+    examples: [['robonet alerts unsilence 3fa85f64', 'alerts that still fire are sent']],
+    exits: [unknown, agentSilent],
+    run: async (invocation, context) => (await import('./alerts-command.ts')).unsilence(invocation, context),
+  },
+  {
+    name: 'rules',
+    summary: 'show the rules and receivers in effect',
+    options: [{ flags: '--source', text: 'print the file that was last applied' }],
+    examples: [['robonet alerts rules --source > alerts.yaml', 'to edit it']],
+    exits: [agentSilent],
+    run: async (invocation, context) => (await import('./rules-command.ts')).showRules(invocation, context),
+  },
+  {
+    name: 'apply',
+    summary: 'set the rules and receivers from a YAML file',
+    description: FILE_FORMAT,
+    arguments: [{ form: '<file>', text: 'or - for standard input' }],
+    options: [dryRunOption],
+    examples: [['robonet alerts apply alerts.yaml', 'for the whole mesh']],
+    exits: [[EXIT.badInput, 'the file has a mistake'], agentSilent],
+    run: async (invocation, context) => (await import('./rules-command.ts')).applyRules(invocation, context),
+  },
+  {
+    name: 'test',
+    summary: 'send a test notification to all receivers',
+    examples: [['robonet alerts test', 'after changing a receiver']],
+    exits: [[EXIT.failed, 'a receiver did not accept it, or there is none'], agentSilent],
+    run: async (invocation, context) => (await import('./rules-command.ts')).testReceivers(invocation, context),
+  },
+];
+
+export const commands: readonly CommandGroup[] = [
+  {
+    topic: 'Inspect the mesh',
+    commands: [
+      {
+        name: 'alerts',
+        summary: 'show firing alerts; set rules and receivers',
+        options: [
+          { flags: '--all', text: 'also resolved alerts and notifications' },
+          { flags: '-f, --follow', text: 'keep printing changes', conflicts: ['all'] },
+        ],
+        examples: [['robonet alerts', 'firing alerts and silences']],
+        exits: [agentSilent],
+        verbs,
+        run: async (invocation, context) => (await import('./alerts-command.ts')).showAlerts(invocation, context),
+      },
+    ],
+  },
+];

@@ -1,0 +1,71 @@
+import { expect, test } from 'vitest';
+import { HOUR, MINUTE } from '#core/time/time.ts';
+import { evaluate } from './engine.ts';
+import { DEFAULT_RULES, membershipConditions, NO_SETTINGS, ThresholdTracker } from './rules.ts';
+
+/** Steps the engine with the time for which each named node has been down. */
+function world() {
+  const state = { alerts: [] as any[], silences: [] as any[], ids: 0 };
+  const receivers = [{ kind: 'webhook', url: 'http://a/', severity: 'notice' }] as any;
+  const step = (now, down: Record<string, number>) => {
+    const changed = evaluate(state.alerts, {
+      now,
+      settings: { ...NO_SETTINGS, receivers },
+      silences: state.silences,
+      observe: ({ name: rule }) => (rule === 'node-down' ? Object.entries(down).map(([name, forMs]) => ({ aid: name, name, detail: '', forMs, ageMs: 0 })) : []),
+      isUnknown: () => false,
+      newId: () => `id${(state.ids += 1)}`,
+    });
+    const isSent = (alert) => Object.keys(alert.pending).length > 0;
+    state.alerts = [...state.alerts.filter(({ id }) => !changed.some((alert) => alert.id === id)), ...changed.map((alert) => ({ ...alert, pending: {} }))];
+    return changed.filter(isSent).map(({ id, sequence, state: phase, summary }) => `${id}-${sequence} ${phase} ${summary}`);
+  };
+  return { state, step };
+}
+
+test('nodes that fail together share one alert, which repeats until it is acknowledged', () => {
+  const { state, step } = world();
+  expect(step(0, { a: 65_000, b: 55_000 })).toEqual([]);
+  expect(step(1, { a: 75_000, b: 65_000, c: 5_000 })).toEqual(['id1-1 firing Node down: a, b']);
+  expect(step(3 * HOUR, { a: HOUR, b: HOUR })).toEqual([]);
+  expect(step(5 * HOUR, { a: HOUR })).toEqual(['id1-2 firing Node down: a']);
+  state.alerts[0].acknowledgedBy = 'me';
+  expect(step(10 * HOUR, { a: HOUR })).toEqual([]);
+  expect(step(10 * HOUR, { a: HOUR, c: HOUR })).toEqual(['id1-3 firing Node down: a, c']);
+  expect(step(11 * HOUR, {})).toEqual(['id1-4 resolved Node down: a, c']);
+  expect(step(12 * HOUR, { a: HOUR })).toEqual(['id2-1 firing Node down: a']);
+});
+
+test('a silence holds an alert back until it ends, and only for its node', () => {
+  const { state, step } = world();
+  state.silences = [{ rule: null, aid: 'a', until: HOUR }];
+  expect([...step(0, { a: HOUR }), ...step(1, {}), ...step(2, { a: HOUR })]).toEqual([]);
+  expect(step(HOUR, { a: HOUR })).toEqual(['id2-1 firing Node down: a']);
+  state.silences = [{ rule: null, aid: 'b', until: 3 * HOUR }];
+  expect(step(2 * HOUR, { a: HOUR, b: HOUR })).toEqual([]);
+  expect(step(2 * HOUR, { a: HOUR, b: HOUR, c: HOUR })).toHaveLength(1);
+});
+
+test('a threshold must hold without a break, and time without samples does not count', () => {
+  const tracker = new ThresholdTracker();
+  const rules = [{ name: 'busy', when: { metric: 'cpu', operator: '>', threshold: 90 }, forMs: MINUTE, severity: 'warning' }] as const;
+  const held = (seconds, cpu) => tracker.update(rules, { at: seconds * 1_000, values: { cpu } }, {})[0]?.forMs;
+  expect([held(100, 95), held(110, 95), held(120, 90), held(130, 95), held(140, 95), held(900, 95)]).toEqual([0, 10_000, undefined, 0, 10_000, 0]);
+});
+
+test('a voltage that drops now and then stays one alert', () => {
+  const tracker = new ThresholdTracker();
+  const firing = Array.from({ length: 70 }, (_, index) => tracker.update(DEFAULT_RULES, { at: (index + 9) * 10_000, values: { under_voltage: Number(index === 0) } }, {}));
+  expect(firing.findIndex((breaches) => breaches.length === 0)).toBe(61);
+});
+
+test('a sleeping laptop and a drained node are not down', () => {
+  const node = (name, liveness, capabilities = {}, voter = false) => ({ name, liveness, capabilities, voter }) as any;
+  const nodes = [node('a', 'up', {}, true), node('b', 'down', {}, true), node('laptop', 'down', { sleeps: true }), node('old', 'stopped', { drain: 'done' })];
+  const names = (margin, hasLeader) => [...membershipConditions(nodes, margin, hasLeader).values()].map((affected) => affected.map(({ name }) => name).join());
+  expect([names(1, true), names(0, true), names(-1, false)]).toEqual([
+    ['b', '', ''],
+    ['b', 'b', ''],
+    ['b', 'b', 'b'],
+  ]);
+});

@@ -1,0 +1,112 @@
+/** Decides when alerts fire, repeat and resolve. Pure. */
+import { hash } from 'node:crypto';
+import type { AlertView } from './contract.ts';
+import { ALERT_LIMITS as LIMITS } from './limits.ts';
+import { type Alert, type AlertSettings, type Receiver, type Rule, severity, type Severity, type Silence } from './records.ts';
+import { conditionText, rulesOf } from './rules.ts';
+
+const NODES_NAMED = 10;
+
+/** A node on which a rule's condition holds. */
+export interface Observation {
+  readonly aid: string;
+  readonly name: string;
+  readonly detail: string;
+  readonly forMs: number;
+  /** Time since `forMs` was measured. */
+  readonly ageMs: number;
+}
+
+export interface Situation {
+  readonly now: number;
+  readonly settings: AlertSettings;
+  readonly silences: readonly Silence[];
+  observe(rule: Rule): readonly Observation[];
+  /** A member without a recent report stays in the alerts that name it. */
+  isUnknown(rule: Rule, aid: string): boolean;
+  newId(): string;
+}
+
+export const receiverKey = (receiver: Receiver): string => hash('sha256', JSON.stringify(receiver)).slice(0, 8);
+
+/** Leaves out paths and arguments, which often hold credentials. */
+export function receiverName(receiver: Receiver): string {
+  return `${receiver.kind} ${receiver.kind === 'command' ? (receiver.command[0] ?? '') : new URL(receiver.url).host}`;
+}
+
+export function isSilenced({ rule, nodes }: Pick<Alert, 'rule' | 'nodes'>, silences: readonly Silence[], now: number): boolean {
+  const active = silences.filter((silence) => silence.until > now && (silence.rule === null || silence.rule === rule));
+  return active.some(({ aid }) => aid === null) || (nodes.length > 0 && nodes.every((node) => active.some(({ aid }) => aid === node.aid)));
+}
+
+export function viewOf(alert: Alert, silences: readonly Silence[], now: number): AlertView {
+  const { id, sequence, rule, state, severity: level, summary, nodes, startedAt, endedAt, acknowledgedBy } = alert;
+  const names = nodes.map(({ name }) => name);
+  return { id, sequence, rule, state, severity: level, summary, nodes: names, startedAt, endedAt, acknowledgedBy, silenced: isSilenced(alert, silences, now) };
+}
+
+export function newAlert(fields: Pick<Alert, 'id' | 'rule' | 'state' | 'severity' | 'summary' | 'startedAt'>): Alert {
+  return { ...fields, sequence: 0, nodes: [], endedAt: null, acknowledgedBy: null, hasNews: false, queuedAt: null, pending: {}, wasDelivered: false };
+}
+
+/** Gives the alert its next sequence number and queues it for the receivers of its severity. */
+export function queued(alert: Alert, receivers: readonly Receiver[], now: number): Alert {
+  const rank = (level: Severity): number => severity.options.indexOf(level);
+  const keys = receivers.filter((receiver) => rank(receiver.severity) <= rank(alert.severity)).map(receiverKey);
+  const pending = Object.fromEntries(keys.map((key) => [key, alert.pending[key] ?? null]));
+  return { ...alert, sequence: alert.sequence + 1, hasNews: false, queuedAt: now, pending };
+}
+
+/** Returns the alerts that are new or have changed. */
+export function evaluate(alerts: readonly Alert[], situation: Situation): readonly Alert[] {
+  const rules = rulesOf(situation.settings);
+  const firing = alerts.filter(({ state }) => state === 'firing');
+  const opened = rules
+    .filter(({ name }) => !firing.some(({ rule }) => rule === name))
+    .flatMap((rule) => {
+      if (joining(rule, situation.observe(rule)).length === 0) return [];
+      return newAlert({ id: situation.newId(), rule: rule.name, state: 'firing', severity: rule.severity, summary: '', startedAt: situation.now });
+    });
+  return [...firing, ...opened].flatMap((alert) => {
+    const rule = rules.find(({ name }) => name === alert.rule);
+    const next = rule === undefined ? resolved(alert, situation) : advance(alert, rule, situation);
+    return next === alert ? [] : [next];
+  });
+}
+
+/** Once one node has also waited for the group, all that are due join together. */
+function joining(rule: Rule, candidates: readonly Observation[]): readonly Observation[] {
+  const due = candidates.filter(({ forMs }) => forMs >= rule.forMs);
+  return due.some(({ forMs, ageMs }) => forMs + ageMs >= rule.forMs + LIMITS.groupWaitMs) ? due : [];
+}
+
+function advance(alert: Alert, rule: Rule, situation: Situation): Alert {
+  const { now, settings, silences } = situation;
+  const observed = new Map(situation.observe(rule).map((observation) => [observation.aid, observation]));
+  const kept = alert.nodes.filter(({ aid }) => observed.has(aid) || situation.isUnknown(rule, aid));
+  const others = [...observed.values()].filter(({ aid }) => !alert.nodes.some((node) => node.aid === aid));
+  const added = joining(rule, others).map(({ aid, name }) => ({ aid, name }));
+  const nodes = [...kept, ...added].sort((a, b) => a.name.localeCompare(b.name));
+  if (nodes.length === 0) return resolved(alert, situation);
+
+  const summary = summaryOf(rule, nodes, observed);
+  let next = added.length > 0 || kept.length < alert.nodes.length ? { ...alert, nodes, summary } : alert;
+  if (added.length > 0 && (alert.queuedAt === null || !isSilenced({ rule: rule.name, nodes: added }, silences, now)))
+    next = { ...next, hasNews: true, acknowledgedBy: null };
+  const isRepeatDue = next.acknowledgedBy === null && next.queuedAt !== null && now - next.queuedAt >= settings.repeatMs;
+  return (next.hasNews || isRepeatDue) && !isSilenced(next, silences, now) ? queued({ ...next, summary }, settings.receivers, now) : next;
+}
+
+/** Receivers that were told of an alert also hear of its end, even during a silence. */
+function resolved(alert: Alert, { now, settings }: Situation): Alert {
+  return queued({ ...alert, state: 'resolved', endedAt: now }, alert.queuedAt === null ? [] : settings.receivers, now);
+}
+
+function summaryOf(rule: Rule, nodes: Alert['nodes'], observed: ReadonlyMap<string, Observation>): string {
+  const named = nodes.slice(0, NODES_NAMED).map(({ aid, name }) => {
+    const detail = observed.get(aid)?.detail ?? '';
+    return detail === '' ? name : `${name} (${detail})`;
+  });
+  const more = nodes.length > NODES_NAMED ? ` and ${String(nodes.length - NODES_NAMED)} more` : '';
+  return `${rule.summary ?? conditionText(rule)}: ${named.join(', ')}${more}`;
+}

@@ -1,0 +1,29 @@
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { defineErrors } from '#core/errors/fault.ts';
+
+export const errors = defineErrors({
+  'RN-ALERT-001': {
+    title: 'the alert rules were refused',
+    why: 'The file cannot be read, or a rule or receiver in it is invalid.',
+    effect: 'The previous rules stay in effect.',
+    next: 'Correct the file; `robonet alerts apply --help` shows its format.',
+    retry: 'never',
+    exit: EXIT.badInput,
+  },
+  'RN-ALERT-002': {
+    title: 'the alert, rule or silence does not exist',
+    why: 'The name or id is mistyped, or it has ended.',
+    effect: 'Nothing was changed.',
+    next: 'Run `robonet alerts` or `robonet alerts rules`.',
+    retry: 'never',
+    exit: EXIT.badInput,
+  },
+  'RN-ALERT-003': {
+    title: 'alerts cannot take the request now',
+    why: 'This node is in no mesh, the mesh is electing a leader, or a limit is reached.',
+    effect: 'Nothing was changed or sent.',
+    next: 'Check `robonet status`, then try again.',
+    retry: 'later',
+    exit: EXIT.unavailable,
+  },
+});

@@ -1,0 +1,31 @@
+/** Limits of alerts. */
+import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
+
+export const ALERT_LIMITS = {
+  /** Custom rules. */
+  rulesMax: 50,
+  /** Webhooks, ntfy topics and commands. */
+  receiversMax: 10,
+  /** Size of the rules file. */
+  fileBytesMax: 16 * 1024,
+  /** Time between evaluations on the coordinator. */
+  evaluateMs: 5 * SECOND,
+  /** An alert waits this long for other nodes that cross the same threshold. */
+  groupWaitMs: 12 * SECOND,
+  /** A node's report counts for this long. */
+  reportValidMs: 35 * SECOND,
+  /** Without a leader for this long, another node coordinates. */
+  leaderlessMs: 8 * SECOND,
+  /** Default time between repeats of an unacknowledged alert. */
+  repeatMs: 4 * HOUR,
+  /** One delivery attempt. */
+  deliveryTimeoutMs: 15 * SECOND,
+  /** Longest pause between attempts. */
+  retryMsMax: 5 * MINUTE,
+  /** A delivery is abandoned after this long. */
+  retryForMs: DAY,
+  /** Resolved alerts and notifications that are kept. */
+  historyMax: 100,
+  /** Silences at one time. */
+  silencesMax: 100,
+} as const;

@@ -1,0 +1,77 @@
+/** The default rules, and how long each rule's condition has held. Pure. */
+import { formatValue, METRIC_NAMES, type MetricName, METRICS, type Reading } from '#agent/features/metrics/catalog.ts';
+import { MINUTE, SECOND } from '#core/time/time.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { ALERT_LIMITS as LIMITS } from './limits.ts';
+import type { AlertSettings, Breach, Rule } from './records.ts';
+
+const above = (metric: MetricName, threshold: number): Rule['when'] => ({ metric, operator: '>', threshold });
+
+export const DEFAULT_RULES: readonly Rule[] = [
+  { name: 'node-down', forMs: MINUTE, severity: 'critical', summary: 'Node down' },
+  { name: 'quorum-at-risk', forMs: 2 * MINUTE, severity: 'warning', summary: 'One more failed voter makes the mesh read-only; offline' },
+  { name: 'quorum-lost', forMs: 15 * SECOND, severity: 'critical', summary: 'The mesh has lost its quorum and is read-only; unreachable' },
+  { name: 'disk-filling', when: above('disk', 90), forMs: 5 * MINUTE, keepMs: 5 * MINUTE, severity: 'warning', summary: 'Disk nearly full' },
+  { name: 'heat', when: above('overheating', 0), forMs: 2 * MINUTE, keepMs: 2 * MINUTE, severity: 'warning', summary: 'Overheating' },
+  { name: 'under-voltage', when: above('under_voltage', 0), forMs: 0, keepMs: 10 * MINUTE, severity: 'warning', summary: 'Supply voltage too low' },
+  { name: 'failed-service', when: above('failed_services', 0), forMs: 2 * MINUTE, severity: 'warning', summary: 'Failed service' },
+];
+
+export const NO_SETTINGS: AlertSettings = { rules: [], disabled: [], receivers: [], repeatMs: LIMITS.repeatMs, source: '' };
+
+/** A custom rule replaces the default of the same name. */
+export function rulesOf({ rules, disabled }: AlertSettings): readonly Rule[] {
+  return [...DEFAULT_RULES.filter(({ name }) => !rules.some((custom) => custom.name === name)), ...rules].filter(({ name }) => !disabled.includes(name));
+}
+
+const metricOf = ({ when }: Rule): MetricName | undefined => METRIC_NAMES.find((name) => name === when?.metric);
+
+export function conditionText(rule: Rule): string {
+  const metric = metricOf(rule);
+  if (rule.when === undefined || metric === undefined) return 'built in';
+  const { operator, threshold } = rule.when;
+  return `${metric} ${operator} ${METRICS[metric].unit.startsWith('bytes') ? formatValue(metric, threshold) : String(threshold)}`;
+}
+
+function holds({ operator, threshold }: NonNullable<Rule['when']>, value: number): boolean {
+  const results = { '>': value > threshold, '>=': value >= threshold, '<': value < threshold, '<=': value <= threshold, '=': value === threshold, '!=': value !== threshold };
+  return results[operator];
+}
+
+/** Follows the rules on metrics through the samples of one node. */
+export class ThresholdTracker {
+  #held = new Map<string, { readonly since: number; readonly last: number; readonly detail: string }>();
+  #previousAt = 0;
+
+  update(rules: readonly Rule[], { at, values }: Reading, details: Readonly<Partial<Record<MetricName, string>>>): readonly Breach[] {
+    // Time without samples, as in a suspend or a clock step, does not count.
+    const before = at > this.#previousAt && at - this.#previousAt <= LIMITS.reportValidMs ? this.#held : undefined;
+    this.#held = new Map();
+    this.#previousAt = at;
+    return rules.flatMap((rule) => {
+      const metric = metricOf(rule);
+      if (metric === undefined || rule.when === undefined) return [];
+      const key = `${rule.name} ${conditionText(rule)}`;
+      const value = values[metric];
+      let held = before?.get(key);
+      if (value !== undefined && holds(rule.when, value)) {
+        const shown = METRICS[metric].unit === 'flag' || metric === 'failed_services' ? '' : formatValue(metric, value);
+        held = { since: held?.since ?? at, last: at, detail: `${shown} ${details[metric] ?? ''}`.trim().slice(0, 200) };
+      } else if (held === undefined || held.last - held.since < rule.forMs || at - held.last > (rule.keepMs ?? 0)) return [];
+      this.#held.set(key, held);
+      return [{ rule: rule.name, forMs: at - held.since, detail: held.detail }];
+    });
+  }
+}
+
+/** The nodes for which each built-in rule holds. A machine that sleeps or was drained is expected to be off. */
+export function membershipConditions(nodes: readonly NodeView[], margin: number, hasLeader: boolean): ReadonlyMap<string, readonly NodeView[]> {
+  const offline = nodes.filter(({ self, liveness }) => !self && liveness !== 'up' && liveness !== 'left');
+  const unexpected = offline.filter(({ capabilities }) => capabilities?.sleeps !== true && capabilities?.drain !== 'done');
+  const missingVoters = offline.filter(({ voter }) => voter);
+  return new Map([
+    ['node-down', unexpected],
+    ['quorum-at-risk', margin <= 0 ? unexpected.filter(({ voter }) => voter) : []],
+    ['quorum-lost', hasLeader ? [] : missingVoters.length > 0 ? missingVoters : nodes.filter(({ voter }) => voter)],
+  ]);
+}

@@ -1,0 +1,144 @@
+/** The alerts feature inside the running agent. */
+import { randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Api, OutputOf } from '#agent/platform/contract.ts';
+import type { Platform, Service } from '#agent/platform/feature.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { SECOND } from '#core/time/time.ts';
+import { AlertStore } from './alert-store.ts';
+import type { SilenceView } from './contract.ts';
+import { Coordinator } from './coordinator.ts';
+import { receiverName, viewOf } from './engine.ts';
+import { errors } from './errors.ts';
+import { ALERT_LIMITS as LIMITS } from './limits.ts';
+import { MeshWatch } from './mesh-watch.ts';
+import type { Alert, AlertSettings, Silence } from './records.ts';
+import { rulesOf, ThresholdTracker } from './rules.ts';
+import { pendingOf, problemsOf, watchChanges } from './views.ts';
+
+const LIST_TIMEOUT_MS = 500;
+const COORDINATOR_ATTEMPTS = 30;
+
+export async function start(platform: Platform): Promise<Service<'alerts'>> {
+  const { members, rpc, clock, log } = platform;
+  const store = new AlertStore(platform.store);
+  const mesh = new MeshWatch(platform);
+  const coordinator = new Coordinator(platform, store, mesh);
+  const timer = setInterval(() => void coordinator.run(), clock.realDelay(LIMITS.evaluateMs)).unref();
+
+  const thresholds = new ThresholdTracker();
+  let hasReported = false;
+  (await platform.use('metrics')).onSample((reading, details) => {
+    const self = members.self();
+    const rules = rulesOf(store.settings).filter(({ on }) => on?.includes(self.aid) ?? true);
+    const breaches = thresholds.update(rules, reading, details);
+    const isNamed = store.list().some(({ state, nodes }) => state === 'firing' && nodes.some(({ aid }) => aid === self.aid));
+    // A healthy node sends nothing, unless the coordinator may hold an unsaved alert about it.
+    const isNeeded = breaches.length > 0 || hasReported || isNamed || !mesh.hasLeader;
+    hasReported = breaches.length > 0;
+    if (!isNeeded || mesh.coordinator === undefined || self.access?.rights.read !== true) return;
+    rpc.call(mesh.coordinator.aid, 'alerts.report', { breaches }).catch((error: unknown) => log('debug', `alerts: ${messageOf(error)}`));
+  });
+
+  const current = async (): Promise<readonly Alert[]> => {
+    const deputy = mesh.hasLeader ? undefined : mesh.coordinator;
+    if (deputy === undefined || deputy.self) return store.list();
+    return store.list(await rpc.call(deputy.aid, 'alerts.unsaved', {}, { timeoutMs: LIST_TIMEOUT_MS }).catch(() => []));
+  };
+  const view = (alert: Alert): ReturnType<typeof viewOf> => viewOf(alert, store.silences, clock.now().wall);
+  const activeSilences = (): typeof store.silences => store.silences.filter(({ until }) => until > clock.now().wall);
+  const silenceView = ({ id, rule, aid, until, by }: Silence & { readonly id: string }): SilenceView => {
+    return { id, rule, node: members.list().find((node) => node.aid === aid)?.name ?? aid, until, by };
+  };
+  /** Waits out an election. Both calls that use it are idempotent. */
+  const atCoordinator = async <Result>(signal: AbortSignal, call: (aid: string) => Promise<Result>): Promise<Result> => {
+    if (platform.node.status().mesh === null) throw new Fault(errors['RN-ALERT-003'], 'this node is in no mesh');
+    for (let attempt = 1; ; attempt += 1) {
+      mesh.refresh();
+      try {
+        if (mesh.coordinator !== undefined) return await call(mesh.coordinator.aid);
+      } catch (error) {
+        const asked = mesh.coordinator?.aid;
+        mesh.refresh();
+        if (!isFault(error) || asked === mesh.coordinator?.aid) throw error;
+      }
+      if (attempt === COORDINATOR_ATTEMPTS) throw new Fault(errors['RN-ALERT-003'], 'no node coordinates alerts');
+      await sleep(SECOND / 2, undefined, { signal });
+    }
+  };
+
+  return {
+    api: {
+      'alerts.list': async ({ all }) => ({
+        alerts: (await current()).filter(({ state }) => all || state === 'firing').map(view),
+        silences: activeSilences().map(silenceView),
+      }),
+      'alerts.watch': (_, { signal }) => watchChanges(async () => (await current()).map(view), signal),
+      'alerts.acknowledge': async ({ alert: reference, dryRun }, { caller, signal }) => {
+        const alert = (await current()).find(({ state, id, rule }) => state === 'firing' && (rule === reference || id === reference));
+        if (alert === undefined) throw new Fault(errors['RN-ALERT-002'], `no firing alert has the id or rule '${reference}'`);
+        const by = caller?.name ?? members.self().name;
+        return view(dryRun ? alert : await atCoordinator(signal, (aid) => rpc.call(aid, 'alerts.mark', { id: alert.id, by }, { signal })));
+      },
+      'alerts.silence': async ({ rule = null, node, forMs, dryRun }, { caller }) => {
+        const known = [...rulesOf(store.settings).map(({ name }) => name), ...store.list().map((alert) => alert.rule)];
+        if (rule !== null && !known.includes(rule)) throw new Fault(errors['RN-ALERT-002'], `there is no rule '${rule}'`);
+        if (activeSilences().length >= LIMITS.silencesMax) throw new Fault(errors['RN-ALERT-003'], `there are already ${String(LIMITS.silencesMax)} silences`);
+        const id = randomBytes(4).toString('hex');
+        const silence = { rule, aid: node === undefined ? null : members.find(node).aid, until: clock.now().wall + forMs, by: caller?.name ?? members.self().name };
+        await store.silenceKeys.transact({ writes: [{ kind: 'put', key: id, value: silence }], dryRun });
+        return silenceView({ ...silence, id });
+      },
+      'alerts.unsilence': async ({ id, dryRun }) => {
+        const silence = activeSilences().find((each) => each.id === id);
+        if (silence === undefined) throw new Fault(errors['RN-ALERT-002'], `there is no silence '${id}'`);
+        await store.silenceKeys.transact({ writes: [{ kind: 'delete', key: id }], dryRun });
+        return silenceView(silence);
+      },
+      'alerts.notify': ({ key = randomBytes(8).toString('hex'), ...notification }, { signal }) =>
+        atCoordinator(signal, (aid) => rpc.call(aid, 'alerts.publish', { ...notification, key }, { signal })),
+      'alerts.deliveries': async ({ id }) => {
+        if (mesh.hasLeader) await store.sync();
+        const alert = (await current()).find((each) => each.id === id);
+        if (alert === undefined) throw new Fault(errors['RN-ALERT-002'], `there is no alert '${id}'`);
+        return { pending: pendingOf(alert, store.settings) };
+      },
+      'alerts.rules': () => inEffect(store.settings),
+      'alerts.source': () => ({ source: store.settings.source }),
+      'alerts.apply': async ({ settings: given, dryRun }) => {
+        const settings = given as AlertSettings;
+        await store.settingsKeys.transact({ writes: [{ kind: 'put', key: 'current', value: settings }], dryRun });
+        return inEffect(settings);
+      },
+    },
+    rpc: {
+      'alerts.report': ({ breaches }, { from }) => {
+        mesh.report(from, breaches);
+        return null;
+      },
+      'alerts.unsaved': () => store.unsaved,
+      'alerts.mark': ({ id, by }) => coordinator.acknowledge(id, by),
+      'alerts.publish': (notification) => coordinator.publish(notification),
+    },
+    problems: () => problemsOf(store.list(), store.settings, view),
+    overview: async () => {
+      if (platform.node.status().mesh === null) return [];
+      const firing = (await current()).filter(({ state }) => state === 'firing').map(({ rule }) => rule);
+      return [{ name: 'alerts', value: firing.length, text: firing.length === 0 ? 'no alerts' : `alerts: ${firing.join(', ')}` }];
+    },
+    metrics: () => {
+      const firing = new Set(store.list().flatMap(({ state, rule }) => (state === 'firing' ? [rule] : [])));
+      const help = 'Whether the alert rule fires anywhere in the mesh.';
+      return rulesOf(store.settings).map(({ name: rule }) => ({ name: 'robonet_alert_firing', help, type: 'gauge', value: Number(firing.has(rule)), labels: { rule } }));
+    },
+    stop: () => {
+      clearInterval(timer);
+      store.close();
+    },
+  };
+}
+
+function inEffect(settings: AlertSettings): OutputOf<Api['alerts.rules']> {
+  return { rules: [...rulesOf(settings)], receivers: settings.receivers.map(receiverName), repeatMs: settings.repeatMs };
+}

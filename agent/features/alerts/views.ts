@@ -1,0 +1,45 @@
+/** What `status` and watchers see of alerts. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Problem } from '#agent/platform/feature.ts';
+import { SECOND } from '#core/time/time.ts';
+import type { AlertView } from './contract.ts';
+import { receiverKey, receiverName } from './engine.ts';
+import type { Alert, AlertSettings } from './records.ts';
+
+/** `status` already reports these conditions. */
+const COVERED_RULES = new Set(['node-down', 'quorum-at-risk', 'quorum-lost', 'heat', 'under-voltage']);
+
+export function pendingOf({ pending }: Alert, { receivers }: AlertSettings): readonly { receiver: string; error: string | null }[] {
+  return receivers.flatMap((receiver) => {
+    const error = pending[receiverKey(receiver)];
+    return error === undefined ? [] : [{ receiver: receiverName(receiver), error }];
+  });
+}
+
+export function problemsOf(alerts: readonly Alert[], settings: AlertSettings, view: (alert: Alert) => AlertView): readonly Problem[] {
+  const firing = alerts.filter((alert) => alert.state === 'firing' && alert.acknowledgedBy === null && !COVERED_RULES.has(alert.rule) && !view(alert).silenced);
+  const failures = alerts.flatMap((alert) => pendingOf(alert, settings)).filter(({ error }) => error !== null);
+  return [
+    ...firing.map(({ rule, severity, summary }) => ({ code: 'ALERT_FIRING', severity, text: summary, next: `robonet alerts acknowledge ${rule}` })),
+    ...[...Map.groupBy(failures, ({ receiver }) => receiver)].map(([receiver, [first, ...others]]): Problem => ({
+      code: 'ALERT_UNDELIVERED',
+      severity: 'warning',
+      text: `${others.length === 0 ? 'an alert was' : `${String(others.length + 1)} alerts were`} not delivered to ${receiver}: ${first?.error ?? ''}`,
+      next: 'Delivery is retried for a day. Check the receiver, or change it with `robonet alerts apply`.',
+    })),
+  ];
+}
+
+/** The firing alerts, then each change, oldest first. */
+export async function* watchChanges(list: () => Promise<readonly AlertView[]>, signal: AbortSignal): AsyncGenerator<AlertView> {
+  let seen = new Map((await list()).filter(({ state }) => state !== 'firing').map((alert) => [alert.id, alert]));
+  while (!signal.aborted) {
+    const latest = new Map((await list()).toReversed().map((alert) => [alert.id, alert]));
+    for (const [id, alert] of latest) if (JSON.stringify(seen.get(id)) !== JSON.stringify(alert)) yield alert;
+    // Alerts raised without a quorum can be dropped when it returns.
+    for (const [id, alert] of seen)
+      if (alert.state === 'firing' && !latest.has(id)) yield { ...alert, state: 'resolved', sequence: alert.sequence + 1, endedAt: Date.now() };
+    seen = latest;
+    await sleep(SECOND, undefined, { signal }).catch(() => undefined); // aborted
+  }
+}
