@@ -6,12 +6,14 @@ import { apply } from './features/apply/feature.ts';
 import { approvals } from './features/approvals/feature.ts';
 import { config } from './features/config/feature.ts';
 import { discovery } from './features/discovery/feature.ts';
+import { drills } from './features/drills/feature.ts';
 import { federation } from './features/federation/feature.ts';
 import { files } from './features/files/feature.ts';
 import { hardware } from './features/hardware/feature.ts';
 import { identity } from './features/identity/feature.ts';
 import { kv } from './features/kv/feature.ts';
 import { language } from './features/language/feature.ts';
+import { logs } from './features/logs/feature.ts';
 import { members } from './features/members/feature.ts';
 import { metrics } from './features/metrics/feature.ts';
 import { objects } from './features/objects/feature.ts';
@@ -48,6 +50,8 @@ export const features: readonly Feature[] = [
   tasks,
   metrics,
   alerts,
+  logs,
+  drills,
   config,
   services,
   apply,

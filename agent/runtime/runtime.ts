@@ -48,15 +48,18 @@ export async function startAgent(options: AgentOptions): Promise<Agent> {
   }
 }
 
-async function startParts({ createNode = createMeshNode, transport = createTcpTransport(), ...options }: AgentOptions, stops: Stop[]): Promise<Omit<Agent, 'stop'>> {
+async function startParts(
+  { createNode = createMeshNode, transport = createTcpTransport(), ...options }: AgentOptions,
+  stops: Stop[],
+): Promise<Omit<Agent, 'stop'>> {
   const { stateDirectory, fatal } = options;
   const redactor = new Redactor();
   const logFeed = new LogFeed();
   const io = new InstrumentedIo();
   const log = redactor.wrap((level, text, data) => {
-    if (!isLogged(level, settings.log_level)) return;
-    options.log(level, text, data);
-    logFeed.write({ at: Date.now(), level, text, data });
+    if (isLogged(level, settings.log_level)) options.log(level, text, data);
+    // The timeline needs every event, whatever the level.
+    if (level !== 'debug' || settings.log_level === 'debug') logFeed.write({ at: Date.now(), level, text, data });
   });
   const liveSettings = new LiveSettings(options.settings, stateDirectory, log);
   const settings: AgentEnvironment['settings'] = liveSettings.settings;

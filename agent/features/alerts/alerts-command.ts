@@ -29,7 +29,14 @@ export async function showAlerts(invocation: Invocation, { output, signal }: Ver
   }
   const { alerts, silences } = await client.call('alerts.list', { all: invocation.flag('all') }, { signal });
   output.document('alerts', { alerts, silences });
-  const rows = alerts.map((alert) => [alert.id, printable(alert.rule), alert.severity, stateOf(alert), formatRelative(alert.startedAt, Date.now()), printable(alert.summary)]);
+  const rows = alerts.map((alert) => [
+    alert.id,
+    printable(alert.rule),
+    alert.severity,
+    stateOf(alert),
+    formatRelative(alert.startedAt, Date.now()),
+    printable(alert.summary),
+  ]);
   const columns = ['ID', 'RULE', 'SEVERITY', 'STATE', 'STARTED', 'SUMMARY'].map((heading) => ({ heading }));
   output.line(...(rows.length === 0 ? ['No alerts are firing.'] : renderTable(columns, rows, output.palette.dim)));
   output.line(...silences.map((each) => `Silence ${printable(each.id)}: ${scopeOf(each)}`));

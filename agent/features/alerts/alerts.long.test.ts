@@ -39,7 +39,12 @@ test('a notification reaches a webhook, ntfy and a command, once for each key', 
   await eventually(async () => expect(await b.client.call('alerts.deliveries', { id: first.id })).toEqual({ pending: [] }));
   expect(received('backup')).toMatchObject([{ deliveryId: `${first.id}-1`, mesh: 'home', state: 'notification', summary: '$(x) é' }]);
   const { url, headers } = hook.requests.find(({ body }) => body === '$(x) é')!;
-  expect([url.pathname, url.searchParams.get('title'), url.searchParams.get('priority'), headers.authorization]).toEqual(['/topic', 'home: backup', '5', `Basic ${btoa('me:pw')}`]);
+  expect([url.pathname, url.searchParams.get('title'), url.searchParams.get('priority'), headers.authorization]).toEqual([
+    '/topic',
+    'home: backup',
+    '5',
+    `Basic ${btoa('me:pw')}`,
+  ]);
 }, 60_000);
 
 test('a failing webhook shows in status on every node and is retried by the next leader with the same id', async () => {

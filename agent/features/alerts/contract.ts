@@ -111,7 +111,13 @@ export const contract = {
       output: z.object({ pending: z.array(z.object({ receiver: z.string(), error: z.string().nullable() })) }),
     },
     'alerts.rules': { summary: 'The rules and receivers in effect.', role: 'viewer', risk: 'read', input: z.strictObject({}), output: inEffect },
-    'alerts.source': { summary: 'The file that was last applied.', role: 'admin', risk: 'read', input: z.strictObject({}), output: z.object({ source: z.string() }) },
+    'alerts.source': {
+      summary: 'The file that was last applied.',
+      role: 'admin',
+      risk: 'read',
+      input: z.strictObject({}),
+      output: z.object({ source: z.string() }),
+    },
     'alerts.apply': {
       summary: 'Replace the custom rules and the receivers.',
       role: 'admin',

@@ -49,7 +49,12 @@ async function post(url: URL, headers: Record<string, string>, body: string, sto
 }
 
 /** The command is an ordinary sandboxed task. */
-async function runCommand({ api, members, signal }: Platform, receiver: Extract<Receiver, { kind: 'command' }>, alert: AlertView, deliveryId: string): Promise<void> {
+async function runCommand(
+  { api, members, signal }: Platform,
+  receiver: Extract<Receiver, { kind: 'command' }>,
+  alert: AlertView,
+  deliveryId: string,
+): Promise<void> {
   const fields = { ID: alert.id, DELIVERY_ID: deliveryId, RULE: alert.rule, STATE: alert.state, SEVERITY: alert.severity, SUMMARY: alert.summary };
   const { task } = await api.call('run', {
     command: receiver.command,

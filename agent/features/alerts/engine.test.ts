@@ -12,7 +12,8 @@ function world() {
       now,
       settings: { ...NO_SETTINGS, receivers },
       silences: state.silences,
-      observe: ({ name: rule }) => (rule === 'node-down' ? Object.entries(down).map(([name, forMs]) => ({ aid: name, name, detail: '', forMs, ageMs: 0 })) : []),
+      observe: ({ name: rule }) =>
+        rule === 'node-down' ? Object.entries(down).map(([name, forMs]) => ({ aid: name, name, detail: '', forMs, ageMs: 0 })) : [],
       isUnknown: () => false,
       newId: () => `id${(state.ids += 1)}`,
     });
@@ -55,7 +56,9 @@ test('a threshold must hold without a break, and time without samples does not c
 
 test('a voltage that drops now and then stays one alert', () => {
   const tracker = new ThresholdTracker();
-  const firing = Array.from({ length: 70 }, (_, index) => tracker.update(DEFAULT_RULES, { at: (index + 9) * 10_000, values: { under_voltage: Number(index === 0) } }, {}));
+  const firing = Array.from({ length: 70 }, (_, index) =>
+    tracker.update(DEFAULT_RULES, { at: (index + 9) * 10_000, values: { under_voltage: Number(index === 0) } }, {}),
+  );
   expect(firing.findIndex((breaches) => breaches.length === 0)).toBe(61);
 });
 

@@ -23,7 +23,12 @@ export async function showRules(invocation: Invocation, { output, signal }: Verb
   if (!invocation.flag('source')) return print(await client.call('alerts.rules', {}, { signal }), output);
   const { source } = await client.call('alerts.source', {}, { signal });
   output.document('alert-source', { source });
-  output.line(...source.trimEnd().split(/\r?\n/).map((line) => line.split('\t').map(printable).join('\t')));
+  output.line(
+    ...source
+      .trimEnd()
+      .split(/\r?\n/)
+      .map((line) => line.split('\t').map(printable).join('\t')),
+  );
   return undefined;
 }
 
@@ -34,7 +39,11 @@ export async function applyRules(invocation: Invocation, { output, signal }: Ver
   const reading = readRulesFile(file.text, (await client.call('status', {}, { signal })).nodes);
   if ('problems' in reading) throw new Fault(errors['RN-ALERT-001'], formatProblems(path, reading.problems));
   print(await client.call('alerts.apply', { settings: reading.settings, dryRun }, { signal }), output);
-  output.note(dryRun ? 'The file is valid. Nothing was changed.' : `Applied.${reading.settings.receivers.length > 0 ? ' Try the receivers with `robonet alerts test`.' : ''}`);
+  output.note(
+    dryRun
+      ? 'The file is valid. Nothing was changed.'
+      : `Applied.${reading.settings.receivers.length > 0 ? ' Try the receivers with `robonet alerts test`.' : ''}`,
+  );
   return undefined;
 }
 

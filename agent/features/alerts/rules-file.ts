@@ -25,10 +25,17 @@ const ruleEntry = z.strictObject({
     .string()
     .regex(/^[\w.-]{1,64}$/)
     .describe('a name of letters, digits and hyphens'),
-  when: z.string().describe('a condition such as cpu > 90').meta({ aliases: ['expr', 'condition'] }).optional(),
+  when: z
+    .string()
+    .describe('a condition such as cpu > 90')
+    .meta({ aliases: ['expr', 'condition'] })
+    .optional(),
   for: duration.optional(),
   severity: level.optional(),
-  on: names.describe('a node name or a list of them').meta({ aliases: ['nodes'] }).optional(),
+  on: names
+    .describe('a node name or a list of them')
+    .meta({ aliases: ['nodes'] })
+    .optional(),
   summary: z.string().max(200).describe('text of at most 200 characters').optional(),
 });
 
@@ -42,8 +49,16 @@ const receiverEntry = z.strictObject({
 });
 
 const file = z.strictObject({
-  rules: z.array(ruleEntry).max(LIMITS.rulesMax).describe(`a list of at most ${String(LIMITS.rulesMax)} rules, each starting with "- name:"`).default([]),
-  receivers: z.array(receiverEntry).max(LIMITS.receiversMax).describe(`a list of at most ${String(LIMITS.receiversMax)} receivers`).default([]),
+  rules: z
+    .array(ruleEntry)
+    .max(LIMITS.rulesMax)
+    .describe(`a list of at most ${String(LIMITS.rulesMax)} rules, each starting with "- name:"`)
+    .default([]),
+  receivers: z
+    .array(receiverEntry)
+    .max(LIMITS.receiversMax)
+    .describe(`a list of at most ${String(LIMITS.receiversMax)} receivers`)
+    .default([]),
   disable: names.describe('names of rules').default([]),
   repeat: duration.optional(),
 });
@@ -56,7 +71,10 @@ interface Member {
 /** Collects a problem at a place in the file, and returns the value if there is one. */
 type Check = <Value>(path: KeyPath, result: Parsed<Value>) => Value | undefined;
 
-export function readRulesFile(source: string, members: readonly Member[]): { readonly settings: AlertSettings } | { readonly problems: readonly FileProblem[] } {
+export function readRulesFile(
+  source: string,
+  members: readonly Member[],
+): { readonly settings: AlertSettings } | { readonly problems: readonly FileProblem[] } {
   const reading = readSettings(source, file);
   if (reading.kind === 'problems') return { problems: reading.problems };
   const problems: FileProblem[] = [];
@@ -130,7 +148,11 @@ export function parseCondition(text: string): Parsed<NonNullable<Rule['when']>> 
 }
 
 function identityOf(name: string, members: readonly Member[]): Parsed<string> {
-  const found = oneOf('node', name, members.map((member) => member.name));
+  const found = oneOf(
+    'node',
+    name,
+    members.map((member) => member.name),
+  );
   return found.kind === 'problem' ? found : parsed(members.find((member) => member.name === found.value)?.aid ?? '');
 }
 

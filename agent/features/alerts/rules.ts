@@ -34,7 +34,14 @@ export function conditionText(rule: Rule): string {
 }
 
 function holds({ operator, threshold }: NonNullable<Rule['when']>, value: number): boolean {
-  const results = { '>': value > threshold, '>=': value >= threshold, '<': value < threshold, '<=': value <= threshold, '=': value === threshold, '!=': value !== threshold };
+  const results = {
+    '>': value > threshold,
+    '>=': value >= threshold,
+    '<': value < threshold,
+    '<=': value <= threshold,
+    '=': value === threshold,
+    '!=': value !== threshold,
+  };
   return results[operator];
 }
 

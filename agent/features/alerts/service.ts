@@ -17,6 +17,8 @@ import type { Alert, AlertSettings, Silence } from './records.ts';
 import { rulesOf, ThresholdTracker } from './rules.ts';
 import { pendingOf, problemsOf, watchChanges } from './views.ts';
 
+/** Bounds the work under an accelerated clock. */
+const TIMER_MS_MIN = 100;
 const LIST_TIMEOUT_MS = 500;
 const COORDINATOR_ATTEMPTS = 30;
 
@@ -25,7 +27,7 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
   const store = new AlertStore(platform.store);
   const mesh = new MeshWatch(platform);
   const coordinator = new Coordinator(platform, store, mesh);
-  const timer = setInterval(() => void coordinator.run(), clock.realDelay(LIMITS.evaluateMs)).unref();
+  const timer = setInterval(() => void coordinator.run(), Math.max(TIMER_MS_MIN, clock.realDelay(LIMITS.evaluateMs))).unref();
 
   const thresholds = new ThresholdTracker();
   let hasReported = false;
@@ -86,7 +88,12 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
         if (rule !== null && !known.includes(rule)) throw new Fault(errors['RN-ALERT-002'], `there is no rule '${rule}'`);
         if (activeSilences().length >= LIMITS.silencesMax) throw new Fault(errors['RN-ALERT-003'], `there are already ${String(LIMITS.silencesMax)} silences`);
         const id = randomBytes(4).toString('hex');
-        const silence = { rule, aid: node === undefined ? null : members.find(node).aid, until: clock.now().wall + forMs, by: caller?.name ?? members.self().name };
+        const silence = {
+          rule,
+          aid: node === undefined ? null : members.find(node).aid,
+          until: clock.now().wall + forMs,
+          by: caller?.name ?? members.self().name,
+        };
         await store.silenceKeys.transact({ writes: [{ kind: 'put', key: id, value: silence }], dryRun });
         return silenceView({ ...silence, id });
       },
@@ -130,7 +137,13 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
     metrics: () => {
       const firing = new Set(store.list().flatMap(({ state, rule }) => (state === 'firing' ? [rule] : [])));
       const help = 'Whether the alert rule fires anywhere in the mesh.';
-      return rulesOf(store.settings).map(({ name: rule }) => ({ name: 'robonet_alert_firing', help, type: 'gauge', value: Number(firing.has(rule)), labels: { rule } }));
+      return rulesOf(store.settings).map(({ name: rule }) => ({
+        name: 'robonet_alert_firing',
+        help,
+        type: 'gauge',
+        value: Number(firing.has(rule)),
+        labels: { rule },
+      }));
     },
     stop: () => {
       clearInterval(timer);

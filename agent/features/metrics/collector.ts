@@ -36,7 +36,13 @@ export function createCollector(platform: Platform, { facts, watch }: HardwareIn
       conditions: watch.conditions.filter(({ until }) => until === null).map(({ kind }) => kind),
       nodesUp: platform.members.online().length,
       samples: platform.metrics(),
-      agent: { cpuSeconds: (user + system) / 1e6, memoryBytes: process.memoryUsage.rss(), writtenBytes: writtenBytes(), sentBytes: sent, receivedBytes: received },
+      agent: {
+        cpuSeconds: (user + system) / 1e6,
+        memoryBytes: process.memoryUsage.rss(),
+        writtenBytes: writtenBytes(),
+        sentBytes: sent,
+        receivedBytes: received,
+      },
     };
   };
 }

@@ -11,7 +11,8 @@ type Endpoint = OutputOf<Api['metrics.endpoint']>;
 
 export async function enable(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const listen = listenSettings(invocation, LIMITS.port);
-  if (invocation.flag('dryRun')) return preview(invocation, context, `serve ${listen.tls === 'off' ? 'HTTP' : 'HTTPS'} on ${listen.host}:${String(listen.port)}`);
+  if (invocation.flag('dryRun'))
+    return preview(invocation, context, `serve ${listen.tls === 'off' ? 'HTTP' : 'HTTPS'} on ${listen.host}:${String(listen.port)}`);
   return print(await clientFor(invocation).call('metrics.serve', { listen }, { signal: context.signal }), context.output);
 }
 

@@ -9,13 +9,17 @@ import type { HistoryStore } from './history-store.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
 import { floorTo, meanOf } from './series.ts';
 
+/** Bounds the work under an accelerated clock. */
+const TIMER_MS_MIN = 100;
+
 export class Recorder {
   readonly listeners: Parameters<MetricsInterface['onSample']>[0][] = [];
+  /** The snapshot of the latest sample. */
+  previous: Snapshot;
   readonly #platform: Platform;
   readonly #collect: () => Snapshot;
   readonly #store: HistoryStore;
   readonly #copies: Copies;
-  #previous: Snapshot;
   /** The samples of the current rollup period. */
   #period: Reading[] = [];
   #flushedAt: number;
@@ -26,7 +30,7 @@ export class Recorder {
     this.#collect = collect;
     this.#store = store;
     this.#copies = copies;
-    this.#previous = collect();
+    this.previous = collect();
     this.#flushedAt = platform.clock.now().mono;
     this.#schedule();
   }
@@ -41,17 +45,20 @@ export class Recorder {
     const { clock, config, log } = this.#platform;
     const { wall } = clock.now();
     const waitMs = floorTo(wall + LIMITS.sampleMs / 10, LIMITS.sampleMs) + LIMITS.sampleMs - wall;
-    this.#timer = setTimeout(() => {
-      this.#schedule();
-      if (config.raw('enabled') !== false) this.#sample().catch((error: unknown) => log('warning', `metrics could not be collected: ${messageOf(error)}`));
-    }, clock.realDelay(waitMs)).unref();
+    this.#timer = setTimeout(
+      () => {
+        this.#schedule();
+        if (config.raw('enabled') !== false) this.#sample().catch((error: unknown) => log('warning', `metrics could not be collected: ${messageOf(error)}`));
+      },
+      Math.max(TIMER_MS_MIN, clock.realDelay(waitMs)),
+    ).unref();
   }
 
   async #sample(): Promise<void> {
     const { wall, mono } = this.#platform.clock.now();
     const snapshot = this.#collect();
-    const reading = { at: floorTo(wall + LIMITS.sampleMs / 10, LIMITS.sampleMs), values: valuesBetween(this.#previous, snapshot) };
-    this.#previous = snapshot;
+    const reading = { at: floorTo(wall + LIMITS.sampleMs / 10, LIMITS.sampleMs), values: valuesBetween(this.previous, snapshot) };
+    this.previous = snapshot;
     const details = detailsOf(snapshot);
     for (const listener of this.listeners) listener(reading, details);
     await this.#record(LIMITS.sampleMs, reading);

@@ -18,7 +18,7 @@ export function packRows(readings: readonly Reading[]): Uint8Array<ArrayBuffer> 
 export function unpackRows(bytes: Uint8Array): readonly Reading[] {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const readings: Reading[] = [];
-  for (let offset = 0; offset + HEADER_BYTES <= bytes.length; ) {
+  for (let offset = 0; offset + HEADER_BYTES <= bytes.length;) {
     const [at, count] = [view.getFloat64(offset), view.getUint8(offset + 8)];
     const end = offset + HEADER_BYTES + 4 * count;
     if (end > bytes.length || !Number.isSafeInteger(at)) break;

@@ -4,7 +4,7 @@ import type { OverviewItem, Platform, Problem, Service } from '#agent/platform/f
 import { isEndpointEnabled } from '#agent/platform/http/endpoint-file.ts';
 import type { HttpEndpoint } from '#agent/platform/http/endpoint.ts';
 import { SECOND } from '#core/time/time.ts';
-import { costOf, createCollector, valuesBetween } from './collector.ts';
+import { costOf, createCollector, type Snapshot, valuesBetween } from './collector.ts';
 import { Copies } from './copies.ts';
 import { CurrentValues } from './current.ts';
 import { HistoryStore } from './history-store.ts';
@@ -25,7 +25,7 @@ export async function start(platform: Platform): Promise<Service<'metrics'>> {
   const recorder = new Recorder(platform, collect, store, copies);
   const current = new CurrentValues(platform);
   const exposition = async (): Promise<string> => (await import('./prometheus.ts')).exposition(collect(), node.status());
-  let lastRead = collect();
+  let lastRead = recorder.previous;
   let endpoint: HttpEndpoint | undefined;
   const openEndpoint = async (): Promise<HttpEndpoint> => {
     const { HttpEndpoint: Endpoint } = await import('#agent/platform/http/endpoint.ts');
@@ -46,7 +46,11 @@ export async function start(platform: Platform): Promise<Service<'metrics'>> {
         })),
       }),
       'metrics.cost': async () => ({
-        nodes: (await current.read(LIMITS.currentMs)).map(({ node: { aid, name }, answer, stale }) => ({ aid, name, cost: stale ? null : (answer?.cost ?? null) })),
+        nodes: (await current.read(LIMITS.currentMs)).map(({ node: { aid, name }, answer, stale }) => ({
+          aid,
+          name,
+          cost: stale ? null : (answer?.cost ?? null),
+        })),
       }),
       'metrics.endpoint': async () => ({ ...(await openEndpoint()).status(), token: endpoint?.token ?? null }),
       'metrics.serve': async ({ listen }) => {
@@ -62,7 +66,9 @@ export async function start(platform: Platform): Promise<Service<'metrics'>> {
     },
     rpc: {
       'metrics.read': async () => {
-        const before = performance.now() - lastRead.uptimeMs > LIMITS.sampleMs ? collect() : lastRead;
+        const ageOf = ({ uptimeMs }: Snapshot): number => performance.now() - uptimeMs;
+        const usable = [lastRead, recorder.previous].filter((snapshot) => ageOf(snapshot) < 2 * LIMITS.sampleMs).sort((a, b) => ageOf(a) - ageOf(b));
+        const before = usable.find((snapshot) => ageOf(snapshot) >= RATE_MS_MIN) ?? usable.at(-1) ?? collect();
         await sleep(Math.max(0, before.uptimeMs + RATE_MS_MIN - performance.now()));
         lastRead = collect();
         return { values: valuesBetween(before, lastRead), cost: costOf(lastRead) };
@@ -71,7 +77,7 @@ export async function start(platform: Platform): Promise<Service<'metrics'>> {
     },
     streams: {
       async *'metrics.rows'({ after, ...series }) {
-        for (let from = after; ; ) {
+        for (let from = after; ;) {
           const readings = await store.read(series, from, clock.now().wall + LIMITS.samplesKeptMs);
           const last = readings.at(-1);
           if (last === undefined) return;
@@ -99,7 +105,11 @@ async function overviewOf(current: CurrentValues, copies: Copies): Promise<reado
   const holders = copies.holdersOf(copies.holdersOf('')[0]?.aid ?? '').length;
   return [
     { name: 'tasks', value: tasks, text: `${String(tasks)} task${tasks === 1 ? '' : 's'} running` },
-    { name: 'historyCopies', value: holders, text: holders === 0 ? 'history has no copy' : `history copied to ${String(holders)} peer${holders === 1 ? '' : 's'}` },
+    {
+      name: 'historyCopies',
+      value: holders,
+      text: holders === 0 ? 'history has no copy' : `history copied to ${String(holders)} peer${holders === 1 ? '' : 's'}`,
+    },
   ];
 }
 

@@ -15,7 +15,9 @@ export const vocabulary: Vocabulary = {
           const known = series[metric]?.filter((value) => value !== null) ?? [];
           return { metric: METRICS[metric].title, last: formatValue(metric, known.at(-1)), peak: formatValue(metric, Math.max(...known)) };
         });
-        const peaks = rows.filter(({ metric }) => metric === METRICS.cpu.title || metric === METRICS.memory.title).map(({ metric, peak }) => `${metric} peaked at ${peak}`);
+        const peaks = rows
+          .filter(({ metric }) => metric === METRICS.cpu.title || metric === METRICS.memory.title)
+          .map(({ metric, peak }) => `${metric} peaked at ${peak}`);
         return { text: rows.length === 0 ? `There are no metrics of ${name}.` : `On ${name}: ${peaks.join(', ')}.`, rows };
       },
     }),

@@ -79,7 +79,10 @@ const statusFields = {
 };
 
 export const documents = {
-  status: documentOf('status', { ...statusFields, overview: z.record(z.string(), z.number()).optional().describe('mesh-wide figures by name; only from `status`') }).describe('`status`, `init`, `join`'),
+  status: documentOf('status', {
+    ...statusFields,
+    overview: z.record(z.string(), z.number()).optional().describe('mesh-wide figures by name; only from `status`'),
+  }).describe('`status`, `init`, `join`'),
   nodes: documentOf('nodes', {
     mesh: mesh.nullable(),
     nodes: z.array(node),

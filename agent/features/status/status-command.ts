@@ -3,7 +3,6 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { closedWords, conditionWords, machineWords, onlineWords, roleWords, rttWords, trustWords } from '#agent/cli/node-text.ts';
 import type { OverviewItem, Problem } from '#agent/platform/feature.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
-import { isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { Output } from '#core/node/command-line/output.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -14,12 +13,11 @@ import { quorumWords } from './quorum-text.ts';
 /** `robonet status`. */
 export async function showStatus(invocation: Invocation, { output, signal }: VerbContext): Promise<ExitCode> {
   const client = clientFor(invocation);
-  const overview = await client.call('status.overview', {}, { signal }).catch((error: unknown) => {
+  const [status, overview] = await Promise.all([
+    client.call('status', {}, { signal }),
     // An older agent lacks the method.
-    if (isFault(error, 'RN-AGENT-008')) return [];
-    throw error;
-  });
-  const status = await client.call('status', {}, { signal });
+    client.call('status.overview', {}, { signal }).catch(() => []),
+  ]);
   printStatus(status, output, overview);
   return status.problems.some((problem) => problem.severity === 'critical') ? EXIT.failed : EXIT.ok;
 }
@@ -30,7 +28,7 @@ export function printStatus(status: StatusAnswer, output: Output, overview: read
   if (output.json) return;
   const paint = output.palette;
   const figures = overview.length === 0 ? [] : [printable(overview.map(({ text }) => text).join('; '))];
-  output.line(headline(status), ...figures, ...problemLines(status.problems, output));
+  output.line(headline(status), ...problemLines(status.problems, output), ...figures);
   if (status.nodes.length > 0) output.line('', ...nodeTable(status, output));
   if (output.verbose) {
     const { agent } = status;

@@ -1,0 +1,21 @@
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { defineErrors } from '#core/errors/fault.ts';
+
+export const errors = defineErrors({
+  'RN-DRILL-001': {
+    title: 'the drill cannot run now',
+    why: 'A drill needs a mesh with a leader, a second node to observe, and a way to undo its fault. Only one runs at a time.',
+    effect: 'No fault was injected.',
+    next: 'Check `robonet status`, then try again.',
+    retry: 'later',
+    exit: EXIT.unavailable,
+  },
+  'RN-DRILL-002': {
+    title: 'the drill sent no report',
+    why: 'The observing node failed, or the mesh has not regained its quorum.',
+    effect: 'The fault has ended by itself.',
+    next: 'Run `robonet status` and `robonet timeline`.',
+    retry: 'later',
+    exit: EXIT.failed,
+  },
+});

@@ -1,0 +1,12 @@
+/** Failure drills: inject a fault for a short time and measure how the mesh copes (docs/internals/monitoring.md). */
+import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
+
+export const drills: Feature = {
+  name: 'drills',
+  requires: ['approvals', 'status'],
+  commands: () => commands,
+  contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  service: () => import('./service.ts'),
+};

@@ -1,0 +1,45 @@
+/** Measures a drill from another node: the pauses between test writes, and when the target goes down and returns. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Platform } from '#agent/platform/feature.ts';
+import { isFault } from '#core/errors/fault.ts';
+import type { Plan, Report } from './contract.ts';
+import { DRILL_LIMITS as LIMITS } from './limits.ts';
+
+export async function observe({ store, members, signal }: Platform, { fault, node, targets }: Plan): Promise<Report['results']> {
+  const { incarnation } = members.find(node.aid);
+  const begin = performance.now() + LIMITS.leadMs;
+  const end = begin + (fault === 'kill-leader' ? 0 : LIMITS.faultMs);
+  const measured: Record<Plan['targets'][number]['name'], number | null> = { writes: null, detection: null, recovery: fault === 'slow-disk' ? 0 : null };
+  const isOverdue = (): boolean => performance.now() > end + LIMITS.recoveryMs;
+
+  const watchTarget = async (): Promise<void> => {
+    while (!isOverdue() && (performance.now() < end || measured.recovery === null)) {
+      await sleep(LIMITS.probeMs, undefined, { signal });
+      const [now, target] = [performance.now(), members.find(node.aid)];
+      if (now > begin && target.liveness === 'down') measured.detection ??= now - begin;
+      const isBack = target.liveness === 'up' && target.link === 'open' && (fault !== 'kill-leader' || target.incarnation !== incarnation);
+      if (now > end && isBack) measured.recovery ??= now - end;
+    }
+  };
+  const write = async (): Promise<void> => {
+    let [writtenAt, longestMs] = [begin, 0];
+    await sleep(LIMITS.leadMs - 2 * LIMITS.probeMs, undefined, { signal });
+    while (!isOverdue()) {
+      const isLast = performance.now() > end && measured.recovery !== null;
+      try {
+        await store.put('probe', null);
+        longestMs = Math.max(longestMs, performance.now() - writtenAt);
+        writtenAt = performance.now();
+        if (isLast) return void (measured.writes = longestMs);
+      } catch (error) {
+        if (!isFault(error)) throw error;
+      }
+      await sleep(LIMITS.probeMs, undefined, { signal });
+    }
+  };
+  await Promise.all([watchTarget(), write()]);
+  return targets.map((target) => {
+    const ms = measured[target.name];
+    return { ...target, measuredMs: ms === null ? null : Math.round(ms), met: ms !== null && ms <= target.promisedMs };
+  });
+}

@@ -1,0 +1,14 @@
+/** What the logs, timeline and trace commands print with `--json`. */
+import { documentOf } from '#agent/platform/documents/shared.ts';
+import { contract } from './contract.ts';
+
+const { api } = contract;
+const [line, unreachable] = api['logs.follow'].output.options;
+
+export const documents = {
+  logs: documentOf('logs', api['logs.search'].output.shape).describe('`logs`'),
+  'log-line': documentOf('log-line', line.shape).describe('`logs --follow`, for each line'),
+  'log-unreachable': documentOf('log-unreachable', unreachable.shape).describe('`logs --follow`, when a node stops answering'),
+  timeline: documentOf('timeline', api['logs.timeline'].output.shape).describe('`timeline`'),
+  trace: documentOf('trace', api['logs.trace'].output.shape).describe('`trace`'),
+} as const;

@@ -1,0 +1,13 @@
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { defineErrors } from '#core/errors/fault.ts';
+
+export const errors = defineErrors({
+  'RN-TRACE-001': {
+    title: 'there is no trace for this id',
+    why: 'The id is mistyped or ambiguous, or the nodes have dropped its steps. They keep the latest 2,000 until they restart.',
+    effect: 'Nothing was changed.',
+    next: 'Copy the id from `robonet tasks`, `robonet audit` or `robonet federation`.',
+    retry: 'never',
+    exit: EXIT.badInput,
+  },
+});

@@ -1,0 +1,41 @@
+/** Masks, matches and orders log lines. Pure. */
+import { isLogged } from '#core/log/log.ts';
+import type { Line, Scan } from './contract.ts';
+
+/** Credentials that the secret store does not know, in the forms that commands and URLs give them. */
+const CREDENTIALS = [
+  /(rnj1\.)[\w.-]+/g,
+  /(\bBearer )[\w.~+/=-]+/gi,
+  /(:\/\/[^\s/:@]*:)[^\s/@]+(?=@)/g,
+  /((?:password|passwd|secret|token|api[_-]?key)=|--(?:password|token|api-key) )(?:"[^"]*"|'[^']*'|[^\s&'"]+)/gi,
+];
+
+export function maskCredentials(text: string): string {
+  return CREDENTIALS.reduce((masked, pattern) => masked.replace(pattern, '$1***'), text);
+}
+
+export function matches({ level, text }: Line, filter: Pick<Scan, 'level' | 'text'>): boolean {
+  return isLogged(level, filter.level) && text.toLowerCase().includes(filter.text.toLowerCase());
+}
+
+export const keyOf = ({ aid, run, sequence }: Line): string => `${aid} ${run} ${String(sequence)}`;
+
+/** By time, except that the lines of one run of an agent keep their own order when its clock was set back. */
+export function inOrder(lines: readonly Line[]): readonly Line[] {
+  const corrected = [...Map.groupBy(lines, ({ aid, run }) => `${aid} ${run}`).values()].flatMap((own) => {
+    let latest = Number.POSITIVE_INFINITY;
+    return own.sort((a, b) => b.sequence - a.sequence).map((line) => ({ ...line, at: (latest = Math.min(latest, line.at)) }));
+  });
+  return corrected.sort((a, b) => a.at - b.at || a.sequence - b.sequence);
+}
+
+/** The time between two runs of an agent, and after the last line of a node that did not answer. `lines` are in order. */
+export function gapsOf(lines: readonly Line[], unreachable: readonly string[]): readonly { node: string; from: number | null; to: number | null }[] {
+  const last = new Map<string, Line>();
+  const restarts = lines.flatMap((line) => {
+    const before = last.get(line.aid);
+    last.set(line.aid, line);
+    return before === undefined || before.run === line.run ? [] : [{ node: line.node, from: before.at, to: line.at }];
+  });
+  return [...restarts, ...unreachable.map((node) => ({ node, from: lines.findLast((line) => line.node === node)?.at ?? null, to: null }))];
+}

@@ -1,0 +1,95 @@
+/** The lines of this node and the copies that it holds for peers, all in this node's time. */
+import { existsSync } from 'node:fs';
+import type { DatabaseSync } from 'node:sqlite';
+import { setImmediate } from 'node:timers/promises';
+import type { Platform } from '#agent/platform/feature.ts';
+import { HistoryDatabase } from '#agent/platform/history-database.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { Line, Scan } from './contract.ts';
+import { LOG_LIMITS as LIMITS } from './limits.ts';
+import { matches } from './lines.ts';
+
+const MIGRATIONS = ['CREATE TABLE lines (id INTEGER PRIMARY KEY, at REAL, aid TEXT, node TEXT, run TEXT, sequence INTEGER, level TEXT, code TEXT, text TEXT)'];
+const PAGE_ROWS = 500;
+
+export class LogStore {
+  readonly #platform: Platform;
+  readonly #database: HistoryDatabase;
+  #pending: Line[] = [];
+  #timer: NodeJS.Timeout | undefined;
+  #flushing: Promise<void> | undefined;
+  #hasFailed = false;
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+    this.#database = new HistoryDatabase(platform, {
+      migrations: MIGRATIONS,
+      bytesMax: LIMITS.databaseBytesMax,
+      dropOldest: (database) => database.exec('DELETE FROM lines WHERE id <= (SELECT min(id) + (max(id) - min(id)) / 10 FROM lines)'),
+    });
+  }
+
+  add(line: Line): void {
+    if (this.#pending.push(line) > LIMITS.pendingMax) this.#pending.shift();
+    if (this.#platform.signal.aborted) return;
+    if (this.#pending.length >= LIMITS.pendingMax / 4 && !this.#hasFailed) void this.flush();
+    else this.#timer ??= setTimeout(() => void this.flush(), this.#platform.clock.realDelay(LIMITS.flushMs)).unref();
+  }
+
+  /** Never throws: the agent must outlive a full or broken disk. */
+  flush(): Promise<void> {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    return (this.#flushing ??= this.#flush().finally(() => (this.#flushing = undefined)));
+  }
+
+  /** Newest first, a page at a time. Text is masked before it is matched, so a search cannot confirm a secret. */
+  async *scan(scan: Scan): AsyncGenerator<readonly Line[]> {
+    const { from = 0, to = Number.MAX_SAFE_INTEGER, aids, eventsOnly } = scan;
+    let left = scan.limit;
+    for await (const page of this.#pages(from, to)) {
+      const found = page
+        .filter(({ at, aid }) => at >= from && at <= to && (aids.length === 0 || aids.includes(aid)))
+        .filter(({ code, level }) => !eventsOnly || code !== null || level === 'warning' || level === 'error')
+        .map((line) => ({ ...line, text: this.#platform.redactor.mask(line.text).slice(0, LIMITS.lineCharactersMax) }))
+        .filter((line) => matches(line, scan))
+        .slice(0, left);
+      // An empty page shows the reader that the search goes on.
+      yield found;
+      left -= found.length;
+      if (left === 0) return;
+    }
+  }
+
+  async *#pages(from: number, to: number): AsyncGenerator<readonly Line[]> {
+    const recent = this.#pending.toReversed();
+    for (let start = 0; start < recent.length; start += PAGE_ROWS) yield recent.slice(start, start + PAGE_ROWS);
+    if (!existsSync(this.#platform.directory)) return;
+    const select = (await this.#database.open()).prepare('SELECT * FROM lines WHERE id < ? AND at BETWEEN ? AND ? ORDER BY id DESC LIMIT ?');
+    for (let before = Number.MAX_SAFE_INTEGER; ; await setImmediate()) {
+      const rows = select.all(before, from, to, PAGE_ROWS) as unknown as (Line & { id: number })[];
+      yield rows.map(({ id: _, ...line }) => line);
+      if (rows.length < PAGE_ROWS) return;
+      before = rows.at(-1)?.id ?? 0;
+    }
+  }
+
+  async #flush(): Promise<void> {
+    if (this.#pending.length === 0) return;
+    let written = new Set<Line>();
+    try {
+      await this.#database.write((database) => write(database, (written = new Set(this.#pending))));
+      this.#pending = this.#pending.filter((line) => !written.has(line));
+      this.#hasFailed = false;
+    } catch (error) {
+      if (!this.#hasFailed) this.#platform.log('warning', `the searchable log cannot be written: ${messageOf(error)}`);
+      this.#hasFailed = true;
+    }
+  }
+}
+
+function write(database: DatabaseSync, lines: ReadonlySet<Line>): void {
+  database.prepare('DELETE FROM lines WHERE id < (SELECT min(id) + ? FROM lines) AND at < ?').run(2 * lines.size, Date.now() - LIMITS.keptMs);
+  const insert = database.prepare('INSERT INTO lines VALUES (NULL, :at, :aid, :node, :run, :sequence, :level, :code, :text)');
+  for (const line of lines) insert.run(line);
+}
