@@ -2,9 +2,12 @@
 import * as z from 'zod';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
+import type { BarrierView } from './contract.ts';
 import { errors } from './errors.ts';
+import { splitKey } from './job.ts';
 import { WaitList } from './wait-list.ts';
 
+const PREFIX = 'barriers/';
 /** `arrived` is set when the round is decided. It has passed if that equals `parties`. */
 const arrival = z.object({ parties: z.int(), arrived: z.int().optional() });
 
@@ -16,7 +19,7 @@ interface Request {
 
 export async function passBarrier(platform: Platform, { name, parties, timeoutMs }: Request, signal: AbortSignal): Promise<null> {
   const deadline = performance.now() + timeoutMs;
-  const store = platform.store.at('barriers/', arrival);
+  const store = platform.store.at(PREFIX, arrival);
   const list = await WaitList.join(store, name, { parties });
   try {
     for (;;) {
@@ -44,4 +47,9 @@ export async function passBarrier(platform: Platform, { name, parties, timeoutMs
   } finally {
     void list.lease.release();
   }
+}
+
+export function listBarriers({ store }: Platform): BarrierView[] {
+  const undecided = store.at(PREFIX, arrival).local.list('').entries.filter(({ value }) => value.arrived === undefined);
+  return [...Map.groupBy(undecided, ({ key }) => splitKey(key)[0])].map(([name, entries]) => ({ name, parties: entries[0]?.value.parties ?? 0, waiting: entries.length }));
 }

@@ -3,12 +3,12 @@ import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
 import { nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { errors } from './errors.ts';
+import { JOB_STATES } from './job-states.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
 import {
   concurrency,
   coordinatorMessage,
   hello,
-  JOB_STATES,
   jobId,
   type JobOptions,
   jobOptions,
@@ -103,6 +103,9 @@ export const poolList = z.object({ coordinator: z.string().nullable(), pools: z.
 export const semaphoreView = z.object({ name: z.string(), limit: z.int(), holders: z.array(z.string()), waiting: z.array(z.string()) });
 export type SemaphoreView = z.infer<typeof semaphoreView>;
 
+export const barrierView = z.object({ name: z.string(), parties: z.int(), waiting: z.int() });
+export type BarrierView = z.infer<typeof barrierView>;
+
 const flag = z.boolean().default(false);
 const parties = z.int().min(1).max(LIMITS.partiesMax);
 const waitMs = z.int().min(1).max(LIMITS.timeoutMsMax);
@@ -176,6 +179,13 @@ export const contract = {
       streams: 'items',
     },
     'pools.semaphores': { summary: 'Semaphores in use. Needs no quorum.', role: 'viewer', risk: 'read', input: nothing, output: z.array(semaphoreView) },
+    'pools.barriers': {
+      summary: 'Barriers at which parties wait. Needs no quorum.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.array(barrierView),
+    },
     'pools.barrier': {
       summary: 'Wait until all parties have arrived. The first timeout fails all of them.',
       role: 'user',

@@ -1,10 +1,14 @@
 /** Worker pools, `map`, semaphores and barriers. */
 import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
 
 export const pools: Feature = {
   name: 'pools',
   requires: ['tasks'],
   exports: ['limits.ts'],
+  commands: () => commands,
+  documents: () => import('./documents.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   contract: () => import('./contract.ts'),
   service: () => import('./service.ts'),
   // Once pools are in use, every node stands by as coordinator and runs the workers that are deployed to it.

@@ -1,8 +1,9 @@
 /** A job in the coordinator's memory, and its record in the journal. */
 import * as z from 'zod';
 import type { Priority, Ticket } from '#mesh/queue/job.ts';
+import type { JobState } from './job-states.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
-import { failure, jobOptions, type JobState, type JobStatus } from './messages.ts';
+import { failure, jobOptions, type JobStatus } from './messages.ts';
 
 /** The whole state of a job. Its latest record replaces all earlier ones. */
 export const jobRecord = z.object({

@@ -1,6 +1,7 @@
 /** Messages between workers, clients and the coordinator. Inputs and outputs travel as JSON text. */
 import * as z from 'zod';
 import { PRIORITIES } from '#mesh/queue/job.ts';
+import { JOB_STATES } from './job-states.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
 
 export const name = z.string().regex(/^\w[\w.-]{0,63}$/, { error: 'expected at most 64 letters, digits, dots, dashes and underscores' });
@@ -13,9 +14,6 @@ export const jobOptions = z.object({
   timeoutMs: z.int().min(1).max(LIMITS.timeoutMsMax).default(LIMITS.timeoutMsDefault).describe('for one attempt'),
 });
 export type JobOptions = z.infer<typeof jobOptions>;
-
-export const JOB_STATES = ['waiting', 'running', 'succeeded', 'failed', 'parked', 'cancelled'] as const;
-export type JobState = (typeof JOB_STATES)[number];
 
 export const failure = z.object({ worker: z.string(), kind: z.enum(['failed', 'crashed']), reason: z.string(), at: z.number() });
 export type Failure = z.infer<typeof failure>;
@@ -39,12 +37,15 @@ export const submission = z.object({
 });
 export type Submission = z.infer<typeof submission>;
 
-export const hello = z.object({
+export const workerIdentity = z.object({
   pool: name,
-  id: z.string().max(32),
   /** Follows the node's name in the worker's name. */
   label: z.string().regex(/^[\w.-]{0,64}$/, { error: 'expected at most 64 letters, digits, dots, dashes and underscores' }),
   concurrency,
+});
+
+export const hello = workerIdentity.extend({
+  id: z.string().max(32),
   /** Leases that it holds from before a reconnection. */
   held: z.array(z.string()),
   isDraining: z.boolean(),

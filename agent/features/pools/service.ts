@@ -5,7 +5,7 @@ import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { validate } from '#agent/platform/validate.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { passBarrier } from './barriers.ts';
+import { listBarriers, passBarrier } from './barriers.ts';
 import { PoolClient, viewOf } from './client.ts';
 import { jobRequest, type Pools, type PoolView } from './contract.ts';
 import { CoordinatorLink } from './coordinator-link.ts';
@@ -14,7 +14,7 @@ import { Deployments } from './deployments.ts';
 import { errors } from './errors.ts';
 import { functionExecutor } from './executors.ts';
 import { parseJson, readLines } from './lines.ts';
-import { hello, workerMessage } from './messages.ts';
+import { workerIdentity, workerMessage } from './messages.ts';
 import { deploymentsIn, isTemporary, problemsIn, TEMPORARY_PREFIX } from './records.ts';
 import { acquire, listSemaphores } from './semaphores.ts';
 import { type Connect, Worker } from './worker.ts';
@@ -83,6 +83,7 @@ export function start(platform: Platform): Service<'pools'> {
       },
       'pools.acquire': (request, context) => acquire(platform, request, context),
       'pools.semaphores': () => listSemaphores(platform),
+      'pools.barriers': () => listBarriers(platform),
       'pools.barrier': (request, { signal }) => passBarrier(platform, request, signal),
     },
     rpc: { ...server.rpc, 'pools.refusal': () => deployments.refusal() },
@@ -102,7 +103,7 @@ function inProcess({ signal, log }: Platform, client: PoolClient, connect: Conne
     cancel: (pool, ids) => client.cancel(pool, ids),
     work: (pool, handler, { concurrency = 1 } = {}) => {
       workers += 1;
-      const identity = validate(hello.pick({ pool: true, label: true, concurrency: true }), { pool, label: `agent-${String(workers)}`, concurrency });
+      const identity = validate(workerIdentity, { pool, label: `agent-${String(workers)}`, concurrency });
       const worker = new Worker({ ...identity, connect, executor: functionExecutor(handler) });
       const ended = worker.run(signal).catch((error: unknown) => log('warning', `the worker of pool ${pool} stopped: ${messageOf(error)}`));
       return {

@@ -1,6 +1,7 @@
 /** A worker's side of the protocol. It runs in `robonet worker start` and inside the agent. */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { EXIT } from '#core/errors/exit-codes.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -28,7 +29,7 @@ export type Connect = (hello: Hello, upload: AsyncIterable<WorkerMessage>, signa
 
 export type WorkerNotice =
   | { readonly kind: 'connected'; readonly name: string }
-  | { readonly kind: 'disconnected'; readonly error: unknown }
+  | { readonly kind: 'disconnected' }
   | { readonly kind: 'draining' }
   | { readonly kind: 'revoked'; readonly job: string }
   | { readonly kind: 'failed'; readonly job: string; readonly reason: string };
@@ -56,6 +57,7 @@ export class Worker {
   #outbox: Channel<Report | 'heartbeat'> | undefined;
   #isDraining = false;
   #isConnected = false;
+  #wasConnected = false;
 
   constructor(options: WorkerOptions) {
     this.#options = options;
@@ -101,12 +103,12 @@ export class Worker {
       for await (const message of connect(hello, this.#upload(outbox), AbortSignal.any([stopped, ended.signal]))) {
         silence.refresh();
         if (!this.#isConnected) notify?.({ kind: 'connected', name: message.name });
-        this.#isConnected = true;
+        this.#isConnected = this.#wasConnected = true;
         this.#receive(message);
       }
     } catch (error) {
-      if (isFault(error, 'RN-POOL-002')) throw error;
-      if (this.#isConnected && !stopped.aborted && !this.#isDone()) notify?.({ kind: 'disconnected', error });
+      if (isFault(error) && (error.code === 'RN-POOL-002' || (error.exit === EXIT.notPermitted && !this.#wasConnected))) throw error;
+      if (this.#isConnected && !stopped.aborted && !this.#isDone()) notify?.({ kind: 'disconnected' });
       this.#isConnected = false;
     } finally {
       clearTimeout(silence);

@@ -1,0 +1,98 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
+import { eventually, startAgents, type TestAgent, type TestAgents } from '#test/kit/agents.ts';
+
+let mesh: TestAgents;
+let attic: TestAgent;
+let shed: TestAgent;
+const pipeIn = (text: string | Buffer) => vi.spyOn(process, 'stdin', 'get').mockReturnValue(Readable.from([Buffer.from(text)]) as never);
+const documentsOf = ({ out }) =>
+  out
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+
+function startWorker(agent: TestAgent, ...words: string[]) {
+  const interrupt = new AbortController();
+  const ended = agent.robonet(['worker', 'start', ...words], interrupt.signal);
+  return { ended, stop: () => (interrupt.abort('interrupted'), ended) };
+}
+
+beforeAll(async () => {
+  mesh = await startAgents(['attic', 'shed']);
+  [attic, shed] = mesh.agents as [TestAgent, TestAgent];
+}, 60_000);
+afterEach(() => vi.restoreAllMocks());
+afterAll(() => mesh.stop());
+
+test('a command gets each input as one argument, and results come in input order', async () => {
+  const worker = startWorker(shed, 'echo', '-j', '3', '--', 'sh', '-c', 'test "$1" != bad || { echo sorry >&2; exit 3; }; echo "<$1>"', 'sh');
+  pipeIn('\ufeffa b\r\n\r\n$(id); `id`\r\nbad\r\nlast');
+  const { code, out, err } = await attic.robonet(['pool', 'submit', 'echo', '--wait', '--id', 'x']);
+  expect([code, out]).toEqual([2, '<a b>\n<$(id); `id`>\n<last>\n']);
+  expect(err).toMatch(/'bad' failed on shed\/\d+: exited with code 3: sorry/);
+  expect((await attic.robonet(['pool', 'jobs', 'echo', '--state', 'failed'])).out).toMatch(/x-4 +failed/);
+  expect((await attic.robonet(['pool', 'retry', 'echo', '--dry-run'])).out).toBe('would retry 1 job\n');
+  expect(documentsOf(await attic.robonet(['pool', 'status', 'echo', '--json']))[0].pools).toMatchObject([{ jobs: { succeeded: 3, failed: 1 } }]);
+  expect((await attic.robonet(['pool', 'status', 'ecko'])).err).toContain('did you mean echo?');
+  expect((await worker.stop()).code).toBe(0);
+});
+
+test('a long-lived worker survives a poison job, which is parked while the jobs beside it succeed', async () => {
+  const program = `require('readline').createInterface({ input: process.stdin }).on('line', (line) => {
+    const { id, input } = JSON.parse(line);
+    if (input.poison) { console.error('out of cheese'); process.exit(9); }
+    console.log('debugging');
+    setTimeout(() => console.log(JSON.stringify({ id, output: { twice: 2 * input.n } })), 30);
+  })`;
+  const worker = startWorker(shed, 'twice', '--json-lines', '-j', '4', '--', process.execPath, '-e', program);
+  const results = documentsOf(await attic.robonet(['pool', 'submit', 'twice', '--id', 'j', '--json-input', '{"n":1}', '{"poison":true}', '{"n":2}', '--wait', '--json']));
+  expect(results).toMatchObject([{ output: { twice: 2 } }, { state: 'parked', failures: { length: 3 } }, { output: { twice: 4 } }]);
+  expect((await attic.robonet(['pool', 'jobs', 'twice', 'j-2'])).out).toContain('exited with code 9: out of cheese');
+  await eventually(() => expect(shed.platform('pools').problems()).toContainEqual(expect.objectContaining({ code: 'POOL_PARKED' })));
+  expect((await attic.robonet(['pool', 'cancel', 'twice', 'j-2'])).out).toBe('cancelled 1 job\n');
+  expect((await attic.robonet(['pool', 'drain', 'twice', 'shed'])).out).toMatch(/^drained shed\//);
+  expect(await worker.ended).toMatchObject({ code: 0, err: expect.stringContaining('ignored a line') });
+});
+
+test('mistakes are refused before anything runs', async () => {
+  const refusal = async (...words: string[]) => {
+    const { code, err } = await attic.robonet(words);
+    return `${code} ${err}`;
+  };
+  expect(await refusal('worker', 'start', 'p', '--', 'no-such-program')).toMatch(/^65 .*not a program on this computer/);
+  expect(await refusal('worker', 'start', 'p', '--json-lines', '--', 'false')).toMatch(/^65 [^]*the program exited with code 1/);
+  expect(await refusal('worker', 'start', 'a/b', '--', 'true')).toMatch(/invalid pool/);
+  expect(await refusal('map', '--', 'bash', '-ec', 'echo {}')).toMatch(/^65 .*shell text[^]*"\$1"/);
+  expect(await refusal('pool', 'cancel', 'p')).toMatch(/^64 .*--all/);
+  pipeIn('{"a":1}\n{a:2}\n');
+  expect(await refusal('pool', 'submit', 'p', '--json-input')).toMatch(/^65 .*input 2 is not JSON/);
+  pipeIn(Buffer.from('cafe\ncafé\n', 'latin1'));
+  expect(await refusal('pool', 'submit', 'p')).toMatch(/^65 .*line 2 of the input is not UTF-8/);
+  const notes = join(mesh.folder, 'notes.txt');
+  writeFileSync(notes, 'my notes\n');
+  expect(await refusal('map', '--resume', notes, '--', 'echo')).toMatch(/^65 .*was not written by/);
+  expect((await attic.robonet(['pool', 'jobs', 'p'])).out).toBe('');
+});
+
+test('a semaphore admits its limit in order, and passes on the exit code', async () => {
+  const go = join(mesh.folder, 'go');
+  const run = (agent: TestAgent, ...words: string[]) => agent.robonet(['semaphore', 'run', 'gate', ...words]);
+  const holder = run(attic, '--', 'sh', '-c', 'until test -e "$0"; do sleep 0.05; done; exit 7', go);
+  await eventually(async () => expect((await shed.robonet(['semaphore', 'list'])).out).toMatch(/gate +1 +attic/));
+  const next = run(shed, '--json', '--', 'test', '-e', go);
+  expect((await run(shed, '--limit', '2', '--', 'true')).err).toContain('in use with a limit of 1');
+  expect((await run(shed, '--timeout', '1ms', '--', 'true')).code).toBe(75);
+  writeFileSync(go, '');
+  expect([(await holder).code, (await next).code]).toEqual([7, 0]);
+});
+
+test('a barrier passes all parties or fails all, and can be used again', async () => {
+  const arrive = (agent: TestAgent, timeout: string) => agent.robonet(['barrier', 'wait', 'start', '3', '--timeout', timeout, '--json']);
+  const patient = arrive(attic, '1m');
+  await eventually(async () => expect((await shed.robonet(['barrier', 'list'])).out).toBe('start: 1 of 3 parties have arrived\n'));
+  for (const { code, out } of await Promise.all([patient, arrive(shed, '1ms')])) expect([code, out]).toEqual([75, expect.stringContaining('2 of 3 parties')]);
+  expect((await Promise.all([attic, shed, shed, attic, shed, shed].map((agent) => arrive(agent, '1m')))).map(({ code }) => code)).toEqual([0, 0, 0, 0, 0, 0]);
+});

@@ -1,0 +1,93 @@
+/** Streams jobs to the agent and prints their results in input order. */
+import { EventEmitter, once } from 'node:events';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { JobRequest, JobView } from './contract.ts';
+import { printResult } from './job-text.ts';
+import { jsonLines } from './lines.ts';
+import { Progress } from './progress.ts';
+
+/** Input is read this far ahead of the output, so that the progress bar knows the total. */
+const READ_AHEAD_MAX = 200_000;
+
+export interface Item extends JobRequest {
+  /** A result from an earlier run. The job is then not submitted. */
+  result?: JobView | undefined;
+}
+
+interface Run {
+  readonly items: AsyncIterable<readonly Item[]> | Iterable<readonly Item[]>;
+  /** Jobs that are submitted ahead of the output. */
+  readonly window: number;
+  readonly isLine: boolean;
+  open(body: AsyncIterable<Uint8Array>): AsyncIterable<readonly JobView[]>;
+  /** Called as results arrive, before their turn to be printed. */
+  onResults?(items: readonly Item[]): void;
+}
+
+/** If the input is bad, the jobs before the bad line finish, and then its error is thrown. */
+export async function runInOrder(run: Run, { output, signal }: VerbContext): Promise<Pick<Progress, 'total' | 'failed' | 'skipped'>> {
+  const progress = new Progress(output);
+  const events = new EventEmitter();
+  const changed = (): Promise<unknown> => once(events, 'change');
+  const byIndex = new Map<number, Item>();
+  const byId = new Map<string, Item>();
+  let printed = 0;
+  let inputError: Error | undefined;
+
+  const print = (): void => {
+    for (let item = byIndex.get(printed); item?.result !== undefined; item = byIndex.get(printed)) {
+      progress.clear();
+      printResult(output, { ...item.result, id: item.id, input: item.input }, run.isLine);
+      byIndex.delete(printed);
+      printed += 1;
+    }
+    events.emit('change');
+  };
+  const read = async (): Promise<void> => {
+    for await (const items of run.items) {
+      for (const item of items) byIndex.set(progress.total++, item);
+      const saved = items.filter(({ result }) => result !== undefined).length;
+      progress.done += saved;
+      progress.skipped += saved;
+      print();
+      while (byIndex.size > READ_AHEAD_MAX) await changed();
+    }
+  };
+  async function* body(): AsyncGenerator<Uint8Array> {
+    for (let sent = 0; !progress.isTotalKnown || sent < progress.total;) {
+      const items: Item[] = [];
+      for (; sent < Math.min(progress.total, printed + run.window); sent += 1) {
+        const item = byIndex.get(sent);
+        if (item !== undefined && item.result === undefined) items.push(item);
+      }
+      for (const item of items) byId.set(item.id, item);
+      if (items.length > 0) yield jsonLines(items);
+      else if (!progress.isTotalKnown || sent < progress.total) await changed();
+    }
+  }
+
+  void read()
+    .catch((error: unknown) => (inputError = error as Error))
+    .finally(() => {
+      progress.isTotalKnown = true;
+      events.emit('change');
+    });
+  try {
+    for await (const results of run.open(body())) {
+      const items = results.flatMap((result) => {
+        const item = byId.get(result.id);
+        byId.delete(result.id);
+        return item === undefined ? [] : Object.assign(item, { result });
+      });
+      progress.done += items.length;
+      progress.failed += items.filter(({ result }) => result.state !== 'succeeded').length;
+      run.onResults?.(items);
+      print();
+      await output.drained(signal);
+    }
+  } finally {
+    progress.stop();
+  }
+  if (inputError !== undefined) throw inputError;
+  return progress;
+}

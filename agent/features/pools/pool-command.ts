@@ -1,0 +1,122 @@
+/** `robonet pool status`, `jobs`, `drain`, `retry` and `cancel`. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { clientFor } from '#agent/cli/connection.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { Output } from '#core/node/command-line/output.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatDuration, formatRelative } from '#core/terminal/duration.ts';
+import { type Column, printable, renderPairs, renderTable } from '#core/terminal/table.ts';
+import { CALL_MS_MAX as timeoutMs } from './command-input.ts';
+import type { JobView, WorkerView } from './contract.ts';
+import { errors } from './errors.ts';
+import { JOB_STATES, type JobState } from './job-states.ts';
+import { countOf, describeFailure, preview, textOf } from './job-text.ts';
+
+const DRAIN_POLL_MS = 250;
+
+const left = (...headings: readonly string[]): readonly Column[] => headings.map((heading) => ({ heading }));
+const right = (...headings: readonly string[]): readonly Column[] => headings.map((heading) => ({ heading, align: 'right' }));
+
+export async function status(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const pool = invocation.argument(0);
+  const listing = await clientFor(invocation).call('pools.status', { pool }, { signal, timeoutMs });
+  output.document('pool-status', listing);
+  if (listing.pools.length === 0) return void output.note('no pools; start one with `robonet worker start POOL -- COMMAND`');
+  const rows = listing.pools.map(({ name, workers, jobs: counts }) => [
+    name,
+    ...[workers.length, workers.reduce((sum, { concurrency }) => sum + concurrency, 0), ...JOB_STATES.map((state) => counts[state])].map(String),
+  ]);
+  output.line(...renderTable([...left('POOL'), ...right('WORKERS', 'CAPACITY', ...JOB_STATES.map((state) => state.toUpperCase()))], rows, output.palette.dim));
+  if (pool !== undefined) printWorkers(output, listing.pools[0]?.workers ?? []);
+}
+
+function printWorkers(output: Output, workers: readonly WorkerView[]): void {
+  if (workers.length === 0) return;
+  const rows = workers.map(({ name, state, concurrency, inFlight, succeeded, failed, jobsPerSecond, share, heartbeatAgoMs }) => [
+    printable(name),
+    state,
+    ...[concurrency, inFlight, succeeded, failed].map(String),
+    jobsPerSecond === null ? '-' : String(Number(jobsPerSecond.toPrecision(2))),
+    share === null ? '-' : `${String(Math.round(100 * share))}%`,
+    `${formatDuration(heartbeatAgoMs)} ago`,
+  ]);
+  const columns = [...left('WORKER', 'STATE'), ...right('CAPACITY', 'IN FLIGHT', 'SUCCEEDED', 'FAILED', 'JOBS/S', 'SHARE', 'HEARTBEAT')];
+  output.line('', ...renderTable(columns, rows, output.palette.dim), '');
+  output.line(...workers.flatMap(({ name, reason }) => (reason === null ? [] : printable(`${name}: ${reason}`))));
+  output.line(output.palette.dim("A worker's share is its measured speed (JOBS/S) divided by the pool's."));
+}
+
+export async function jobs(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const [pool = '', ...ids] = invocation.arguments;
+  const query = { pool, ids: ids.length === 0 ? undefined : ids, state: invocation.text('state') as JobState | undefined };
+  const missing = new Set(query.state === undefined ? ids : []);
+  const rows: string[][] = [];
+  for await (const batch of clientFor(invocation).stream('pools.jobs', query, { signal }))
+    for (const job of batch) {
+      missing.delete(job.id);
+      if (output.json) output.document('pool-job', job);
+      else if (ids.length > 0) output.line(...detailsOf(job), '');
+      else rows.push([job.id, job.state, job.worker ?? '', preview(job.input), job.state === 'failed' || job.state === 'parked' ? describeFailure(job) : preview(job.output)].map(printable));
+    }
+  if (missing.size > 0) throw new Fault(errors['RN-POOL-001'], `pool ${pool} has no job ${[...missing].join(', ')}`, { next: `Run \`robonet pool jobs ${pool}\`.` });
+  if (rows.length > 0) output.line(renderTable(left('JOB', 'STATE', 'WORKER', 'INPUT', 'RESULT'), rows, output.palette.dim).join('\n'));
+  else if (ids.length === 0) output.note('no such jobs');
+}
+
+function detailsOf({ id, state, worker, input, output, stderr, failures = [] }: JobView): readonly string[] {
+  const fields: (readonly [string, unknown])[] = [
+    ...Object.entries({ job: id, state, worker, input, output, stderr }),
+    ...failures.map(({ kind, worker: name, reason, at }) => [kind, `${formatRelative(at, Date.now())} on ${name}: ${reason}`] as const),
+  ];
+  return renderPairs(
+    fields.flatMap(([name, value]) => {
+      const text = textOf(value).trimEnd();
+      return text === '' ? [] : text.split('\n').map((line, index) => [index === 0 ? name : '', printable(line)] as const);
+    }),
+  );
+}
+
+export async function drain(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const [pool = '', worker] = invocation.arguments;
+  const dryRun = invocation.flag('dryRun');
+  const { workers } = await client.call('pools.drain', { pool, worker, dryRun }, { signal, timeoutMs });
+  const names = workers.join(', ') || 'no workers';
+  if (dryRun) return sayWould(context, `drain ${names}`);
+  if (!invocation.flag('detach')) {
+    output.note(printable(`waiting for the running jobs of ${names}`));
+    const isBusy = async (): Promise<boolean> =>
+      (await client.call('pools.status', {}, { signal, timeoutMs })).pools.some((view) => view.name === pool && view.workers.some(({ name, state }) => state === 'draining' && workers.includes(name)));
+    while (await isBusy()) await sleep(DRAIN_POLL_MS, undefined, { signal });
+  }
+  output.document('pool-drained', { pool, workers });
+  output.line(printable(`${invocation.flag('detach') ? 'draining' : 'drained'} ${names}`));
+}
+
+export function retry(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  return change(invocation, context, 'pools.retry', { verb: 'retry', done: 'queued', applies: 'failed or parked' });
+}
+
+export function cancel(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  if (invocation.flag('all') === invocation.arguments.length > 1) throw new Fault('RN-CLI-001', 'name the jobs to cancel, or give --all');
+  return change(invocation, context, 'pools.cancel', { verb: 'cancel', done: 'cancelled', applies: 'waiting, running or parked' });
+}
+
+async function change(
+  invocation: Invocation,
+  context: VerbContext,
+  method: 'pools.retry' | 'pools.cancel',
+  words: Readonly<Record<'verb' | 'done' | 'applies', string>>,
+): Promise<undefined> {
+  const [pool = '', ...ids] = invocation.arguments;
+  const selection = { pool, ids: ids.length === 0 ? undefined : ids, dryRun: invocation.flag('dryRun') };
+  const { count } = await clientFor(invocation).call(method, selection, { signal: context.signal, timeoutMs });
+  if (count === 0 && ids.length > 0)
+    throw new Fault(errors['RN-POOL-001'], `pool ${pool} has no ${words.applies} job ${ids.join(', ')}`, { next: `Run \`robonet pool jobs ${pool}\`.` });
+  if (selection.dryRun) return sayWould(context, `${words.verb} ${countOf(count, 'job')}`);
+  context.output.document('pool-changed', { pool, count });
+  context.output.line(`${words.done} ${countOf(count, 'job')}`);
+}

@@ -1,0 +1,91 @@
+/** `robonet semaphore run` and `list`. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { constants } from 'node:os';
+import { PassThrough } from 'node:stream';
+import { clientFor } from '#agent/cli/connection.ts';
+import { signalGroup } from '#agent/platform/sandbox/become.ts';
+import { withWatchdog } from '#agent/platform/watchdog.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable, renderTable } from '#core/terminal/table.ts';
+import { errors } from './errors.ts';
+import { POOL_LIMITS as LIMITS } from './limits.ts';
+
+interface Running {
+  readonly token: number;
+  readonly exitCode: Promise<number>;
+  readonly isRunning: boolean;
+  kill(signal: NodeJS.Signals): void;
+}
+
+export async function runWithSlot(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const { output, signal } = context;
+  const [name = '', ...command] = invocation.arguments;
+  const request = { name, limit: invocation.number('limit') ?? 1, timeoutMs: invocation.number('timeout') };
+  if (invocation.flag('dryRun')) return sayWould(context, `wait for one of the ${String(request.limit)} slots of ${name}, and run ${command.join(' ')}`);
+  // Ending the body releases the slot.
+  const body = new PassThrough();
+  const cutOff = new AbortController();
+  let running: Running | undefined;
+  let silence: NodeJS.Timeout | undefined;
+  let isWaiting = false;
+  signal.addEventListener('abort', () => (running === undefined ? cutOff.abort() : running.kill('SIGTERM')));
+  try {
+    for await (const { token } of clientFor(invocation).stream('pools.acquire', request, { body, signal: cutOff.signal })) {
+      silence?.refresh();
+      if (token === null && !isWaiting) output.note(`waiting for a slot of ${name}`);
+      isWaiting = true;
+      if (token === null || running !== undefined) continue;
+      silence = setTimeout(() => cutOff.abort(), LIMITS.slotSilenceMsMax);
+      running = start(command, token, context);
+      void running.exitCode.then(() => body.end());
+    }
+  } catch (error) {
+    if (running === undefined) throw error;
+    if (running.isRunning) {
+      running.kill('SIGKILL');
+      if (isFault(error, 'RN-POOL-006')) throw error;
+      throw new Fault(errors['RN-POOL-006'], `the slot of ${name} was lost: ${cutOff.signal.aborted ? 'the agent stopped answering' : messageOf(error)}`);
+    }
+  } finally {
+    clearTimeout(silence);
+  }
+  const exitCode = await running?.exitCode;
+  output.document('semaphore-run', { name, token: running?.token, exitCode });
+  return exitCode;
+}
+
+function start(command: readonly string[], token: number, { env, output }: VerbContext): Running {
+  const child = spawn('/bin/sh', withWatchdog(command), {
+    env: { ...env, ROBONET_FENCING_TOKEN: String(token) },
+    detached: true,
+    stdio: ['inherit', output.json ? process.stderr.fd : 'inherit', 'inherit', 'pipe'],
+  });
+  const kill = (signal: NodeJS.Signals): void => {
+    if (child.pid !== undefined) signalGroup(child.pid, signal);
+  };
+  const exitCode = once(child, 'exit').then(() => {
+    kill('SIGKILL');
+    return child.exitCode ?? 128 + constants.signals[child.signalCode ?? 'SIGKILL'];
+  });
+  return {
+    token,
+    exitCode,
+    kill,
+    get isRunning() {
+      return child.exitCode === null && child.signalCode === null;
+    },
+  };
+}
+
+export async function list(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const semaphores = await clientFor(invocation).call('pools.semaphores', {}, { signal });
+  output.document('semaphores', { semaphores });
+  if (semaphores.length === 0) return void output.note('no semaphore is in use');
+  const rows = semaphores.map(({ name, limit, holders, waiting }) => [name, String(limit), holders.join(', '), waiting.join(', ')].map(printable));
+  output.line(...renderTable([{ heading: 'SEMAPHORE' }, { heading: 'LIMIT', align: 'right' }, { heading: 'HOLDERS' }, { heading: 'WAITING' }], rows, output.palette.dim));
+}
