@@ -33,6 +33,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   sentinel: async (options) => (await import('./sentinel/run.ts')).run(options),
   sentences: async (options) => (await import('./sentences/run.ts')).run(options),
   failover: async (options) => (await import('./failover/run.ts')).run(options),
+  pools: async (options) => (await import('./pools/run.ts')).run(options),
   config: async (options) => (await import('./config/run.ts')).run(options),
   transfer: ({ rounds }) => runTransfer(rounds),
   'run-all': ({ rounds }) => runOnAll(rounds),

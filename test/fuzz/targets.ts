@@ -8,6 +8,7 @@ import { historyTargets } from './targets/history.ts';
 import { membershipTargets } from './targets/membership.ts';
 import { networkTextTargets } from './targets/network-text.ts';
 import { pastTargets } from './targets/past.ts';
+import { poolTargets } from './targets/pools.ts';
 import { repairTargets } from './targets/repair.ts';
 import { storeTargets } from './targets/store.ts';
 import { rmpTargets } from './targets/rmp.ts';
@@ -33,4 +34,5 @@ export const fuzzTargets: readonly FuzzTarget[] = [
   ...federationTargets,
   ...storageTargets,
   ...networkTextTargets,
+  ...poolTargets,
 ];

@@ -106,6 +106,7 @@ export type SemaphoreView = z.infer<typeof semaphoreView>;
 export const barrierView = z.object({ name: z.string(), parties: z.int(), waiting: z.int() });
 export type BarrierView = z.infer<typeof barrierView>;
 
+const ownName = name.refine((text) => !text.startsWith('_'), { error: 'a leading underscore is reserved for the pools of `map`' });
 const flag = z.boolean().default(false);
 const parties = z.int().min(1).max(LIMITS.partiesMax);
 const waitMs = z.int().min(1).max(LIMITS.timeoutMsMax);
@@ -123,14 +124,14 @@ export const contract = {
       summary: 'Add jobs to a pool. Returns when they are durable.',
       role: 'user',
       risk: 'write',
-      input: z.strictObject({ pool: name, jobs: z.array(jobRequest), ...jobOptions.shape }),
+      input: z.strictObject({ pool: ownName, jobs: z.array(jobRequest), ...jobOptions.shape }),
       output: z.null(),
     },
     'pools.run': {
       summary: 'Submit the jobs in the body, one `{id, input}` a line, and stream batches of their results.',
       role: 'user',
       risk: 'write',
-      input: z.strictObject({ pool: name, ...jobOptions.shape }),
+      input: z.strictObject({ pool: ownName, ...jobOptions.shape }),
       output: z.array(jobView),
       streams: 'items',
     },
@@ -160,7 +161,7 @@ export const contract = {
       summary: 'Keep a sandboxed worker running on every matching node.',
       role: 'admin',
       risk: 'write',
-      input: z.strictObject({ pool: name, workers: deployment }),
+      input: z.strictObject({ pool: ownName, workers: deployment }),
       output: placed,
     },
     'pools.undeploy': {

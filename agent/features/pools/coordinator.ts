@@ -22,8 +22,7 @@ const TICK_MS = 500;
 /** Workers get no more jobs while this many changes wait for the store. */
 const BACKLOG_MAX = 20_000;
 
-/** Monotonic, and close to the wall clock. */
-const now = (): number => performance.timeOrigin + performance.now();
+const now = (): number => performance.now();
 
 interface Selection {
   readonly pool: string;
@@ -198,7 +197,7 @@ export class Coordinator {
       this.#retention.add(job);
       this.#journal.save(job);
     };
-    const pool = this.#pools.get(name) ?? new Pool(name, { now, save });
+    const pool = this.#pools.get(name) ?? new Pool(name, { now, wall: Date.now, save });
     this.#pools.set(name, pool);
     return pool;
   }
@@ -219,7 +218,7 @@ export class Coordinator {
   }
 
   #expire(): void {
-    for (const job of this.#retention.expired(now())) this.#delete(job);
+    for (const job of this.#retention.expired(Date.now())) this.#delete(job);
   }
 
   #delete(job: Job): void {

@@ -12,6 +12,7 @@ import { validate } from '#agent/platform/validate.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { STORE_LIMITS } from '#mesh/store/limits.ts';
 import type { Write } from '#mesh/store/types.ts';
+import { batchesOf } from './channel.ts';
 import { errors } from './errors.ts';
 import { Job, jobKey, jobRecord } from './job.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
@@ -145,7 +146,8 @@ export class Journal {
       bytes += job.bytes;
     }
     const deletions = this.#takeUnused().map(({ key }): Write<Uint8Array> => ({ kind: 'delete', key }));
-    const written = this.#encode([...new Set([...changed, ...this.#toCompact(2 * bytes + GARBAGE_BYTES_MIN)])]);
+    const jobs = new Set([...changed, ...this.#toCompact(2 * bytes + GARBAGE_BYTES_MIN)]);
+    const written = [...batchesOf(jobs, (job) => job.bytes)].flatMap((batch) => this.#encode(batch));
     const puts = written.map(({ segment, value }): Write<Uint8Array> => ({ kind: 'put', key: segment.key, value }));
     const transactions = [[...deletions, ...puts.slice(0, 1)], ...puts.slice(1).map((put) => [put])];
     for (const { succeeded, revision } of await Promise.all(transactions.map((writes) => this.#store.transact({ checks: [this.#leadership.fence], writes })))) {
@@ -181,7 +183,6 @@ export class Journal {
   }
 
   #encode(jobs: readonly Job[]): readonly { readonly segment: Segment; readonly value: Uint8Array }[] {
-    if (jobs.length === 0) return [];
     const value = deflateRawSync(pack(jobs.map(({ record }) => record)), { level: 1 });
     if (value.length > SEGMENT_BYTES && jobs.length > 1) {
       const half = jobs.length >> 1;

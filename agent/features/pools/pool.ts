@@ -10,8 +10,10 @@ import { type PoolWorker, workerViews } from './pool-worker.ts';
 const SKIPPED_MAX = 256;
 
 export interface PoolHost {
-  /** Milliseconds since 1970, but never going back. */
+  /** Monotonic. */
   now(): number;
+  /** Milliseconds since 1970, for stored times. */
+  wall(): number;
   /** The job's record has changed. */
   save(job: Job, isNew: boolean): void;
 }
@@ -98,7 +100,7 @@ export class Pool {
     worker.connection = undefined;
     for (const [index, job] of [...worker.leases.values()].entries()) {
       if (reason === undefined || index >= worker.concurrency) this.#requeue(job);
-      else this.#fail(job, worker, { kind: 'crashed', reason, at: this.#host.now() });
+      else this.#fail(job, worker, { kind: 'crashed', reason });
     }
     worker.leases.clear();
   }
@@ -124,7 +126,7 @@ export class Pool {
         this.#finish(job, 'succeeded', output, stderr);
       } else {
         worker.health.onFailure(now);
-        this.#fail(job, worker, { kind, reason, at: now }, output, stderr);
+        this.#fail(job, worker, { kind, reason }, output, stderr);
       }
       return key;
     });
@@ -183,9 +185,9 @@ export class Pool {
     this.#host.save(job, false);
   }
 
-  #fail(job: Job, worker: PoolWorker, failure: Omit<Failure, 'worker'>, output?: string, stderr?: string): void {
+  #fail(job: Job, worker: PoolWorker, failure: Pick<Failure, 'kind' | 'reason'>, output?: string, stderr?: string): void {
     const { record } = job;
-    record.failures = [...(record.failures ?? []), { ...failure, worker: worker.name }].slice(-LIMITS.failuresMax);
+    record.failures = [...(record.failures ?? []), { ...failure, worker: worker.name, at: this.#host.wall() }].slice(-LIMITS.failuresMax);
     // A trial on a suspect worker must not use up the job's attempts.
     const isTrial = worker.health.state !== 'healthy' && [...this.workers.values()].some((other) => other.isAvailable && other.health.state === 'healthy');
     const counter = failure.kind === 'crashed' ? 'crashes' : 'errors';
@@ -197,7 +199,7 @@ export class Pool {
 
   #blame({ worker: name, reason, at }: Failure, completer: PoolWorker, now: number): void {
     for (const worker of this.workers.values())
-      if (worker.name === name && worker !== completer) worker.health.onContradiction(completer.health, reason, at, now);
+      if (worker.name === name && worker !== completer) worker.health.onContradiction(completer.health, reason, now - (this.#host.wall() - at), now);
   }
 
   #finish(job: Job, outcome: Outcome, output?: string, stderr?: string): void {
@@ -207,7 +209,7 @@ export class Pool {
     this.#finished[outcome] += 1;
     job.ticket = undefined;
     if (outcome === 'succeeded' || outcome === 'cancelled') record.input = undefined;
-    Object.assign(record, { outcome, finishedAt: Math.round(this.#host.now()), output, stderr });
+    Object.assign(record, { outcome, finishedAt: this.#host.wall(), output, stderr });
     this.#host.save(job, false);
   }
 }

@@ -9,6 +9,8 @@ const PENALTY = { reduced: 3, probation: 6 };
 /** Good jobs in a row that end the first probation. Each further probation doubles it, which prevents oscillation. */
 const TRIALS = 3;
 const DOUBLINGS_MAX = 5;
+/** Failures this close together have one cause, such as a crash. */
+const TOGETHER_MS = 5;
 const REDUCED_PAUSE_MS = 1_000;
 
 const average = (mean: number | null, value: number, weight: number): number => (mean === null ? value : mean + weight * (value - mean));
@@ -80,7 +82,7 @@ export class WorkerHealth {
   /** Another worker completed a job that this one failed at `failedAt`. */
   onContradiction(other: WorkerHealth, why: string, failedAt: number, now: number): void {
     // Jobs that fail at random everywhere say nothing about a worker.
-    if (failedAt <= this.#countedUntil || this.errorRate <= 2 * other.errorRate) return;
+    if (failedAt <= this.#countedUntil + TOGETHER_MS || this.errorRate <= 2 * other.errorRate) return;
     this.#countedUntil = failedAt;
     this.#penalize(`wrong: it failed jobs that other workers completed (${why})`, now);
   }

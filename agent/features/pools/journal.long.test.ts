@@ -1,0 +1,53 @@
+import { randomBytes } from 'node:crypto';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { eventually, startAgents, type TestAgent, type TestAgents } from '#test/kit/agents.ts';
+import { POOL_LIMITS as LIMITS } from './limits.ts';
+
+let mesh: TestAgents;
+let agent: TestAgent;
+const pools = () => agent.platform('pools').use('pools');
+const countsOf = async (pool: string) => (await agent.client.call('pools.status', { pool }, { timeoutMs: 0 })).pools[0]!.jobs;
+const storedBytes = () =>
+  agent
+    .platform('pools')
+    .store.local.list('trusted/journal/')
+    .entries.reduce((sum, { value }) => sum + (value as Uint8Array).length, 0);
+const noise = (bytes: number) => randomBytes(bytes * 0.75).toString('base64');
+const restart = () => agent.stop().then(() => agent.start());
+
+beforeEach(async () => {
+  mesh = await startAgents(['attic']);
+  agent = mesh.agents[0]!;
+}, 60_000);
+afterEach(() => mesh.stop());
+
+test('100,000 waiting jobs fit, survive a restart in order, and more are refused once the pools are full', { timeout: 240_000 }, async () => {
+  const jobs = Array.from({ length: 100_000 }, (_, index) => ({ id: `abcdefgh-${index}`, input: String(index) }));
+  await (await pools()).submit('many', jobs);
+  const large = Array.from({ length: 100 }, (_, index) => ({ id: String(index), input: noise(16_000) }));
+  await expect((await pools()).submit('large', large)).rejects.toMatchObject({ code: 'RN-POOL-004' });
+  await restart();
+  const ran: string[] = [];
+  (await pools()).work('many', ({ id }) => void ran.push(id), { concurrency: 100 });
+  await (await pools()).wait('many', jobs.at(-1)!.id);
+  expect(ran).toEqual(jobs.map(({ id }) => id));
+});
+
+test('30 MB of results stay within the quota, and old waiting and failed jobs outlive them', { timeout: 240_000 }, async () => {
+  const client = await pools();
+  await client.submit('idle', [{ id: 'old', input: 'keep me' }]);
+  client.work('flood', ({ id }) => (id === 'bad' ? Promise.reject(new Error('no')) : noise(30_000)), { concurrency: 8 });
+  await client.run('flood', { id: 'bad' });
+  let most = 0;
+  const stop = agent.platform('pools').store.onChange('', () => (most = Math.max(most, storedBytes())));
+  const results = await Promise.all(Array.from({ length: 1_000 }, (_, index) => client.run('flood', { id: String(index) })));
+  stop();
+  expect(results.filter(({ output }) => (output as string).length === 30_000)).toHaveLength(1_000);
+  expect(most).toBeLessThan(LIMITS.journalBytesMax + 1024 * 1024);
+  await restart();
+  await eventually(async () => expect((await countsOf('flood')).succeeded).toBe(Math.floor(LIMITS.retainedBytesMax / 30_021)));
+  expect(await (await pools()).wait('flood', '0')).toMatchObject({ state: 'unknown' });
+  expect(await (await pools()).wait('flood', 'bad')).toMatchObject({ state: 'failed' });
+  (await pools()).work('idle', ({ input }) => input);
+  expect(await (await pools()).wait('idle', 'old')).toMatchObject({ output: 'keep me' });
+});

@@ -1,0 +1,16 @@
+export interface KillFigures {
+  readonly killed: readonly string[];
+  readonly lost: number;
+  readonly doubled: number;
+}
+
+/** The lists have one time for each round. */
+export interface Figures {
+  readonly jobs: number;
+  readonly longJobs: number;
+  readonly bullmqMs: readonly number[];
+  readonly robonetMs: readonly number[];
+  readonly longMs: readonly number[];
+  readonly robonetLatencyMs: number;
+  readonly kills: KillFigures;
+}
