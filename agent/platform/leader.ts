@@ -56,18 +56,19 @@ interface Campaign extends Candidate {
   readonly lead: Lead;
 }
 
-const keyOf = (name: string): string => `trusted/leader/${name}`;
+/** Deleting this key deposes the leader. That is safe only if its writes also check that the key was created at its `token`. */
+export const leaderKey = (name: string): string => `trusted/leader/${name}`;
 
 export function createLeader(candidate: Candidate): Leader {
   return {
     current: (name) => {
-      const holder = candidate.store.local.get(keyOf(name))?.value;
+      const holder = candidate.store.local.get(leaderKey(name))?.value;
       return typeof holder === 'string' ? holder : null;
     },
     run: (name, lead, { ttlMs = DEFAULT_TTL_MS } = {}) => {
       assert(validateMutation({ kind: 'grant', ttlMs }) === undefined, 'ttlMs is a valid time to live of a lease');
       const resigned = new AbortController();
-      const ended = runCampaign({ ...candidate, key: keyOf(name), ttlMs, lead, signal: AbortSignal.any([candidate.signal, resigned.signal]) });
+      const ended = runCampaign({ ...candidate, key: leaderKey(name), ttlMs, lead, signal: AbortSignal.any([candidate.signal, resigned.signal]) });
       const stop = async (): Promise<void> => {
         resigned.abort();
         await Promise.race([ended, sleep(STOP_MS_MAX, undefined, { ref: false })]);

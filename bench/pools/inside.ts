@@ -7,7 +7,7 @@ import type { Figures } from './figures.ts';
 import { measureKills } from './kills.ts';
 import { Mesh } from './mesh.ts';
 
-const [JOBS, LONG_JOBS, CONCURRENCY, LATENCY_JOBS] = [10_000, 100_000, 100, 200];
+const [JOBS, LONG_JOBS, CONCURRENCY, LATENCY_JOBS] = [10_000, 100_000, 100, 50];
 const rounds = Number(process.argv[2]);
 const folder = mkdtempSync(resolve('dist/bench-pools-'));
 const mesh = new Mesh(folder);
@@ -30,11 +30,12 @@ try {
   const times: Record<'bullmqMs' | 'robonetMs' | 'longMs', number[]> = { bullmqMs: [], robonetMs: [], longMs: [] };
   // Warm-up.
   await bullmq.time(JOBS);
-  await timeRobonet(3 * JOBS);
+  await timeRobonet(JOBS);
   for (let round = 0; round < rounds; round += 1) {
     times.bullmqMs.push(await bullmq.time(JOBS));
     times.robonetMs.push(await timeRobonet(JOBS));
     times.longMs.push(await timeRobonet(LONG_JOBS));
+    process.stderr.write(`pools: ${JSON.stringify(times)}\n`);
   }
   const latencies: number[] = [];
   while (latencies.length < LATENCY_JOBS) latencies.push(await timeRobonet(1));

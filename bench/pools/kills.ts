@@ -32,18 +32,20 @@ export async function measureKills(mesh: Mesh, count: number): Promise<KillFigur
   const killAll = async (): Promise<void> => {
     for (const [index, victim] of VICTIMS.entries()) {
       await waitFor('more jobs are done', WAIT, () => outputs.size >= (count * (index + 1)) / (VICTIMS.length + 3));
+      process.stderr.write(`pools: killing a ${victim} after ${String(outputs.size)} results\n`);
       const node = index % NODES.length;
       if (victim !== 'worker') await killAgent(victim);
       else killWorker.splice(node, 1, mesh.startWorker(node, POOL, CONCURRENCY, DELAY_MS))[0]?.();
     }
   };
-  /** When its own agent is killed, the client submits the same ids at the next one. */
+  /** When its own agent is killed or finds no coordinator, the client submits the same ids at the next one. */
   const runAll = async (node: number): Promise<void> => {
     const delivered = new Set<string>();
     try {
       for await (const results of mesh.run(node, POOL, 'k', count)) note(results, delivered);
     } catch (error) {
-      if (!isFault(error, 'RN-AGENT-001')) throw error;
+      if (!isFault(error, 'RN-AGENT-001') && !isFault(error, 'RN-POOL-003')) throw error;
+      process.stderr.write(`pools: the client moves on: ${error.message}\n`);
       await runAll((node + 1) % NODES.length);
     }
   };

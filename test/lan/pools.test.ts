@@ -102,7 +102,12 @@ test('WAG-04 drain and TERM finish the running job and take no more; KILL reassi
   await terminated!.signal('TERM');
   await eventually('both drain', async () => (await poolOf('stop')).workers.filter(({ state }) => state === 'draining').length === 2);
   await killed!.signal('KILL');
-  measured('WAG-04', 'from KILL until the job is queued again', (await eventually('its job waits', async () => (await poolOf('stop')).jobs.waiting === 4)).elapsedMs, 10_000);
+  measured(
+    'WAG-04',
+    'from KILL until the job is queued again',
+    (await eventually('its job waits', async () => (await poolOf('stop')).jobs.waiting === 4)).elapsedMs,
+    10_000,
+  );
   await sh('touch /tmp/finish', 'shed');
   expect([(await drained!.ended).code, (await terminated!.ended).code]).toEqual([0, 0]);
   expect(await poolOf('stop')).toMatchObject({ workers: [], jobs: { succeeded: 2, waiting: 4 } });
@@ -128,13 +133,14 @@ test('WAG-05 a job that crashes three workers is parked, and can be inspected, r
 
 test('WAG-06 a semaphore never has three holders through a partition of the leader, and a crashed holder frees its slot', async () => {
   // One clock and one list for all hosts: the test counts the holders' processes.
-  const holders = async () => (await Promise.all(NAMES.map(async (name) => (await lan.host(name).processes()).filter(({ command }) => command === 'sleep 601').map(() => name)))).flat();
+  const holders = async () =>
+    (await Promise.all(NAMES.map(async (name) => (await lan.host(name).processes()).filter(({ command }) => command === 'sleep 601').map(() => name)))).flat();
   const hold = (host) => start(host, ['semaphore', 'run', 'uplink', '--limit', '2', '--', 'sleep', '601']);
   const until = (what, expected) =>
     eventually(what, async () => {
       const now = await holders();
       most = Math.max(most, now.length);
-      return now.sort().join() === [...expected].sort().join();
+      return now.join() === NAMES.flatMap((name) => expected.filter((each) => each === name)).join();
     });
   let most = 0;
   const leader = (await statusOf(lan.host('attic'))).mesh!.leader!;
@@ -154,8 +160,10 @@ test('WAG-06 a semaphore never has three holders through a partition of the lead
 });
 
 test('WAG-07 when a party dies at a barrier, a replacement completes it or all are told that it failed', async () => {
-  const arrive = (name, timeout, count) => Promise.all(numbers(count).map((n) => start(NAMES[Number(n) % 3], ['barrier', 'wait', name, '5', '--timeout', timeout])));
-  const waiting = (name, count) => eventually(`${count} wait`, async () => (await api().call('pools.barriers', {})).find((each) => each.name === name)?.waiting === count);
+  const arrive = (name, timeout, count) =>
+    Promise.all(numbers(count).map((n) => start(NAMES[Number(n) % 3], ['barrier', 'wait', name, '5', '--timeout', timeout])));
+  const waiting = (name, count) =>
+    eventually(`${count} wait`, async () => (await api().call('pools.barriers', {})).find((each) => each.name === name)?.waiting === count);
   for (const name of ['replaced', 'failed']) {
     const [dying, ...early] = await arrive(name, '2m', 4);
     await waiting(name, 4);
@@ -172,7 +180,8 @@ test.each(['wrong', 'slow'])('WAG-08 a worker that becomes %s gets less work, th
   const script = `while read -r job; do sleep 0.05; test -e /tmp/slow && sleep 1.5; test -e /tmp/wrong && echo '{"error":"bad RAM"}' || echo "$job"; done`;
   await Promise.all(NAMES.map((host) => startWorker(fault, `${host}/w`, script, '--json-lines')));
   await submit(fault, numbers(10_000));
-  const reaches = async (state) => (await eventually(`it is ${state}`, () => workerOf(fault, 'shed/w').then((worker) => worker?.state === state && worker))).value;
+  const reaches = async (state) =>
+    (await eventually(`it is ${state}`, () => workerOf(fault, 'shed/w').then((worker) => worker?.state === state && worker))).value;
   await eventually('it has worked', async () => (await workerOf(fault, 'shed/w'))!.succeeded > 10);
   await sh(`touch /tmp/${fault}`, 'shed');
   expect((await reaches('reduced')).reason).toMatch(new RegExp(`^${fault}: `));

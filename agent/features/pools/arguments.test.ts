@@ -5,21 +5,35 @@ import { checkTemplate, commandFor } from './arguments.ts';
 import { readLines } from './lines.ts';
 
 test('placeholders work as in GNU parallel', () => {
-  expect(commandFor(['x', '{}', '{.}', '{/}', '{//}', '--out={/.}.png', '{a}'], 'dir.d/a.b.jpg').join(' ')).toBe('x dir.d/a.b.jpg dir.d/a.b a.b.jpg dir.d --out=a.b.png {a}');
+  expect(commandFor(['x', '{}', '{.}', '{/}', '{//}', '--out={/.}.png', '{a}'], 'dir.d/a.b.jpg').join(' ')).toBe(
+    'x dir.d/a.b.jpg dir.d/a.b a.b.jpg dir.d --out=a.b.png {a}',
+  );
   expect(commandFor(['x', '{.}', '{//}'], 'plain')).toEqual(['x', 'plain', '.']);
 });
 
 test('any item arrives unchanged, as one argument', () => {
   const item = fc.array(fc.oneof(fc.string(), fc.constantFrom('{}', '{.}', '$&', '$1', "$'"))).map((parts) => parts.join(''));
-  const arrives = (text: string) => void expect([commandFor(['x', '{}', 'y'], text), commandFor(['x'], text)]).toEqual([['x', text, 'y'], ['x', text]]);
+  const arrives = (text: string) => {
+    expect([commandFor(['x', '{}', 'y'], text), commandFor(['x'], text)]).toEqual([
+      ['x', text, 'y'],
+      ['x', text],
+    ]);
+  };
   fc.assert(fc.property(item, arrives), { seed: 1 });
 });
 
-test.each([['{}'], ['echo {}'], ['sh', '-c'], ['/bin/bash', '-eo', 'pipefail', '-c', 'cat {}'], ['nice', 'sh', '-ec', '--', 'echo {/}']])('%s %s is refused', (...command) => {
-  expect(() => checkTemplate(command)).toThrow(/shell/);
-});
+test.each([['{}'], ['echo {}'], ['sh', '-c'], ['/bin/bash', '-eo', 'pipefail', '-c', 'cat {}'], ['nice', 'sh', '-ec', '--', 'echo {/}']])(
+  '%s %s is refused',
+  (...command) => {
+    expect(() => checkTemplate(command)).toThrow(/shell/);
+  },
+);
 
-test.each([['sh', '-c', 'echo "$1"', 'sh', '{}'], ['sh', 'script.sh', '-c', '{}'], ['wc', '-c', '{}']])('%s %s is accepted', (...command) => {
+test.each([
+  ['sh', '-c', 'echo "$1"', 'sh', '{}'],
+  ['sh', 'script.sh', '-c', '{}'],
+  ['wc', '-c', '{}'],
+])('%s %s is accepted', (...command) => {
   expect(() => checkTemplate(command)).not.toThrow();
 });
 
@@ -30,6 +44,12 @@ test('lines are the same wherever the chunks end', async () => {
     const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, index) => bytes.subarray(index * size, (index + 1) * size));
     expect((await Array.fromAsync(readLines(Readable.from(chunks)))).flat()).toEqual(lines);
   };
-  const inputs = [fc.array(line, { minLength: 1 }), fc.constantFrom('\n', '\r\n'), fc.constantFrom('', '\ufeff'), fc.boolean(), fc.integer({ min: 1, max: 9 })] as const;
+  const inputs = [
+    fc.array(line, { minLength: 1 }),
+    fc.constantFrom('\n', '\r\n'),
+    fc.constantFrom('', '\ufeff'),
+    fc.boolean(),
+    fc.integer({ min: 1, max: 9 }),
+  ] as const;
   await fc.assert(fc.asyncProperty(...inputs, survives), { seed: 1 });
 });

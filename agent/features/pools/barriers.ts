@@ -50,6 +50,13 @@ export async function passBarrier(platform: Platform, { name, parties, timeoutMs
 }
 
 export function listBarriers({ store }: Platform): BarrierView[] {
-  const undecided = store.at(PREFIX, arrival).local.list('').entries.filter(({ value }) => value.arrived === undefined);
-  return [...Map.groupBy(undecided, ({ key }) => splitKey(key)[0])].map(([name, entries]) => ({ name, parties: entries[0]?.value.parties ?? 0, waiting: entries.length }));
+  const undecided = store
+    .at(PREFIX, arrival)
+    .local.list('')
+    .entries.filter(({ value }) => value.arrived === undefined);
+  return [...Map.groupBy(undecided, ({ key }) => splitKey(key)[0])].map(([name, entries]) => ({
+    name,
+    parties: entries[0]?.value.parties ?? 0,
+    waiting: entries.length,
+  }));
 }

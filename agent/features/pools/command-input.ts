@@ -45,7 +45,9 @@ export async function* inputLines(separator?: '\0'): AsyncGenerator<readonly Lin
     const bad = lines.find(({ text }) => problemOf(text) !== undefined);
     yield bad === undefined ? lines : lines.slice(0, lines.indexOf(bad));
     if (bad !== undefined)
-      throw new Fault(errors['RN-POOL-002'], `line ${String(bad.number)} of the input ${problemOf(bad.text) ?? ''}`, { effect: 'This line and those after it were not run.' });
+      throw new Fault(errors['RN-POOL-002'], `line ${String(bad.number)} of the input ${problemOf(bad.text) ?? ''}`, {
+        effect: 'This line and those after it were not run.',
+      });
   }
 }
 

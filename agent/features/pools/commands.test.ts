@@ -48,7 +48,9 @@ test('a long-lived worker survives a poison job, which is parked while the jobs 
     setTimeout(() => console.log(JSON.stringify({ id, output: { twice: 2 * input.n } })), 30);
   })`;
   const worker = startWorker(shed, 'twice', '--json-lines', '-j', '4', '--', process.execPath, '-e', program);
-  const results = documentsOf(await attic.robonet(['pool', 'submit', 'twice', '--id', 'j', '--json-input', '{"n":1}', '{"poison":true}', '{"n":2}', '--wait', '--json']));
+  const results = documentsOf(
+    await attic.robonet(['pool', 'submit', 'twice', '--id', 'j', '--json-input', '{"n":1}', '{"poison":true}', '{"n":2}', '--wait', '--json']),
+  );
   expect(results).toMatchObject([{ output: { twice: 2 } }, { state: 'parked', failures: { length: 3 } }, { output: { twice: 4 } }]);
   expect((await attic.robonet(['pool', 'jobs', 'twice', 'j-2'])).out).toContain('exited with code 9: out of cheese');
   await eventually(() => expect(shed.platform('pools').problems()).toContainEqual(expect.objectContaining({ code: 'POOL_PARKED' })));

@@ -11,7 +11,9 @@ import { JOB_STATES } from './job-states.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
 
 const parseRetries = (text: string): Parsed<number> =>
-  /^\d{1,3}$/.test(text) && Number(text) <= LIMITS.retriesMax ? parsed(Number(text)) : problem(`'${text}' is not a number from 0 to ${String(LIMITS.retriesMax)}`);
+  /^\d{1,3}$/.test(text) && Number(text) <= LIMITS.retriesMax
+    ? parsed(Number(text))
+    : problem(`'${text}' is not a number from 0 to ${String(LIMITS.retriesMax)}`);
 
 const poolArgument: ArgumentSpec = { form: '<pool>', text: 'the name of the pool' };
 const jobsArgument: ArgumentSpec = { form: '[job...]', text: 'ids of jobs' };
@@ -214,7 +216,10 @@ const barrier: VerbSpec = {
         { form: '<name>', text: 'the name of the barrier; it can be used again' },
         { form: '<parties>', text: 'how many must arrive' },
       ],
-      options: [{ flags: '--timeout <duration>', text: 'fail all parties after this time', parse: parseDuration, default: 300_000, defaultText: '5m' }, dryRunOption],
+      options: [
+        { flags: '--timeout <duration>', text: 'fail all parties after this time', parse: parseDuration, default: 300_000, defaultText: '5m' },
+        dryRunOption,
+      ],
       examples: [['robonet barrier wait recording 4 --timeout 30s', 'exits with 0 once four have arrived']],
       exits: [agentSilent, [EXIT.tryAgain, 'too few parties arrived in time']],
       run: async (invocation, context) => (await import('./barrier-command.ts')).wait(invocation, context),

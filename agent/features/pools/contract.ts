@@ -5,18 +5,7 @@ import { nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { errors } from './errors.ts';
 import { JOB_STATES } from './job-states.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
-import {
-  concurrency,
-  coordinatorMessage,
-  hello,
-  jobId,
-  type JobOptions,
-  jobOptions,
-  jobStatus,
-  name,
-  submission,
-  workerMessage,
-} from './messages.ts';
+import { concurrency, coordinatorMessage, hello, jobId, type JobOptions, jobOptions, jobStatus, name, submission, workerMessage } from './messages.ts';
 
 export const jobRequest = z.strictObject({ id: jobId.describe('a pool ignores an id that it already has'), input: z.unknown().optional() });
 export type JobRequest = z.infer<typeof jobRequest>;

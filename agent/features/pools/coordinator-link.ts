@@ -8,7 +8,7 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
 import { errors } from './errors.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
-import { COORDINATOR } from './messages.ts';
+import { COORDINATOR, COORDINATOR_KEY } from './records.ts';
 
 export const RETRY_MS = 100;
 
@@ -25,7 +25,7 @@ export class CoordinatorLink {
 
   constructor(platform: Platform) {
     this.#platform = platform;
-    const unsubscribe = platform.store.onChange('trusted/leader/', () => {
+    const unsubscribe = platform.store.onChange(COORDINATOR_KEY, () => {
       this.#term.abort();
       this.#term = new AbortController();
     });

@@ -6,8 +6,9 @@ import { batchesOf, Channel } from './channel.ts';
 import { Coordinator, type Subscriber } from './coordinator.ts';
 import { errors } from './errors.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
-import { COORDINATOR, type CoordinatorMessage, type JobStatus, weightOf } from './messages.ts';
+import { type CoordinatorMessage, type JobStatus, weightOf } from './messages.ts';
 import type { PoolWorker, WorkerEvent } from './pool-worker.ts';
+import { COORDINATOR, COORDINATOR_KEY } from './records.ts';
 
 type Handlers = Service<'pools'>;
 
@@ -32,6 +33,10 @@ export function serveCoordinator(platform: Platform): CoordinatorServer {
       throw coordinator.signal.reason as Error;
     },
     { ttlMs: LIMITS.coordinatorLeaseMs },
+  );
+  platform.signal.addEventListener(
+    'abort',
+    members.onChange(() => queueMicrotask(() => deposeIfDown(platform))),
   );
   const current = (): Coordinator => {
     if (active === undefined) throw new Fault(errors['RN-POOL-003'], `${members.self().name} is not the coordinator`);
@@ -83,6 +88,13 @@ export function serveCoordinator(platform: Platform): CoordinatorServer {
       },
     },
   };
+}
+
+/** A new leader of the log restarts every lease, which would delay the failover when both roles were on one node. */
+function deposeIfDown({ members, store }: Platform): void {
+  const holder = store.local.get(COORDINATOR_KEY);
+  if (holder === undefined || !members.self().leader || !members.list().some(({ aid, liveness }) => aid === holder.value && liveness === 'down')) return;
+  store.delete(COORDINATOR_KEY, { ifRevision: holder.revision }).catch(() => undefined); // its lease expires anyway
 }
 
 async function forEach<Item>(items: AsyncIterable<Item>, handle: (item: Item) => void): Promise<void> {

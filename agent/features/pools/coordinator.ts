@@ -1,4 +1,5 @@
 /** Runs all pools on the one node that holds the coordinator's lease. Nothing is acknowledged before it is in the journal. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import type { Leadership } from '#agent/platform/leader.ts';
@@ -19,6 +20,7 @@ import { deploymentsIn, isTemporary, problemsIn, problemsOf } from './records.ts
 import { Retention } from './retention.ts';
 
 const TICK_MS = 500;
+const RESTORED_PER_TURN = 2_000;
 /** Workers get no more jobs while this many changes wait for the store. */
 const BACKLOG_MAX = 20_000;
 
@@ -73,11 +75,12 @@ export class Coordinator {
 
   async start(): Promise<void> {
     const jobs = await this.#journal.load();
-    this.#leadership.signal.throwIfAborted();
-    for (const job of jobs.toSorted((a, b) => (a.record.finishedAt ?? 0) - (b.record.finishedAt ?? 0))) {
+    for (const [index, job] of jobs.toSorted((a, b) => (a.record.finishedAt ?? 0) - (b.record.finishedAt ?? 0)).entries()) {
       this.#retention.add(job);
       this.#open(job.record.pool).restore(job);
+      if (index % RESTORED_PER_TURN === 0) await nextTurn();
     }
+    this.#leadership.signal.throwIfAborted();
     if (jobs.some(({ ticket }) => ticket !== undefined)) this.#dispatchFrom = now() + LIMITS.reconnectMs;
     const timer = setInterval(() => this.#tick(), TICK_MS).unref();
     const lost = new Fault(errors['RN-POOL-003'], 'the coordinator has changed');
@@ -192,12 +195,14 @@ export class Coordinator {
   }
 
   #open(name: string): Pool {
+    const known = this.#pools.get(name);
+    if (known !== undefined) return known;
     const save = (job: Job, isNew: boolean): void => {
       if (!isNew) this.#retention.remove(job);
       this.#retention.add(job);
       this.#journal.save(job);
     };
-    const pool = this.#pools.get(name) ?? new Pool(name, { now, wall: Date.now, save });
+    const pool = new Pool(name, { now, wall: Date.now, save });
     this.#pools.set(name, pool);
     return pool;
   }

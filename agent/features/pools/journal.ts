@@ -11,12 +11,15 @@ import type { FeatureStore } from '#agent/platform/store.ts';
 import { validate } from '#agent/platform/validate.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { STORE_LIMITS } from '#mesh/store/limits.ts';
-import type { Write } from '#mesh/store/types.ts';
+import type { Check, Write } from '#mesh/store/types.ts';
 import { batchesOf } from './channel.ts';
 import { errors } from './errors.ts';
-import { Job, jobKey, jobRecord } from './job.ts';
+import { bytesOf, Job, jobKey, type JobRecord, jobRecord } from './job.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
+import type { JobOptions } from './messages.ts';
+import { COORDINATOR_KEY } from './records.ts';
 
+const PREFIX = 'trusted/journal/';
 const SEGMENT_BYTES = STORE_LIMITS.valueBytesMax - 16;
 /** A segment's key and header. */
 const SEGMENT_OVERHEAD_BYTES = 100;
@@ -25,7 +28,6 @@ const COMMIT_BYTES_MAX = 256 * 1024;
 const GARBAGE_BYTES_MIN = 64 * 1024;
 const DELETIONS_MAX = 500;
 const INFLATED_BYTES_MAX = 16 * 1024 * 1024;
-const segmentRecords = z.array(jobRecord);
 
 interface Segment {
   readonly key: string;
@@ -44,8 +46,8 @@ interface Listener {
 }
 
 export class Journal {
-  readonly #store: FeatureStore<Uint8Array>;
-  readonly #leadership: Leadership;
+  readonly #store: FeatureStore;
+  readonly #fence: readonly Check[];
   readonly #listener: Listener;
   readonly #segments: Segment[] = [];
   /** Null until a job's first commit. Deleted jobs are absent. */
@@ -62,8 +64,8 @@ export class Journal {
   revision: number;
 
   constructor(store: FeatureStore, leadership: Leadership, listener: Listener) {
-    this.#store = store.at('trusted/journal/', z.instanceof(Uint8Array));
-    this.#leadership = leadership;
+    this.#store = store;
+    this.#fence = [leadership.fence, { kind: 'created', key: COORDINATOR_KEY, equals: leadership.token }];
     this.#listener = listener;
     this.revision = leadership.token;
   }
@@ -73,22 +75,26 @@ export class Journal {
     return this.#changed.size;
   }
 
+  /** Reads the newest segment first, so that replaced records are skipped. It yields often, because the lease must be renewed meanwhile. */
   async load(): Promise<readonly Job[]> {
-    const jobs = new Map<string, Job>();
-    for (const { key, value } of (await this.#store.list('')).entries) {
-      const loaded = validate(segmentRecords, unpack(inflateRawSync(value, { maxOutputLength: INFLATED_BYTES_MAX }))).map((record) => new Job(record));
-      for (const job of loaded) {
-        const name = jobKey(job.record.pool, job.id);
-        const earlier = jobs.get(name);
-        if (earlier !== undefined) this.forget(earlier);
-        jobs.set(name, job);
+    const { entries } = await this.#store.at(PREFIX, z.instanceof(Uint8Array)).list('');
+    const seen = new Set<string>();
+    const segments: Segment[] = [];
+    for (const { key, value } of entries.toReversed()) {
+      const records = unpack(inflateRawSync(value, { maxOutputLength: INFLATED_BYTES_MAX })) as readonly JobRecord[];
+      const jobs = records.filter(({ pool, id }) => seen.size < seen.add(jobKey(pool, id)).size).map((record) => new Job(validate(jobRecord, record)));
+      for (const [index, job] of jobs.entries()) {
+        const shared = jobs[index - 1]?.record.options;
+        if (shared !== undefined && isSameOptions(shared, job.record.options)) job.record.options = shared;
         job.isCommitted = true;
         this.#segmentOf.set(job, null);
       }
-      this.#append(segmentOf(key, value, loaded));
-      this.#sequence = Number.parseInt(key, 36);
+      segments.push({ ...segmentOf(key, value, jobs), jobBytes: records.reduce((sum, record) => sum + bytesOf(record), SEGMENT_OVERHEAD_BYTES) });
+      await nextTurn();
     }
-    return [...jobs.values()];
+    for (const segment of segments.toReversed()) this.#append(segment);
+    this.#sequence = Number.parseInt(entries.at(-1)?.key ?? '0', 36);
+    return this.#segments.flatMap(({ jobs }) => [...jobs]);
   }
 
   save(job: Job): void {
@@ -145,12 +151,12 @@ export class Journal {
       changed.push(job);
       bytes += job.bytes;
     }
-    const deletions = this.#takeUnused().map(({ key }): Write<Uint8Array> => ({ kind: 'delete', key }));
+    const deletions = this.#takeUnused().map(({ key }): Write<Uint8Array> => ({ kind: 'delete', key: PREFIX + key }));
     const jobs = new Set([...changed, ...this.#toCompact(2 * bytes + GARBAGE_BYTES_MIN)]);
     const written = [...batchesOf(jobs, (job) => job.bytes)].flatMap((batch) => this.#encode(batch));
-    const puts = written.map(({ segment, value }): Write<Uint8Array> => ({ kind: 'put', key: segment.key, value }));
+    const puts = written.map(({ segment, value }): Write<Uint8Array> => ({ kind: 'put', key: PREFIX + segment.key, value }));
     const transactions = [[...deletions, ...puts.slice(0, 1)], ...puts.slice(1).map((put) => [put])];
-    for (const { succeeded, revision } of await Promise.all(transactions.map((writes) => this.#store.transact({ checks: [this.#leadership.fence], writes })))) {
+    for (const { succeeded, revision } of await Promise.all(transactions.map((writes) => this.#store.transact({ checks: this.#fence, writes })))) {
       if (!succeeded) throw new Fault(errors['RN-POOL-003'], 'the coordinator has lost its lease');
       this.revision = revision;
     }
@@ -212,4 +218,8 @@ export class Journal {
 function segmentOf(key: string, value: Uint8Array, jobs: readonly Job[]): Segment {
   const jobBytes = jobs.reduce((sum, { bytes }) => sum + bytes, SEGMENT_OVERHEAD_BYTES);
   return { key, storedBytes: value.length + SEGMENT_OVERHEAD_BYTES, jobBytes, jobs: new Set(jobs) };
+}
+
+function isSameOptions(a: JobOptions, b: JobOptions): boolean {
+  return a.priority === b.priority && a.retries === b.retries && a.timeoutMs === b.timeoutMs;
 }

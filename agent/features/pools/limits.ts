@@ -20,6 +20,8 @@ export const POOL_LIMITS = {
   unfinishedBytesMax: 4 * MIB,
   /** Unfinished jobs and results of all pools; beyond it the oldest results are deleted. */
   retainedBytesMax: 5 * MIB,
+  /** Finished jobs of all pools, which bounds memory and failover time; beyond it the oldest are deleted. */
+  resultsMax: 50_000,
   /** How long a result is kept at most, and a failed or parked job. */
   resultMsMax: DAY,
   failedMsMax: 7 * DAY,

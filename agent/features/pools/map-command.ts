@@ -43,7 +43,9 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
       isLine: false,
       open: (body) => client.stream('pools.map', request, { body, signal }),
       onResults: (done) =>
-        resume?.append(done.flatMap(({ input, result }) => (result?.state === 'succeeded' ? { input: input as string, output: result.output, worker: result.worker } : []))),
+        resume?.append(
+          done.flatMap(({ input, result }) => (result?.state === 'succeeded' ? { input: input as string, output: result.output, worker: result.worker } : [])),
+        ),
     },
     context,
   );

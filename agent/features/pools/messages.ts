@@ -90,9 +90,6 @@ export const coordinatorMessage = z.object({
 });
 export type CoordinatorMessage = z.infer<typeof coordinatorMessage>;
 
-/** The name of the election. */
-export const COORDINATOR = 'coordinator';
-
 /** Roughly its characters, for batching. */
 export function weightOf({ id, input = '', output = '', stderr = '', failures = [] }: JobStatus): number {
   return id.length + input.length + output.length + stderr.length + failures.length * LIMITS.reasonCharactersMax;

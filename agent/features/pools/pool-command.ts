@@ -23,7 +23,10 @@ export async function status(invocation: Invocation, { output, signal }: VerbCon
   const pool = invocation.argument(0);
   const listing = await clientFor(invocation).call('pools.status', { pool }, { signal, timeoutMs });
   output.document('pool-status', listing);
-  if (listing.pools.length === 0) return void output.note('no pools; start one with `robonet worker start POOL -- COMMAND`');
+  if (listing.pools.length === 0) {
+    output.note('no pools; start one with `robonet worker start POOL -- COMMAND`');
+    return;
+  }
   const rows = listing.pools.map(({ name, workers, jobs: counts }) => [
     name,
     ...[workers.length, workers.reduce((sum, { concurrency }) => sum + concurrency, 0), ...JOB_STATES.map((state) => counts[state])].map(String),
@@ -58,9 +61,19 @@ export async function jobs(invocation: Invocation, { output, signal }: VerbConte
       missing.delete(job.id);
       if (output.json) output.document('pool-job', job);
       else if (ids.length > 0) output.line(...detailsOf(job), '');
-      else rows.push([job.id, job.state, job.worker ?? '', preview(job.input), job.state === 'failed' || job.state === 'parked' ? describeFailure(job) : preview(job.output)].map(printable));
+      else
+        rows.push(
+          [
+            job.id,
+            job.state,
+            job.worker ?? '',
+            preview(job.input),
+            job.state === 'failed' || job.state === 'parked' ? describeFailure(job) : preview(job.output),
+          ].map(printable),
+        );
     }
-  if (missing.size > 0) throw new Fault(errors['RN-POOL-001'], `pool ${pool} has no job ${[...missing].join(', ')}`, { next: `Run \`robonet pool jobs ${pool}\`.` });
+  if (missing.size > 0)
+    throw new Fault(errors['RN-POOL-001'], `pool ${pool} has no job ${[...missing].join(', ')}`, { next: `Run \`robonet pool jobs ${pool}\`.` });
   if (rows.length > 0) output.line(renderTable(left('JOB', 'STATE', 'WORKER', 'INPUT', 'RESULT'), rows, output.palette.dim).join('\n'));
   else if (ids.length === 0) output.note('no such jobs');
 }
@@ -89,7 +102,9 @@ export async function drain(invocation: Invocation, context: VerbContext): Promi
   if (!invocation.flag('detach')) {
     output.note(printable(`waiting for the running jobs of ${names}`));
     const isBusy = async (): Promise<boolean> =>
-      (await client.call('pools.status', {}, { signal, timeoutMs })).pools.some((view) => view.name === pool && view.workers.some(({ name, state }) => state === 'draining' && workers.includes(name)));
+      (await client.call('pools.status', {}, { signal, timeoutMs })).pools.some(
+        (view) => view.name === pool && view.workers.some(({ name, state }) => state === 'draining' && workers.includes(name)),
+      );
     while (await isBusy()) await sleep(DRAIN_POLL_MS, undefined, { signal });
   }
   output.document('pool-drained', { pool, workers });

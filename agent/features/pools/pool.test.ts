@@ -82,7 +82,9 @@ class World {
   }
 }
 
-const takes = (ms: number): Behaviour => () => ({ kind: 'succeeded', ms });
+const takes =
+  (ms: number): Behaviour =>
+  () => ({ kind: 'succeeded', ms });
 
 test.each(['a', 'b', 'c', 'd'])('every job has exactly one result through failovers, expired leases and late reports (seed %s)', (seed) => {
   const rng = createRng(seed);

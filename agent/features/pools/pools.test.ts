@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { eventually, startAgents, type TestAgents } from '#test/kit/agents.ts';
 import type { Pools } from './contract.ts';
+import { COORDINATOR_KEY } from './records.ts';
 
 let mesh: TestAgents;
 let here: Pools;
@@ -50,4 +51,16 @@ test('cancelling stops a running job and a waiting one', async () => {
   expect(await there.cancel('slow', ['a', 'b', 'other'])).toBe(2);
   expect(await results).toMatchObject([{ state: 'cancelled' }, { state: 'cancelled' }]);
   await eventually(() => expect(signal!.aborted).toBe(true));
+});
+
+test('a running job stays with its worker when the coordinator is deposed', async () => {
+  const finished = Promise.withResolvers<string>();
+  let runs = 0;
+  for (const pools of [here, there]) pools.work('long', () => ((runs += 1), finished.promise));
+  const result = here.run('long', { id: 'a' });
+  await eventually(() => expect(runs).toBe(1));
+  await mesh.agents[0]!.platform('pools').store.delete(COORDINATOR_KEY);
+  await eventually(async () => expect(await statusOf('long')).toMatchObject({ jobs: { running: 1 }, workers: { length: 2 } }));
+  finished.resolve('once');
+  expect([(await result).output, runs]).toEqual(['once', 1]);
 });

@@ -1,9 +1,13 @@
 /** What pools keep in the store besides the journal. */
 import * as z from 'zod';
 import type { Problem } from '#agent/platform/feature.ts';
+import { leaderKey } from '#agent/platform/leader.ts';
 import type { FeatureStore } from '#agent/platform/store.ts';
 import { type Deployment, deployment, type PoolView } from './contract.ts';
 
+/** The name of the election, and the key that its winner holds. */
+export const COORDINATOR = 'coordinator';
+export const COORDINATOR_KEY = leaderKey(COORDINATOR);
 /** Pools of `map` have this prefix, and end with their deployment. */
 export const TEMPORARY_PREFIX = '_map-';
 const PROBLEMS_MAX = 20;

@@ -25,9 +25,13 @@ export class ResumeFile {
     const [first = '', ...lines] = text.split('\n');
     const earlier = header.safeParse(parseJson(first.trim())).data?.command;
     if (JSON.stringify(earlier) !== JSON.stringify(command))
-      throw new Fault(errors['RN-POOL-002'], earlier === undefined ? `${path} was not written by \`robonet map --resume\`` : `${path} belongs to another command: ${earlier.join(' ')}`, {
-        next: 'Name a new file.',
-      });
+      throw new Fault(
+        errors['RN-POOL-002'],
+        earlier === undefined ? `${path} was not written by \`robonet map --resume\`` : `${path} belongs to another command: ${earlier.join(' ')}`,
+        {
+          next: 'Name a new file.',
+        },
+      );
     // A line that a crash cut short is skipped, and its item runs again.
     for (const { input, ...result } of lines.flatMap((line) => finished.safeParse(parseJson(line)).data ?? []))
       this.#saved.set(input, [...(this.#saved.get(input) ?? []), { id: '', state: 'succeeded', ...result }]);
@@ -47,7 +51,10 @@ export class ResumeFile {
     try {
       return action();
     } catch (error) {
-      throw new Fault(errors['RN-POOL-002'], `${this.#path} cannot be used: ${fileTrouble(error)}`, { cause: error, next: 'Check the path and its permissions.' });
+      throw new Fault(errors['RN-POOL-002'], `${this.#path} cannot be used: ${fileTrouble(error)}`, {
+        cause: error,
+        next: 'Check the path and its permissions.',
+      });
     }
   }
 }

@@ -40,13 +40,17 @@ export class Retention {
     else this.#unfinishedBytes -= job.bytes;
   }
 
+  #isFull(): boolean {
+    return this.bytes > LIMITS.retainedBytesMax || this.#results.jobs.size + this.#failed.jobs.size > LIMITS.resultsMax;
+  }
+
   /** The caller removes each job before it takes the next. */
   *expired(now: number): Generator<Job> {
     for (const group of [this.#failed, this.#results])
       for (const job of group.jobs) {
         const isOverShare = group === this.#results || group.bytes > this.#results.bytes;
         const isOld = now - (job.record.finishedAt ?? now) > group.keptMs;
-        if (!job.isCommitted || !(isOld || (isOverShare && this.bytes > LIMITS.retainedBytesMax))) break;
+        if (!job.isCommitted || !(isOld || (isOverShare && this.#isFull()))) break;
         yield job;
       }
   }

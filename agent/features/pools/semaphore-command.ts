@@ -85,7 +85,12 @@ function start(command: readonly string[], token: number, { env, output }: VerbC
 export async function list(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const semaphores = await clientFor(invocation).call('pools.semaphores', {}, { signal });
   output.document('semaphores', { semaphores });
-  if (semaphores.length === 0) return void output.note('no semaphore is in use');
+  if (semaphores.length === 0) {
+    output.note('no semaphore is in use');
+    return;
+  }
   const rows = semaphores.map(({ name, limit, holders, waiting }) => [name, String(limit), holders.join(', '), waiting.join(', ')].map(printable));
-  output.line(...renderTable([{ heading: 'SEMAPHORE' }, { heading: 'LIMIT', align: 'right' }, { heading: 'HOLDERS' }, { heading: 'WAITING' }], rows, output.palette.dim));
+  output.line(
+    ...renderTable([{ heading: 'SEMAPHORE' }, { heading: 'LIMIT', align: 'right' }, { heading: 'HOLDERS' }, { heading: 'WAITING' }], rows, output.palette.dim),
+  );
 }

@@ -27,8 +27,16 @@ export async function submit(invocation: Invocation, context: VerbContext): Prom
   const [pool = '', ...inputs] = invocation.arguments;
   const prefix = invocation.text('id') ?? randomBytes(6).toString('base64url').replaceAll(/[-_]/g, 'x');
   const lines = inputs.length > 0 ? inputs.map((text, index) => ({ number: index + 1, text })) : await readInput(pool);
-  const jobs = lines.map((line) => ({ id: inputs.length === 1 ? prefix : `${prefix}-${String(line.number)}`, input: inputOf(line, invocation.flag('jsonInput')) }));
-  const options = { pool, priority: invocation.text('priority') as Priority | undefined, retries: invocation.number('retries'), timeoutMs: invocation.number('timeout') };
+  const jobs = lines.map((line) => ({
+    id: inputs.length === 1 ? prefix : `${prefix}-${String(line.number)}`,
+    input: inputOf(line, invocation.flag('jsonInput')),
+  }));
+  const options = {
+    pool,
+    priority: invocation.text('priority') as Priority | undefined,
+    retries: invocation.number('retries'),
+    timeoutMs: invocation.number('timeout'),
+  };
   const { pools } = await client.call('pools.status', {}, { signal, timeoutMs: CALL_MS_MAX });
   if (invocation.flag('dryRun')) return sayWould(context, `submit ${countOf(jobs.length, 'job')} to pool ${pool}, except ids that it already has`);
   if (!pools.some(({ name, workers }) => name === pool && workers.length > 0))
@@ -65,12 +73,14 @@ async function readInput(pool: string): Promise<readonly Line[]> {
       for (const line of lines) {
         all.push(line);
         bytes += LIMITS.jobOverheadBytes * 4 + line.text.length;
-        if (bytes > INPUT_BYTES_MAX) throw new Fault(errors['RN-POOL-002'], 'the input is too long for one submission', { next: 'Split it, or use `robonet map`.' });
+        if (bytes > INPUT_BYTES_MAX)
+          throw new Fault(errors['RN-POOL-002'], 'the input is too long for one submission', { next: 'Split it, or use `robonet map`.' });
       }
   } catch (error) {
     throw isFault(error) ? new Fault(error, error.message, UNCHANGED) : error;
   }
-  if (all.length === 0) throw new Fault(errors['RN-POOL-002'], 'the input is empty', { ...UNCHANGED, next: 'Give inputs as arguments, or one on each line of standard input.' });
+  if (all.length === 0)
+    throw new Fault(errors['RN-POOL-002'], 'the input is empty', { ...UNCHANGED, next: 'Give inputs as arguments, or one on each line of standard input.' });
   return all;
 }
 

@@ -12,7 +12,10 @@ export const vocabulary: Vocabulary = {
       answer: ({ pools }) => ({
         text:
           pools
-            .map(({ name, jobs, workers }) => `Pool ${name} has ${countOf(workers.length, 'worker')} and ${countOf(jobs.waiting + jobs.running, 'unfinished job')}.`)
+            .map(
+              ({ name, jobs, workers }) =>
+                `Pool ${name} has ${countOf(workers.length, 'worker')} and ${countOf(jobs.waiting + jobs.running, 'unfinished job')}.`,
+            )
             .join(' ') || 'There are no pools.',
         rows: pools.map(({ name, jobs, workers }) => ({ pool: name, workers: workers.length, ...jobs })),
       }),

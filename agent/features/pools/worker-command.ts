@@ -52,11 +52,21 @@ async function workHere(invocation: Invocation, context: VerbContext): Promise<u
   const [pool = '', ...command] = invocation.arguments;
   const env = { ...context.env, ...variablesOf(invocation, 'env') };
   const isLongLived = invocation.flag('jsonLines');
-  if (invocation.texts('file').length > 0) throw new Fault('RN-CLI-001', '--file needs --all, --on or --needs; a worker on this computer reads its files directly');
+  if (invocation.texts('file').length > 0)
+    throw new Fault('RN-CLI-001', '--file needs --all, --on or --needs; a worker on this computer reads its files directly');
   if (!isLongLived) checkTemplate(command);
   requireProgram(command[0] ?? '', env);
-  const host = (await client.remote()) === undefined ? '' : `${hostname().replace(/\..*|[^\w-]/g, '').slice(0, 40)}.`;
-  const identity = validate(workerIdentity, { pool, label: invocation.text('name') ?? host + String(process.pid), concurrency: invocation.number('concurrency') ?? 1 });
+  const host =
+    (await client.remote()) === undefined
+      ? ''
+      : `${hostname()
+          .replace(/\..*|[^\w-]/g, '')
+          .slice(0, 40)}.`;
+  const identity = validate(workerIdentity, {
+    pool,
+    label: invocation.text('name') ?? host + String(process.pid),
+    concurrency: invocation.number('concurrency') ?? 1,
+  });
   // Fails early without an agent or a mesh. Later failures only make the worker reconnect.
   await client.call('pools.status', {}, { signal, timeoutMs });
   if (invocation.flag('dryRun')) return sayWould(context, `run ${command.join(' ')} on this computer for the jobs of pool ${pool}`);
@@ -88,7 +98,9 @@ async function workHere(invocation: Invocation, context: VerbContext): Promise<u
 
 function requireProgram(program: string, env: NodeJS.ProcessEnv): void {
   if (spawnSync('/bin/sh', ['-c', 'case $0 in */*) [ -f "$0" ] && [ -x "$0" ];; *) command -v "$0";; esac', program], { env, stdio: 'ignore' }).status !== 0)
-    throw new Fault(errors['RN-POOL-002'], `'${program}' is not a program on this computer`, { next: 'Check its path and that it is executable. Give each argument as a separate word.' });
+    throw new Fault(errors['RN-POOL-002'], `'${program}' is not a program on this computer`, {
+      next: 'Check its path and that it is executable. Give each argument as a separate word.',
+    });
 }
 
 async function* encode(messages: AsyncIterable<unknown>): AsyncGenerator<Uint8Array> {
