@@ -7,6 +7,7 @@ import { federationTargets } from './targets/federation.ts';
 import { historyTargets } from './targets/history.ts';
 import { membershipTargets } from './targets/membership.ts';
 import { networkTextTargets } from './targets/network-text.ts';
+import { objectTargets } from './targets/objects.ts';
 import { pastTargets } from './targets/past.ts';
 import { poolTargets } from './targets/pools.ts';
 import { repairTargets } from './targets/repair.ts';
@@ -34,5 +35,6 @@ export const fuzzTargets: readonly FuzzTarget[] = [
   ...federationTargets,
   ...storageTargets,
   ...networkTextTargets,
+  ...objectTargets,
   ...poolTargets,
 ];

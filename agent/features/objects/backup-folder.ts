@@ -10,6 +10,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { type ObjectInfo, objectInfo } from './contract.ts';
 import { errors } from './engine/errors.ts';
 import type { StoreKey } from './engine/store-key.ts';
+import { syncFolder } from './sync-folder.ts';
 
 const BLOCK_BYTES = 1024 * 1024;
 const NONCE_BYTES = 12;
@@ -117,7 +118,5 @@ async function replace(path: string, content: AsyncIterable<Uint8Array> | Iterab
     await file.close();
   }
   await rename(`${path}.part`, path);
-  if (process.platform === 'win32') return;
-  const folder = await open(dirname(path));
-  await folder.sync().finally(() => folder.close());
+  await syncFolder(dirname(path));
 }

@@ -1,7 +1,7 @@
 import { buffer } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import { createRng } from '#core/random/random.ts';
-import { FrameWriter, readFrames } from './frames.ts';
+import { FrameReader, FrameWriter } from './frames.ts';
 
 test('frames arrive whole and in order however the stream is split', async () => {
   const rng = createRng('frames');
@@ -14,12 +14,13 @@ test('frames arrive whole and in order however the stream is split', async () =>
     const bytes = await buffer(writer);
     const pieces = [];
     for (let at = 0; at < bytes.length; at += pieces.at(-1).length) pieces.push(bytes.subarray(at, at + below(below(2) === 0 ? 12 : 40_000)));
-    const received = await Array.fromAsync(readFrames(pieces));
+    const reader = new FrameReader();
+    const received = pieces.flatMap((piece) => [...reader.push(piece)]);
     expect(received.map(({ header }) => header)).toEqual(sent.map(({ header }) => header));
     expect(received.every(({ data }, index) => Buffer.concat(data).equals(sent[index].data))).toBe(true);
   }
 });
 
-test('an oversized frame is refused before it is buffered', async () => {
-  await expect(Array.fromAsync(readFrames([Buffer.alloc(8, 0xff)]))).rejects.toThrow('too large');
+test('an oversized frame is refused before it is buffered', () => {
+  expect(() => [...new FrameReader().push(Buffer.alloc(8, 0xff))]).toThrow('too large');
 });

@@ -37,33 +37,36 @@ export class FrameWriter {
   }
 }
 
-export async function* readFrames(source: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): AsyncGenerator<{ header: unknown; data: Pieces }> {
-  const buffered: Uint8Array[] = [];
-  let available = 0;
-  const take = (length: number): Uint8Array[] => {
+export class FrameReader {
+  readonly #buffered: Uint8Array[] = [];
+  #available = 0;
+  #lengths: readonly [header: number, data: number] | undefined;
+
+  /** Yields the frames that this piece completes. */
+  *push(piece: Uint8Array): Generator<{ readonly header: unknown; readonly data: Pieces }> {
+    this.#buffered.push(piece);
+    this.#available += piece.length;
+    for (let lengths = this.#lengths; this.#available >= (lengths === undefined ? PREFIX_BYTES : lengths[0] + lengths[1]); lengths = this.#lengths) {
+      if (lengths === undefined) {
+        const prefix = Buffer.concat(this.#take(PREFIX_BYTES));
+        this.#lengths = [prefix.readUInt32BE(0), prefix.readUInt32BE(4)];
+        if (this.#lengths[0] + this.#lengths[1] > FRAME_BYTES_MAX) throw new Fault('RN-AGENT-008', 'a frame from another node is too large');
+      } else {
+        this.#lengths = undefined;
+        yield { header: unpack(Buffer.concat(this.#take(lengths[0]))), data: this.#take(lengths[1]) };
+      }
+    }
+  }
+
+  #take(length: number): Uint8Array[] {
     const pieces: Uint8Array[] = [];
-    available -= length;
-    for (let left = length, first = buffered[0]; left > 0 && first !== undefined; first = buffered[0]) {
+    this.#available -= length;
+    for (let left = length, first = this.#buffered[0]; left > 0 && first !== undefined; first = this.#buffered[0]) {
       pieces.push(first.subarray(0, left));
-      if (first.length > left) buffered[0] = first.subarray(left);
-      else buffered.shift();
+      if (first.length > left) this.#buffered[0] = first.subarray(left);
+      else this.#buffered.shift();
       left -= first.length;
     }
     return pieces;
-  };
-  let lengths: readonly [header: number, data: number] | undefined;
-  for await (const piece of source) {
-    buffered.push(piece);
-    available += piece.length;
-    while (available >= (lengths === undefined ? PREFIX_BYTES : lengths[0] + lengths[1])) {
-      if (lengths === undefined) {
-        const prefix = Buffer.concat(take(PREFIX_BYTES));
-        lengths = [prefix.readUInt32BE(0), prefix.readUInt32BE(4)];
-        if (lengths[0] + lengths[1] > FRAME_BYTES_MAX) throw new Fault('RN-AGENT-008', 'a frame from another node is too large');
-      } else {
-        yield { header: unpack(Buffer.concat(take(lengths[0]))), data: take(lengths[1]) };
-        lengths = undefined;
-      }
-    }
   }
 }

@@ -41,7 +41,7 @@ export async function get(invocation: Invocation, context: VerbContext): Promise
   const report = await transfer(context, files, object !== null, async (each, advance) => {
     const parts = partsOf(each);
     const path = join(target, ...parts);
-    if (await isCurrent(path, each)) return undefined;
+    if ((await isCurrent(path, each)) && object === null) return undefined;
     if (isDryRun) return each;
     await makeFolders(object === null ? target : dirname(target), parts.slice(0, -1));
     await download(client, each, path, advance, signal);

@@ -1,6 +1,6 @@
 /** The store's folder on this node: the database, and one file per chunk. */
-import { closeSync, mkdirSync, openSync, rmSync, statfsSync } from 'node:fs';
-import { type FileHandle, open, opendir, rename, rm } from 'node:fs/promises';
+import { closeSync, constants, mkdirSync, openSync, statfsSync } from 'node:fs';
+import { type FileHandle, open, opendir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
 import { openDatabase } from '#agent/platform/database.ts';
@@ -8,6 +8,7 @@ import { STATE_FILE_MODE, STATE_FOLDER_MODE } from '#core/node/disk.ts';
 import { MIGRATIONS } from './engine/database.ts';
 import type { Disk } from './engine/environment.ts';
 import { lengthOf, type Pieces } from './engine/protocol.ts';
+import { syncFolder } from './sync-folder.ts';
 
 /** Errors that mean the copy is gone. Others, such as too many open files, say nothing about it. */
 const LOST = new Set(['ENOENT', 'EIO', 'EBADMSG', 'EUCLEAN']);
@@ -29,12 +30,8 @@ export class LocalDisk implements Disk {
 
   static async open(folder: string): Promise<LocalDisk> {
     const database = openDatabase(join(folder, 'index.sqlite'), MIGRATIONS);
-    rmSync(join(folder, 'incoming'), { recursive: true, force: true });
-    for (const name of ['chunks', 'incoming']) mkdirSync(join(folder, name), { recursive: true, mode: STATE_FOLDER_MODE });
-    for (const path of [folder, dirname(folder), dirname(dirname(folder))]) {
-      const handle = await open(path);
-      await handle.sync().finally(() => handle.close());
-    }
+    mkdirSync(join(folder, 'chunks'), { recursive: true, mode: STATE_FOLDER_MODE });
+    for (const path of [folder, dirname(folder), dirname(dirname(folder))]) await syncFolder(path);
     const disk = new LocalDisk(folder, database, await open(join(folder, WRITE_AHEAD_LOG)), await open(join(folder, 'chunks')));
     // An agent that was killed may have left commits that are not durable yet.
     await disk.flush();
@@ -46,22 +43,16 @@ export class LocalDisk implements Disk {
     return this.#writeAheadLog.datasync();
   }
 
+  /** A file counts only once it is claimed, and a chunk's bytes never change, so it is written in place. */
   async write(chunk: string, data: Pieces): Promise<void> {
-    const incoming = join(this.description, 'incoming', chunk);
+    const file = await open(this.#pathOf(chunk), constants.O_WRONLY | constants.O_CREAT, STATE_FILE_MODE);
     try {
-      const file = await open(incoming, 'w', STATE_FILE_MODE);
-      try {
-        if ((await file.writev([...data])).bytesWritten !== lengthOf(data)) throw new Error(`no space left in ${this.description}`);
-        await file.datasync();
-      } finally {
-        await file.close();
-      }
-      await rename(incoming, this.#pathOf(chunk));
-    } catch (error) {
-      await rm(incoming, { force: true });
-      throw error;
+      if ((await file.writev([...data])).bytesWritten !== lengthOf(data)) throw new Error(`no space left in ${this.description}`);
+      await file.truncate(lengthOf(data));
+      await Promise.all([file.datasync(), this.#chunks.sync()]);
+    } finally {
+      await file.close();
     }
-    await this.#chunks.sync();
   }
 
   async read(chunk: string): Promise<Uint8Array | undefined> {

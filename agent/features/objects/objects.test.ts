@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, watch, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { eventually, startAgents } from '#test/kit/agents.ts';
@@ -39,12 +40,12 @@ test('reading an unused store creates nothing, and a watch waits for the first w
   expect((await store(b, 'get', 'x')).err).toContain('there is no object "x"');
   expect(await json(b, 'status')).toMatchObject({ objects: 0, copiesWanted: 3, nodes: [] });
   expect(existsSync(b.platform('objects').directory)).toBe(false);
-  const watch = c.client.stream('objects.watch', { prefix: 'first/' })[Symbol.asyncIterator]();
-  const next = watch.next();
+  const changes = c.client.stream('objects.watch', { prefix: 'first/' })[Symbol.asyncIterator]();
+  const next = changes.next();
   const [one, other] = await Promise.all([put(a, 'first/one', 'x'), put(b, 'other', 'y')]);
   expect([one.copies, other.copies]).toEqual([3, 3]);
   expect((await next).value).toMatchObject({ name: 'first/one', version: one.version });
-  await watch.return();
+  await changes.return();
 });
 
 test.each([0, 1, 4096, 4097, MIB, 2 * MIB + 1])('%i bytes are readable at once on another node, whole and by range', async (size) => {
@@ -175,7 +176,54 @@ test('a backup is incremental, and restores on another mesh with its key', async
   }
 });
 
-test('the panel and the metrics show the store', async () => {
+test('an interrupted upload of a large file resumes after its last whole part', async () => {
+  const alone = await startAgents(['alone']);
+  try {
+    const [agent] = alone.agents;
+    const content = randomBytes(44 * MIB);
+    const interrupt = new AbortController();
+    await put(agent, 'x', 'x');
+    const watcher = watch(join(storeFolder(agent), 'chunks'), () => chunkFiles(agent).length > 32 && interrupt.abort());
+    await agent.robonet(['store', 'put', file('video', content)], interrupt.signal).finally(() => watcher.close());
+    expect((await json(agent, 'ls')).objects).toMatchObject([{ name: 'x' }]);
+    expect((await store(agent, 'put', path('video'))).err).toContain('1 of 2 parts are already stored');
+    expect((await get(agent, 'video')).equals(content)).toBe(true);
+  } finally {
+    await alone.stop();
+  }
+});
+
+test('a record that has rotted in the index is fetched again', async () => {
+  const { version } = await put(a, 'inline', 'small');
+  const database = new DatabaseSync(join(storeFolder(c), 'index.sqlite'), { timeout: 5_000 });
+  database.prepare('UPDATE records SET body = zeroblob(length(body)) WHERE id = ?').run(version);
+  database.close();
+  expect(String(await get(c, 'inline'))).toBe('small');
+  expect((await json(c, 'status')).nodes[2]).toMatchObject({ name: 'c', damaged: 1 });
+});
+
+test('a node that has lost the key takes the recovery key', async () => {
+  const alone = await startAgents(['alone']);
+  try {
+    const [agent] = alone.agents;
+    await put(agent, 'x', 'kept');
+    const key = file('recovery', (await store(agent, 'key')).out);
+    rmSync(join(storeFolder(agent), 'key'));
+    await agent.stop();
+    await agent.start();
+    expect((await store(agent, 'ls')).err).toContain('--import');
+    expect((await store(agent, 'key', '--import', file('wrong', '0'.repeat(64)))).err).toContain('not the key');
+    await store(agent, 'key', '--import', key);
+    expect(String(await get(agent, 'x'))).toBe('kept');
+  } finally {
+    await alone.stop();
+  }
+});
+
+test('status, sentences, the panel and the metrics show the store', async () => {
+  expect((await a.robonet(['status'])).out).toMatch(/store: \d+ objects/);
+  expect((await a.robonet(['do', 'is my data safe'])).out).toMatch(/The store has \d+ objects/);
+  expect((await a.robonet(['do', 'where is tree/run stored'])).out).toContain('tree/run is on a, b, c: 3 copies');
   const [figures, disks, objects] = await panels[0].load({ api: a.client, item: undefined });
   expect(figures.figures[0].value).toBeGreaterThan(5);
   expect(disks.rows).toHaveLength(3);

@@ -32,14 +32,23 @@ interface Session {
   readonly client: AgentClient;
   readonly options: ReturnType<typeof patient>;
   readonly acceptRisk: boolean;
+  /** Size and time identify a file only within its folder, so a single file is always sent. */
+  readonly skipsUnchanged: boolean;
+  readonly note: (text: string) => void;
 }
 
 export async function put(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const [path = '', typed = ''] = invocation.arguments;
-  const session = { client: clientFor(invocation), options: patient(context), acceptRisk: invocation.flag('acceptRisk') };
   const unreadable: TransferReport['failed'] = [];
   const stats = path === '-' ? undefined : await stat(path).catch(rethrowLocal);
   const isFolder = stats?.isDirectory() === true;
+  const session: Session = {
+    client: clientFor(invocation),
+    options: patient(context),
+    acceptRisk: invocation.flag('acceptRisk'),
+    skipsUnchanged: isFolder,
+    note: (text) => context.output.note(printable(text)),
+  };
   const isNamed = typed !== '' && !typed.endsWith('/');
   if (path === '-' && !isNamed) throw new Fault('RN-CLI-001', 'standard input needs a name', { next: 'Run `robonet store put - NAME`.' });
   const name = isNamed ? typed : asFolder(typed) + basename(resolve(path));
@@ -70,8 +79,8 @@ async function* walk(folder: string, name: string, context: VerbContext, unreada
   }
 }
 
-async function isStored({ client, options }: Session, name: string, { size, mtimeMs }: Stats): Promise<boolean> {
-  const stored = await client.call('objects.stat', { name }, options);
+async function isStored({ client, options, skipsUnchanged }: Session, name: string, { size, mtimeMs }: Stats): Promise<boolean> {
+  const stored = skipsUnchanged ? await client.call('objects.stat', { name }, options) : null;
   return stored?.size === size && stored.metadata['mtime'] === mtimeText(mtimeMs);
 }
 
@@ -104,6 +113,7 @@ async function putFile(session: Session, { path, name }: Source, advance: Advanc
 
     const id = { name, acceptRisk, upload: createHash('md5').update([name, size, stats.mtimeMs].join('\n')).digest('hex') };
     const earlier = await client.call('objects.upload-begin', { ...id, metadata }, options);
+    if (earlier.length > 0) session.note(`resuming ${name}: ${earlier.length} of ${Math.ceil(size / LIMITS.partBytes)} parts are already stored`);
     const parts: typeof earlier = [];
     try {
       for (let start = 0, number = 1; start < size; start += LIMITS.partBytes, number += 1) {

@@ -12,6 +12,7 @@ import { ObjectStore } from './object-store.ts';
 import { scrubMesh, scrubNode } from './scrub.ts';
 import { serveRequests } from './transport.ts';
 import { KEY_RECORD } from './usage.ts';
+import { summary } from './wording.ts';
 
 /** A node without the key asks for it this often, because it may have been verified since. */
 const KEY_RETRY_MS = 10_000;
@@ -149,6 +150,10 @@ export function start(platform: Platform): Service<'objects'> {
         return [{ code: 'OBJECT_DISK', severity: 'warning', text: `the object store did not start: ${failure}`, next: 'Run `robonet doctor`.' }];
       const node = lifecycle.node?.unlocked;
       return node === undefined ? [] : problemsOf(statusOf(node), clock.now().wall);
+    },
+    overview: () => {
+      const status = lifecycle.node?.unlocked && statusOf(lifecycle.node.unlocked);
+      return status === undefined ? [] : [{ name: 'objectsAtRisk', value: status.degraded, text: `store: ${summary(status)}` }];
     },
     metrics: () => (lifecycle.node === undefined ? [] : metricsOf(lifecycle.node)),
     stop: () => {

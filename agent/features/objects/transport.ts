@@ -9,7 +9,7 @@ import { Semaphore } from './engine/concurrency.ts';
 import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
 import { type Input, type Message, type Method, type Output, REQUESTS } from './engine/protocol.ts';
 import type { StorageNode } from './engine/storage-node.ts';
-import { FrameWriter, readFrames } from './frames.ts';
+import { FrameReader, FrameWriter } from './frames.ts';
 
 /** An idle stream is closed, which returns its buffers. */
 const IDLE_MS = 5_000;
@@ -50,7 +50,8 @@ class Channel {
   }
 
   async #receive(source: AsyncIterable<Uint8Array>): Promise<void> {
-    for await (const { header, data } of readFrames(source)) {
+    const reader = new FrameReader();
+    for await (const piece of source) for (const { header, data } of reader.push(piece)) {
       const [id, error, value] = validate(responseHeader, header);
       this.#quietTicks = 0;
       if (error === null) this.#pending.get(id)?.resolve({ value, data });
@@ -102,7 +103,8 @@ export async function* serveRequests(node: StorageNode, access: 'read' | 'work',
     return node.serve(from, method as Method, { value: validate(spec.input, value), data });
   };
   const receiving = (async () => {
-    for await (const { header, data } of readFrames(upload)) {
+    const reader = new FrameReader();
+    for await (const piece of upload) for (const { header, data } of reader.push(piece)) {
       const [id, method, value] = validate(requestHeader, header);
       await slots.acquire();
       void handle(method, value, data)

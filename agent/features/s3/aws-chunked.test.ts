@@ -1,7 +1,6 @@
-import { buffer } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import { createRng } from '#core/random/random.ts';
-import { decodeChunks } from './aws-chunked.ts';
+import { ChunkedDecoder } from './aws-chunked.ts';
 import { CHECKSUMS } from './checksums.ts';
 import { S3Error } from './s3-error.ts';
 import { authenticate } from './signature.ts';
@@ -25,13 +24,16 @@ const body = Buffer.from(
     '0;chunk-signature=b6c6ea8a5354eaf15b3cb7646744f4275b71ea724fed81ceb9323e279d449df9\r\n\r\n',
 );
 
-function decode(bytes, below) {
+async function decode(bytes, below) {
   const headersDistinct = Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, [value]]));
   const request = { method: 'PUT', headers: { ...headers, authorization }, headersDistinct };
   const { verifyNext } = authenticate(request, parseTarget('/examplebucket/chunkObject.txt'), credentials, Date.UTC(2013, 4, 24));
   const pieces = [];
   for (let at = 0; at < bytes.length; at += pieces.at(-1).length) pieces.push(bytes.subarray(at, at + 1 + below(below(2) === 0 ? 50 : 20_000)));
-  return buffer(decodeChunks(pieces, verifyNext, new Map())).then(String);
+  const decoder = new ChunkedDecoder(verifyNext);
+  const data = pieces.flatMap((piece) => [...decoder.push(piece)]);
+  decoder.end();
+  return String(Buffer.concat(data));
 }
 
 test('signed chunks decode however they are split, and an altered or shortened body never yields other data', async () => {

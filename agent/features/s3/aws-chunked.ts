@@ -8,60 +8,76 @@ const TRAILERS_MAX = 4;
 const EMPTY_HASH = hash('sha256', '');
 const LINE_FEED = 0x0a;
 
-/** Yields data before its signature is checked, so use it only once the generator has ended. Adds the trailers to `trailers`. */
-export async function* decodeChunks(
-  source: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-  verifyNext: Signed['verifyNext'] | undefined,
-  trailers: Map<string, string>,
-): AsyncGenerator<Uint8Array> {
-  let expecting = 'size' as 'size' | 'chunk-end' | 'trailers';
-  let [line, left, signature] = ['', 0, ''];
-  let digest = createHash('sha256');
-  const endChunk = (): void => {
-    if (verifyNext === undefined) return;
-    verifyNext('PAYLOAD', `${EMPTY_HASH}\n${digest.digest('hex')}`, signature);
-    digest = createHash('sha256');
-  };
-  const readLine = (text: string): void => {
-    if (expecting === 'size') {
-      const [, size, given = ''] = /^([0-9a-f]{1,10})(?:;chunk-signature=(\w+))?$/i.exec(text) ?? [];
-      if (size === undefined) throw malformed();
-      [left, signature] = [Number.parseInt(size, 16), given];
-      expecting = left === 0 ? 'trailers' : 'chunk-end';
-      if (left === 0) endChunk();
-    } else if (expecting === 'chunk-end') {
-      if (text !== '') throw malformed();
-      endChunk();
-      expecting = 'size';
-    } else if (text !== '') {
-      const [, name, value = ''] = /^([\w-]+):(.*)$/.exec(text) ?? [];
-      if (name === undefined || trailers.size >= TRAILERS_MAX) throw malformed();
-      trailers.set(name.toLowerCase(), value.trim());
-    }
-  };
-  for await (const piece of source)
-    for (let at = 0; at < piece.length;) {
-      if (left > 0) {
-        const data = piece.subarray(at, at + left);
-        [at, left] = [at + data.length, left - data.length];
-        if (verifyNext !== undefined) digest.update(data);
+export class ChunkedDecoder {
+  readonly #verifyNext: Signed['verifyNext'] | undefined;
+  readonly #trailers = new Map<string, string>();
+  #expecting: 'size' | 'chunk-end' | 'trailers' = 'size';
+  #line = '';
+  #left = 0;
+  #signature = '';
+  #digest = createHash('sha256');
+
+  /** Without `verifyNext`, the chunks are unsigned. */
+  constructor(verifyNext: Signed['verifyNext'] | undefined) {
+    this.#verifyNext = verifyNext;
+  }
+
+  /** Yields data before its signature is checked, so use it only once `end` has returned. */
+  *push(piece: Uint8Array): Generator<Uint8Array> {
+    for (let at = 0; at < piece.length; ) {
+      if (this.#left > 0) {
+        const data = piece.subarray(at, at + this.#left);
+        at += data.length;
+        this.#left -= data.length;
+        if (this.#verifyNext !== undefined) this.#digest.update(data);
         yield data;
         continue;
       }
       const end = piece.indexOf(LINE_FEED, at);
       const part = piece.subarray(at, end < 0 ? piece.length : end + 1);
-      if (line.length + part.length > LINE_BYTES_MAX) throw malformed();
-      line += String.fromCharCode(...part);
+      if (this.#line.length + part.length > LINE_BYTES_MAX) throw malformed();
+      this.#line += String.fromCharCode(...part);
       at += part.length;
-      if (end < 0) continue;
-      readLine(line.trimEnd());
-      line = '';
+      if (end >= 0) this.#endLine();
     }
-  if (expecting !== 'trailers') throw new S3Error('IncompleteBody', 'The body ends before its last chunk.');
-  readLine(line.trimEnd());
-  const trailerSignature = trailers.get('x-amz-trailer-signature') ?? '';
-  trailers.delete('x-amz-trailer-signature');
-  if (trailers.size > 0) verifyNext?.('TRAILER', hash('sha256', [...trailers].map(([name, value]) => `${name}:${value}\n`).join('')), trailerSignature);
+  }
+
+  /** Returns the trailers. */
+  end(): ReadonlyMap<string, string> {
+    if (this.#expecting !== 'trailers') throw new S3Error('IncompleteBody', 'The body ends before its last chunk.');
+    this.#endLine();
+    const trailers = this.#trailers;
+    const signature = trailers.get('x-amz-trailer-signature') ?? '';
+    trailers.delete('x-amz-trailer-signature');
+    if (trailers.size > 0) this.#verifyNext?.('TRAILER', hash('sha256', [...trailers].map(([name, value]) => `${name}:${value}\n`).join('')), signature);
+    return trailers;
+  }
+
+  #endLine(): void {
+    const text = this.#line.trimEnd();
+    this.#line = '';
+    if (this.#expecting === 'size') {
+      const [, size, signature = ''] = /^([0-9a-f]{1,10})(?:;chunk-signature=(\w+))?$/i.exec(text) ?? [];
+      if (size === undefined) throw malformed();
+      [this.#left, this.#signature] = [Number.parseInt(size, 16), signature];
+      this.#expecting = this.#left === 0 ? 'trailers' : 'chunk-end';
+      if (this.#left === 0) this.#endChunk();
+    } else if (this.#expecting === 'chunk-end') {
+      if (text !== '') throw malformed();
+      this.#endChunk();
+      this.#expecting = 'size';
+    } else if (text !== '') {
+      const [, name, value = ''] = /^([\w-]+):(.*)$/.exec(text) ?? [];
+      if (name === undefined || this.#trailers.size >= TRAILERS_MAX) throw malformed();
+      this.#trailers.set(name.toLowerCase(), value.trim());
+    }
+  }
+
+  #endChunk(): void {
+    if (this.#verifyNext === undefined) return;
+    this.#verifyNext('PAYLOAD', `${EMPTY_HASH}\n${this.#digest.digest('hex')}`, this.#signature);
+    this.#digest = createHash('sha256');
+  }
 }
 
 function malformed(): S3Error {

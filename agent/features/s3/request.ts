@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { OBJECT_LIMITS } from '#agent/features/objects/engine/limits.ts';
 import type { ObjectStore } from '#agent/features/objects/object-store.ts';
-import { decodeChunks } from './aws-chunked.ts';
+import { ChunkedDecoder } from './aws-chunked.ts';
 import { CHECKSUMS } from './checksums.ts';
 import { S3_LIMITS as LIMITS } from './limits.ts';
 import { notImplemented, S3Error } from './s3-error.ts';
@@ -85,22 +85,23 @@ export class S3Request {
     const trailer = this.headers.get('x-amz-trailer')?.toLowerCase();
     if (trailer !== undefined && !CHECKSUMS.has(trailer)) throw notImplemented(`the trailer ${trailer}`);
     const checksums = [...CHECKSUMS].flatMap(([name, create]) => (name === trailer || this.headers.has(name) ? [{ name, sum: create() }] : []));
-    const trailers = new Map<string, string>();
+    const decoder = isChunked ? new ChunkedDecoder(payload === UNSIGNED_CHUNKS ? undefined : verifyNext) : undefined;
     // The connection stays open after a refusal, so that the client can read it.
     const raw = this.#source.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>;
     let length = 0;
-    for await (const piece of isChunked ? decodeChunks(raw, payload === UNSIGNED_CHUNKS ? undefined : verifyNext, trailers) : raw) {
+    for await (const received of raw) for (const piece of decoder?.push(received) ?? [received]) {
       length += piece.length;
       sha256?.update(piece);
       for (const { sum } of checksums) sum.update(piece);
       yield piece;
     }
+    const trailers = decoder?.end();
     if (!Number.isNaN(declared) && length !== declared) throw new S3Error('IncompleteBody', `The body has ${length} bytes instead of ${declared}.`);
     if (sha256 !== undefined && sha256.digest('hex') !== payload)
       throw new S3Error('XAmzContentSHA256Mismatch', 'The body does not match x-amz-content-sha256.');
     for (const { name, sum } of checksums) {
       this.checksums[name] = sum.digest().toString('base64');
-      if (this.checksums[name] !== (trailers.get(name) ?? this.headers.get(name))) throw new S3Error('BadDigest', `The body does not match ${name}.`);
+      if (this.checksums[name] !== (trailers?.get(name) ?? this.headers.get(name))) throw new S3Error('BadDigest', `The body does not match ${name}.`);
     }
   }
 

@@ -112,11 +112,13 @@ export class Catalog {
   add(seq: number, { content: _content, ...version }: Version, now: number): void {
     const latest = this.latest(version.name);
     const wins = latest === undefined || isLater(version, latest);
+    // A board without a real-time clock may be far behind, which must not shorten the retention.
+    const retired = Math.max(now, version.time);
     const { name, time, id, size, isInline, conflictOf, deleted } = version;
-    const columns = [seq, name, time, id, size, Number(isInline), Number(conflictOf !== null), wins && !deleted ? null : now];
+    const columns = [seq, name, time, id, size, Number(isInline), Number(conflictOf !== null), wins && !deleted ? null : retired];
     this.#database.run('INSERT INTO versions VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)', ...columns, JSON.stringify(version));
     if (latest === undefined) return;
-    if (wins) this.#database.run('UPDATE versions SET retired = ? WHERE seq = ? AND retired IS NULL', now, latest.seq);
+    if (wins) this.#database.run('UPDATE versions SET retired = ? WHERE seq = ? AND retired IS NULL', retired, latest.seq);
     const [winner, loser] = wins ? [version, latest] : [latest, version];
     if (!supersedes(winner, loser) && !loser.deleted && !name.startsWith(SYSTEM_PREFIX))
       this.#database.run('INSERT OR IGNORE INTO contested VALUES (?)', wins ? latest.seq : seq);

@@ -17,7 +17,7 @@ export interface Disk {
   readonly description: string;
   /** Makes the database's commits durable. */
   flush(): Promise<void>;
-  /** Atomic and durable. */
+  /** Resolves when the file is durable. */
   write(chunk: string, data: Pieces): Promise<void>;
   /** Undefined if the file is missing or the device cannot read it. */
   read(chunk: string): Promise<Uint8Array | undefined>;

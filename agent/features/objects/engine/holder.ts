@@ -90,6 +90,7 @@ export class Holder {
       } catch (error) {
         this.#database.failedAt = this.#env.now();
         this.#env.onError(error);
+        this.#removeIfUnclaimed(chunk);
         return false;
       } finally {
         this.#reservedBytes -= written;

@@ -26,10 +26,10 @@ export const OBJECT_LIMITS = {
   inlineBytesMax: 4 * KIB,
   /** `store put` sends a larger file in parts of this size, and resumes at a part. */
   partBytes: 32 * MIB,
-  /** Chunks that one upload or download has in flight. */
+  /** Chunks that one download or repair has in flight. */
   transferWindow: 3,
-  /** Chunks that all uploads of a node have in flight. */
-  uploadChunksMax: 6,
+  /** Chunks that all uploads of a node have in flight; enough to keep sending while holders flush. */
+  uploadChunksMax: 8,
   /** A node asks the others for new records and their state this often. */
   syncMs: 3 * SECOND,
   /** A read asks the next holder too when one has not responded in this time. */

@@ -32,7 +32,7 @@ export class StoreKey {
   }
 
   derive(purpose: string): Buffer {
-    return createHmac('sha256', this.secret).update(`robonet objects v1 ${purpose}`).digest();
+    return createHmac('sha256', this.secret).update(`robonet-objects-v1 ${purpose}`).digest();
   }
 
   /** Equal content gives the same id and ciphertext. The id is a keyed hash, so holders cannot test for known content. */

@@ -57,7 +57,7 @@ export class Writer {
       let pending: Uint8Array[] = [];
       let [size, pendingBytes, copies] = [0, 0, this.#context.cluster.copiesWanted()];
       const flush = async (): Promise<void> => {
-        if (inFlight.length >= LIMITS.transferWindow) copies = Math.min(copies, (await inFlight.shift()) ?? copies);
+        if (inFlight.length >= LIMITS.uploadChunksMax) copies = Math.min(copies, (await inFlight.shift()) ?? copies);
         await this.#slots.acquire();
         const chunk = this.#seal(pending, pendingBytes);
         chunks.push({ id: chunk.id, size: pendingBytes });
