@@ -51,13 +51,14 @@ class Channel {
 
   async #receive(source: AsyncIterable<Uint8Array>): Promise<void> {
     const reader = new FrameReader();
-    for await (const piece of source) for (const { header, data } of reader.push(piece)) {
-      const [id, error, value] = validate(responseHeader, header);
-      this.#quietTicks = 0;
-      if (error === null) this.#pending.get(id)?.resolve({ value, data });
-      else this.#pending.get(id)?.reject(new Error(error));
-      this.#pending.delete(id);
-    }
+    for await (const piece of source)
+      for (const { header, data } of reader.push(piece)) {
+        const [id, error, value] = validate(responseHeader, header);
+        this.#quietTicks = 0;
+        if (error === null) this.#pending.get(id)?.resolve({ value, data });
+        else this.#pending.get(id)?.reject(new Error(error));
+        this.#pending.delete(id);
+      }
     throw new Error('the stream ended');
   }
 }
@@ -104,16 +105,17 @@ export async function* serveRequests(node: StorageNode, access: 'read' | 'work',
   };
   const receiving = (async () => {
     const reader = new FrameReader();
-    for await (const piece of upload) for (const { header, data } of reader.push(piece)) {
-      const [id, method, value] = validate(requestHeader, header);
-      await slots.acquire();
-      void handle(method, value, data)
-        .then(
-          (response) => responses.write([id, null, response.value], response.data),
-          (error: unknown) => responses.write([id, messageOf(error), null]),
-        )
-        .finally(() => slots.release());
-    }
+    for await (const piece of upload)
+      for (const { header, data } of reader.push(piece)) {
+        const [id, method, value] = validate(requestHeader, header);
+        await slots.acquire();
+        void handle(method, value, data)
+          .then(
+            (response) => responses.write([id, null, response.value], response.data),
+            (error: unknown) => responses.write([id, messageOf(error), null]),
+          )
+          .finally(() => slots.release());
+      }
   })().finally(() => responses.end());
   receiving.catch(() => undefined); // awaited below, unless the caller has gone
   yield* responses;

@@ -24,7 +24,7 @@ export class ChunkedDecoder {
 
   /** Yields data before its signature is checked, so use it only once `end` has returned. */
   *push(piece: Uint8Array): Generator<Uint8Array> {
-    for (let at = 0; at < piece.length; ) {
+    for (let at = 0; at < piece.length;) {
       if (this.#left > 0) {
         const data = piece.subarray(at, at + this.#left);
         at += data.length;

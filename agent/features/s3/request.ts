@@ -89,12 +89,13 @@ export class S3Request {
     // The connection stays open after a refusal, so that the client can read it.
     const raw = this.#source.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>;
     let length = 0;
-    for await (const received of raw) for (const piece of decoder?.push(received) ?? [received]) {
-      length += piece.length;
-      sha256?.update(piece);
-      for (const { sum } of checksums) sum.update(piece);
-      yield piece;
-    }
+    for await (const received of raw)
+      for (const piece of decoder?.push(received) ?? [received]) {
+        length += piece.length;
+        sha256?.update(piece);
+        for (const { sum } of checksums) sum.update(piece);
+        yield piece;
+      }
     const trailers = decoder?.end();
     if (!Number.isNaN(declared) && length !== declared) throw new S3Error('IncompleteBody', `The body has ${length} bytes instead of ${declared}.`);
     if (sha256 !== undefined && sha256.digest('hex') !== payload)

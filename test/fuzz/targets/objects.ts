@@ -44,6 +44,9 @@ function isSplitInvariant(input: Uint8Array, decode: (pieces: readonly Uint8Arra
     }
   };
   const whole = attempt([bytes]);
-  promise(whole === attempt(Array.from({ length: Math.ceil(bytes.length / size) }, (_, index) => bytes.subarray(index * size, (index + 1) * size))), 'the split does not matter');
+  promise(
+    whole === attempt(Array.from({ length: Math.ceil(bytes.length / size) }, (_, index) => bytes.subarray(index * size, (index + 1) * size))),
+    'the split does not matter',
+  );
   return whole !== undefined;
 }

@@ -1,0 +1,101 @@
+/** One part of the object benchmark, in a network namespace: `inside.ts throughput|scale ROUNDS DIVISOR ROBONET GARAGE`. */
+import { randomBytes, randomInt } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { forEachLimited } from '#agent/features/objects/engine/concurrency.ts';
+import { median } from '#bench/statistics.ts';
+import { send } from './client.ts';
+import { type Cluster, startGarage, startRobonet } from './clusters.ts';
+
+const [part, rounds = '1', divisor = '1', robonetProgram = '', garageProgram = ''] = process.argv.slice(2);
+const MIB = 1024 * 1024;
+const LARGE_BYTES = (1024 / Number(divisor)) * MIB;
+const SMALL_COUNT = 10_000 / Number(divisor);
+const IN_FLIGHT = 16;
+const SAMPLES = 300;
+
+const folder = mkdtempSync(join(tmpdir(), 'objects-'));
+const clusters: Cluster[] = [];
+const keep = (cluster: Cluster): Cluster => (clusters.push(cluster), cluster);
+try {
+  process.stdout.write(`${JSON.stringify(await (part === 'scale' ? scale() : throughput()))}\n`);
+} finally {
+  await Promise.all(clusters.flatMap(({ processes }) => processes.filter((child) => child.kill()).map((child) => once(child, 'exit'))));
+  rmSync(folder, { recursive: true, force: true });
+}
+
+/** Seconds by system and measure, one for each round. The systems take turns. */
+async function throughput(): Promise<unknown> {
+  const robonet = keep(await startRobonet(robonetProgram, join(folder, 'robonet'), 7_000));
+  const garage = keep(await startGarage(garageProgram, join(folder, 'garage'), 7_100));
+  const seconds: Record<string, number[]> = {};
+  const measure = async (name: string, work: (cluster: Cluster) => Promise<void>): Promise<void> => {
+    for (const [system, cluster] of Object.entries({ robonet, garage })) {
+      (seconds[`${name} ${system}`] ??= []).push((await timed(() => work(cluster))) / 1_000);
+      // Garage acknowledges two copies and writes the third afterwards.
+      await sleep(1_000);
+    }
+  };
+  const resident = (): number[] => robonet.processes.map(({ pid }) => Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1_024);
+  await send(robonet, 'PUT', 'first', randomBytes(10));
+  const idle = resident();
+  let extraMb = 0;
+  const sampling = setInterval(() => (extraMb = Math.max(extraMb, ...resident().map((mb, node) => mb - (idle[node] ?? 0)))), 50);
+  for (let round = 0; round < Number(rounds); round += 1) {
+    await measure('large put', async (cluster) => void (await send(cluster, 'PUT', `large${round}`, { length: LARGE_BYTES, pieces: distinctBlocks() })));
+    await measure('large get', (cluster) => get(cluster, `large${round}`, LARGE_BYTES));
+  }
+  clearInterval(sampling);
+  for (let round = 0; round < Number(rounds); round += 1) {
+    const keys = keysOf(SMALL_COUNT).map((key) => `${round}/${key}`);
+    await measure('small put', (cluster) => forEachLimited(keys, IN_FLIGHT, (key) => put(cluster, key, 4_096)));
+    await measure('small get', (cluster) => forEachLimited(keys, IN_FLIGHT, (key) => get(cluster, key, 4_096)));
+  }
+  return { seconds, extraMb };
+}
+
+/** Median milliseconds of single requests to two meshes of different size, in turns. */
+async function scale(): Promise<unknown> {
+  const meshes = [];
+  for (const [index, count] of [SMALL_COUNT, 10 * SMALL_COUNT].entries()) {
+    const [cluster, keys] = [keep(await startRobonet(robonetProgram, join(folder, `mesh${index}`), 7_000 + 10 * index)), keysOf(count)];
+    await forEachLimited(keys, 4 * IN_FLIGHT, (key) => put(cluster, key, 256));
+    meshes.push({ cluster, keys: keys.sort(), times: { put: [] as number[], get: [] as number[], list: [] as number[] } });
+  }
+  await sleep(5_000);
+  for (let sample = 0; sample < SAMPLES; sample += 1)
+    for (const { cluster, keys, times } of meshes) {
+      const key = keys[randomInt(keys.length / 2)] ?? '';
+      times.put.push(await timed(() => put(cluster, `${key}-${sample}`, 256)));
+      times.get.push(await timed(() => get(cluster, key, 256)));
+      times.list.push(await timed(() => send(cluster, 'GET', '', undefined, `list-type=2&start-after=${key}`)));
+    }
+  return meshes.map(({ times }) => ({ put: median(times.put), get: median(times.get), list: median(times.list) }));
+}
+
+function keysOf(count: number): string[] {
+  return Array.from({ length: count }, () => randomBytes(12).toString('hex'));
+}
+
+/** No two blocks are equal, so neither system can deduplicate. */
+function* distinctBlocks(): Generator<Buffer> {
+  const block = randomBytes(MIB - 16);
+  for (let sent = 0; sent < LARGE_BYTES; sent += MIB) yield* [randomBytes(16), block];
+}
+
+async function put(cluster: Cluster, key: string, bytes: number): Promise<void> {
+  await send(cluster, 'PUT', key, randomBytes(bytes));
+}
+
+async function get(cluster: Cluster, key: string, bytes: number): Promise<void> {
+  if ((await send(cluster, 'GET', key)) !== bytes) throw new Error(`${key} came back with another length`);
+}
+
+async function timed(work: () => Promise<unknown>): Promise<number> {
+  const startedAt = performance.now();
+  await work();
+  return performance.now() - startedAt;
+}

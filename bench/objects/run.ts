@@ -1,0 +1,33 @@
+/** The object store over S3, beside Garage. */
+import { measuredInLab } from '#bench/in-lab.ts';
+import { median } from '#bench/statistics.ts';
+import type { SuiteOptions, SuiteResult } from '#bench/suite.ts';
+import { condaProgram } from '#scripts/toolchain/conda.ts';
+import { robonetProgram } from '#test/lan/stage/programs.ts';
+
+type Latencies = Readonly<Record<'put' | 'get' | 'list', number>>;
+
+const BRIEF_DIVISOR = 4;
+
+export async function runThroughput({ brief, rounds }: SuiteOptions): Promise<SuiteResult> {
+  const divisor = brief ? BRIEF_DIVISOR : 1;
+  const words = ['throughput', String(brief ? 1 : rounds), String(divisor), robonetProgram(), condaProgram('garage=2.2.0', 'garage')];
+  const figures = (await measuredInLab('bench/objects/inside.ts', ...words)) as { seconds: Record<string, number[]>; extraMb: number };
+  const lines = ['large put', 'large get', 'small put', 'small get'].map((name) => {
+    const [amount, unit] = name.startsWith('large') ? [1_024 / divisor, 'MiB/s'] : [10_000 / divisor, 'objects/s'];
+    const [ours = 0, theirs = 0] = ['robonet', 'garage'].map((system) => amount / median(figures.seconds[`${name} ${system}`] ?? []));
+    return `${name}: roboNet ${ours.toFixed(0)}, Garage ${theirs.toFixed(0)} ${unit}; ratio ${(ours / theirs).toFixed(2)}`;
+  });
+  return { figures, table: [...lines, `extra memory for the large object: ${figures.extraMb.toFixed(0)} MB`].join('\n') };
+}
+
+export async function runScale({ brief }: SuiteOptions): Promise<SuiteResult> {
+  const divisor = brief ? BRIEF_DIVISOR : 1;
+  const figures = (await measuredInLab('bench/objects/inside.ts', 'scale', '1', String(divisor), robonetProgram())) as [Latencies, Latencies];
+  const [few, many] = figures;
+  const lines = (['put', 'get', 'list'] as const).map(
+    (name) =>
+      `${name}: ${few[name].toFixed(2)} ms at ${10_000 / divisor} objects, ${many[name].toFixed(2)} ms at ten times as many; ratio ${(many[name] / few[name]).toFixed(2)}`,
+  );
+  return { figures, table: lines.join('\n') };
+}
