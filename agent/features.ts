@@ -27,6 +27,7 @@ import { services } from './features/services/feature.ts';
 import { sentinel } from './features/sentinel/feature.ts';
 import { status } from './features/status/feature.ts';
 import { tasks } from './features/tasks/feature.ts';
+import { ui } from './features/ui/feature.ts';
 import { update } from './features/update/feature.ts';
 import { voters } from './features/voters/feature.ts';
 import { workflows } from './features/workflows/feature.ts';
@@ -64,4 +65,5 @@ export const features: readonly Feature[] = [
   language,
   federation,
   update,
+  ui,
 ];

@@ -32,6 +32,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   },
   sentinel: async (options) => (await import('./sentinel/run.ts')).run(options),
   sentences: async (options) => (await import('./sentences/run.ts')).run(options),
+  ui: async (options) => (await import('./ui/run.ts')).run(options),
   failover: async (options) => (await import('./failover/run.ts')).run(options),
   pools: async (options) => (await import('./pools/run.ts')).run(options),
   objects: async (options) => (await import('./objects/run.ts')).runThroughput(options),

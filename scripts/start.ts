@@ -9,13 +9,14 @@ import { parseArgs } from 'node:util';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { runOuterNamespace } from '#test/lan/lab/outer-namespace.ts';
+import { forwardPage } from './start/forward-page.ts';
 
 const USAGE = `usage: npm start [-- --keep] [-- --choose]
 
 Builds robonet and provision, lays out a virtual LAN of blank machines on this
 computer, provisions them, uses the mesh, and switches the laptop off.
 
-  --keep     leave the LAN up afterwards, with a shell on its laptop
+  --keep     leave the LAN up afterwards, with a shell on its laptop and its web page in your browser
   --choose   choose the machines yourself on provision's screen (arrows, space, Enter)
   --help     this text
 
@@ -38,8 +39,9 @@ async function main(words: readonly string[]): Promise<number> {
   if (build !== EXIT.ok) return build;
   process.stdout.write(`  built in ${((performance.now() - startedAt) / 1000).toFixed(1)} s\n`);
   const demonstration = join(import.meta.dirname, 'start', 'demonstration.ts');
-  const flags = [...(values.keep ? ['--keep'] : []), ...(values.choose ? ['--choose'] : [])];
-  const code = await runOuterNamespace([process.execPath, demonstration, ...flags], spawn);
+  const page = values.keep ? await forwardPage() : undefined;
+  const flags = [...(page === undefined ? [] : ['--keep', ...page.flags]), ...(values.choose ? ['--choose'] : [])];
+  const code = await runOuterNamespace([process.execPath, demonstration, ...flags], spawn).finally(page?.close);
   if (code === EXIT.interrupted) process.stdout.write('\nInterrupted. The virtual LAN is gone; nothing was left on this machine.\n');
   return code;
 }

@@ -95,16 +95,22 @@ export interface Text {
 export type Block<Button = Action> = Figures | Table<Button> | Graph | Chart | Details<Button> | Text;
 
 export interface PanelRequest {
-  /** Has the operator's rights. Calls are cancelled when the browser leaves. */
+  /** Has the operator's rights. Streams are cancelled when the browser leaves. */
   readonly api: ApiCaller;
   /** From a `Link`; undefined on the panel's own page. */
   readonly item: string | undefined;
+  /** The time range to chart. The page offers a choice whenever it shows a chart. */
+  readonly sinceMs: number;
+  /** From the search box; empty without one. */
+  readonly query: string;
 }
 
 export interface Panel {
   /** Unique, and part of the page's address: `services`. */
   readonly id: string;
   readonly title: string;
+  /** The label of a search box, if the panel wants one. */
+  readonly search?: string;
   /** Called every few seconds while the panel is open. What it throws is shown with its next step. */
   load(request: PanelRequest): Promise<readonly Block[]>;
 }

@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { build, type BuildOptions, transform } from 'esbuild';
+import { embedPage, PAGE_MODULE, PAGE_PACKAGES } from '#scripts/executable/embed-page.ts';
 import { trim } from '#scripts/executable/trim.ts';
 
 /** A bundled program. */
@@ -37,7 +38,7 @@ const settings = {
   logOverride: { 'empty-import-meta': 'silent' },
   // Optional native parts of ssh2; its pure JavaScript path is used instead.
   external: ['cpu-features', '*.node'],
-  plugins: [trim],
+  plugins: [embedPage, trim],
 } as const satisfies BuildOptions;
 
 /** Bundle the program whose main file is `entry` (relative to `root`, or absolute). */
@@ -51,7 +52,7 @@ export async function bundle(root: string, entry: string): Promise<Bundle> {
     text: file.text.replaceAll(standIn, build12),
     build: build12,
     version,
-    packages: packagesOf(Object.keys(result.metafile.inputs)),
+    packages: packagesOf(Object.keys(result.metafile.inputs).flatMap((input) => (PAGE_MODULE.test(input) ? PAGE_PACKAGES : input))),
   };
 }
 

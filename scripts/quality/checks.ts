@@ -22,6 +22,7 @@ export const checks: readonly Check[] = [
     words: ['-p', 'tsconfig.pure.json'],
     hint: 'a pure folder uses a clock, a timer, the console or another global of the host; take it as an input or return it as an output',
   },
+  { name: 'page types', tool: 'typescript/bin/tsc', words: ['-p', 'agent/features/ui/page'], hint: 'types of the browser code do not fit' },
   { name: 'lint', tool: 'oxlint/bin/oxlint', words: ['--type-aware', '--deny-warnings'], hint: 'the messages say what to do instead' },
   {
     name: 'format',

@@ -8,10 +8,13 @@ import type { Host } from '#test/lan/lab/host/host.ts';
 import { Lab } from '#test/lan/lab/lab.ts';
 import { waitFor } from '#test/lan/lab/wait-for.ts';
 import { statusOf } from '#test/lan/stage/documents.ts';
+import { serveUi } from '#test/lan/stage/ui.ts';
 import { startHosts, USER } from './hosts.ts';
 import { note, perform, step, strong } from './screen.ts';
 
-const { values } = parseArgs({ options: { keep: { type: 'boolean', default: false }, choose: { type: 'boolean', default: false } } });
+const { values } = parseArgs({
+  options: { keep: { type: 'boolean', default: false }, choose: { type: 'boolean', default: false }, socket: { type: 'string' }, port: { type: 'string' } },
+});
 let isInShell = false;
 // In the shell Ctrl-C belongs to what runs there. Anywhere else it ends the demonstration, and the namespace with it.
 process.on('SIGINT', () => {
@@ -41,7 +44,16 @@ async function demonstrate(): Promise<void> {
   process.stdout.write(`\n${strong('Done.')} ${values.keep ? '' : 'To explore this mesh from a shell: npm start -- --keep'}\n`);
   if (!values.keep) return;
   if (!laptop.isOn) await laptop.powerOn();
+  if (values.socket !== undefined && values.port !== undefined) await offerPage(laptop, values.socket, values.port);
   await keep(laptop);
+}
+
+async function offerPage(laptop: Host, socket: string, port: string): Promise<void> {
+  await waitFor("the laptop's agent answers", { withinMs: 120_000, everyMs: 500 }, async () => (await statusOf(laptop)).state === 'member');
+  const { url } = await serveUi(laptop, USER, socket);
+  url.port = port;
+  process.stdout.write(`\nThe laptop runs \`robonet ui\`. Open it in your browser:\n\n  ${strong(url.href)}\n\n`);
+  note(`From another computer, first run: ssh -L ${port}:localhost:${port} THIS_COMPUTER`);
 }
 
 async function copyFile(pi: Host, laptop: Host): Promise<void> {

@@ -1,7 +1,8 @@
 /** `npm start` at a terminal. `journeys/first-minute.test.ts` checks what it shows. */
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
+import { forwardPage } from '#scripts/start/forward-page.ts';
 import { startCommand } from './lab/command.ts';
 import { waitFor } from './lab/wait-for.ts';
 
@@ -10,7 +11,9 @@ const SCRIPTS = join(import.meta.dirname, '../../scripts');
 const DEMONSTRATION = [process.execPath, join(SCRIPTS, 'lab-shell.ts'), '--', process.execPath, join(SCRIPTS, 'start/demonstration.ts')];
 
 test('START at a terminal the screens are live, the shell of --keep is on the laptop, and leaving it ends the rest', { timeout: 300_000 }, async () => {
-  const shell = startCommand(['script', '-q', '-f', '-e', '-c', `stty cols 140 rows 50; exec ${DEMONSTRATION.join(' ')} --keep`, '/dev/null'], {
+  const page = await forwardPage();
+  onTestFinished(page.close);
+  const shell = startCommand(['script', '-q', '-f', '-e', '-c', `stty cols 140 rows 50; exec ${DEMONSTRATION.join(' ')} --keep ${page.flags.join(' ')}`, '/dev/null'], {
     keepInputOpen: true,
     timeoutMs: 280_000,
   });
@@ -19,6 +22,9 @@ test('START at a terminal the screens are live, the shell of --keep is on the la
   await waitFor('the shell is there', { withinMs: 240_000, evidence: text }, () => text().includes('admin@laptop:~$'));
   shell.child.stdin?.write('robonet nodes --json | grep -o pi-shed; echo "on $(hostname)"\r');
   await waitFor('the shell answers', { withinMs: 20_000, evidence: text }, () => /on laptop\r?\n/.test(text()));
+  const [, origin, token] = /(http:\S+)\/#token=(\S+)/.exec(text())!;
+  const overview = await fetch(`${origin}/api/page`, { method: 'POST', headers: { authorization: `Bearer ${token}` }, body: '{"panel":"nodes"}' });
+  expect(await overview.text()).toContain('pi-shed');
   shell.child.stdin?.write('exit\r');
   expect((await shell.ended).code).toBe(0);
 });

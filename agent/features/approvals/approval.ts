@@ -45,7 +45,7 @@ export async function dryRun(client: AgentClient, command: Previewed, context: V
 export async function approved<Value>(client: AgentClient, { request, value }: Ordered<Value>, context: VerbContext, patienceMs = Infinity): Promise<Value> {
   if (request === null) return value;
   const { output, signal } = context;
-  const admin = await confirm(client, request, context);
+  const admin = await signIfAdmin(client, request, context);
   const beganAt = performance.now();
   let told = '';
   let [steps, stepAt] = [0, beganAt];
@@ -70,7 +70,7 @@ export async function approved<Value>(client: AgentClient, { request, value }: O
 }
 
 /** Signs if the user is an admin whose key is available, and the request is the one that the command asked for. */
-async function confirm(client: AgentClient, request: string, context: VerbContext): Promise<Admin | null> {
+export async function signIfAdmin(client: AgentClient, request: string, context: VerbContext): Promise<Admin | null> {
   const origin = client.originOf(request);
   const admin = await currentAdmin(client, context);
   if (admin === null || context.signal.aborted) return admin;

@@ -10,6 +10,7 @@ export const config: Feature = {
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
+  panels: () => import('./panels.ts'),
   service: () => import('./service.ts'),
   background: (platform, wake) => {
     const { store, liveSettings } = platform;

@@ -10,6 +10,7 @@ export const services: Feature = {
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
+  panels: () => import('./panels.ts'),
   service: () => import('./service.ts'),
   background: ({ store, directory }, wake) => {
     const check = (): void => {

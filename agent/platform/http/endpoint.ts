@@ -125,7 +125,7 @@ export class HttpEndpoint {
       authenticate: ({ headers }: IncomingMessage) => hasToken(headers, token),
       ...(await this.#load()),
       listen,
-      certificateFile: join(this.#platform.directory, `${this.#name}.pem`),
+      withCertificateFile: (use) => use(join(this.#platform.directory, `${this.#name}.pem`)),
       onError: (message) => this.#platform.log('warning', `${this.#name} endpoint: ${message}`),
     });
   }

@@ -34,8 +34,8 @@ export interface HttpApplication {
 
 export interface HttpOptions extends HttpApplication {
   readonly listen: ListenSettings;
-  /** Where a self-signed certificate is kept. */
-  readonly certificateFile: string;
+  /** Calls `use` with the file that keeps a self-signed certificate, as the user who should own it. */
+  readonly withCertificateFile: (use: (file: string) => string) => string;
   readonly onError: (message: string) => void;
 }
 
@@ -80,11 +80,11 @@ export async function serveHttp(options: HttpOptions): Promise<HttpListener> {
   };
 }
 
-async function createServerFor({ listen, certificateFile }: HttpOptions): Promise<{ readonly server: Server; readonly certificate?: X509Certificate }> {
+async function createServerFor({ listen, withCertificateFile }: HttpOptions): Promise<{ readonly server: Server; readonly certificate?: X509Certificate }> {
   // Uploads may take any time; stalled ones hit the idle timeout. Keep-alive outlasts the clients' pools.
   const timeouts = { requestTimeout: 0, headersTimeout: HTTP_LIMITS.headersMsMax, keepAliveTimeout: 95_000 };
   if (listen.tls === 'off') return { server: createServer(timeouts) };
-  const pair = listen.tls === 'self-signed' ? await selfSigned(listen, certificateFile) : listen.tls;
+  const pair = listen.tls === 'self-signed' ? await selfSigned(listen, withCertificateFile) : listen.tls;
   const https = await import('node:https');
   try {
     return { certificate: new X509Certificate(pair.cert), server: https.createServer({ ...timeouts, ...pair, handshakeTimeout: HTTP_LIMITS.headersMsMax }) };
@@ -93,9 +93,9 @@ async function createServerFor({ listen, certificateFile }: HttpOptions): Promis
   }
 }
 
-async function selfSigned(listen: ListenSettings, file: string): Promise<{ readonly cert: string; readonly key: string }> {
+async function selfSigned(listen: ListenSettings, withFile: HttpOptions['withCertificateFile']): Promise<{ readonly cert: string; readonly key: string }> {
   const { selfSignedCertificate } = await import('./certificate.ts');
-  const pem = selfSignedCertificate(file, configuredNames(listen), [...ownNames(), LOOPBACK, '::1', ...externalAddresses()]);
+  const pem = withFile((file) => selfSignedCertificate(file, configuredNames(listen), [...ownNames(), LOOPBACK, '::1', ...externalAddresses()]));
   return { cert: pem, key: pem };
 }
 

@@ -1,0 +1,45 @@
+/** Settings and their history on the web page. */
+import type { Block, Panel } from '#agent/platform/panel.ts';
+import { diffLines, showValue } from './views.ts';
+
+const TONES = { applied: 'good', running: 'active', reverted: 'critical', cancelled: 'muted' } as const;
+
+export const panels: readonly Panel[] = [
+  {
+    id: 'config',
+    title: 'Configuration',
+    async load({ api, item }) {
+      const { nodes, unreachable } = await api.call('config.get', { key: item });
+      const settings: Block = {
+        kind: 'table',
+        title: item === undefined ? `Settings on ${nodes[0]?.node ?? 'this node'}` : 'Value on each node',
+        columns: [item === undefined ? 'Setting' : 'Node', 'Value', 'Source'],
+        rows: [
+          ...nodes.flatMap((node) =>
+            node.settings.map(({ key, value, source, conflict }) => ({
+              cells: [
+                item === undefined ? { text: key, link: { panel: 'config', item: key } } : node.node,
+                { text: showValue(value), code: true },
+                conflict === null ? source : ({ text: conflict, tone: 'warning' } as const),
+              ],
+            })),
+          ),
+          ...unreachable.map((node) => ({ cells: [node, null, { text: 'unreachable', tone: 'critical' } as const] })),
+        ],
+        empty: 'No settings.',
+      };
+      const changes = (await api.call('config.history', {})).filter(({ edits }) => item === undefined || edits.some(({ key }) => key === item));
+      const history: Block = {
+        kind: 'table',
+        title: 'Changes',
+        columns: ['Version', 'State', 'Change', 'By', 'When', 'Reason'],
+        rows: changes.map((change) => {
+          const { version, state, by, at, reason } = change;
+          return { cells: [version, { text: state, tone: TONES[state] }, diffLines(change).join('; '), by, { value: at, unit: 'time' }, reason || null] };
+        }),
+        empty: 'No changes yet. Make one with `robonet config set KEY VALUE`.',
+      };
+      return [settings, history];
+    },
+  },
+];

@@ -1,0 +1,180 @@
+import { join } from 'node:path';
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { features } from '#agent/features.ts';
+import { eventually, startAgents } from '#test/kit/agents.ts';
+import { accessibilityViolations, DESKTOP, launchBrowser, openPage, PHONE } from '#test/kit/browser.ts';
+import { startUi } from '#test/kit/ui.ts';
+
+vi.setConfig({ testTimeout: 180_000, hookTimeout: 120_000 });
+const MARKUP = '<img src=x onerror=alert(1)><b>bold</b>';
+let mesh, attic, ui, browser, page, faults;
+
+const example = {
+  id: 'example',
+  title: 'Example',
+  search: 'Find a step',
+  load: async ({ query }) => [
+    { kind: 'figures', figures: [{ label: 'Searched', value: query || null }] },
+    {
+      kind: 'graph',
+      title: 'Backup',
+      steps: [
+        { id: 'a', label: 'dump', needs: [], state: { text: 'done', tone: 'good' }, detail: MARKUP },
+        { id: 'b', label: 'compress', needs: ['a'], state: { text: 'running', tone: 'active' } },
+        { id: 'c', label: 'checksum', needs: ['a'], state: { text: 'failed', tone: 'critical' } },
+        { id: 'd', label: 'upload', needs: ['b', 'c'] },
+      ],
+    },
+    {
+      kind: 'table',
+      title: 'Numbers',
+      columns: ['Name', 'Size'],
+      rows: Array.from({ length: 120 }, (_, index) => ({
+        cells: [`file ${index}`, { value: index * 1024, unit: 'bytes' }],
+        actions: index > 0 ? [] : [{ label: 'Drill', method: 'drill', input: { nodes: ['cellar'] }, fields: [{ name: 'reason', label: 'Reason' }] }],
+      })),
+      empty: '',
+    },
+  ],
+};
+
+beforeAll(async () => {
+  features.push({ name: 'example', requires: [], panels: async () => ({ panels: [example] }) });
+  [mesh, browser] = await Promise.all([startAgents(['attic', 'cellar', 'shed']), launchBrowser()]);
+  [attic] = mesh.agents;
+  await eventually(() => expect(mesh.agents.map(({ node }) => node.status().mesh.voters)).toEqual([3, 3, 3]));
+  ui = await startUi(['--socket', attic.client.path], { HOME: join(mesh.folder, 'home') });
+  ({ page, faults } = await openPage(browser, ui.url));
+});
+
+afterEach(() => expect(faults).toEqual([]));
+
+afterAll(async () => {
+  await browser.close();
+  await ui.stop();
+  await mesh.stop();
+});
+
+const shows = (text, on = page) => on.locator('main').getByText(text).first().waitFor();
+const click = (name, within = page) => within.getByRole('button', { name }).click();
+const visit = async (route, on = page) => {
+  await on.goto(`${ui.origin}/#/${route}`);
+  await on.evaluate('new Promise(requestAnimationFrame)');
+  await on.locator('.blocks').waitFor();
+};
+const unsignedRequest = async (admission) => (await attic.client.call('set-admission', { admission })).request;
+const phaseOf = async (request) => (await attic.client.call('request', { request })).phase;
+
+async function tabTo(name) {
+  for (let presses = 0; presses < 60; presses += 1) {
+    await page.keyboard.press('Tab');
+    if (name.test(await page.evaluate('document.activeElement.ariaLabel ?? document.activeElement.innerText'))) return;
+  }
+  throw new Error(`the keyboard does not reach ${name}`);
+}
+
+test('the token leaves the address bar, and a browser without it must sign in', async () => {
+  await shows('3 of 3');
+  expect(page.url()).not.toContain('token');
+  const { page: other } = await openPage(browser, ui.origin);
+  onTestFinished(() => other.close());
+  await other.getByLabel('Address or token').fill('wrong');
+  await click('Sign in', other);
+  await shows('That token is not valid.', other);
+  expect(await accessibilityViolations(other)).toEqual([]);
+  await other.getByLabel('Address or token').fill(ui.url);
+  await click('Sign in', other);
+  await shows('3 of 3', other);
+});
+
+test('a request is approved by keyboard alone, and focus is never lost', async () => {
+  const request = await unsignedRequest('token');
+  await tabTo(/^Approvals/);
+  await page.keyboard.press('Enter');
+  await shows(request.slice(0, 8));
+  await tabTo(/^Approve /);
+  await page.keyboard.press('Enter');
+  await page.getByRole('dialog').getByText('admission: token').waitFor();
+  expect(await accessibilityViolations(page)).toEqual([]);
+  await tabTo(/^Approve$/);
+  await page.keyboard.press('Enter');
+  await eventually(async () => expect(await phaseOf(request)).toBe('done'));
+  await shows('No request is waiting');
+  await expect.poll(() => page.evaluate('document.activeElement.tagName')).toBe('H1');
+});
+
+test('a request is denied', async () => {
+  const request = await unsignedRequest('open');
+  await visit('approvals');
+  await click(`Deny ${request.slice(0, 8)}`);
+  await click('Deny', page.getByRole('dialog'));
+  await eventually(async () => expect(await phaseOf(request)).not.toBe('open'));
+  expect(attic.node.status().mesh.admission).toBe('token');
+});
+
+test('commands, output and alerts are shown as text', async () => {
+  await attic.robonet(['run', '--', 'echo', MARKUP]);
+  await attic.client.call('alerts.notify', { source: 'test', summary: MARKUP });
+  await visit('alerts');
+  await shows(MARKUP);
+  await visit('tasks');
+  await shows(`echo ${MARKUP}`);
+  await page.locator('tbody th a').first().click();
+  expect(await page.getByRole('group', { name: 'Output' }).textContent()).toBe(`${MARKUP}\n`);
+  expect(await page.locator('main img, main b').count()).toBe(0);
+});
+
+test('a sentence is drawn as a plan and runs only when told to', async () => {
+  const type = async (sentence) => {
+    await page.getByLabel('Question or command').fill(sentence);
+    await page.keyboard.press('Enter');
+  };
+  await type('frobnicate the attic');
+  await page.getByRole('region', { name: /frobnicate/ }).waitFor();
+  await type('reboot cellar');
+  await page.getByRole('list', { name: 'Plan' }).getByText('reboot').waitFor();
+  await page.getByRole('button', { name: 'Confirm and run' }).waitFor();
+  expect(attic.node.status().approvals).toEqual([]);
+  await type('how much memory is free?');
+  await click(/^Run$/);
+  await page.getByRole('table', { name: 'Result' }).getByText('cellar').waitFor();
+  expect(await accessibilityViolations(page)).toEqual([]);
+  await click('Close');
+});
+
+test("a feature's panel is searched, sorted, filtered and paged, and its action gets the typed field", async () => {
+  await visit('example');
+  await page.getByRole('searchbox', { name: 'Find a step' }).fill('a&b #c');
+  await click('Search');
+  await shows('a&b #c');
+  await shows('after compress, checksum');
+  await click('Drill');
+  await page.getByLabel('Reason').fill('just checking');
+  await page.keyboard.press('Enter');
+  await eventually(async () => expect((await attic.robonet(['audit', '--json'])).out).toContain('just checking'));
+  const names = () => page.locator('tbody th').allTextContents();
+  await click('Size');
+  await click('Size');
+  await click('Next');
+  await expect.poll(async () => (await names())[0]).toBe('file 94');
+  await page.getByLabel('Filter Numbers').fill('FILE 119');
+  await expect.poll(names).toEqual(['file 119']);
+});
+
+test.each([
+  ['desktop', 'light', DESKTOP],
+  ['phone', 'dark', PHONE],
+])('on a %s in %s, no page breaks an accessibility rule or scrolls sideways', async (_device, colorScheme, device) => {
+  const request = await unsignedRequest('closed');
+  onTestFinished(() => attic.robonet(['deny', request]));
+  const opened = await openPage(browser, ui.url, { ...device, colorScheme });
+  onTestFinished(() => opened.page.close());
+  const { panels } = await ui.post('page', { panel: 'nodes' });
+  for (const route of [...panels.map(({ id }) => id), 'nodes/cellar', 'trust/cellar', 'nodes/nobody']) {
+    await visit(route, opened.page);
+    expect(await accessibilityViolations(opened.page), route).toEqual([]);
+    expect(await opened.page.evaluate('document.documentElement.scrollWidth'), route).toBe(device.viewport.width);
+    if (process.env.SHOTS) await opened.page.screenshot({ path: `${process.env.SHOTS}/${_device}-${route.replace('/', '-')}.png` });
+  }
+  expect(opened.faults).toEqual([]);
+});

@@ -1,0 +1,19 @@
+/** The address of a page: `#/PANEL/ITEM?since=MS&q=TEXT`. */
+import type { Route } from '../protocol.ts';
+
+export function parseRoute(hash: string): Route {
+  const [, panel, item, search] = /^#\/([^/?]*)(?:\/([^?]+))?(?:\?(.*))?$/.exec(hash) ?? [];
+  const parameters = new URLSearchParams(search);
+  return {
+    panel: panel || 'nodes',
+    // Unlike decodeURIComponent, this does not throw on a mistyped address.
+    item: item && (new URLSearchParams(`item=${item}`).get('item') ?? undefined),
+    sinceMs: Number(parameters.get('since')) || undefined,
+    query: parameters.get('q') ?? undefined,
+  };
+}
+
+export function hrefOf({ panel, item, sinceMs, query }: Route): string {
+  const search = new URLSearchParams({ ...(sinceMs ? { since: String(sinceMs) } : {}), ...(query ? { q: query } : {}) }).toString();
+  return `#/${encodeURIComponent(panel)}${item ? `/${encodeURIComponent(item)}` : ''}${search && `?${search}`}`;
+}

@@ -1,0 +1,97 @@
+/** The sentence box. Nothing runs until its plan has been shown. */
+import type { JSX } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import type { Outcome, Plan } from '../protocol.ts';
+import { post, type RequestError } from './api.ts';
+import { Prose } from './cell.tsx';
+import { GraphView } from './graph.tsx';
+import { Icon } from './icon.tsx';
+import { NoticeView } from './notice.tsx';
+import { TableView } from './table.tsx';
+
+interface State {
+  readonly sentence: string;
+  readonly plan?: Plan;
+  readonly outcome?: Outcome;
+  readonly error?: RequestError;
+  readonly isBusy?: boolean;
+}
+
+export function Sentence({ onRun }: { onRun: () => void }): JSX.Element {
+  const [text, setText] = useState('');
+  const [state, setState] = useState<State>();
+  const input = useRef<HTMLInputElement>(null);
+  const card = useRef<HTMLElement>(null);
+  useEffect(() => card.current?.focus(), [state?.plan, state?.error]);
+
+  /** An answer is dropped if the user has moved on meanwhile. */
+  const request = async (before: State, load: () => Promise<Partial<State>>): Promise<void> => {
+    const waiting = { ...before, isBusy: true };
+    setState(waiting);
+    const loaded = await load().catch((error: unknown) => ({ error: error as RequestError }));
+    setState((now) => (now === waiting ? { ...before, ...loaded } : now));
+  };
+  const makePlan = (sentence: string): void => {
+    setText(sentence);
+    void request({ sentence }, async () => ({ plan: await post<Plan>('plan', { sentence }) }));
+  };
+  const run = (current: State, plan: string): void => {
+    card.current?.focus();
+    void request(current, async () => ({ outcome: await post<Outcome>('run', { sentence: current.sentence, plan }).finally(onRun) }));
+  };
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    makePlan(text.trim());
+  };
+  const close = (): void => {
+    setState(undefined);
+    input.current?.focus();
+  };
+  const { plan, outcome, error, isBusy } = state ?? {};
+  return (
+    <div class="sentence" onKeyDown={(event) => event.key === 'Escape' && close()}>
+      <form onSubmit={submit}>
+        <Icon name="sentence" />
+        <input
+          ref={input}
+          aria-label="Question or command"
+          placeholder="Ask or command: how much memory is free?"
+          autocomplete="off"
+          autocapitalize="none"
+          required
+          value={text}
+          onInput={(event) => setText(event.currentTarget.value)}
+        />
+        <button>Plan</button>
+      </form>
+      {state && (
+        <section ref={card} class="card plan" aria-labelledby="plan-title" tabIndex={-1}>
+          <p id="plan-title" class="summary">
+            <Prose text={plan === undefined ? state.sentence : plan.kind === 'plan' ? plan.summary : plan.message} />
+          </p>
+          {plan?.kind === 'plan' && <GraphView graph={plan.graph} />}
+          <div role="status">
+            {isBusy && <NoticeView tone="active" text={plan === undefined ? 'Planning…' : 'Running…'} next="" />}
+            {error && <NoticeView tone="critical" text={error.message} next={error.next} />}
+            {outcome && <NoticeView tone="active" text={outcome.message} next="" />}
+          </div>
+          <div class="row">
+            {plan?.kind === 'unclear' &&
+              plan.choices.map((choice) => (
+                <button key={choice} onClick={() => makePlan(choice)}>
+                  {choice}
+                </button>
+              ))}
+            {plan?.kind === 'plan' && !isBusy && !outcome && !error && (
+              <button class={plan.changes ? 'primary danger' : 'primary'} onClick={() => run(state, plan.id)}>
+                {plan.changes ? 'Confirm and run' : 'Run'}
+              </button>
+            )}
+            <button onClick={close}>Close</button>
+          </div>
+        </section>
+      )}
+      {outcome?.table && <TableView table={outcome.table} />}
+    </div>
+  );
+}

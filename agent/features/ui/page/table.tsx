@@ -1,0 +1,111 @@
+/** A table that sorts, filters and paginates in the browser. */
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import type { Cell, Table } from '#agent/platform/panel.ts';
+import type { Button } from '../protocol.ts';
+import { Buttons } from './actions.tsx';
+import { CellView, Prose } from './cell.tsx';
+import { capitalized, textOf } from './format.ts';
+
+const PAGE_ROWS = 25;
+const FILTER_ROWS_MIN = 8;
+const collator = new Intl.Collator(undefined, { numeric: true });
+
+function sortKey(cell: Cell | undefined = null): string | number | null {
+  return cell === null || typeof cell !== 'object' ? cell : 'text' in cell ? cell.text : cell.value;
+}
+
+/** Missing values come last in both directions. */
+function compare(a: Cell | undefined, b: Cell | undefined, direction: number): number {
+  const [left, right] = [sortKey(a), sortKey(b)];
+  if (left === null || right === null) return Number(left === null) - Number(right === null);
+  return direction * (typeof left === 'number' && typeof right === 'number' ? left - right : collator.compare(String(left), String(right)));
+}
+
+export function TableView({ table: { title, columns, rows, empty } }: { table: Table<Button> }): JSX.Element {
+  const [filter, setFilter] = useState('');
+  const [sort, setSort] = useState<{ column: number; direction: number }>();
+  const [wantedPage, setPage] = useState(0);
+  const needle = filter.trim().toLowerCase();
+  const matching = rows.filter(({ cells }) => needle === '' || cells.some((cell) => textOf(cell).toLowerCase().includes(needle)));
+  if (sort !== undefined) matching.sort((a, b) => compare(a.cells[sort.column], b.cells[sort.column], sort.direction));
+  const lastPage = Math.max(0, Math.ceil(matching.length / PAGE_ROWS) - 1);
+  const page = Math.min(wantedPage, lastPage);
+  const shown = matching.slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS);
+  const hasActions = shown.some(({ actions = [] }) => actions.length > 0);
+  const seen = new Map<string, number>();
+  const keyOf = (name: string): string => `${seen.set(name, (seen.get(name) ?? 0) + 1).get(name)} ${name}`;
+  const sortBy = (column: number): void => {
+    setSort({ column, direction: sort?.column === column ? -sort.direction : 1 });
+    setPage(0);
+  };
+  return (
+    <section class="card">
+      <header>
+        <h2>
+          {title} {rows.length > 0 && <span class="count">{matching.length}</span>}
+        </h2>
+        {(rows.length >= FILTER_ROWS_MIN || filter !== '') && (
+          <input type="search" placeholder="Filter" aria-label={`Filter ${title}`} value={filter} onInput={(event) => setFilter(event.currentTarget.value)} />
+        )}
+      </header>
+      {shown.length === 0 ? (
+        <p class="empty">
+          <Prose text={rows.length === 0 ? empty : 'No row matches the filter.'} />
+        </p>
+      ) : (
+        <div class="scroll">
+          <table aria-label={title}>
+            <thead>
+              <tr>
+                {columns.map((column, index) => (
+                  <th key={column} scope="col" aria-sort={sort?.column !== index ? undefined : sort.direction > 0 ? 'ascending' : 'descending'}>
+                    <button onClick={() => sortBy(index)}>{capitalized(column) || 'Details'}</button>
+                  </th>
+                ))}
+                {hasActions && (
+                  <th scope="col">
+                    <span class="hidden">Actions</span>
+                  </th>
+                )}
+              </tr>
+            </thead>
+            <tbody>
+              {shown.map(({ cells, actions }) => (
+                <tr key={keyOf(textOf(cells[0]))}>
+                  {columns.map((column, index) => {
+                    const Tag = index === 0 ? 'th' : 'td';
+                    const { length } = textOf(cells[index]);
+                    return (
+                      <Tag key={column} scope={index === 0 ? 'row' : undefined} data-label={capitalized(column)} class={length > 24 ? 'long' : undefined}>
+                        <CellView cell={cells[index]} />
+                      </Tag>
+                    );
+                  })}
+                  {hasActions && (
+                    <td class="actions">
+                      <Buttons buttons={actions} subject={textOf(cells[0])} />
+                    </td>
+                  )}
+                </tr>
+              ))}
+            </tbody>
+          </table>
+        </div>
+      )}
+      {lastPage > 0 && (
+        <footer class="row">
+          <span role="status">
+            Page {page + 1} of {lastPage + 1}
+          </span>
+          <button aria-disabled={page === 0} onClick={() => setPage(Math.max(0, page - 1))}>
+            Previous
+          </button>
+          <button aria-disabled={page === lastPage} onClick={() => setPage(Math.min(lastPage, page + 1))}>
+            Next
+          </button>
+        </footer>
+      )}
+    </section>
+  );
+}

@@ -1,0 +1,41 @@
+/** The end of a task's output as plain text. */
+import { stripVTControlCharacters } from 'node:util';
+import type { TaskView } from '#agent/features/tasks/task.ts';
+import { TranscriptReader } from '#agent/features/tasks/transcript.ts';
+import type { ApiCaller } from '#agent/platform/contract.ts';
+import { UI_LIMITS } from '../limits.ts';
+
+class Tail {
+  readonly #reader = new TranscriptReader((_stream, data) => (this.bytes = Buffer.concat([this.bytes, data]).subarray(-UI_LIMITS.outputBytesMax)));
+  bytes = Buffer.alloc(0);
+  offset = 0;
+
+  push(offset: number, piece: Buffer): void {
+    // Another browser may have read the same piece meanwhile.
+    if (offset !== this.offset) return;
+    this.offset += piece.length;
+    this.#reader.push(piece);
+  }
+}
+
+/** Kept for the last few tasks, so that a refresh fetches only new output. */
+const tails = new Map<string, { readonly attempt: number; readonly tail: Tail }>();
+const TAILS_MAX = 8;
+
+export async function readOutput(api: ApiCaller, id: string): Promise<{ readonly task: TaskView; readonly text: string; readonly isCut: boolean }> {
+  for (;;) {
+    const known = tails.get(id);
+    const offset = known?.tail.offset ?? 0;
+    const { task, output } = await api.call('task-read', { task: id, offset, waitMs: 0 });
+    if (tails.size >= TAILS_MAX) tails.clear();
+    if (known !== undefined && known.attempt !== task.attempt) {
+      tails.delete(id);
+      continue;
+    }
+    const tail = known?.tail ?? new Tail();
+    tails.set(id, { attempt: task.attempt, tail });
+    tail.push(offset, Buffer.from(output, 'base64'));
+    if (output === '' || tail.offset >= task.outputBytes)
+      return { task, text: stripVTControlCharacters(tail.bytes.toString()), isCut: tail.bytes.length === UI_LIMITS.outputBytesMax };
+  }
+}

@@ -1,0 +1,19 @@
+/** Keeps slow, optional data from delaying the page. */
+import { setTimeout } from 'node:timers/promises';
+
+const WAIT_MS = 400;
+
+/** Reads at most once per `maxAgeMs`, and returns the previous value while a read is slow. Undefined after a failure. */
+export function recent<Value>(maxAgeMs: number, read: () => Promise<Value>): () => Promise<Value | undefined> {
+  let value: Value | undefined;
+  let readAt = -Infinity;
+  let reading: Promise<void> | undefined;
+  const refresh = async (): Promise<void> => {
+    value = await read().catch(() => undefined);
+    [readAt, reading] = [performance.now(), undefined];
+  };
+  return async () => {
+    if (performance.now() - readAt > maxAgeMs) await Promise.race([(reading ??= refresh()), setTimeout(WAIT_MS)]);
+    return value;
+  };
+}
