@@ -13,10 +13,13 @@ const DEMONSTRATION = [process.execPath, join(SCRIPTS, 'lab-shell.ts'), '--', pr
 test('START at a terminal the screens are live, the shell of --keep is on the laptop, and leaving it ends the rest', { timeout: 300_000 }, async () => {
   const page = await forwardPage();
   onTestFinished(page.close);
-  const shell = startCommand(['script', '-q', '-f', '-e', '-c', `stty cols 140 rows 50; exec ${DEMONSTRATION.join(' ')} --keep ${page.flags.join(' ')}`, '/dev/null'], {
-    keepInputOpen: true,
-    timeoutMs: 280_000,
-  });
+  const shell = startCommand(
+    ['script', '-q', '-f', '-e', '-c', `stty cols 140 rows 50; exec ${DEMONSTRATION.join(' ')} --keep ${page.flags.join(' ')}`, '/dev/null'],
+    {
+      keepInputOpen: true,
+      timeoutMs: 280_000,
+    },
+  );
   const text = (): string => stripVTControlCharacters(shell.stdout());
   await waitFor('the progress of an upload is drawn', { withinMs: 100_000, everyMs: 20, evidence: text }, () => /sending .*MiB of .*MiB/.test(text()));
   await waitFor('the shell is there', { withinMs: 240_000, evidence: text }, () => text().includes('admin@laptop:~$'));

@@ -18,7 +18,13 @@ export const panels: readonly Panel[] = [
         const healthy = replicas.filter((replica) => replica.state === 'healthy').length;
         const nodes = replicas.map(({ node }) => node).join(', ');
         return {
-          cells: [{ text: name, link: { panel: 'services', item: name } }, stateCell(state), `${healthy} of ${spec.replicas}`, nodes || null, spec.port ?? null],
+          cells: [
+            { text: name, link: { panel: 'services', item: name } },
+            stateCell(state),
+            `${healthy} of ${spec.replicas}`,
+            nodes || null,
+            spec.port ?? null,
+          ],
           actions: [stop(service)],
         };
       });
@@ -47,7 +53,9 @@ async function servicePage(api: ApiCaller, service: ServiceView): Promise<readon
       kind: 'table',
       title: 'Replicas',
       columns: ['Node', 'State', 'Restarts', 'Detail'],
-      rows: replicas.map((each) => ({ cells: [{ text: each.node, link: { panel: 'nodes', item: each.node } }, stateCell(each.state), each.restarts, each.detail] })),
+      rows: replicas.map((each) => ({
+        cells: [{ text: each.node, link: { panel: 'nodes', item: each.node } }, stateCell(each.state), each.restarts, each.detail],
+      })),
       empty: 'No replica is placed.',
     },
     { kind: 'text', title: 'Log', text: log },

@@ -72,6 +72,8 @@ export class LobbyProtocol {
       return;
     }
     if (context.lobby === 'host' && message.kind === 'admit-req') {
+      // The machine may have been admitted while this message was under way.
+      if (this.#deps.admission.lobbySessions.get(peer.text) !== session) return;
       const name = isNodeName(message.name) ? message.name : nodeNameOf(message.name);
       const before = this.#deps.admission.lobby.entries.find((entry) => bytesEqual(entry.aid, peer.aid));
       const capabilities = message.capabilities.slice();

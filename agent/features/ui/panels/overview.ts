@@ -65,7 +65,11 @@ function figures(snapshot: Snapshot, nodes: readonly NodeView[]): Figures {
     figures: [
       { label: 'Nodes online', value: `${online.length} of ${nodes.length}`, note: `${cores} cores available` },
       { label: 'Leader', value: status.mesh?.leader ?? 'none', note: quorumWords(status) },
-      { label: 'Alerts', value: { text: String(alerts?.length ?? '?'), link: { panel: 'alerts' } }, note: alerts === undefined ? 'Not available' : (alerts[0]?.summary ?? 'None firing') },
+      {
+        label: 'Alerts',
+        value: { text: String(alerts?.length ?? '?'), link: { panel: 'alerts' } },
+        note: alerts === undefined ? 'Not available' : (alerts[0]?.summary ?? 'None firing'),
+      },
       {
         label: 'Approvals',
         value: { text: String(waiting), link: { panel: 'approvals' } },
