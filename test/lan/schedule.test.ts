@@ -36,7 +36,8 @@ const lan = useLan(
 );
 
 const problems = async (): Promise<readonly Problem[]> => (await statusOf(lan.host('attic'))).problems.filter(({ code }) => code === 'SCHEDULE_TELLS');
-const within = { withinMs: 20_000, evidence: () => lan.evidence() };
+/** A fast clock starts from the real time again after a power cut, and must first catch up. */
+const within = { withinMs: 90_000, evidence: () => lan.evidence() };
 
 test('WFL-09 a sentence becomes a draft, a schedule, copies, and a message when a copy fails', async () => {
   const [attic, shed] = [lan.host('attic'), lan.host('shed')];

@@ -1,10 +1,9 @@
-/** Runs the actions of one stage for `robonet do`: preview, confirmation, approval. Each runs only if the one before it succeeded. */
+/** Runs an action for `robonet do`: preview, confirmation, approval. */
 import { reportMissing } from '#agent/cli/gathered.ts';
 import { carryOut, preview, sayPlan, showPlan } from '#agent/features/actions/act-command.ts';
 import { ERRANDS } from '#agent/features/actions/errands.ts';
-import { stepsOf } from '#agent/features/plans/graph.ts';
 import { named } from '#agent/features/plans/verbs.ts';
-import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import type { ExitCode } from '#core/errors/exit-codes.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { answerOf } from './answer.ts';
@@ -20,7 +19,8 @@ interface Consent {
   confirm(action: string): Promise<void>;
 }
 
-export async function runActions(run: StageRun, consent: Consent, context: VerbContext): Promise<{ readonly exit: ExitCode; readonly hasFailed: boolean }> {
+/** Says which nodes are left out, or that none matches. */
+export function reportTargets(run: StageRun, context: VerbContext): ExitCode {
   const { plan, stage, mesh, conclusion } = run;
   const { output } = context;
   const exit = reportMissing(output, 1, [], [...conclusion.failed, ...conclusion.silent]);
@@ -28,18 +28,14 @@ export async function runActions(run: StageRun, consent: Consent, context: VerbC
     const answer = answerOf(stage, conclusion, mesh.lexicon.verbs).replace(/\.$/, ', so nothing was done.');
     output.line(printable(answer));
     output.document('sentence', { ...plan, answer, nodes: [], unknown: conclusion.unknown });
-    return { exit, hasFailed: false };
+    return exit;
   }
   const offline = actionTargets(stage, mesh, conclusion).offline.map((name) => ({ name, why: 'offline' }));
   for (const { name, why } of [...conclusion.unknown, ...offline]) output.note(`${output.notePalette.warn('left out')} ${printable(`${name}: ${why}`)}`);
-  for (const act of stepsOf(stage, 'act')) {
-    const ended = await runAction(act, run, consent, context);
-    if (ended !== EXIT.ok) return { exit: ended, hasFailed: true };
-  }
-  return { exit, hasFailed: false };
+  return exit;
 }
 
-async function runAction(
+export async function runAction(
   { action, words }: Act,
   { client, plan, stage, mesh, conclusion }: StageRun,
   { confirm, isDryRun }: Consent,

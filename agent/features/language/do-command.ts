@@ -5,14 +5,14 @@ import { confirmed } from '#agent/cli/confirm.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { someNames } from '#agent/cli/gathered.ts';
 import { type Graph, graphId, stagesOf, stepOf, stepWords } from '#agent/features/plans/graph.ts';
-import { workflowFault } from '#agent/features/plans/type-check.ts';
+import { executePlan } from '#agent/features/workflows/execute-plan.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { callIntent, printAnswer } from './do-answer.ts';
+import { callIntent, printAnswer, type StageRun } from './do-answer.ts';
 import { costWords, outlookOf, targetsOf } from './outlook.ts';
 import { faultOf, interpret, loadMesh, type Mesh } from './planner.ts';
 import { mayBeProposed } from './read-sentence.ts';
@@ -39,10 +39,13 @@ export async function doSentence(features: readonly Feature[], invocation: Invoc
   const plan = { sentence, id: graphId(graph), steps: graph };
   const path = invocation.text('save');
   if (path !== undefined) {
-    const fault = workflowFault(graph);
-    if (fault !== undefined) throw new Fault('RN-TASK-007', fault);
     const { saveWorkflow } = await import('#agent/features/workflows/save-plan.ts');
-    return saveWorkflow(path, { sentence, steps: asSchedule(graph, Date.now()) }, context, invocation.flag('dryRun') || invocation.flag('plan'));
+    return saveWorkflow(
+      path,
+      { sentence, steps: stepOf(graph, 'wait') === undefined ? graph : asSchedule(graph, Date.now()) },
+      context,
+      invocation.flag('dryRun') || invocation.flag('plan'),
+    );
   }
   if (reading.intent !== undefined) return callIntent(client, plan, reading.intent, invocation, context);
   if ((stepOf(graph, 'schedule') ?? stepOf(graph, 'wait')) !== undefined)
@@ -88,16 +91,21 @@ async function runNow(
   let confirmation: Promise<void> | undefined;
   const confirm = (action: string): Promise<void> => (confirmation ??= confirmed(action, plan.id, invocation, context));
   let exit: ExitCode = EXIT.ok;
-  for (const stage of stages) {
-    const conclusion = await conclude(stage, mesh, bound(client, { signal }));
-    const run = { client, plan, stage, mesh, conclusion };
-    const ended =
-      stepOf(stage, 'act') === undefined
-        ? { exit: printAnswer(run, context), hasFailed: false }
-        : await (await import('./do-act.ts')).runActions(run, { confirm, isDryRun: invocation.flag('dryRun') }, context);
-    if (ended.hasFailed) return ended.exit;
-    if (exit === EXIT.ok) exit = ended.exit;
-  }
+  let run: StageRun;
+  await executePlan(plan.steps, {
+    query: async (stage) => {
+      const conclusion = await conclude(stage, mesh, bound(client, { signal }));
+      run = { client, plan, stage, mesh, conclusion };
+      const ended = stepOf(stage, 'act') === undefined ? printAnswer(run, context) : (await import('./do-act.ts')).reportTargets(run, context);
+      if (exit === EXIT.ok) exit = ended;
+      return (conclusion.found ?? targetsOf(stage, mesh.status)).map(({ name }) => name);
+    },
+    act: async (_, act) => {
+      const ended = await (await import('./do-act.ts')).runAction(act, run, { confirm, isDryRun: invocation.flag('dryRun') }, context);
+      if (ended !== EXIT.ok) exit = ended;
+      return ended === EXIT.ok;
+    },
+  });
   return exit;
 }
 

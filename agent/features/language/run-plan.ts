@@ -1,6 +1,8 @@
 /** Runs a confirmed plan inside the agent. The call returns once the first change is requested; later steps follow when it is done. */
 import { failureWords } from '#agent/features/approvals/command-words.ts';
-import { type Graph, stagesOf, stepOf, stepsOf } from '#agent/features/plans/graph.ts';
+import type { Conclusion } from '#agent/features/plans/conclusion.ts';
+import { type Graph, stepOf } from '#agent/features/plans/graph.ts';
+import { executePlan } from '#agent/features/workflows/execute-plan.ts';
 import type { ApiContext } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -39,47 +41,42 @@ export async function runPlan(run: Run): Promise<Result> {
     const { when } = await api.call('schedule-add', { sentence, steps: asSchedule(graph, platform.clock.now().wall) });
     return { answer: `Scheduled ${when}.`, rows: [], request: null };
   }
-  const steps = runStages(run);
   const results: Result[] = [];
-  // Not `for await`: leaving that loop would end the generator.
-  for (let next = await steps.next(); next.done !== true; next = await steps.next()) {
-    results.push(next.value);
-    if (next.value.request === null) continue;
-    void finish(steps, run);
-    break;
-  }
+  const requested = Promise.withResolvers<void>();
+  const hasReturned = (): boolean => results.some(({ request }) => request !== null);
+  const finished = runStages(run, (result) => {
+    if (hasReturned()) platform.log('info', `"${sentence}": ${result.answer}`);
+    else results.push(result);
+    if (hasReturned()) requested.resolve();
+  });
+  await Promise.race([requested.promise, finished]);
+  finished.catch((error: unknown) => {
+    if (!platform.signal.aborted) platform.node.record({ code: 'SENTENCE_STOPPED', severity: 'warning', text: `"${sentence}" stopped: ${messageOf(error)}` });
+  });
   return { answer: results.map(({ answer }) => answer).join(' '), rows: results.flatMap(({ rows }) => rows), request: results.at(-1)?.request ?? null };
 }
 
-async function finish(steps: AsyncGenerator<Result>, { sentence, platform }: Run): Promise<void> {
-  try {
-    for await (const { answer } of steps) platform.log('info', `"${sentence}": ${answer}`);
-  } catch (error) {
-    if (!platform.signal.aborted) platform.node.record({ code: 'SENTENCE_STOPPED', severity: 'warning', text: `"${sentence}" stopped: ${messageOf(error)}` });
-  }
-}
-
-async function* runStages({ sentence, reading, mesh, platform, context }: Run): AsyncGenerator<Result> {
+function runStages({ sentence, reading, mesh, platform, context }: Run, report: (result: Result) => void): Promise<void> {
   const api = bound(platform.api, { caller: context.caller });
   const { verbs } = mesh.lexicon;
-  let pending: string | null = null;
-  for (const stage of stagesOf(reading.graph)) {
-    await succeeded(pending, platform);
-    const acts = stepsOf(stage, 'act');
-    const missing = noMatch(stage, mesh);
-    if (missing !== undefined) {
-      yield { answer: missing, rows: [], request: null };
-      return;
-    }
-    const conclusion = await conclude(stage, mesh, api);
-    if (acts.length === 0 || conclusion.found?.length === 0) {
-      const answer = answerOf(stage, conclusion, verbs);
-      yield { answer: acts.length === 0 ? answer : answer.replace(/\.$/, ', so nothing was done.'), rows: rowsOf(stage, conclusion, verbs), request: null };
-      continue;
-    }
-    const { needs, on, offline } = actionTargets(stage, mesh, conclusion);
-    for (const act of acts) {
-      await succeeded(pending, platform);
+  let conclusion: Conclusion;
+  return executePlan(reading.graph, {
+    query: async (stage) => {
+      const missing = noMatch(stage, mesh);
+      if (missing !== undefined) {
+        report({ answer: missing, rows: [], request: null });
+        return null;
+      }
+      conclusion = await conclude(stage, mesh, api);
+      const isQuestion = stepOf(stage, 'act') === undefined;
+      if (isQuestion || conclusion.found?.length === 0) {
+        const answer = answerOf(stage, conclusion, verbs);
+        report({ answer: isQuestion ? answer : answer.replace(/\.$/, ', so nothing was done.'), rows: rowsOf(stage, conclusion, verbs), request: null });
+      }
+      return (conclusion.found ?? targetsOf(stage, mesh.status)).map(({ name }) => name);
+    },
+    act: async (stage, act) => {
+      const { needs, on, offline } = actionTargets(stage, mesh, conclusion);
       const { request, targets, left } = await api.call('act', {
         action: act.action,
         words: act.words,
@@ -90,19 +87,16 @@ async function* runStages({ sentence, reading, mesh, platform, context }: Run): 
       });
       const omitted = [...offline.map((name) => ({ name, why: 'offline' })), ...left, ...conclusion.unknown, ...conclusion.silent, ...conclusion.failed];
       const what = summaryOf([queryOf(stage), act], [targets.map(({ name }) => name)], verbs).slice(0, -1);
-      pending = request;
-      yield {
+      report({
         answer: `Requested: ${what.charAt(0).toLowerCase()}${what.slice(1)}${omitted.length === 0 ? '' : `; left out: ${listOf(omitted.map(({ name }) => name))}`}.`,
         rows: [...omitted.map(({ name, why }) => ({ node: name, note: why })), ...targets.map(({ name, text }) => ({ node: name, note: text }))],
         request,
-      };
-    }
-  }
-}
-
-async function succeeded(request: string | null, { approvals }: Platform): Promise<void> {
-  const view = request === null ? undefined : await approvals.settled(request);
-  if (view !== undefined && view.phase !== 'done') throw new Fault('RN-ACT-003', failureWords(view));
+      });
+      const view = request === null ? undefined : await platform.approvals.settled(request);
+      if (view !== undefined && view.phase !== 'done') throw new Fault('RN-ACT-003', failureWords(view));
+      return true;
+    },
+  });
 }
 
 function noMatch(stage: Graph, { status }: Mesh): string | undefined {

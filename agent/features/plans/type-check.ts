@@ -11,25 +11,21 @@ const SEQUENCE = new RegExp(`^(${ONCE}|schedule ${ONCE}( tell)?)$`);
 export function graphFault(graph: Graph, verbs: Verbs): string | undefined {
   const kinds = graph.map(({ kind }) => kind);
   if (!SEQUENCE.test(kinds.join(' '))) return `its steps do not follow from each other: ${kinds.join(', ')}`;
-  return findingFault(graph, verbs) ?? actFault(graph, verbs) ?? (kinds[0] === 'schedule' ? workflowFault(graph) : undefined);
+  return findingFault(graph, verbs) ?? actFault(graph, verbs);
 }
 
-/** Why a plan cannot be scheduled or saved: it has a part that workflows cannot express. */
-export function workflowFault(graph: Graph): string | undefined {
-  const { except, without, anyOf } = stepOf(graph, 'query') ?? {};
-  if (stepOf(graph, 'call') !== undefined) return 'this sentence cannot be scheduled or saved; write a workflow with a `call` step';
-  if (stagesOf(graph).length > 1 || stepsOf(graph, 'act').length > 1)
-    return 'a schedule or saved sentence takes one step; say one sentence for each, or write a workflow';
-  if ((except ?? without ?? anyOf ?? stepOf(graph, 'filter')?.anyOf) !== undefined)
-    return 'a schedule or saved sentence cannot select with "except", "without" or "or"; name the nodes';
-  return stepOf(graph, 'rank')?.of === undefined ? undefined : 'a schedule or saved sentence cannot rank processes';
+/** A schedule is confirmed and reported as one query or action. */
+function scheduleFault(graph: Graph): string | undefined {
+  if (stepOf(graph, 'call') !== undefined) return 'this sentence cannot be scheduled; save it without its time using --save, and add a trigger';
+  const isSingle = stagesOf(graph).length === 1 && stepsOf(graph, 'act').length <= 1;
+  return isSingle ? undefined : 'a schedule takes one step; save the sentence without its time using --save, and add a trigger';
 }
 
 /** The same for a sentence's plan. Unless it is scheduled, it may have several stages and several actions in a stage. */
 export function planFault(graph: Graph, verbs: Verbs): string | undefined {
   // A plan that waits is stored as a schedule.
   const steps = graph.map((step): Step => (step.kind === 'wait' ? { kind: 'schedule', timing: { kind: 'interval', minutes: 1 } } : step));
-  const unscheduled = steps[0]?.kind === 'schedule' ? workflowFault(steps) : undefined;
+  const unscheduled = steps[0]?.kind === 'schedule' ? scheduleFault(steps) : undefined;
   if (unscheduled !== undefined) return unscheduled;
   const singles = stagesOf(steps).flatMap((stage) => {
     const acts = stepsOf(stage, 'act');

@@ -2,17 +2,22 @@
 import type { Platform } from '#agent/platform/feature.ts';
 import { validate } from '#agent/platform/validate.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { activitiesOf } from './check.ts';
+import { activitiesOf, suggest } from './check.ts';
 import type { WorkflowProblem } from './contract.ts';
 import { type Activity, listOf, type Workflow } from './definition.ts';
 import { hasTemplate } from './expressions.ts';
+import { referencesIn, templatesOf } from './graph.ts';
+import { renderActivity } from './render.ts';
 import { callable, declared, needsAdmin } from './methods.ts';
 import { selectedBy } from './selection.ts';
 
-export async function checkAgainstMesh({ node, features }: Platform, workflow: Workflow): Promise<readonly WorkflowProblem[]> {
+type Inputs = Readonly<Record<string, string>>;
+
+export async function checkAgainstMesh({ node, features, api }: Platform, workflow: Workflow, inputs: Inputs): Promise<readonly WorkflowProblem[]> {
   const problems: WorkflowProblem[] = [];
   const status = node.status();
-  for (const [path, activity] of activitiesOf(workflow)) {
+  for (const [path, written] of activitiesOf(workflow)) {
+    const activity = withInputs(written, inputs);
     const check = async (key: keyof Activity, test: () => unknown): Promise<boolean> => {
       try {
         if (activity[key] !== undefined && !hasTemplate(activity[key])) await test();
@@ -27,6 +32,7 @@ export async function checkAgainstMesh({ node, features }: Platform, workflow: W
     const selection = { on: hasTemplate(activity.on) ? [] : literal(activity.on), needs: literal(activity.needs) };
     if ((await check('on', () => selectedBy(status, { on: selection.on }))) && (await check('needs', () => selectedBy(status, selection))))
       await check('skill', () => selectedBy(status, { ...selection, skill }));
+    for (const other of ['except', 'without', 'any_of'] as const) await check(other, () => selectedBy(status, { [other]: activity[other] }));
     await check('pool', async () => validate((await declared(features, 'api', 'pools.cancel')).input, { pool }));
     const key = call === undefined ? 'operation' : 'call';
     await check(key, async () => {
@@ -36,5 +42,26 @@ export async function checkAgainstMesh({ node, features }: Platform, workflow: W
         throw new Error(`${call} needs an admin, so it runs on the node that the workflow was submitted to; remove \`on\` and \`needs\``);
     });
   }
+  for (const [index, { alert = 'any' }] of (workflow.triggers ?? []).entries()) {
+    if (alert === 'any') continue;
+    const rules = (await api.call('alerts.rules', {})).rules.map(({ name }) => name);
+    if (!rules.includes(alert)) problems.push({ path: ['triggers', index, 'alert'], text: `there is no alert rule '${alert}'${suggest(alert, rules)}` });
+  }
   return problems;
+}
+
+/** Fills in the keys that depend on nothing but known inputs. */
+function withInputs(activity: Activity, inputs: Inputs): Activity {
+  const known = (['on', 'needs', 'skill', 'pool', 'with'] as const).map((key): Activity => {
+    if (!hasTemplate(activity[key])) return {};
+    const part: Activity = { [key]: activity[key] };
+    const references = templatesOf(part).flatMap(([path, text]) => referencesIn(path, text));
+    try {
+      return references.every(([root, name = '']) => root === 'inputs' && Object.hasOwn(inputs, name)) ? renderActivity(part, { inputs }) : {};
+    } catch {
+      // The step fails with this error if it is reached.
+      return {};
+    }
+  });
+  return Object.assign({}, activity, ...known) as Activity;
 }

@@ -30,14 +30,15 @@ import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
 import { isTimed, nextAfter } from './timing.ts';
 
 const COMMAND_KEYS = ['on', 'needs', 'env', 'stdin', 'memory', 'download', 'upload', 'repeatable', 'timeout', 'retry'];
+const SELECTION_KEYS = ['on', 'needs', 'except', 'without', 'any_of'];
 const KEYS: Readonly<Record<Kind, readonly string[]>> = {
   run: COMMAND_KEYS,
   skill: [...COMMAND_KEYS, 'args'],
   pool: ['with', 'timeout', 'retry'],
   call: ['with', 'on', 'needs', 'repeatable', 'timeout', 'retry'],
-  action: ['args', 'on', 'needs', 'timeout', 'retry'],
+  action: ['args', ...SELECTION_KEYS, 'timeout', 'retry'],
   operation: ['with', 'on', 'timeout', 'retry'],
-  query: ['on', 'needs', 'timeout', 'retry'],
+  query: [...SELECTION_KEYS, 'timeout', 'retry'],
   notify: ['timeout', 'retry'],
   approval: ['default', 'timeout'],
   sleep: [],

@@ -31,7 +31,13 @@ const query = z
   .strictObject({
     ask: z.array(text).optional().describe('questions from `robonet verbs`; without any, the step only selects nodes'),
     where: conditions.optional(),
-    rank: z.strictObject({ question: text, column: text, order: z.enum(['top', 'bottom']), count: z.int().min(1) }).optional(),
+    where_any: z
+      .array(z.strictObject({ on: z.array(text).optional(), where: conditions.optional() }))
+      .optional()
+      .describe('alternatives, of which a node must meet one'),
+    rank: z
+      .strictObject({ question: text, column: text, order: z.enum(['top', 'bottom']), count: z.int().min(1), of: z.literal('rows').optional() })
+      .optional(),
     as: z.enum(['table', 'count', 'anomalies', 'presence']).optional(),
     alert: z
       .strictObject({ if: z.enum(['failed', 'odd', 'any']), where: conditions.optional() })
@@ -63,6 +69,13 @@ export const activity = z.strictObject({
   with: z.unknown().optional().describe('the input of a pool job, a call or an operation'),
   on: texts.optional().describe('the name of a node; for an action, operation or query also a list'),
   needs: texts.optional().describe('what a node must have, as with `robonet run --needs`'),
+  except: z.array(text).optional().describe('a list of nodes that an action or query leaves out'),
+  without: z.array(text).optional().describe('a list of needs; an action or query leaves out nodes that have one'),
+  any_of: z
+    .array(z.strictObject({ on: texts.optional(), needs: texts.optional() }))
+    .min(1)
+    .optional()
+    .describe('alternatives, of which a node must fit one'),
   env: z
     .record(z.string().regex(/^[A-Za-z_]\w{0,63}$/), z.string())
     .optional()

@@ -28,13 +28,15 @@ export class Dispatcher {
   }
 
   async perform(run: RunRecord, work: Work, reason: string): Promise<Result> {
-    const { key, number, step, role, activity, timeoutMs } = work;
+    const { key, number, step, role, activity, timeoutMs, versions } = work;
     const nodeId = work.attempts().at(-1)?.nodeId ?? (await this.#place(run, work));
     const name = this.#platform.members.list().find(({ aid }) => aid === nodeId)?.name ?? work.attempts().at(-1)?.node ?? nodeId;
+    const endSpan = this.#platform.spans.begin(run.id, `step ${key}`, nodeId);
     try {
       await work.update({ state: 'running', note: null }, { node: name, nodeId });
-      return await this.#follow({ aid: nodeId, name }, { run: run.id, version: run.version, key, number, step, role, activity, reason, timeoutMs }, work);
+      return await this.#follow({ aid: nodeId, name }, { run: run.id, version: run.version, key, number, step, role, activity, reason, timeoutMs, versions }, work);
     } finally {
+      endSpan();
       this.#load.set(nodeId, Math.max(0, (this.#load.get(nodeId) ?? 0) - 1));
     }
   }
@@ -102,7 +104,7 @@ export class Dispatcher {
     }
   }
 
-  async #follow({ aid, name }: Pick<NodeView, 'aid' | 'name'>, request: AttemptRequest, { update, signal, activity }: Work): Promise<Result> {
+  async #follow({ aid, name }: Pick<NodeView, 'aid' | 'name'>, request: AttemptRequest, { update, annotate, signal, activity }: Work): Promise<Result> {
     const handleKey = (activity.action ?? activity.operation) === undefined ? 'task' : 'request';
     let told: string | null = null;
     let knownHandle: string | null = null;
@@ -114,8 +116,7 @@ export class Dispatcher {
           const waitMs = knownHandle === null ? FIRST_WAIT_MS : WAIT_MS;
           const { handle, outcome } = await this.#platform.rpc.call(aid, 'workflows.attempt', { ...request, waitMs }, { timeoutMs: CALL_MS_MAX, signal });
           onlineAt = performance.now();
-          // The next awaited save covers it.
-          if (handle !== null && knownHandle === null) update({}, { [handleKey]: handle }).catch(() => undefined);
+          if (handle !== null && knownHandle === null) annotate({ [handleKey]: handle });
           knownHandle = handle as string | null;
           if (outcome !== null) return outcome.interrupted === true && activity.repeatable === true ? { ...outcome, lost: true } : outcome;
           note = null;

@@ -9,7 +9,7 @@ const scheduleFields = {
   id: text.describe('the number of its plan'),
   sentence: text.describe('as it was said; what runs are the steps'),
   steps,
-  when: text.describe('in words, by the time of day of this machine'),
+  when: text.describe('in words, by the time zone in which it was added'),
   nextAt: wall,
   running: flag,
   last: z

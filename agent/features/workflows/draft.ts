@@ -1,7 +1,7 @@
-/** What a schedule would mean, by what is known now: nobody is asked. A person sees it before he confirms it, and what cannot run at all is refused then. */
+/** The preview of a schedule, from what this node knows now. It throws for one that could never run. */
 import { wordsFault } from '#agent/features/actions/orderable.ts';
 import { actionOf } from '#agent/features/actions/registry.ts';
-import { select } from '#agent/platform/peers/selection.ts';
+import { selectNodes } from '#agent/features/plans/select.ts';
 import { COMPARED_MIN } from '#agent/features/queries/compare.ts';
 import { type Graph, stepOf } from '#agent/features/plans/graph.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -15,11 +15,10 @@ import { systemTimeZone } from '#core/node/time-zone.ts';
 
 export function draftOf(steps: Graph, mesh: Pick<MeshNode, 'status' | 'policy'>, now: Millis): Draft {
   const status = mesh.status();
-  const { needs = [], on = [] } = stepOf(steps, 'query') ?? {};
   const act = stepOf(steps, 'act');
   const nextAt = nextAfter(triggerOf(timingOf(steps)), now, systemTimeZone());
   if (nextAt === Infinity) throw new Fault('RN-TASK-007', 'that time has passed');
-  const targets = select(status, { needs: needs.join(','), on }).map(({ name }) => name);
+  const targets = selectNodes(status, stepOf(steps, 'query') ?? { kind: 'query', needs: [], on: [] }).map(({ name }) => name);
   if (stepOf(steps, 'synthesize')?.as === 'anomalies' && targets.length < COMPARED_MIN)
     throw new Fault(
       'RN-TASK-007',

@@ -25,9 +25,13 @@ export interface Work {
   /** Aborted by a cancellation, by the timeout, and when the executor stops. */
   readonly signal: AbortSignal;
   readonly timeoutMs: Millis;
+  /** The versions of its downloads that this run stored, or was triggered by. */
+  readonly versions: Record<string, string>;
   readonly attempts: () => readonly Attempt[];
   /** Saves a change to the step and to this attempt. */
   readonly update: (step: Partial<StepRecord>, attempt?: Partial<Attempt>) => Promise<void>;
+  /** Adds details that need not be durable yet. */
+  readonly annotate: (attempt: Partial<Attempt>) => void;
 }
 
 /** `lost`: the attempt is given up, and another may start without counting as a retry. */
@@ -41,6 +45,8 @@ export interface Host {
   setTimer(delayMs: Millis, callback: () => void): () => void;
   /** Resolves when this record and all earlier ones are durable. */
   save(key: string, record: StepRecord): Promise<void>;
+  /** Saves it with the next record, or after a moment. */
+  saveLater(key: string, record: StepRecord): void;
   /** Starts the attempt, or follows it if an earlier executor started it. Throwing fails the attempt. */
   perform(work: Work): Promise<Result>;
   /** Ends an attempt early. Returns its outcome if it had succeeded already, or why it may still be running. */
@@ -245,10 +251,10 @@ export class Executor {
         };
         this.#updateLater(key, { state: 'running', note: null, attempts: [...this.#get(key).attempts, attempt] });
       }
-      const { output, outputDropped, error, lost } = await this.#attempt(vertex.name, role, key, activity, cancelled);
+      const { output, outputDropped, stored, error, lost } = await this.#attempt(vertex.name, role, key, activity, cancelled);
       const note = error === undefined ? null : errorText(error);
       this.#change(key, {}, { endedAt: this.#host.now(), error: note, ...(lost && { lost }) });
-      if (note === null) return { state: 'succeeded', note: role === 'fallback' ? 'by its fallback' : null, ...this.#keep(output, outputDropped) };
+      if (note === null) return { state: 'succeeded', note: role === 'fallback' ? 'by its fallback' : null, ...this.#keep(output, outputDropped), ...(stored && { stored }) };
       if (cancelled.aborted) return { state: 'cancelled', note };
       failedOutput = output;
     }
@@ -261,7 +267,8 @@ export class Executor {
     const interrupted = new AbortController();
     const interrupt = (): void => interrupted.abort();
     const update: Work['update'] = async (change, attempt) => (interrupted.signal.aborted ? undefined : this.#update(key, change, attempt));
-    const work: Work = { step, role, key, number: attempts().length, activity, signal: interrupted.signal, timeoutMs, attempts, update };
+    const annotate: Work['annotate'] = (attempt) => (interrupted.signal.aborted ? undefined : this.#updateLater(key, {}, attempt));
+    const work: Work = { step, role, key, number: attempts().length, activity, signal: interrupted.signal, timeoutMs, versions: this.#versionsFor(activity), attempts, update, annotate };
     const clearTimer = host.setTimer((attempts().at(-1)?.startedAt ?? 0) + timeoutMs - host.now(), interrupt);
     for (const signal of [cancelled, host.signal]) signal.addEventListener('abort', interrupt);
     try {
@@ -285,6 +292,14 @@ export class Executor {
       clearTimer();
       for (const signal of [cancelled, host.signal]) signal.removeEventListener('abort', interrupt);
     }
+  }
+
+  #versionsFor({ download }: Activity): Record<string, string> {
+    if (download === undefined) return {};
+    const { name, version } = this.#execution.run.trigger;
+    const uploads = [...this.#records.values()].sort((a, b) => (a.order ?? 0) - (b.order ?? 0)).flatMap(({ stored = {} }) => Object.entries(stored));
+    const all = [...(typeof name === 'string' && typeof version === 'string' ? [[name, version] as const] : []), ...uploads];
+    return Object.fromEntries(all.filter(([stored]) => Object.values(download).includes(stored)));
   }
 
   async #sleep(delayMs: Millis, cancelled: AbortSignal): Promise<void> {
@@ -335,9 +350,8 @@ export class Executor {
     return this.#host.save(key, this.#change(key, change, attempt));
   }
 
-  #updateLater(key: string, change: Partial<StepRecord>): void {
-    // A failure shows again at the next save that is awaited.
-    this.#update(key, change).catch(() => undefined);
+  #updateLater(key: string, change: Partial<StepRecord>, attempt?: Partial<Attempt>): void {
+    this.#host.saveLater(key, this.#change(key, change, attempt));
   }
 
   #finish(key: string, change: Partial<StepRecord>): Promise<void> {

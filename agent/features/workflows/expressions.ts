@@ -3,6 +3,12 @@ import jsep, { type CoreExpression, type Expression } from 'jsep';
 
 // Step names may contain hyphens, and there is no arithmetic.
 jsep.addIdentifierChar('-');
+jsep.hooks.add('gobble-token', function negativeNumber(token) {
+  const [raw] = /^-\d+(\.\d+)?/.exec(this.expr.slice(this.index)) ?? [];
+  if (raw === undefined) return;
+  this.index += raw.length;
+  token.node = { type: 'Literal', value: Number(raw), raw };
+});
 
 export type Scope = Readonly<Record<string, unknown>>;
 
@@ -47,8 +53,8 @@ export function referencesOf(source: string): readonly (readonly string[])[] {
   const visit = (expression: Expression): string[][] => {
     const node = expression as CoreExpression;
     if (node.type === 'Literal') return [];
-    if (node.type === 'Identifier') return /^-\d+$/.test(node.name) ? [] : [[node.name]];
-    if (node.type === 'UnaryExpression' && ['!', '-'].includes(node.operator)) return visit(node.argument);
+    if (node.type === 'Identifier') return [[node.name]];
+    if (node.type === 'UnaryExpression' && node.operator === '!') return visit(node.argument);
     if (node.type === 'BinaryExpression' && (COMPARISONS.has(node.operator) || ['&&', '||'].includes(node.operator)))
       return [...visit(node.left), ...visit(node.right)];
     if (node.type === 'CallExpression' && FUNCTIONS.has(String(node.callee['name']))) return node.arguments.flatMap(visit);
@@ -68,7 +74,7 @@ export function evaluate(source: string, scope: Scope): unknown {
     if (node.type === 'Literal') return node.value;
     if (node.type === 'Identifier') return member(scope, node.name);
     if (node.type === 'MemberExpression') return member(visit(node.object), toText(node.computed ? visit(node.property) : node.property['name']));
-    if (node.type === 'UnaryExpression') return node.operator === '!' ? !isTrue(visit(node.argument)) : -Number(visit(node.argument));
+    if (node.type === 'UnaryExpression') return !isTrue(visit(node.argument));
     if (node.type === 'CallExpression') {
       const [first, second] = node.arguments.map(visit);
       return FUNCTIONS.get(String(node.callee['name']))?.(first, second);

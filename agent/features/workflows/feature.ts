@@ -7,7 +7,7 @@ import { commands } from './commands.ts';
 export const workflows: Feature = {
   name: 'workflows',
   requires: ['actions', 'alerts', 'approvals', 'objects', 'plans', 'pools', 'queries', 'tasks'],
-  exports: ['save-plan.ts', 'schedule-command.ts', 'schedule.ts'],
+  exports: ['execute-plan.ts', 'save-plan.ts', 'schedule-command.ts', 'schedule.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

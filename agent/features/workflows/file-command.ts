@@ -22,7 +22,7 @@ export async function checkFile(invocation: Invocation, { output, signal }: Verb
   output.note(...warnings);
   if (invocation.texts('input').length > 0) refuse(checkInputs(workflow, inputsOf(invocation)));
   const problems = await clientFor(invocation)
-    .call('workflows.check', { definition: workflow }, { signal })
+    .call('workflows.check', { definition: workflow, inputs: inputsOf(invocation) }, { signal })
     .catch((error: unknown) => {
       if (!isFault(error, 'RN-AGENT-001')) throw error;
       return null;
@@ -59,7 +59,7 @@ export async function retryRun(invocation: Invocation, context: VerbContext): Pr
 export async function applyFile(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
   const dryRun = invocation.flag('dryRun');
-  const definition = await load(invocation.argument(0) ?? '', client, context);
+  const definition = await load(invocation.argument(0) ?? '', client, context, {}, false);
   const saved = await client.call('workflows.apply', { definition, dryRun }, { signal: context.signal });
   const next = saved.nextAt === null ? '' : `; next run ${localTime(saved.nextAt)}`;
   const when =
@@ -77,11 +77,11 @@ export function printSchema({ output }: VerbContext): undefined {
   return undefined;
 }
 
-async function load(path: string, client: AgentClient, { output, signal }: VerbContext, inputs?: Record<string, string>): Promise<Workflow> {
+async function load(path: string, client: AgentClient, { output, signal }: VerbContext, inputs?: Record<string, string>, isComplete = true): Promise<Workflow> {
   const { workflow, warnings, refuse } = readWorkflowFile(path);
   output.note(...warnings);
-  const problems = await client.call('workflows.check', { definition: workflow }, { signal });
-  refuse([...problems, ...(inputs === undefined ? [] : checkInputs(workflow, inputs))]);
+  const problems = await client.call('workflows.check', { definition: workflow, inputs }, { signal });
+  refuse([...problems, ...(inputs === undefined || !isComplete ? [] : checkInputs(workflow, inputs))]);
   return workflow;
 }
 

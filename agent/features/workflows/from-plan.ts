@@ -1,10 +1,11 @@
 /** Translates between a sentence's plan and a workflow. Pure. */
 import { ERRANDS } from '#agent/features/actions/errands.ts';
-import { type Graph, type Step as PlanStep, stepOf } from '#agent/features/plans/graph.ts';
+import { type Graph, type Selector, stagesOf, type Step as PlanStep, stepOf, stepsOf } from '#agent/features/plans/graph.ts';
 import { type Timing, WEEKDAYS } from '#agent/features/plans/timing.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { type Activity, listOf, type Query, type Step, type Trigger, type Workflow } from './definition.ts';
+import { type Activity, type Query, type Step, type Trigger, type Workflow } from './definition.ts';
 import { errors } from './errors.ts';
+import { selectionOf } from './selection.ts';
 
 export function triggerOf(timing: Timing): Trigger {
   if (timing.kind === 'once') return { at: new Date(timing.at).toISOString() };
@@ -14,27 +15,71 @@ export function triggerOf(timing: Timing): Trigger {
   return { cron: `${String(minute)} ${String(hour)} * * ${days}` };
 }
 
+export type Act = Extract<PlanStep, { readonly kind: 'act' }>;
+
 /** `readScript` is needed for a plan that runs a script. */
 export function workflowOfPlan(name: string, plan: Graph, readScript?: (path: string) => Activity): Workflow {
-  const [schedule, selection, act, tell] = [stepOf(plan, 'schedule'), stepOf(plan, 'query'), stepOf(plan, 'act'), stepOf(plan, 'tell')];
-  const { on = [], needs = [] } = selection ?? {};
-  const selector = { ...(on.length > 0 && { on: [...on] }), ...(needs.length > 0 && { needs: [...needs] }) };
-  const command = act && commandOf(act, readScript);
-  const query = queryOf(plan) ?? (command && {});
-  const steps: Record<string, Step> = {};
-  if (query !== undefined) steps['query'] = { query, ...selector };
-  if (command !== undefined) steps['action'] = { ...command, for_each: '${{ steps.query.output.nodes }}', on: '${{ item }}' };
-  else if (act !== undefined) {
-    const targets = query === undefined ? selector : { if: 'steps.query.output.nodes', on: '${{ steps.query.output.nodes }}' };
-    steps['action'] = { action: act.action, ...(act.words.length > 0 && { args: [...act.words] }), ...targets, timeout: '2h' };
-  }
-  if (tell !== undefined) steps['notify'] = notification(query !== undefined, act !== undefined);
+  const [schedule, act, call] = [stepOf(plan, 'schedule'), stepOf(plan, 'act'), stepOf(plan, 'call')];
+  if (call !== undefined) return { name, steps: { call: { call: call.method, with: call.input } } };
+  const { steps } = compilePlan(plan, (one) => commandOf(one, readScript), false);
+  if (stepOf(plan, 'tell') !== undefined) steps['notify'] = notification('query' in steps, act !== undefined);
   // A reboot that was wanted at night is not wanted at noon.
   return { name, ...(schedule && { triggers: [{ ...triggerOf(schedule.timing), ...(act && { catch_up: 'none' as const }) }] }), steps };
 }
 
+interface Compiled {
+  /** `query`, `action`, `action-2`, `query-2` and so on, each after the one before. */
+  readonly steps: Record<string, Step>;
+  readonly sources: ReadonlyMap<string, { readonly stage: Graph; readonly act?: Act | undefined }>;
+}
+
+/** An action needs no `query` step unless its nodes depend on answers, or `alwaysQuery` is set. */
+export function compilePlan(plan: Graph, toCommand: (act: Act) => Activity | undefined, alwaysQuery: boolean): Compiled {
+  const steps: Record<string, Step> = {};
+  const sources = new Map<string, { readonly stage: Graph; readonly act?: Act | undefined }>();
+  const counts = { query: 0, action: 0 };
+  let after: string[] = [];
+  for (const stage of stagesOf(plan)) {
+    const add = (step: Step, act?: Act): string => {
+      const kind = act === undefined ? 'query' : 'action';
+      counts[kind] += 1;
+      const name = counts[kind] === 1 ? kind : `${kind}-${String(counts[kind])}`;
+      steps[name] = { ...step, ...(after.length > 0 && { after }) };
+      sources.set(name, { stage, act });
+      return name;
+    };
+    const acts = stepsOf(stage, 'act').map((act) => ({ act, command: toCommand(act) }));
+    const [selection, query] = [selectorKeys(stage), queryOf(stage)];
+    const hasQuery = query !== undefined || alwaysQuery || acts.some(({ command }) => command !== undefined);
+    const queries = hasQuery ? [add({ query: query ?? {}, ...selection })] : [];
+    if (hasQuery) after = queries;
+    const nodes = `steps.${queries.join()}.output.nodes`;
+    for (const { act, command } of acts) {
+      const targets = query === undefined ? selection : { if: nodes, on: `\${{ ${nodes} }}` };
+      const action = { action: act.action, ...(act.words.length > 0 && { args: [...act.words] }), ...targets, timeout: '2h' };
+      // With the query in `after`, the next stage also runs if no node matched here.
+      after = [...queries, add(command === undefined ? action : { ...command, for_each: `\${{ ${nodes} }}`, on: '${{ item }}' }, act)];
+    }
+  }
+  return { steps, sources };
+}
+
+function selectorKeys(stage: Graph): Activity {
+  const { on = [], needs = [], except, without, anyOf } = stepOf(stage, 'query') ?? {};
+  const keys = (selector: Selector): Activity => ({
+    ...(selector.on.length > 0 && { on: [...selector.on] }),
+    ...(selector.needs.length > 0 && { needs: [...selector.needs] }),
+  });
+  return {
+    ...keys({ on, needs }),
+    ...(except && { except: [...except] }),
+    ...(without && { without: [...without] }),
+    ...(anyOf && { any_of: anyOf.map(keys) }),
+  };
+}
+
 /** Undefined for a high-risk action. */
-function commandOf({ action, words }: Extract<PlanStep, { kind: 'act' }>, readScript?: (path: string) => Activity): Activity | undefined {
+function commandOf({ action, words }: Act, readScript?: (path: string) => Activity): Activity | undefined {
   const [first = '', ...args] = words;
   if (action === 'run-skill') return { skill: first, ...(args.length > 0 && { args }) };
   if (action === 'run-script' && readScript !== undefined) return readScript(first);
@@ -50,8 +95,9 @@ function queryOf(plan: Graph): Query | undefined {
   return (
     scatter && {
       ask: [...scatter.questions],
-      ...(filter && { where: [...filter.conditions] }),
-      ...(rank && { rank: { question: rank.question, column: rank.column, order: rank.order, count: rank.count } }),
+      ...(filter && filter.conditions.length > 0 && { where: [...filter.conditions] }),
+      ...(filter?.anyOf && { where_any: filter.anyOf.map(({ on, conditions }) => ({ ...(on.length > 0 && { on: [...on] }), where: [...conditions] })) }),
+      ...(rank && { rank: { question: rank.question, column: rank.column, order: rank.order, count: rank.count, ...(rank.of && { of: rank.of }) } }),
       ...(synthesize && { as: synthesize.as }),
       ...(tell && { alert: { if: tell.if, ...(tell.conditions.length > 0 && { where: [...tell.conditions] }) } }),
     }
@@ -67,15 +113,16 @@ function notification(hasQuery: boolean, hasAction: boolean): Step {
 }
 
 /** The plan that evaluates a `query` step. */
-export function planOfQuery({ query = {}, on, needs }: Activity): Graph {
-  const { ask = [], where, rank, as = 'table', alert } = query;
+export function planOfQuery(activity: Activity): Graph {
+  const { ask = [], where, where_any: alternatives, rank, as = 'table', alert } = activity.query ?? {};
+  const anyOf = alternatives?.map(({ on = [], where: conditions = [] }) => ({ on, conditions }));
   const steps: (PlanStep | undefined)[] = [
     // The type check allows `tell` only in a schedule.
     alert && { kind: 'schedule', timing: { kind: 'interval', minutes: 1 } },
-    { kind: 'query', on: listOf(on), needs: listOf(needs) },
+    selectionOf(activity),
     { kind: 'scatter', questions: ask },
     { kind: 'gather' },
-    where && { kind: 'filter', conditions: where },
+    (where ?? anyOf) && { kind: 'filter', conditions: where ?? [], anyOf },
     rank && { kind: 'rank', ...rank },
     { kind: 'synthesize', as },
     alert && { kind: 'tell', if: alert.if, conditions: alert.where ?? [] },

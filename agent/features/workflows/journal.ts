@@ -16,6 +16,7 @@ export interface Term {
 }
 
 const RETRY_MS = 500;
+const LATER_MS = 250;
 const TRANSACTION_BYTES = 56 * 1_024;
 const TRANSACTION_WRITES = 256;
 
@@ -38,6 +39,8 @@ export class Journal {
   readonly #run: string;
   readonly #unsaved = new Map<string, StepRecord>();
   #last: Promise<void> = Promise.resolve();
+  #isScheduled = false;
+  #timer: NodeJS.Timeout | undefined;
 
   constructor(term: Term, run: string) {
     this.#term = term;
@@ -45,13 +48,28 @@ export class Journal {
   }
 
   save(key: string, record: StepRecord): Promise<void> {
-    if (this.#unsaved.size === 0) this.#last = this.#last.then(() => this.#flush());
     this.#unsaved.set(key, record);
+    return this.#schedule();
+  }
+
+  /** A quick step ends before this is written, and so costs one write instead of two. */
+  saveLater(key: string, record: StepRecord): void {
+    this.#unsaved.set(key, record);
+    // A failure shows again at the next save.
+    this.#timer ??= setTimeout(() => void this.#schedule().catch(() => undefined), LATER_MS).unref();
+  }
+
+  #schedule(): Promise<void> {
+    if (!this.#isScheduled) this.#last = this.#last.then(() => this.#flush());
+    this.#isScheduled = true;
     return this.#last;
   }
 
   async #flush(): Promise<void> {
     await setImmediate();
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    this.#isScheduled = false;
     const batches: Change[][] = [];
     let bytes = Infinity;
     for (const [key, record] of this.#unsaved) {

@@ -42,7 +42,7 @@ export function judge(steps: Graph, gathered: Gathered): RunEnd {
 /** What is to be told about holds of the nodes that are left, and of nobody else. */
 function withConditions(steps: Graph, { conditions }: Extract<Step, { readonly kind: 'tell' }>): Graph {
   if (conditions.length === 0) return steps;
-  const filter: Step = { kind: 'filter', conditions: [...(stepOf(steps, 'filter')?.conditions ?? []), ...conditions] };
+  const filter: Step = { ...stepOf(steps, 'filter'), kind: 'filter', conditions: [...(stepOf(steps, 'filter')?.conditions ?? []), ...conditions] };
   return [...steps.filter(({ kind }) => kind !== 'filter'), filter];
 }
 

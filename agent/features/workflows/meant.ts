@@ -1,7 +1,4 @@
-/**
- * Whom a person has meant: a sentence names nodes, and names can go to other machines. What is kept runs for the machines that were called so when it was said, or for those that have taken their
- * place by the mesh's own decision, and in that mesh only. Pure.
- */
+/** Names can pass to other machines. A schedule runs only on the machines that had its names when it was added, or on their approved replacements. Pure. */
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
 import { type Graph, stepOf } from '#agent/features/plans/graph.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
@@ -18,15 +15,16 @@ export interface Meant {
 export function meantBy(steps: Graph, status: Surroundings): Meant {
   const act = stepOf(steps, 'act');
   const from = act?.action === 'copy-folder' ? act.words.slice(1) : [];
-  const names = [...(stepOf(steps, 'query')?.on ?? []), ...from];
+  const { on = [], except = [], anyOf = [] } = stepOf(steps, 'query') ?? {};
+  const names = [...on, ...except, ...[...anyOf, ...(stepOf(steps, 'filter')?.anyOf ?? [])].flatMap((one) => one.on), ...from];
   return { mesh: status.mesh?.id ?? null, nodes: names.map((name) => ({ name, aid: findMember(membersOf(status), name).aid })) };
 }
 
 /** Why the steps do not mean the same any more; `undefined` where they do. */
 export function meaningLost({ mesh, nodes }: Meant, status: Surroundings): string | undefined {
-  if (mesh !== null && status.mesh?.id !== mesh) return 'this node was in another mesh when that was said: say it again, or remove it';
+  if (mesh !== null && status.mesh?.id !== mesh) return 'this schedule was added in another mesh; add it again, or remove it';
   const other = nodes.find(({ name, aid }) => findMember(membersOf(status), name).aid !== heirOf(aid, status));
-  return other === undefined ? undefined : `another machine is called ${other.name} by now: say it again where that one is meant, too`;
+  return other === undefined ? undefined : `another machine is now called ${other.name}; to use that one, remove the schedule and add it again`;
 }
 
 /** Who has taken the place of an identity that was closed, as often as that has happened. */

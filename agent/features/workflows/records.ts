@@ -20,6 +20,7 @@ export const stepRecord = z.object({
   attempts: z.array(attempt),
   output: z.unknown().optional(),
   outputDropped: z.literal(true).optional().describe('the output was too large to keep'),
+  stored: z.record(z.string(), z.string()).optional().describe('the versions of the files that it uploaded, by name'),
   question: z.string().optional().describe('set while it waits for approval'),
   items: z.int().optional().describe('the number of `for_each` items'),
   blocked: z.literal(true).optional().describe('skipped because an earlier step failed'),

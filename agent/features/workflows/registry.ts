@@ -5,7 +5,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import type { Authorizations } from './authorizations.ts';
 import { checkAgainstMesh } from './check-mesh.ts';
-import { activitiesOf, checkInputs, checkWorkflow, describeProblem, suggest } from './check.ts';
+import { activitiesOf, checkInputs, checkWorkflow, defaultsOf, describeProblem, suggest } from './check.ts';
 import type { WorkflowProblem, WorkflowView } from './contract.ts';
 import type { Workflow } from './definition.ts';
 import { errors } from './errors.ts';
@@ -27,14 +27,14 @@ export class Registry {
     this.#authorizations = authorizations;
   }
 
-  async check(workflow: Workflow): Promise<readonly WorkflowProblem[]> {
+  async check(workflow: Workflow, inputs?: Readonly<Record<string, string>>): Promise<readonly WorkflowProblem[]> {
     const problems = checkWorkflow(workflow);
-    return problems.length > 0 ? problems : checkAgainstMesh(this.#platform, workflow);
+    return problems.length > 0 ? problems : checkAgainstMesh(this.#platform, workflow, inputs === undefined ? {} : { ...defaultsOf(workflow), ...inputs });
   }
 
-  /** Throws unless the caller may start it and it can run. Without `inputs`, they are not checked. */
+  /** Throws unless the caller may start it and it can run. Without `inputs`, missing ones are allowed. */
   async verify(workflow: Workflow, caller: Caller | undefined, inputs?: Readonly<Record<string, string>>): Promise<void> {
-    const problems = [...(await this.check(workflow)), ...(inputs === undefined ? [] : checkInputs(workflow, inputs))];
+    const problems = [...(await this.check(workflow, inputs ?? {})), ...(inputs === undefined ? [] : checkInputs(workflow, inputs))];
     if (problems.length > 0) throw new Fault(errors['RN-WORKFLOW-001'], problems.slice(0, 10).map(describeProblem).join('; '));
     await this.requireRole(workflow, caller);
   }

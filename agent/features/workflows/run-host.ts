@@ -53,6 +53,10 @@ export class RunHost implements Host {
     return this.#journal.save(key, record);
   }
 
+  saveLater(key: string, record: StepRecord): void {
+    this.#journal.saveLater(key, record);
+  }
+
   async perform(work: Work): Promise<Result> {
     const { platform, dispatcher, answers } = this.#context;
     const kind = kindOf(work.activity);
@@ -103,12 +107,11 @@ export class RunHost implements Host {
 
   /** The pool runs one job for each id, so a new coordinator finds the same job. */
   async #runJob(work: Work): Promise<Result> {
-    const { activity, signal, timeoutMs, update } = work;
+    const { activity, signal, timeoutMs, annotate } = work;
     const pools = await this.#context.platform.use('pools');
     const options = { retries: 0, timeoutMs: Math.min(timeoutMs, POOL_LIMITS.timeoutMsMax), owner: `workflow ${this.#run.workflow}`.slice(0, 64), signal };
     const { state, output, worker, failures } = await pools.run(activity.pool ?? '', { id: this.#jobId(work), input: activity.with ?? null }, options);
-    // Saved together with the result.
-    update({}, { node: worker ?? null }).catch(() => undefined);
+    annotate({ node: worker ?? null });
     return state === 'succeeded'
       ? { output: typeof output === 'string' ? output.replace(/[\r\n]+$/, '') : output }
       : { error: failures?.at(-1)?.reason ?? `its job was ${state}` };
@@ -122,8 +125,11 @@ export class RunHost implements Host {
     const { decisions } = this.#context.term.repository;
     const id = `${this.#run.id}/${key}`;
     const question = activity.approval?.slice(0, NOTIFICATION_CHARACTERS_MAX) ?? '';
-    await update({ state: 'waiting', note: 'needs approval', question });
-    void this.#send(`${question} Answer with: robonet workflow approve ${this.#run.id} ${key}`, id);
+    // An answer that came while there was no coordinator counts, even if the timeout has passed since.
+    if (decisions.get(id) === undefined) {
+      await update({ state: 'waiting', note: 'needs approval', question });
+      void this.#send(`${question} Answer with: robonet workflow approve ${this.#run.id} '${key}'`, id);
+    }
     const wakeup = new Wakeup();
     const unsubscribe = decisions.onChange(id, wakeup.wake);
     try {

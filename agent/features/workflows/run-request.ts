@@ -25,9 +25,16 @@ export async function requestApproval({ api, approvals, node }: Platform, { acti
     const nodes = on === undefined ? undefined : listOf(on);
     return { request: await approvals.request({ name: operation, input: activity.with ?? {}, nodes, reason }), skipped: [] };
   }
-  const selector = selectorOf(node.status(), activity);
-  const { request, left } = await api.call('act', { action, words: args, ...selector, reason, dryRun: false, unattended: !isAuthorized });
-  return { request: request ?? '', skipped: left };
+  const status = node.status();
+  const selector = selectorOf(status, activity);
+  // `act` refuses a listed node that is offline, but only those that the step names are indispensable.
+  const named = [activity, ...(activity.any_of ?? [])].flatMap((one) => listOf(one.on));
+  const offline = status.nodes.filter(({ aid, name, self, liveness }) => selector.on.includes(aid) && !self && liveness !== 'up' && !named.includes(name));
+  const online = selector.on.filter((aid) => !offline.some((member) => member.aid === aid));
+  // An empty list would mean every node.
+  const targets = online.length === 0 ? selector : { ...selector, on: online };
+  const { request, left } = await api.call('act', { action, words: args, ...targets, reason, dryRun: false, unattended: !isAuthorized });
+  return { request: request ?? '', skipped: [...offline.map(({ name }) => ({ name, why: 'offline' })), ...left] };
 }
 
 /** Aborting `stop` cancels the request; a node whose turn has begun finishes it. */

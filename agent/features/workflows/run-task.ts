@@ -1,6 +1,8 @@
 /** Runs a `run` or `skill` step as a task on this node, with its stored files. */
 import { createReadStream, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ObjectInfo } from '#agent/features/objects/contract.ts';
 import { TASK_LIMITS } from '#agent/features/tasks/limits.ts';
 import { ResultFiles } from '#agent/features/tasks/result-files.ts';
 import type { TaskView } from '#agent/features/tasks/task.ts';
@@ -13,6 +15,7 @@ import { listOf } from './definition.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
 
 const STDERR_BYTES = 300;
+const [UNKNOWN_FILE_MS, KNOWN_FILE_MS, POLL_MS] = [2_000, 30_000, 100];
 /** The coordinator's timeout comes first; the task's own is for a node that is cut off. */
 const TIMEOUT_SLACK_MS = 1_000;
 
@@ -22,20 +25,16 @@ export async function startTask(
   request: AttemptRequest,
 ): Promise<{ readonly id: string; readonly input: Promise<string | null> }> {
   const { run, skill, args = [], env = {}, stdin, memory, download = {}, upload } = request.activity;
-  const stored = await Promise.all(
-    Object.entries(download).map(async ([file, name]) => {
-      const object = await api.call('objects.stat', { name });
-      if (object === null) throw new Error(`there is no stored file ${name}`);
-      return { file, object };
-    }),
-  );
+  const versions = new Map(Object.entries(request.versions ?? {}));
+  const stored = await Promise.all(Object.entries(download).map(async ([file, name]) => ({ file, object: await findObject(api, name, versions.get(name)) })));
   if (Object.values(env).some((value) => value.length > TASK_LIMITS.variableCharactersMax))
     throw new Error(`a value in a script or in \`env\` has at most ${String(TASK_LIMITS.variableCharactersMax)} characters; pass it in \`stdin\``);
   const memoryBytes = parseBytes(memory ?? '');
   const { task } = await api.call('run', {
     command: skill === undefined ? listOf(run) : [skill, ...args],
     isSkill: skill !== undefined,
-    environment: { ROBONET_RUN: request.run, ROBONET_STEP: request.key, ROBONET_ATTEMPT: String(request.number), ...env },
+    // A skill with a grant refuses all variables.
+    environment: skill === undefined ? { ROBONET_RUN: request.run, ROBONET_STEP: request.key, ROBONET_ATTEMPT: String(request.number), ...env } : env,
     timeoutMs: Math.min(Math.ceil(clock.realDelay(request.timeoutMs)) + TIMEOUT_SLACK_MS, TASK_LIMITS.timeoutMsMax),
     memoryBytes: memoryBytes.kind === 'value' ? memoryBytes.value : null,
     input: stdin !== undefined || stored.length > 0,
@@ -67,6 +66,17 @@ export async function startTask(
   return { id, input: sent.then(() => problem) };
 }
 
+/** A file that was just stored on another node takes a moment to be known here. */
+async function findObject(api: Platform['api'], name: string, version: string | undefined): Promise<ObjectInfo> {
+  const deadline = performance.now() + (version === undefined ? UNKNOWN_FILE_MS : KNOWN_FILE_MS);
+  for (;;) {
+    const object = await api.call('objects.stat', { name, version });
+    if (object !== null) return object;
+    if (performance.now() > deadline) throw new Error(`there is no stored file ${name}${version === undefined ? '' : ` in version ${version}`}`);
+    await sleep(POLL_MS);
+  }
+}
+
 /** Waits for the task, then stores its files. Aborting `stop` cancels it. */
 export async function finishTask({ api, directory, members }: Platform, id: string, { activity }: AttemptRequest, stop: AbortSignal): Promise<Outcome> {
   const folder = join(directory, 'uploads', id);
@@ -96,10 +106,12 @@ export async function finishTask({ api, directory, members }: Platform, id: stri
     if (last?.state === 'unknown') return { error: `${members.self().name} restarted while the step ran`, interrupted: true };
     if (last?.state !== 'done') return { ...result, error: last?.reason ?? 'the task was stopped' };
     const lastLine = stderr.toString().trim().split('\n').at(-1) ?? '';
+    if (last.exitCode === null) return { ...result, error: last.reason ?? 'the command was killed from outside' };
     if (last.exitCode !== 0) return { ...result, error: `exit code ${String(last.exitCode)}${lastLine === '' ? '' : `: ${lastLine}`}` };
     for (const [file, name] of uploads) {
       if (!isComplete || !files.saved.includes(join(folder, file))) return { error: `${file} is not a complete file; to store a folder, pack it with tar` };
-      await api.call('objects.put', { name }, { body: createReadStream(join(folder, file)) });
+      const { version } = await api.call('objects.put', { name }, { body: createReadStream(join(folder, file)) });
+      result.stored = { ...result.stored, [name]: version };
     }
     return result;
   } catch (error) {

@@ -1,4 +1,4 @@
-/** `robonet schedule`: what this node does again and again, how it went, and what it has to tell. */
+/** `robonet schedule`: lists, shows, runs and removes schedules. */
 import type { LastRun, ScheduleView } from '#agent/features/workflows/schedule.ts';
 import { concludeFrom } from '#agent/features/plans/conclusion.ts';
 import { type Graph, stepWords } from '#agent/features/plans/graph.ts';

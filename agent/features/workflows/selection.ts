@@ -1,16 +1,28 @@
-/** The nodes that a step's `on` and `needs` select. */
-import { select } from '#agent/platform/peers/selection.ts';
+/** The nodes that a step selects. */
+import type { QueryStep } from '#agent/features/plans/graph.ts';
+import { selectNodes, selectorOf as selectorOfQuery } from '#agent/features/plans/select.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { type Activity, listOf } from './definition.ts';
 
 type Members = Pick<StatusView, 'nodes' | 'self'>;
 
+export function selectionOf({ on, needs, skill, except, without, any_of: alternatives }: Activity): QueryStep {
+  return {
+    kind: 'query',
+    on: listOf(on),
+    needs: [...listOf(needs), ...(skill === undefined ? [] : [`skill=${skill}`])],
+    except,
+    without,
+    anyOf: alternatives?.map((one) => ({ on: listOf(one.on), needs: listOf(one.needs) })),
+  };
+}
+
 /** In the form that the API takes. */
-export function selectorOf(_status: Members, { on, needs, skill }: Activity): { readonly needs: string; readonly on: readonly string[] } {
-  return { needs: [...listOf(needs), ...(skill === undefined ? [] : [`skill=${skill}`])].join(','), on: listOf(on) };
+export function selectorOf(status: Members, activity: Activity): { readonly needs: string; readonly on: readonly string[] } {
+  return selectorOfQuery(status, selectionOf(activity));
 }
 
 /** Offline nodes included. Throws if there is none. */
 export function selectedBy(status: Members, activity: Activity): readonly NodeView[] {
-  return select(status, selectorOf(status, activity));
+  return selectNodes(status, selectionOf(activity));
 }

@@ -29,7 +29,7 @@ const MIGRATION_MS = 5_000;
 const ANSWERS_MS_MAX = 5_000;
 
 export async function start(platform: Platform): Promise<Service<'workflows'>> {
-  const { store, leader, clock, streams, api, log } = platform;
+  const { store, leader, streams, api, log } = platform;
   const database = await platform.database(MIGRATIONS);
   // An attempt that a power cut erased from the disk would start again.
   database.exec('PRAGMA synchronous = FULL');
@@ -48,7 +48,7 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
   const cleanUps = [
     ...repositories.map((repository) => recordEvents(platform, repository)),
     whileBusy(replicated, () =>
-      leader.run(ELECTION, ({ signal, fence }) => coordinator.lead(signal, [fence]), { ttlMs: Math.ceil(LIMITS.leaseMs * clock.rate) }),
+      leader.run(ELECTION, ({ signal, fence }) => coordinator.lead(signal, [fence]), { ttlMs: LIMITS.leaseMs }),
     ),
     whileBusy(local, () => {
       const ended = new AbortController();
@@ -77,7 +77,7 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
 
   return {
     api: {
-      'workflows.check': ({ definition }) => registry.check(definition as Workflow),
+      'workflows.check': ({ definition, inputs }) => registry.check(definition as Workflow, inputs),
       'workflows.apply': ({ definition, dryRun }, { caller }) => registry.apply(definition as Workflow, caller, dryRun),
       'workflows.remove': ({ name, dryRun }, { caller }) => registry.remove(name, caller, dryRun),
       'workflows.list': ({ name }) => ({ workflows: registry.list().filter((one) => name === undefined || one.name === name), runs: runs.list(name) }),

@@ -1,11 +1,18 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { eventually, startAgents, type TestAgents } from '#test/kit/agents.ts';
 import { panels } from './panels.ts';
+import { readWorkflowFile } from './workflow-file.ts';
 
 let mesh: TestAgents;
-beforeAll(async () => void (mesh = await startAgents(['attic', 'shed'])), 60_000);
+beforeAll(async () => {
+  mesh = await startAgents(['attic', 'shed']);
+  // Opening a sandbox ends the tasks that it finds on the machine, so both are opened first.
+  for (const agent of mesh.agents) await agent.robonet(['run', '--on', agent.name, '--', 'true']);
+}, 60_000);
 afterAll(() => mesh.stop());
 
 const workflow = (...words: string[]) => mesh.agents[0].robonet(['workflow', ...words]);
@@ -73,6 +80,33 @@ steps:
     expect((await json('list', 'impossible')).runs).toEqual([]);
   });
 
+  it('starts one run for each stored file, and passes the file to a step', async () => {
+    expect((await workflow('apply', file('typo', 'triggers: [{ alert: node-dwon }]\nsteps: { a: { run: date } }'))).err).toMatch(/:2:.*did you mean node-down/);
+    const step = '{ run: tr a-z A-Z < in > out, download: { in: "${{ trigger.name }}" }, upload: { out: "loud/${{ trigger.name }}" } }';
+    await workflow('apply', file('shout', `triggers: [{ file_stored: notes/ }]\nsteps: { a: ${step} }`));
+    const [{ client }] = mesh.agents;
+    for (const name of ['notes/a', 'other', 'notes/b']) await client.call('objects.put', { name }, { body: Readable.from([Buffer.from(name)]) });
+    await eventually(async () => expect((await json('list', 'shout')).runs).toHaveLength(2));
+    for (const { id } of (await json('list', 'shout')).runs) expect(byName(await json('show', id, '--watch')).a.attempts).toMatchObject([{ error: null }]);
+    expect(await text(client.stream('objects.get', { name: 'loud/notes/b' }))).toBe('NOTES/B');
+  });
+
+  it('downloads the version that its own run stored', async () => {
+    const path = file(
+      'pinned',
+      `steps:
+  write: { run: echo mine > f, on: attic, upload: { f: shared } }
+  gate: { approval: Go?, after: write }
+  read: { run: cat f, on: shed, download: { f: shared }, after: gate }
+`,
+    );
+    const { id } = await json('run', path, '--detach');
+    await eventually(async () => expect(byName(await json('show', id)).gate.question).toBe('Go?'));
+    await mesh.agents[1].client.call('objects.put', { name: 'shared' }, { body: Readable.from([Buffer.from('theirs')]) });
+    await workflow('approve', id);
+    expect(byName(await json('show', id, '--watch')).read.output).toBe('mine');
+  });
+
   it('retries with growing delays, then falls back', async () => {
     const path = file('flaky', 'steps:\n  get: { run: "echo no route >&2; exit 3", retry: { limit: 2, delay: 100ms }, fallback: { run: echo cached } }\n');
     const { code, out } = await workflow('run', path);
@@ -123,7 +157,7 @@ steps:
     );
     const { id } = await json('run', path, '--detach');
     await eventually(async () =>
-      expect(await mesh.agents[1].client.call('workflows.approvals', {})).toEqual([{ run: id, workflow: 'gate', step: 'ask', message: 'Ship it?' }]),
+      expect(await mesh.agents[1].client.call('workflows.approvals', {})).toContainEqual({ run: id, workflow: 'gate', step: 'ask', message: 'Ship it?' }),
     );
     expect(mesh.agents[1].platform('workflows').problems()).toContainEqual(expect.objectContaining({ code: 'WORKFLOW_APPROVAL' }));
     expect((await mesh.agents[1].robonet(['workflow', 'approve', 'gate'])).code).toBe(0);
@@ -193,6 +227,31 @@ steps:
       waitMs: 5_000,
     };
     expect((await mesh.agents[1].platform('workflows').rpc.call('attic', 'workflows.attempt', request)).outcome.error).toContain('needs the role admin');
+  });
+
+  it.each([
+    [
+      'every hour tell me if any node except shed is hotter than 70 degrees',
+      { triggers: [{ every: '60m' }], steps: { query: { except: ['shed'] }, notify: { when: 'always' } } },
+    ],
+    [
+      'update everything except shed, then reboot them',
+      { steps: { action: { except: ['shed'] }, 'action-2': { action: 'reboot', except: ['shed'], after: ['action'] } } },
+    ],
+    ['workflows', { steps: { call: { call: 'workflows.list' } } }],
+  ])('saves %j as a file, and overwrites none', async (sentence, expected) => {
+    const path = join(mesh.folder, `saved-${sentence.length}.yaml`);
+    const save = () => mesh.agents[0].robonet(['do', sentence, '--save', path]);
+    expect(await save()).toMatchObject({ code: 0 });
+    expect(readWorkflowFile(path).workflow).toMatchObject(expected);
+    expect(await save()).toMatchObject({ code: 65, err: expect.stringContaining('exists already') });
+  });
+
+  it('runs a saved script on the nodes that its sentence selects', async () => {
+    const [script, path] = [join(mesh.folder, 'hi.sh'), join(mesh.folder, 'hi.yaml')];
+    writeFileSync(script, "#!/bin/sh\necho '${{ hi }}'\n");
+    expect(await mesh.agents[0].robonet(['do', `run the script ${script} on all nodes except attic`, '--save', path])).toMatchObject({ code: 0 });
+    expect(byName(await json('run', path))).toMatchObject({ action: { items: 1 }, 'action[0]': { output: '${{ hi }}', attempts: [{ node: 'shed' }] } });
   });
 
   it('keeps the version of a running workflow, and changes nothing in a dry run', async () => {
