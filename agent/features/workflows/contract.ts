@@ -39,10 +39,19 @@ const problem = z.object({ path: z.array(z.union([z.string(), z.number()])), tex
 /** Versions of stored files, by name. */
 const versions = z.record(z.string(), z.string());
 const attemptId = z.object({ run: reference, key: z.string().max(100), number: z.int() });
-const attemptRequest = attemptId.extend({ version: reference, step: reference, role: z.enum(ROLES), versions: versions.optional(), activity, reason: z.string(), timeoutMs: z.number() });
+const attemptRequest = attemptId.extend({
+  version: reference,
+  step: reference,
+  role: z.enum(ROLES),
+  versions: versions.optional(),
+  activity,
+  reason: z.string(),
+  timeoutMs: z.number(),
+});
 const outcome = z.object({
   output: z.unknown().optional(),
-  outputDropped: z.literal(true).optional(), stored: versions.optional(),
+  outputDropped: z.literal(true).optional(),
+  stored: versions.optional(),
   error: z.string().optional(),
   interrupted: z.literal(true).optional(),
 });
@@ -87,7 +96,10 @@ export const contract = {
       summary: 'Find the mistakes in a workflow, and the needs that this mesh cannot meet.',
       role: 'viewer',
       risk: 'read',
-      input: z.strictObject({ definition: workflowSchema, inputs: inputs.unwrap().optional().describe('also check the steps that use these and the defaults') }),
+      input: z.strictObject({
+        definition: workflowSchema,
+        inputs: inputs.unwrap().optional().describe('also check the steps that use these and the defaults'),
+      }),
       output: z.array(problem),
     },
     'workflows.run': {

@@ -60,7 +60,11 @@ describe('the history', () => {
   });
 
   it('stays within its count and size without losing a rare workflow', () => {
-    expect(expiredRuns([...runs('often', 300, noon), ...runs('rare', 2, noon - DAY)], noon)).toEqual(runs('often', 300, noon).slice(198).map(({ id }) => id));
+    expect(expiredRuns([...runs('often', 300, noon), ...runs('rare', 2, noon - DAY)], noon)).toEqual(
+      runs('often', 300, noon)
+        .slice(198)
+        .map(({ id }) => id),
+    );
     expect(expiredRuns([...runs('big', 6, noon, 500_000), ...runs('rare', 1, noon - DAY)], noon)).toEqual(['big4', 'big5']);
   });
 });

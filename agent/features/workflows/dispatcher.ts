@@ -34,7 +34,11 @@ export class Dispatcher {
     const endSpan = this.#platform.spans.begin(run.id, `step ${key}`, nodeId);
     try {
       await work.update({ state: 'running', note: null }, { node: name, nodeId });
-      return await this.#follow({ aid: nodeId, name }, { run: run.id, version: run.version, key, number, step, role, activity, reason, timeoutMs, versions }, work);
+      return await this.#follow(
+        { aid: nodeId, name },
+        { run: run.id, version: run.version, key, number, step, role, activity, reason, timeoutMs, versions },
+        work,
+      );
     } finally {
       endSpan();
       this.#load.set(nodeId, Math.max(0, (this.#load.get(nodeId) ?? 0) - 1));

@@ -254,7 +254,8 @@ export class Executor {
       const { output, outputDropped, stored, error, lost } = await this.#attempt(vertex.name, role, key, activity, cancelled);
       const note = error === undefined ? null : errorText(error);
       this.#change(key, {}, { endedAt: this.#host.now(), error: note, ...(lost && { lost }) });
-      if (note === null) return { state: 'succeeded', note: role === 'fallback' ? 'by its fallback' : null, ...this.#keep(output, outputDropped), ...(stored && { stored }) };
+      if (note === null)
+        return { state: 'succeeded', note: role === 'fallback' ? 'by its fallback' : null, ...this.#keep(output, outputDropped), ...(stored && { stored }) };
       if (cancelled.aborted) return { state: 'cancelled', note };
       failedOutput = output;
     }
@@ -268,7 +269,19 @@ export class Executor {
     const interrupt = (): void => interrupted.abort();
     const update: Work['update'] = async (change, attempt) => (interrupted.signal.aborted ? undefined : this.#update(key, change, attempt));
     const annotate: Work['annotate'] = (attempt) => (interrupted.signal.aborted ? undefined : this.#updateLater(key, {}, attempt));
-    const work: Work = { step, role, key, number: attempts().length, activity, signal: interrupted.signal, timeoutMs, versions: this.#versionsFor(activity), attempts, update, annotate };
+    const work: Work = {
+      step,
+      role,
+      key,
+      number: attempts().length,
+      activity,
+      signal: interrupted.signal,
+      timeoutMs,
+      versions: this.#versionsFor(activity),
+      attempts,
+      update,
+      annotate,
+    };
     const clearTimer = host.setTimer((attempts().at(-1)?.startedAt ?? 0) + timeoutMs - host.now(), interrupt);
     for (const signal of [cancelled, host.signal]) signal.addEventListener('abort', interrupt);
     try {

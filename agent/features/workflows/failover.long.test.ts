@@ -29,8 +29,17 @@ it('starts a repeatable step elsewhere when its node is gone', async () => {
   const run = await running({ name: 'moves', steps: { a: { run: '[ $ROBONET_ATTEMPT = 2 ] || sleep 600', repeatable: true } } });
   const lost = named(run.steps[0].attempts[0].node);
   await lost.stop();
-  const { state, steps } = await ended(mesh.agents.find((agent) => agent !== lost), run.id);
-  expect([state, steps[0].attempts.map(({ node, lost: isLost }) => [node === lost.name, isLost])]).toEqual(['succeeded', [[true, true], [false, undefined]]]);
+  const { state, steps } = await ended(
+    mesh.agents.find((agent) => agent !== lost),
+    run.id,
+  );
+  expect([state, steps[0].attempts.map(({ node, lost: isLost }) => [node === lost.name, isLost])]).toEqual([
+    'succeeded',
+    [
+      [true, true],
+      [false, undefined],
+    ],
+  ]);
   await lost.start();
 }, 120_000);
 
@@ -38,7 +47,10 @@ it('waits for the node of any other step, and never starts it twice', async () =
   const run = await running({ name: 'stays', steps: { a: { run: 'sleep 600', on: 'shed' } } });
   await named('shed').stop();
   await eventually(async () =>
-    expect((await named('attic').client.call('workflows.show', { run: run.id })).steps[0]).toMatchObject({ state: 'waiting', note: expect.stringContaining('shed is unreachable') }),
+    expect((await named('attic').client.call('workflows.show', { run: run.id })).steps[0]).toMatchObject({
+      state: 'waiting',
+      note: expect.stringContaining('shed is unreachable'),
+    }),
   );
   await named('shed').start();
   expect((await ended(named('attic'), run.id)).steps[0]).toMatchObject({ state: 'failed', attempts: [{ error: 'shed restarted while the step ran' }] });
@@ -47,7 +59,8 @@ it('waits for the node of any other step, and never starts it twice', async () =
 it('deletes old runs with their steps and definitions', async () => {
   const [attic] = mesh.agents;
   for (let round = 0; round < 5; round += 1) {
-    const start = (index: number) => attic.client.call('workflows.run', { workflow: { name: 'many', description: `${round} ${index}`, steps: { a: { sleep: '1ms' } } } });
+    const start = (index: number) =>
+      attic.client.call('workflows.run', { workflow: { name: 'many', description: `${round} ${index}`, steps: { a: { sleep: '1ms' } } } });
     await Promise.all(Array.from({ length: 50 }, async (_, index) => ended(attic, (await start(index)).id)));
   }
   const count = (table: string) => attic.platform('workflows').store.local.list(`trusted/${table}/`).entries.length;

@@ -47,9 +47,7 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
   await localSchedules.restore();
   const cleanUps = [
     ...repositories.map((repository) => recordEvents(platform, repository)),
-    whileBusy(replicated, () =>
-      leader.run(ELECTION, ({ signal, fence }) => coordinator.lead(signal, [fence]), { ttlMs: LIMITS.leaseMs }),
-    ),
+    whileBusy(replicated, () => leader.run(ELECTION, ({ signal, fence }) => coordinator.lead(signal, [fence]), { ttlMs: LIMITS.leaseMs })),
     whileBusy(local, () => {
       const ended = new AbortController();
       const migration = setInterval(() => void localSchedules.migrate().catch(logFailure), MIGRATION_MS);
