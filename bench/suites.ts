@@ -37,6 +37,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   pools: async (options) => (await import('./pools/run.ts')).run(options),
   objects: async (options) => (await import('./objects/run.ts')).runThroughput(options),
   'objects-scale': async (options) => (await import('./objects/run.ts')).runScale(options),
+  monitoring: async (options) => (await import('./monitoring/run.ts')).run(options),
   config: async (options) => (await import('./config/run.ts')).run(options),
   transfer: ({ rounds }) => runTransfer(rounds),
   'run-all': ({ rounds }) => runOnAll(rounds),

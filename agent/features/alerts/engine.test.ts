@@ -1,17 +1,18 @@
 import { expect, test } from 'vitest';
 import { HOUR, MINUTE } from '#core/time/time.ts';
 import { evaluate } from './engine.ts';
+import type { Alert, Receiver, Silence } from './records.ts';
 import { DEFAULT_RULES, membershipConditions, NO_SETTINGS, ThresholdTracker } from './rules.ts';
 
 /** Steps the engine with the time for which each named node has been down. */
 function world() {
-  const state = { alerts: [] as any[], silences: [] as any[], ids: 0 };
-  const receivers = [{ kind: 'webhook', url: 'http://a/', severity: 'notice' }] as any;
+  const state = { alerts: [] as Alert[], silences: [] as Partial<Silence>[], ids: 0 };
+  const receivers: Receiver[] = [{ kind: 'webhook', url: 'http://a/', severity: 'notice' }];
   const step = (now, down: Record<string, number>) => {
     const changed = evaluate(state.alerts, {
       now,
       settings: { ...NO_SETTINGS, receivers },
-      silences: state.silences,
+      silences: state.silences as Silence[],
       observe: ({ name: rule }) =>
         rule === 'node-down' ? Object.entries(down).map(([name, forMs]) => ({ aid: name, name, detail: '', forMs, ageMs: 0 })) : [],
       isUnknown: () => false,
@@ -30,7 +31,7 @@ test('nodes that fail together share one alert, which repeats until it is acknow
   expect(step(1, { a: 75_000, b: 65_000, c: 5_000 })).toEqual(['id1-1 firing Node down: a, b']);
   expect(step(3 * HOUR, { a: HOUR, b: HOUR })).toEqual([]);
   expect(step(5 * HOUR, { a: HOUR })).toEqual(['id1-2 firing Node down: a']);
-  state.alerts[0].acknowledgedBy = 'me';
+  state.alerts[0]!.acknowledgedBy = 'me';
   expect(step(10 * HOUR, { a: HOUR })).toEqual([]);
   expect(step(10 * HOUR, { a: HOUR, c: HOUR })).toEqual(['id1-3 firing Node down: a, c']);
   expect(step(11 * HOUR, {})).toEqual(['id1-4 resolved Node down: a, c']);
@@ -63,7 +64,7 @@ test('a voltage that drops now and then stays one alert', () => {
 });
 
 test('a sleeping laptop and a drained node are not down', () => {
-  const node = (name, liveness, capabilities = {}, voter = false) => ({ name, liveness, capabilities, voter }) as any;
+  const node = (name, liveness, capabilities = {}, voter = false) => ({ name, liveness, capabilities, voter }) as never;
   const nodes = [node('a', 'up', {}, true), node('b', 'down', {}, true), node('laptop', 'down', { sleeps: true }), node('old', 'stopped', { drain: 'done' })];
   const names = (margin, hasLeader) => [...membershipConditions(nodes, margin, hasLeader).values()].map((affected) => affected.map(({ name }) => name).join());
   expect([names(1, true), names(0, true), names(-1, false)]).toEqual([

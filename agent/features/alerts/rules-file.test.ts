@@ -2,10 +2,10 @@ import { expect, test } from 'vitest';
 import { commands } from './commands.ts';
 import { alertSettings, OPERATORS } from './records.ts';
 import { parseCondition, readRulesFile } from './rules-file.ts';
-import { rulesOf } from './rules.ts';
+import { NO_SETTINGS, rulesOf } from './rules.ts';
 
 const members = ['attic', 'nas'].map((name) => ({ name, aid: `rn1${name}` }));
-const read = (text): any => readRulesFile(text, members);
+const read = (text) => ({ settings: NO_SETTINGS, problems: [], ...readRulesFile(text, members) });
 
 test('the example in the help is valid', () => {
   const { description } = commands[0]!.commands[0]!.verbs!.find(({ name }) => name === 'apply')!;
@@ -34,6 +34,7 @@ test.each([
   ['receivers:\n- ntfy: https://ntfy.sh', 2, 'topic'],
   ['receivers:\n- severity: critical', 2, 'exactly one'],
   ['\ndisable: [heet]', 2, 'did you mean heat?'],
+  ['\n', 1, 'empty'],
   ['repeat: 5s', 1, 'at least 1m'],
 ])('%j is refused at line %i', (text, line, message) => {
   expect(read(text).problems).toEqual([expect.objectContaining({ line, text: expect.stringContaining(message) })]);

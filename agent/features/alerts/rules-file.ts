@@ -24,7 +24,7 @@ const ruleEntry = z.strictObject({
   name: z
     .string()
     .regex(/^[\w.-]{1,64}$/)
-    .describe('a name of letters, digits and hyphens'),
+    .describe('a name of ASCII letters, digits and hyphens'),
   when: z
     .string()
     .describe('a condition such as cpu > 90')
@@ -75,6 +75,7 @@ export function readRulesFile(
   source: string,
   members: readonly Member[],
 ): { readonly settings: AlertSettings } | { readonly problems: readonly FileProblem[] } {
+  if (source.trim() === '') return { problems: [{ line: 1, column: 1, text: 'the file is empty; to remove all rules and receivers, write rules: []' }] };
   const reading = readSettings(source, file);
   if (reading.kind === 'problems') return { problems: reading.problems };
   const problems: FileProblem[] = [];

@@ -3,7 +3,7 @@ import { HOUR } from '#core/time/time.ts';
 import { gapsOf, inOrder, maskCredentials } from './lines.ts';
 import { formatLocal, parseMoment } from './moment.ts';
 
-const line = (node, run, sequence, at) => ({ aid: node, node, run, sequence, at }) as any;
+const line = (node, run, sequence, at) => ({ aid: node, node, run, sequence, at }) as never;
 
 test('lines keep their order when a clock is set back, and restarts and silent nodes leave gaps', () => {
   const lines = inOrder([line('a', 'x', 2, 50), line('b', 'y', 1, 10), line('a', 'x', 1, 900), line('b', 'z', 1, 70)]);

@@ -9,8 +9,6 @@ import type { HistoryStore } from './history-store.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
 import { packRows, unpackRows } from './rows.ts';
 
-type Step = typeof LIMITS.sampleMs | typeof LIMITS.rollupMs;
-
 export class Copies {
   readonly #platform: Platform;
   readonly #store: HistoryStore;
@@ -31,7 +29,7 @@ export class Copies {
   }
 
   /** Call after `reading` has been added to the store. */
-  send(stepMs: Step, reading: Reading): void {
+  send(stepMs: number, reading: Reading): void {
     const { members, log } = this.#platform;
     if (members.self().access?.rights.read !== true) return;
     for (const { aid, name } of this.holdersOf(members.self().aid)) {
@@ -58,7 +56,7 @@ export class Copies {
     return newest;
   }
 
-  async #sendTo(holder: string, key: string, stepMs: Step, latest: Reading): Promise<void> {
+  async #sendTo(holder: string, key: string, stepMs: number, latest: Reading): Promise<void> {
     const { rpc, members, signal } = this.#platform;
     const series = { node: members.self().aid, stepMs };
     let after = Math.min(this.#sent.get(key) ?? Number.POSITIVE_INFINITY, latest.at - stepMs);

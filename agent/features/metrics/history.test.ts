@@ -4,9 +4,11 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { openDatabase } from '#agent/platform/database.ts';
 import { DAY, HOUR } from '#core/time/time.ts';
+import { measureHistoryWrites } from '#test/kit/history-writes.ts';
 import { METRIC_NAMES } from './catalog.ts';
 import { drawBars } from './chart.ts';
 import { HistoryStore } from './history-store.ts';
+import { METRICS_LIMITS } from './limits.ts';
 import { packRows, unpackRows } from './rows.ts';
 import { findGaps, toColumns } from './series.ts';
 
@@ -87,3 +89,7 @@ test('a damaged database is reported, and new samples are still served', async (
   expect(store.failure).toContain('cannot be opened');
   expect(await store.read(series, 0, Infinity)).toHaveLength(2);
 });
+
+test('a day of history on a node that also holds two copies takes less than half of the write budget', async () => {
+  expect(await measureHistoryWrites()).toBeLessThan(METRICS_LIMITS.writeBudgetBytesPerDay / 2);
+}, 60_000);

@@ -42,7 +42,7 @@ test('the endpoint needs its token and relays to the other members', async () =>
   const { urls, token } = await desk.client.call('metrics.serve', { listen: { host: '127.0.0.1', port: 0 } });
   const get = (path) => fetch(urls[0] + path, { headers: { authorization: `Bearer ${token}` } });
   expect((await fetch(`${urls[0]}/metrics`)).status).toBe(401);
-  const { labels } = ((await (await get('/sd')).json()) as any[]).find((target) => target.labels.__meta_robonet_name === 'pi');
+  const { labels } = JSON.parse(await (await get('/sd')).text()).find((target) => target.labels.__meta_robonet_name === 'pi');
   expect(await (await get(labels.__metrics_path__)).text()).toContain('robonet_under_voltage 1');
   expect((await get('/nodes/nobody/metrics')).status).toBe(404);
   expect(await json(desk, 'prometheus', 'disable')).toMatchObject({ enabled: false, token: null });

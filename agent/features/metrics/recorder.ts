@@ -73,7 +73,7 @@ export class Recorder {
     await this.#store.flush();
   }
 
-  async #record(stepMs: Parameters<Copies['send']>[0], reading: Reading): Promise<void> {
+  async #record(stepMs: number, reading: Reading): Promise<void> {
     await this.#store.add({ node: this.#platform.members.self().aid, stepMs }, [reading]);
     this.#copies.send(stepMs, reading);
   }

@@ -1,0 +1,35 @@
+/** Replays a day of metrics through the real store: a node's own samples and the copies of two peers, with old samples expiring. */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { HistoryStore } from '#agent/features/metrics/history-store.ts';
+import { METRICS_LIMITS as LIMITS } from '#agent/features/metrics/limits.ts';
+import { openDatabase } from '#agent/platform/database.ts';
+import { DAY } from '#core/time/time.ts';
+
+const writtenByProcess = (): number => Number(/^wchar: (\d+)/m.exec(readFileSync('/proc/self/io', 'utf8'))?.[1]);
+
+/** Bytes written on the second day, as counted by `written`, which runs after every flush. */
+export async function measureHistoryWrites({ parent = tmpdir(), written = writtenByProcess, nodes = 3 } = {}): Promise<number> {
+  const directory = mkdtempSync(join(parent, 'history-'));
+  const time = { wall: 0, mono: 0 };
+  let database: ReturnType<typeof openDatabase> | undefined;
+  const open = async (migrations) => (database = openDatabase(join(directory, 'data.sqlite'), migrations));
+  const store = new HistoryStore({ directory, database: open, clock: { now: () => time }, log: () => undefined } as never);
+  const counts: number[] = [];
+  try {
+    for (; time.wall <= 2 * DAY; time.wall += LIMITS.flushMs) {
+      for (const stepMs of [LIMITS.sampleMs, LIMITS.rollupMs]) {
+        const readings = Array.from({ length: LIMITS.flushMs / stepMs }, (_, index) => ({ at: time.wall + index * stepMs, values: { cpu: index } }));
+        for (let node = 0; node < nodes; node += 1) await store.add({ node: `node ${node}`, stepMs }, readings);
+      }
+      await store.flush();
+      if (store.failure !== null) throw new Error(store.failure);
+      if (time.wall >= DAY) counts.push(written());
+    }
+    return counts.at(-1)! - counts[0]!;
+  } finally {
+    database?.close();
+    rmSync(directory, { recursive: true });
+  }
+}
