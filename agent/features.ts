@@ -29,6 +29,7 @@ import { status } from './features/status/feature.ts';
 import { tasks } from './features/tasks/feature.ts';
 import { ui } from './features/ui/feature.ts';
 import { update } from './features/update/feature.ts';
+import { voice } from './features/voice/feature.ts';
 import { voters } from './features/voters/feature.ts';
 import { workflows } from './features/workflows/feature.ts';
 import type { Feature } from './platform/feature.ts';
@@ -63,6 +64,7 @@ export const features: readonly Feature[] = [
   plans,
   workflows,
   language,
+  voice,
   federation,
   update,
   ui,

@@ -2,6 +2,7 @@
 import type { FuzzTarget } from '#scripts/fuzz/target.ts';
 import { admissionTargets } from './targets/admission.ts';
 import { approvalTargets } from './targets/approvals.ts';
+import { audioTargets } from './targets/audio.ts';
 import { channelTargets } from './targets/channel.ts';
 import { federationTargets } from './targets/federation.ts';
 import { historyTargets } from './targets/history.ts';
@@ -37,4 +38,5 @@ export const fuzzTargets: readonly FuzzTarget[] = [
   ...networkTextTargets,
   ...objectTargets,
   ...poolTargets,
+  ...audioTargets,
 ];

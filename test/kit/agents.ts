@@ -10,6 +10,7 @@ import { type Agent, startAgent } from '#agent/runtime/runtime.ts';
 import { createMeshNode } from '#mesh/driver/create-mesh-node.ts';
 import { MESH_PORT } from '#mesh/driver/mesh-node-options.ts';
 import { createMemoryNetwork, type MemoryNetwork } from '#mesh/transport/memory.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
 import { vi } from 'vitest';
 import { runRobonet } from './command-line.ts';
 
@@ -24,8 +25,10 @@ export type TestAgent = ReturnType<typeof agentIn>;
 export type TestAgents = Awaited<ReturnType<typeof startAgents>>;
 
 /** Retries until `check` stops throwing. */
-export function eventually<Value>(check: () => Value | Promise<Value>): Promise<Value> {
-  return vi.waitFor(check, { timeout: 45_000, interval: 50 });
+export async function eventually<Value>(check: () => Value | Promise<Value>): Promise<Value> {
+  if (process.env['VITEST'] !== undefined) return vi.waitFor(check, { timeout: 45_000, interval: 50 });
+  // Benchmarks run outside vitest.
+  return (await waitFor('the condition', { withinMs: 45_000 }, async () => ({ result: await check() }))).value.result;
 }
 
 function agentIn(folder: string, network: MemoryNetwork, name: string, host: string, { features = builtIn, settings }: Options) {

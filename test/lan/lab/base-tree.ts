@@ -47,6 +47,11 @@ export function cloudInitTree(): Promise<string> {
   return baseTree(undefined, ['cloud-init', 'netplan.io', 'tzdata']);
 }
 
+/** The tree for hosts with speech engines and ALSA. Like `cloudInitTree`, it must first be built outside the lab. */
+export function speechTree(): Promise<string> {
+  return baseTree(undefined, ['pocketsphinx', 'pocketsphinx-en-us', 'espeak-ng', 'flite', 'alsa-utils']);
+}
+
 /** Code name of the machine's own distribution release; the hosts run the same. */
 export async function machineSuite(): Promise<string> {
   const release = await readFile('/etc/os-release', 'utf8');

@@ -1,0 +1,10 @@
+import * as z from 'zod';
+import { userName } from './settings.ts';
+
+/** A change that someone asked for by voice or switch. */
+export const attempt = z.object({
+  user: userName,
+  change: z.string().max(500),
+  outcome: z.enum(['confirmed', 'cancelled', 'timed-out', 'challenge-failed', 'guest-refused']),
+});
+export type Attempt = z.output<typeof attempt>;

@@ -1,0 +1,10 @@
+import * as z from 'zod';
+
+const confidence = z.number().min(0).max(1);
+
+export const transcript = z.object({
+  text: z.string().max(2_000),
+  confidence: confidence.describe('1 from engines that report none'),
+  prefixConfidence: confidence.describe("of the grammar's prefix"),
+});
+export type Transcript = z.output<typeof transcript>;

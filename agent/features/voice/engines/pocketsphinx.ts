@@ -1,0 +1,88 @@
+/** Recognition with Debian's pocketsphinx. A grammar forces any sound into a sentence, so a free phone decoding supplies the confidence. */
+import { denoise } from '../audio/denoise.ts';
+import { clip, toBytes } from '../audio/pcm.ts';
+import { type Grammar, toJsgf, wordsOf } from '../common/grammar.ts';
+import type { Language } from '../common/settings.ts';
+import type { Transcript } from '../common/transcript.ts';
+import { MODEL_FOLDER } from './installed.ts';
+import { inputPath, OUTPUT, runProgram } from './program.ts';
+import { dictionaryOf } from './pronunciation.ts';
+
+/** Sounds that may come between any two words. pocketsphinx leaves out the last entry. */
+const FILLERS = '<s> SIL\n</s> SIL\n<sil> SIL\n[NOISE] +NSN+\n[UM] AH M\n[UH] AH\n[SPEECH] +SPN+\n';
+const [AUDIO, CONTROL, DICTIONARY, FILLER_DICTIONARY, GRAMMAR] = [0, 1, 2, 3, 4].map(inputPath);
+
+/** With `compallsen`, the scores of both decodings share one scale. A frame rate below the usual 100 suits slow speech. */
+const COMMON_OPTIONS =
+  `-hmm ${MODEL_FOLDER}/en-us -adcin yes -cepdir / -ctl ${CONTROL} -dict ${DICTIONARY} -fdict ${FILLER_DICTIONARY} -hypseg ${OUTPUT} ` +
+  '-remove_silence no -compallsen yes -frate 85';
+const GRAMMAR_OPTIONS = `-jsgf ${GRAMMAR} -bestpath no -beam 1e-80 -pbeam 1e-80 -wbeam 1e-60 -fillprob 1e-3 -silprob 0.1`;
+const PHONE_OPTIONS = `-allphone ${MODEL_FOLDER}/en-us-phone.lm.bin -allphone_ci yes -lw 2`;
+
+const PEAK = 16_000;
+/** The decoder fails on digital silence. */
+const DITHER = 20;
+/** The loss of score per frame at which the confidence reaches 0. Spanish fits the English acoustic model less well. */
+const LOSS_MAX: Readonly<Record<Language, number>> = { en: 60, es: 80 };
+const SCORED_FRAMES_MIN = 20;
+
+interface Segment {
+  readonly word: string;
+  readonly start: number;
+  readonly end: number;
+  readonly score: number;
+}
+
+export async function recognize(samples: Int16Array, grammar: Grammar, language: Language, signal: AbortSignal): Promise<Transcript> {
+  const inputs = [toBytes(prepare(samples)), `${AUDIO}\n`, await dictionaryOf(wordsOf(grammar), language, signal), FILLERS, toJsgf(grammar)];
+  const decode = async (options: string): Promise<Segment[]> =>
+    segmentsOf((await runProgram('pocketsphinx_batch', ['-cepext', '', ...`${COMMON_OPTIONS} ${options}`.split(' ')], inputs, signal)).toString());
+  const [path, phones] = await Promise.all([decode(GRAMMAR_OPTIONS), decode(PHONE_OPTIONS)]);
+  const words = path.filter(isWord);
+  if (words.length === 0) return { text: '', confidence: 0, prefixConfidence: 0 };
+  const text = words.map(({ word }) => word).join(' ');
+  const prefix = grammar.prefix !== undefined && text.startsWith(grammar.prefix) ? words.slice(0, grammar.prefix.split(' ').length) : [];
+  const prefixEnd = prefix.at(-1)?.end ?? 0;
+  return {
+    text,
+    confidence: confidenceOf(path, phones, prefix.length < words.length ? prefixEnd : 0, Infinity, LOSS_MAX[language]),
+    prefixConfidence: prefix.length === 0 ? 0 : confidenceOf(path, phones, 0, prefixEnd, LOSS_MAX[language]),
+  };
+}
+
+function prepare(samples: Int16Array): Int16Array {
+  const clean = denoise(samples);
+  const gain = PEAK / clean.reduce((peak, value) => Math.max(peak, Math.abs(value)), 1);
+  let seed = 1;
+  return Int16Array.from(clean, (value) => {
+    seed = (seed * 48_271) % 0x7fff_ffff;
+    return clip(value * gain + (seed / 0x7fff_ffff - 0.5) * DITHER);
+  });
+}
+
+/** The line has nine fields, then `START ACOUSTIC LANGUAGE WORD` for each segment, then the last frame. */
+function segmentsOf(line: string): Segment[] {
+  const fields = line.trim().split(' ').slice(9);
+  return Array.from({ length: Math.floor(fields.length / 4) }, (_, index) => {
+    const [start, score, , word = '', end] = fields.slice(index * 4, index * 4 + 5);
+    return { word: word.replace(/\(\d+\)$/, ''), start: Number(start), end: Number(end), score: Number(score) };
+  });
+}
+
+function isWord({ word }: Segment): boolean {
+  return /^[a-z0-9]/.test(word);
+}
+
+/** In frames, at about a third of the normal speed. Music stretches words further. */
+function longestDuration(word: string): number {
+  return 20 + 14 * word.replaceAll(/\d/g, 'digit').length;
+}
+
+/** The log-likelihood ratio of the two decodings over a span, per frame that words explain, scaled to between 0 and 1. */
+function confidenceOf(path: readonly Segment[], phones: readonly Segment[], from: number, to: number, lossMax: number): number {
+  const overlap = ({ start, end }: Segment): number => Math.max(0, Math.min(end, to) - Math.max(start, from));
+  const score = (segments: readonly Segment[]): number => segments.reduce((sum, each) => sum + (each.score * overlap(each)) / (each.end - each.start || 1), 0);
+  const frames = path.filter(isWord).reduce((sum, each) => sum + Math.min(overlap(each), longestDuration(each.word)), 0);
+  const loss = (score(phones) - score(path)) / Math.max(frames, SCORED_FRAMES_MIN);
+  return Math.round(100 * Math.max(0, Math.min(1, 1 - loss / lossMax))) / 100;
+}

@@ -1,0 +1,57 @@
+/** Builds a pocketsphinx dictionary: from CMUdict where it has the word, otherwise from espeak-ng's phonemes. */
+import { readFile } from 'node:fs/promises';
+import type { Language } from '../common/settings.ts';
+import { MODEL_FOLDER } from './installed.ts';
+import { inputPath, runProgram } from './program.ts';
+import { ESPEAK_VOICES } from './synthesis.ts';
+
+const CACHED_WORDS_MAX = 5_000;
+
+function table(text: string): ReadonlyMap<string, string> {
+  return new Map(text.split(', ').map((entry) => [entry.slice(0, entry.indexOf(' ')), entry.slice(entry.indexOf(' ') + 1)]));
+}
+
+const COMMON =
+  'aɪ AY, aʊ AW, eɪ EY, oʊ OW, ɔɪ OY, oɪ OY, tʃ CH, dʒ JH, b B, d D, f F, ɡ G, h HH, j Y, k K, l L, m M, n N, ŋ NG, p P, r R, s S, ʃ SH, t T, θ TH, ð DH, ' +
+  'v V, w W, z Z, ʒ ZH, i IY, ɪ IH, ɛ EH, e EH, u UW, ʊ UH, o OW, ɔ AO';
+
+/** IPA to the phones of the English acoustic model. Spanish sounds lie between English ones, so each word gets several variants. */
+const PHONES: Readonly<Record<Language, readonly ReadonlyMap<string, string>[]>> = {
+  en: [table(`${COMMON}, ɹ R, ɾ T, ʔ T, x K, æ AE, a AE, ɑ AA, ɒ AA, ʌ AH, ə AH, ɐ AH, ᵻ IH, ɚ ER, ɜ ER`)],
+  es: ['a AA, ɾ R', 'a AA, ɾ D, e EY, ð D', 'a AH, ɾ R, e IH, β V', 'a AE, ɾ R, e EY, ð D, o AO'].map((variant) =>
+    table(`${COMMON}, β B, ɣ G, x HH, ʝ Y, ʎ Y, ɲ N Y, ${variant}`),
+  ),
+};
+
+/** Words that neither source says as people do. */
+const OVERRIDES: Readonly<Record<string, readonly string[]>> = {
+  'en robo': ['R OW B OW'],
+  'en nas': ['N AE S', 'N AE Z', 'N AA Z'],
+};
+
+const cache = new Map<string, readonly string[]>();
+
+export async function dictionaryOf(words: readonly string[], language: Language, signal: AbortSignal): Promise<string> {
+  const known = new Map(words.map((word) => [word, OVERRIDES[`${language} ${word}`] ?? cache.get(`${language} ${word}`) ?? []]));
+  const missing = (): string[] => words.filter((word) => known.get(word)?.length === 0);
+  if (language === 'en' && missing().length > 0) {
+    const dictionary = await readFile(`${MODEL_FOLDER}/cmudict-en-us.dict`, 'latin1');
+    const entries = new RegExp(`^(${missing().join('|')})(?:\\(\\d\\))? (.+)`, 'gm');
+    for (const [, word = '', phones = ''] of dictionary.matchAll(entries)) known.set(word, [...(known.get(word) ?? []), phones]);
+  }
+  const rest = missing();
+  if (rest.length > 0) {
+    const text = rest.map((word) => `${word}.\n\n`).join('');
+    const ipa = await runProgram('espeak-ng', ['-q', '--ipa', '--sep= ', '-v', ESPEAK_VOICES[language], '-f', inputPath(0)], [text], signal);
+    const lines = ipa.toString().match(/^.*\S.*$/gm) ?? [];
+    for (const [index, word] of rest.entries()) known.set(word, [...new Set(PHONES[language].map((phones) => phonesOf(lines[index] ?? '', phones)))]);
+  }
+  if (cache.size > CACHED_WORDS_MAX) cache.clear();
+  for (const [word, variants] of known) cache.set(`${language} ${word}`, variants);
+  return [...known].flatMap(([word, variants]) => variants.map((phones, index) => `${word}${index === 0 ? '' : `(${index + 1})`} ${phones}\n`)).join('');
+}
+
+function phonesOf(ipa: string, phones: ReadonlyMap<string, string>): string {
+  const symbols = ipa.match(new RegExp([...phones.keys()].join('|'), 'gu')) ?? [];
+  return symbols.map((symbol) => phones.get(symbol)).join(' ') || 'AH';
+}

@@ -1,0 +1,28 @@
+/** Text to speech with Debian's flite or espeak-ng. */
+import { Fault } from '#core/errors/fault.ts';
+import { decodeWav } from '../audio/wav.ts';
+import { errors } from '../common/errors.ts';
+import type { Language } from '../common/settings.ts';
+import { hasProgram } from './installed.ts';
+import { inputPath, OUTPUT, runProgram } from './program.ts';
+
+export const ESPEAK_VOICES: Readonly<Record<Language, string>> = { en: 'en-us', es: 'es-419' };
+const ESPEAK_WORDS_PER_MINUTE = 155;
+
+export interface Speech {
+  readonly text: string;
+  readonly language: Language;
+  /** In percent of the normal speed. */
+  readonly rate: number;
+}
+
+/** flite is easier to understand, but speaks only English. */
+export async function synthesize({ text, language, rate }: Speech, signal: AbortSignal): Promise<Int16Array> {
+  const [program, ...args] =
+    language === 'en' && hasProgram('flite')
+      ? ['flite', '-voice', 'rms', '--setf', `duration_stretch=${100 / rate}`, '-o', OUTPUT]
+      : ['espeak-ng', '-v', ESPEAK_VOICES[language], '-s', String(Math.round((ESPEAK_WORDS_PER_MINUTE * rate) / 100)), '-w', OUTPUT];
+  const audio = decodeWav(await runProgram(program, [...args, '-f', inputPath(0)], [`${text}\n`], signal));
+  if (audio.kind === 'problem') throw new Fault(errors['RN-VOICE-004'], `the audio from ${program} cannot be read: ${audio.problem}`);
+  return audio.value;
+}

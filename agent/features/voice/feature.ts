@@ -1,0 +1,19 @@
+/** Control by speech or with one switch. */
+import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
+import { announceSkills } from './engines/offer.ts';
+
+export const voice: Feature = {
+  name: 'voice',
+  requires: ['actions', 'alerts', 'approvals', 'language', 'status', 'workflows'],
+  commands: () => commands,
+  contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
+  panels: () => import('./panels.ts'),
+  background: (platform) => {
+    announceSkills(platform);
+    return platform.config.onChange(() => announceSkills(platform));
+  },
+  service: () => import('./service.ts'),
+};
