@@ -10,6 +10,8 @@ import { HEAD_BYTES } from './transcript.ts';
 /** What a command that writes as much as it may, and a little more, leaves behind. */
 const TRANSCRIPT_BYTES_MAX = LIMITS.outputBytesMax + HEAD_BYTES;
 const PAUSE_MS = SECOND / 2;
+/** Most tasks are over after this many calls, which cost less than opening a stream. */
+const CALLS_BEFORE_STREAM = 2;
 
 export interface FollowOptions {
   /** `source` does not run it, but has its result: where the task begins again, so does the copy. */
@@ -27,10 +29,10 @@ export async function follow(peers: Peers, source: string, task: Task, { isCopy 
   const beganAt = performance.now();
   let heardAt = beganAt;
   let bytesMax = peers.pieceBytes(source);
-  while (!isSettled()) {
+  for (let reads = 0; !isSettled(); reads += 1) {
     try {
       const [start, askedAt] = [task.transcript.length, performance.now()];
-      for await (const { task: view, output } of peers.follow(source, id, start, bytesMax)) {
+      for await (const { task: view, output } of peers.follow(source, id, start, bytesMax, reads >= CALLS_BEFORE_STREAM)) {
         if (isSettled()) return null;
         heardAt = performance.now();
         if (heardAt - beganAt > msMax) return `${node.name} has not brought all of it within ${formatDuration(msMax)}`;

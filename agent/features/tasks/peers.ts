@@ -72,10 +72,10 @@ export class Peers {
     throw new Fault('RN-TASK-003', `the answer is not about task ${request.id}, or is longer than was asked for`);
   }
 
-  /** A task's state and its output from `offset` on, as they change. A version 1 agent gives one response of at most `bytesMax`. */
-  async *follow(aid: string, id: string, offset: number, bytesMax: number): AsyncGenerator<ResponseOf<'task.read?'>> {
+  /** A task's state and its output from `offset` on, as they change. A call gives one response of at most `bytesMax`. */
+  async *follow(aid: string, id: string, offset: number, bytesMax: number, mayStream: boolean): AsyncGenerator<ResponseOf<'task.read?'>> {
     const idleTimeoutMs = LIMITS.waitMsMax + LIMITS.answerMsMax;
-    if (this.streams.isSupportedBy(aid)) yield* this.streams.open(aid, 'tasks.follow', { id, offset }, { idleTimeoutMs });
+    if (mayStream && this.streams.isSupportedBy(aid)) yield* this.streams.open(aid, 'tasks.follow', { id, offset }, { idleTimeoutMs });
     else yield await this.read(aid, { id, offset, bytesMax, waitMs: LIMITS.waitMsMax }, idleTimeoutMs);
   }
 
