@@ -88,9 +88,11 @@ export class ServiceCache {
       this.#services.set(key, { ...known, ...news, from, interface: interfaceName, lastSeenAt: now });
       touched.add(key);
     }
+    const hosts = new Set(records.filter(({ type }) => type === 'A' || type === 'AAAA').map(({ name }) => hostKey(name)));
     const changed: ServiceSighting[] = [];
     const questions: MdnsQuestion[] = [];
     for (const [key, service] of this.#services) {
+      if (!touched.has(key) && !hosts.has(service.host?.toLowerCase() ?? '')) continue;
       const addresses = service.host === null ? [] : (this.#hosts.get(service.host.toLowerCase())?.addresses ?? []);
       const updated = addresses.join() === service.addresses.join() ? service : { ...service, addresses };
       if (updated !== service) this.#services.set(key, updated);
@@ -110,7 +112,7 @@ export class ServiceCache {
   }
 
   #absorbAddress({ name, data: address, ttl, flush }: Extract<MdnsRecord, { type: 'A' | 'AAAA' }>, now: Millis): void {
-    const key = name.toLowerCase().replace(/\.$/, '');
+    const key = hostKey(name);
     const known = this.#hosts.get(key);
     if (ttl === 0) {
       const left = (known?.addresses ?? []).filter((candidate) => candidate !== address);
@@ -124,6 +126,10 @@ export class ServiceCache {
     const addresses = [...new Set([...kept, address])].slice(-8);
     this.#hosts.set(key, { addresses, heardAt: now, expiresAt: now + clampTtl(ttl) });
   }
+}
+
+function hostKey(name: string): string {
+  return name.toLowerCase().replace(/\.$/, '');
 }
 
 function clampTtl(seconds: number): Millis {
