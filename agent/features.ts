@@ -9,6 +9,7 @@ import { discovery } from './features/discovery/feature.ts';
 import { drills } from './features/drills/feature.ts';
 import { federation } from './features/federation/feature.ts';
 import { files } from './features/files/feature.ts';
+import { forge } from './features/forge/feature.ts';
 import { hardware } from './features/hardware/feature.ts';
 import { identity } from './features/identity/feature.ts';
 import { kv } from './features/kv/feature.ts';
@@ -58,6 +59,7 @@ export const features: readonly Feature[] = [
   services,
   apply,
   pools,
+  forge,
   queries,
   files,
   actions,

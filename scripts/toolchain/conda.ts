@@ -13,8 +13,8 @@ const COMMAND_NOT_FOUND = 127;
  * The virtual LAN has no internet, so the first call must happen outside it.
  */
 export function condaProgram(spec: string, program: string): string {
-  if (!/^\w[\w.-]*(=[\w.]+)?$/.test(spec)) throw new Error(`"${spec}" is not NAME or NAME=VERSION`);
-  const prefix = join(cacheFolder(), 'conda', spec.replace('=', '-'));
+  if (!/^\w[\w.-]*(=[\w.*]+){0,2}$/.test(spec)) throw new Error(`"${spec}" is not NAME, NAME=VERSION or NAME=VERSION=BUILD`);
+  const prefix = join(cacheFolder(), 'conda', spec.replaceAll(/[=*]+/g, '-').replace(/-$/, ''));
   mkdirSync(dirname(prefix), { recursive: true });
   const { status } = spawnSync('flock', [`${prefix}.lock`, 'sh', '-c', INSTALL, 'sh', prefix, spec], { stdio: ['ignore', 2, 2] });
   if (status === COMMAND_NOT_FOUND) throw new Error(`${spec} comes from conda-forge: install micromamba and try again`);

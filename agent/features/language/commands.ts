@@ -20,7 +20,7 @@ export const commands = (features: readonly Feature[]): readonly CommandGroup[] 
           { flags: '--save <file>', text: 'write the plan as a workflow file, and run nothing' },
           {
             flags: '--model <url>',
-            text: 'a language model that may propose a plan where words are not known, http://localhost:11434/v1#NAME (default: none)',
+            text: "for unknown words, ask this server instead of the mesh's strikers, as in http://localhost:11434/v1#NAME",
             env: 'ROBONET_MODEL',
           },
           { ...dryRunOption, text: 'of what orders something: ask which nodes are meant, and do nothing' },

@@ -236,7 +236,8 @@ describe('a language model (K-33)', () => {
   it('is told the verbs, and proposes a graph, which has the number, preview and answer of the same graph from the grammar', async () => {
     const { code, out, err, asked } = await withModel(plan(...hot, table), 'who is sweating?');
     const own = await agent.robonet(['do', 'which nodes are hot?']);
-    expect([code, out, err]).toEqual([0, own.out, `this plan is the proposal of a language model: see whether it is what you mean\n${own.err}`]);
+    expect([code, out, err.split('\n').slice(2).join('\n')]).toEqual([0, own.out, own.err]);
+    expect(err).toMatch(/The language model http.*#small proposed this plan/);
     for (const words of ['question disk', 'action run-script', 'attic, cellar, shed', 'who is sweating?']) expect(asked).toContain(words);
   });
 

@@ -2,6 +2,7 @@
 import { createInterface } from 'node:readline/promises';
 import type { AgentClient } from '#agent/api/client.ts';
 import { confirmed } from '#agent/cli/confirm.ts';
+import { STRIKER_SKILL } from '#agent/features/forge/names.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { someNames } from '#agent/cli/gathered.ts';
 import { type Graph, graphId, stagesOf, stepOf, stepWords } from '#agent/features/plans/graph.ts';
@@ -16,7 +17,7 @@ import { callIntent, printAnswer, type StageRun } from './do-answer.ts';
 import { costWords, outlookOf, targetsOf } from './outlook.ts';
 import { faultOf, interpret, loadMesh, type Mesh } from './planner.ts';
 import { mayBeProposed } from './read-sentence.ts';
-import type { PlanReading, Rejection } from './reading.ts';
+import type { Rejection } from './reading.ts';
 import { bound, conclude } from './stage.ts';
 import { asSchedule } from './wait.ts';
 
@@ -28,7 +29,9 @@ export async function doSentence(features: readonly Feature[], invocation: Invoc
   let sentence = invocation.arguments.join(' ');
   let reading = await interpret(sentence, mesh, features, api);
   const model = invocation.text('model');
-  if (model !== undefined && mayBeProposed(sentence, reading, mesh.lexicon)) reading = (await proposal(model, sentence, mesh, context)) ?? reading;
+  const hasStriker = mesh.status.nodes.some(({ capabilities }) => capabilities?.skills.includes(STRIKER_SKILL));
+  if ((model !== undefined || hasStriker) && mayBeProposed(sentence, reading, mesh.lexicon))
+    reading = (await (await import('./model.ts')).propose({ sentence, around: mesh.lexicon, api, url: model }, context)) ?? reading;
   if (reading.kind !== 'graph') {
     sentence = await choose(reading, context);
     reading = await interpret(sentence, mesh, features, api);
@@ -122,15 +125,4 @@ async function choose(rejection: Rejection, { output, signal }: VerbContext): Pr
   } finally {
     lines.close();
   }
-}
-
-/** A model can only propose a graph, which is type-checked, previewed and confirmed like any other. */
-async function proposal(model: string, sentence: string, { lexicon }: Mesh, { output, signal }: VerbContext): Promise<PlanReading | undefined> {
-  const proposed = await (await import('./model.ts')).askModel(model, sentence, lexicon, signal);
-  if (proposed.kind === 'none') {
-    output.note(printable(`the language model is of no help: ${proposed.why}`));
-    return undefined;
-  }
-  output.complain('this plan is the proposal of a language model: see whether it is what you mean');
-  return proposed;
 }

@@ -27,4 +27,6 @@ export const SENTENCE_LIMITS = {
   modelBytesMax: 64 * 1024,
   /** Tokens that it is given for a graph. */
   modelTokensMax: 1_000,
+  /** Models that are tried for one sentence. */
+  modelsAskedMax: 3,
 } as const;

@@ -1,50 +1,85 @@
-/** A language model nearby is asked for the graph of a sentence that the grammar does not know (ADR 0043). Whatever else it answers, or does not, changes nothing. */
+/** Asks language models for the plan of a sentence that the grammar cannot parse. Their plans are type-checked, previewed and confirmed like any other. */
 import * as z from 'zod';
+import type { StrikerView } from '#agent/features/forge/contract.ts';
+import { streamChat } from '#agent/features/forge/server-client.ts';
+import { checkedGraph } from '#agent/features/plans/graph-schema.ts';
+import type { ApiCaller } from '#agent/platform/contract.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
 import type { Surroundings } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 import { briefingOf, type Proposal, proposalOf } from './proposal.ts';
 
-const PATH = '/chat/completions';
-const answered = z.object({ choices: z.array(z.object({ message: z.object({ content: z.string() }) })).min(1) });
-
-/** `endpoint`: `http://localhost:11434/v1#NAME`, compatible with OpenAI's. */
-export async function askModel(endpoint: string, sentence: string, around: Surroundings, signal: AbortSignal): Promise<Proposal> {
-  try {
-    const { hash, origin, pathname } = new URL(endpoint);
-    const request = {
-      model: decodeURIComponent(hash.slice(1)) || 'default',
-      temperature: 0,
-      max_tokens: LIMITS.modelTokensMax,
-      messages: [
-        { role: 'system', content: briefingOf(around) },
-        { role: 'user', content: sentence },
-      ],
-    };
-    const response = await fetch(`${origin}${pathname.replace(/\/$/, '')}${PATH}`, {
-      method: 'POST',
-      headers: { 'content-type': 'application/json' },
-      body: JSON.stringify(request),
-      // Where it is sent was said by a person, and by nobody else.
-      redirect: 'error',
-      signal: AbortSignal.any([signal, AbortSignal.timeout(LIMITS.modelMsMax)]),
-    });
-    if (!response.ok) throw new Error(`it answers with ${String(response.status)}`);
-    const read = answered.safeParse(JSON.parse(await textOf(response)));
-    return proposalOf(read.data?.choices[0]?.message.content ?? '', sentence);
-  } catch (error) {
-    signal.throwIfAborted();
-    return { kind: 'none', why: messageOf(error) };
-  }
+interface Asked {
+  readonly sentence: string;
+  readonly around: Surroundings;
+  readonly api: ApiCaller;
+  /** `http://localhost:11434/v1#NAME`, a server to ask instead of the strikers. */
+  readonly url: string | undefined;
 }
 
-async function textOf({ body }: Response): Promise<string> {
-  const parts: Uint8Array[] = [];
-  let length = 0;
-  for await (const part of body ?? []) {
-    length += (part as Uint8Array).length;
-    if (length > LIMITS.modelBytesMax) throw new Error('its answer has no end');
-    parts.push(part as Uint8Array);
+type Request = ReturnType<typeof requestOf>;
+
+/** Tries the smallest model first, and larger ones while the plan fails its type check. */
+export async function propose(asked: Asked, { output, signal }: VerbContext): Promise<Extract<Proposal, { kind: 'graph' }> | undefined> {
+  const { sentence, api, url } = asked;
+  const request = requestOf(asked);
+  const sources =
+    url === undefined
+      ? modelsBySize((await api.call('forge.list', {})).strikers).map((model) => ({ name: model, ask: () => askStriker(api, { ...request, model }) }))
+      : [{ name: url, ask: () => askServer(url, request, signal) }];
+  for (const { name, ask } of sources) {
+    output.note(printable(`The grammar does not know this sentence; asking ${name}.`));
+    const proposal = await ask().then(
+      (text) => proposalOf(text, sentence),
+      (error: unknown): Proposal => ({ kind: 'none', why: messageOf(error) }),
+    );
+    signal.throwIfAborted();
+    if (proposal.kind === 'graph') {
+      output.complain(printable(`The language model ${name} proposed this plan. Check that it is what you mean.`));
+      return proposal;
+    }
+    output.note(printable(`${name} did not help: ${proposal.why}`));
   }
-  return Buffer.concat(parts).toString('utf8');
+  return undefined;
+}
+
+/** The smallest few and the largest. A model whose size is unknown counts as large. */
+function modelsBySize(strikers: readonly StrikerView[]): readonly string[] {
+  const models = strikers.flatMap((striker) => (striker.state === 'ready' ? striker.models : [])).filter(({ id }) => !/embed/i.test(id));
+  const ids = [...new Set(models.toSorted((a, b) => (a.parameters ?? Number.MAX_VALUE) - (b.parameters ?? Number.MAX_VALUE)).map(({ id }) => id))];
+  return ids.filter((_, at) => at < LIMITS.modelsAskedMax - 1 || at === ids.length - 1);
+}
+
+function requestOf({ sentence, around }: Asked): { readonly messages: readonly { role: string; content: string }[]; readonly [field: string]: unknown } {
+  // Bounds and patterns make the grammar too large for llama.cpp. The type check enforces them.
+  const schema = z.toJSONSchema(checkedGraph, {
+    override: ({ jsonSchema }) => ['maxLength', 'maxItems', 'pattern', 'minimum', 'maximum', 'propertyNames'].forEach((key) => delete jsonSchema[key]),
+  });
+  return {
+    temperature: 0,
+    max_tokens: LIMITS.modelTokensMax,
+    response_format: { type: 'json_schema', json_schema: { name: 'plan', schema } },
+    messages: [
+      { role: 'system', content: briefingOf(around) },
+      { role: 'user', content: sentence },
+    ],
+  };
+}
+
+async function askStriker(api: ApiCaller, request: Request): Promise<string> {
+  for await (const event of api.stream('forge.chat', { request, maxMs: LIMITS.modelMsMax })) if (event.kind === 'done') return event.answer.text;
+  return '';
+}
+
+async function askServer(url: string, request: Request, signal: AbortSignal): Promise<string> {
+  const { hash, origin, pathname } = new URL(url);
+  const body = { ...request, model: decodeURIComponent(hash.slice(1)) || 'default' };
+  let text = '';
+  for await (const part of streamChat({ url: origin + pathname.replace(/\/$/, '') }, body, AbortSignal.any([signal, AbortSignal.timeout(LIMITS.modelMsMax)]))) {
+    if (part.kind === 'text' && !part.isReasoning) text += part.text;
+    if (text.length > LIMITS.modelBytesMax) throw new Error('its answer is too long');
+  }
+  return text;
 }

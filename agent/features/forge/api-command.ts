@@ -1,0 +1,33 @@
+/** `robonet forge api`. */
+import { clientFor } from '#agent/cli/connection.ts';
+import { listenSettings, securityNotes } from '#agent/platform/http/settings.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { localUser } from './command-input.ts';
+import { ENDPOINT_PORT } from './names.ts';
+
+const LISTEN_OPTIONS = ['listen', 'tls', 'tlsCert', 'tlsKey'];
+
+export async function api(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const user = invocation.text('user') ?? ((await client.remote()) === undefined ? localUser(invocation) : undefined);
+  const current = await client.call('forge.endpoint', { user }, { signal });
+  const isMoved = LISTEN_OPTIONS.some((option) => invocation.value(option) !== undefined) || invocation.texts('allowHost').length > 0;
+  const listen = invocation.flag('off') ? null : isMoved || current.urls.length === 0 ? listenSettings(invocation, ENDPOINT_PORT) : undefined;
+  if (invocation.flag('dryRun'))
+    return sayWould(
+      context,
+      listen === null ? 'stop the endpoint and revoke its keys' : listen === undefined ? 'change nothing' : `listen on ${listen.host}:${String(listen.port)}`,
+    );
+  const endpoint = listen === undefined ? current : await client.call('forge.endpoint', { listen, user }, { signal });
+  output.document('forge-api', endpoint);
+  const [url, ...others] = endpoint.urls.map((each) => `${each}/v1`);
+  if (url === undefined) output.line('The endpoint is off, and its keys are revoked.');
+  else output.line(`OPENAI_BASE_URL=${url}`, `OPENAI_API_KEY=${endpoint.key ?? ''}`);
+  const member = (await client.remote())?.member;
+  if (url !== undefined && member !== undefined) output.note(`The endpoint runs on ${member}. To reach it from here, use --listen :${String(ENDPOINT_PORT)}.`);
+  output.note(...others.map((other) => `Also at ${other}`), ...securityNotes(endpoint));
+  return undefined;
+}

@@ -1,0 +1,25 @@
+/** What several forge commands read from their command line. */
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { readTextFile } from '#core/node/read-text-file.ts';
+import { errors } from './errors.ts';
+
+export function readText(path: string, bytesMax: number): string {
+  const file = readTextFile(path, bytesMax);
+  if (file.kind === 'problem') throw new Fault(errors['RN-FORGE-007'], `cannot read ${path}: ${file.why}`, { next: 'Check the file.' });
+  return file.text;
+}
+
+/** The name under which usage is counted on a node's own socket. */
+export function localUser({ env }: Invocation): string | undefined {
+  return [env['SUDO_USER'], env['USER']].find((name) => /^[\w.@-]{1,64}$/.test(name ?? ''));
+}
+
+export function nameFrom(text: string): string {
+  return text
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9]+/g, '-')
+    .replace(/^-/, '')
+    .slice(0, 32)
+    .replace(/-$/, '');
+}

@@ -1,0 +1,19 @@
+/** FORGE: the language models of all nodes behind one endpoint. A striker is a model server that is registered on a node. */
+import { existsSync } from 'node:fs';
+import type { Feature } from '#agent/platform/feature.ts';
+import { isEndpointEnabled } from '#agent/platform/http/endpoint-file.ts';
+import { commands } from './commands.ts';
+import { ENDPOINT_NAME, strikersFile } from './names.ts';
+
+export const forge: Feature = {
+  name: 'forge',
+  requires: ['objects', 'pools', 'services', 'status'],
+  exports: ['names.ts', 'server-client.ts'],
+  commands: () => commands,
+  contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  service: () => import('./service.ts'),
+  panels: () => import('./panels.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
+  background: ({ directory }, wake) => void ((existsSync(strikersFile(directory)) || isEndpointEnabled(directory, ENDPOINT_NAME)) && wake()),
+};

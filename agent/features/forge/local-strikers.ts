@@ -1,0 +1,95 @@
+/** The model servers of this node. Their addresses and keys stay in its own folder. */
+import * as z from 'zod';
+import type { Platform, Problem } from '#agent/platform/feature.ts';
+import { utf8 } from '#core/bytes/bytes.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { ensureDirectory, readWholeFile, removeFile, replaceFile } from '#core/node/disk.ts';
+import { type StrikerConfig, strikerConfig, type StrikerReport } from './contract.ts';
+import { errors } from './errors.ts';
+import { FORGE_LIMITS as LIMITS } from './limits.ts';
+import { STRIKER_SKILL, strikersFile } from './names.ts';
+import { Striker, within } from './striker.ts';
+
+export class LocalStrikers {
+  readonly #platform: Platform;
+  readonly #strikers = new Map<string, Striker>();
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+    const bytes = readWholeFile(strikersFile(platform.directory), LIMITS.responseBytesMax);
+    for (const config of bytes === undefined ? [] : z.array(strikerConfig).parse(JSON.parse(Buffer.from(bytes).toString()))) void this.#start(config);
+    this.#announce();
+  }
+
+  get all(): readonly Striker[] {
+    return [...this.#strikers.values()];
+  }
+
+  find(name: string): Striker {
+    const striker = this.#strikers.get(name);
+    if (striker === undefined) throw new Fault(errors['RN-FORGE-002'], `${this.#platform.members.self().name} has no striker '${name}'`);
+    return striker;
+  }
+
+  /** Replaces a striker of the same name. */
+  async add(config: StrikerConfig, isDryRun: boolean): Promise<StrikerReport> {
+    const others = this.all.map((striker) => striker.config).filter(({ name }) => name !== config.name);
+    const twin = others.find(({ url }) => url === config.url);
+    if (twin !== undefined) throw new Fault(errors['RN-FORGE-007'], `${config.url} is already registered as ${twin.name}`, { next: 'Remove that first.' });
+    if (others.length >= LIMITS.strikersMax) throw new Fault(errors['RN-FORGE-007'], `a node has at most ${String(LIMITS.strikersMax)} strikers`);
+    const trial = new Striker(config);
+    if (config.file === undefined) await trial.check();
+    if (trial.failure?.code === 'RN-FORGE-004' || trial.failure === undefined) {
+      if (isDryRun) return trial.report;
+      this.#save([...others, config]);
+      this.#strikers.get(config.name)?.stop();
+      await within(this.#start(config), LIMITS.probeMs);
+      return this.find(config.name).report;
+    }
+    const next = `Start the server, and give its URL as ${this.#platform.members.self().name} reaches it.`;
+    throw new Fault(errors['RN-FORGE-006'], trial.failure.message, { effect: 'Nothing was added.', next });
+  }
+
+  remove(name: string): StrikerReport {
+    const striker = this.find(name);
+    this.#save(this.all.filter((other) => other !== striker).map(({ config }) => config));
+    striker.stop();
+    this.#strikers.delete(name);
+    this.#announce();
+    return striker.report;
+  }
+
+  problems(): readonly Problem[] {
+    return this.all
+      .map(({ report }) => report)
+      .filter(({ state }) => state === 'down')
+      .map(({ name, notes }) => ({
+        code: 'STRIKER_DOWN',
+        severity: 'warning',
+        text: `the model server ${name} is down: ${notes[0] ?? ''}`,
+        next: `Start it again, or run \`robonet forge remove ${name}\`.`,
+      }));
+  }
+
+  stop(): void {
+    for (const striker of this.all) striker.stop();
+  }
+
+  #start(config: StrikerConfig): Promise<void> {
+    const striker = new Striker(config);
+    this.#strikers.set(config.name, striker);
+    return striker.watch(() => this.#announce());
+  }
+
+  #announce(): void {
+    const isReady = this.all.some(({ report }) => report.state === 'ready');
+    this.#platform.announce({ skills: [...(this.#strikers.size > 0 ? [STRIKER_SKILL] : []), ...(isReady ? ['ai-inference'] : [])] });
+  }
+
+  #save(configs: readonly StrikerConfig[]): void {
+    const { directory } = this.#platform;
+    ensureDirectory(directory);
+    if (configs.length === 0) removeFile(strikersFile(directory));
+    else replaceFile(strikersFile(directory), utf8(JSON.stringify(configs)));
+  }
+}

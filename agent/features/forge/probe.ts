@@ -1,0 +1,79 @@
+/** Finds out what a model server really offers. */
+import * as z from 'zod';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { ModelReport, StrikerConfig } from './contract.ts';
+import { errors } from './errors.ts';
+import { FORGE_LIMITS as LIMITS } from './limits.ts';
+import { fetchJson, streamChat } from './server-client.ts';
+
+const size = z.number().positive().nullish().catch(null);
+const modelList = z.object({
+  data: z.array(
+    z.object({ id: z.string().max(300), owned_by: z.string().nullish(), max_model_len: size, meta: z.object({ n_ctx: size, n_params: size }).nullish() }),
+  ),
+});
+const llamaProperties = z.object({ total_slots: z.int().min(1) });
+const SPEED_TEST = { messages: [{ role: 'user', content: 'Count from 1 to 50.' }], max_tokens: 24, temperature: 0 };
+
+export interface ServerFacts {
+  readonly isLlamaCpp: boolean;
+  readonly models: readonly Omit<ModelReport, 'tokensPerSecond'>[];
+  readonly slots: number;
+}
+
+export async function probe(config: StrikerConfig): Promise<ServerFacts> {
+  const signal = AbortSignal.timeout(LIMITS.probeMs);
+  const { data } = modelList.safeParse(await fetchJson(config, 'models', undefined, signal)).data ?? {};
+  if (data === undefined || data.length === 0) throw new Fault(errors['RN-FORGE-006'], `${config.url} lists no models`);
+  const isLlamaCpp = data.every((model) => model.owned_by === 'llamacpp');
+  const properties = isLlamaCpp ? llamaProperties.safeParse(await fetchJson(config, '../props', undefined, signal).catch(ignoreFault)).data : undefined;
+  const models = data.slice(0, LIMITS.modelsMax).map(({ id, meta, max_model_len: length }) => ({
+    id,
+    contextTokens: Math.ceil(meta?.n_ctx ?? length ?? config.contextTokens ?? LIMITS.contextTokensDefault),
+    parameters: meta?.n_params ?? null,
+  }));
+  return { isLlamaCpp, models, slots: properties?.total_slots ?? config.slots ?? 1 };
+}
+
+/** Tokens per second; undefined for a model that does not chat. */
+export async function measureSpeed(config: StrikerConfig, model: string, signal: AbortSignal): Promise<number | undefined> {
+  const meter = new SpeedMeter();
+  try {
+    for await (const part of streamChat(config, { ...SPEED_TEST, model }, signal)) if (part.kind === 'text') meter.count();
+  } catch (error) {
+    return ignoreFault(error);
+  }
+  return meter.tokensPerSecond;
+}
+
+/** Starts at the first token, so that loading the model and reading the prompt do not count. */
+export class SpeedMeter {
+  #tokens = 0;
+  #firstAt = 0;
+  #lastAt = 0;
+
+  count(): void {
+    this.#lastAt = performance.now();
+    if (this.#tokens++ === 0) this.#firstAt = this.#lastAt;
+  }
+
+  get tokensPerSecond(): number | undefined {
+    return this.#tokens < 3 ? undefined : (1_000 * (this.#tokens - 1)) / Math.max(1, this.#lastAt - this.#firstAt);
+  }
+}
+
+/** Where the owner's figures differ from the server's. */
+export function corrections(config: StrikerConfig, [model]: readonly ModelReport[]): readonly string[] {
+  const { contextTokens = 0, tokensPerSecond = 0 } = config;
+  if (model === undefined) return [];
+  const speed = model.tokensPerSecond ?? Infinity;
+  return [
+    ...(contextTokens > model.contextTokens ? [`claimed a context of ${String(contextTokens)} tokens, but has ${String(model.contextTokens)}`] : []),
+    ...(tokensPerSecond > 1.25 * speed ? [`claimed ${String(tokensPerSecond)} tokens/s, but measured ${speed.toFixed(0)}`] : []),
+  ];
+}
+
+function ignoreFault(error: unknown): undefined {
+  if (isFault(error)) return undefined;
+  throw error;
+}

@@ -1,0 +1,232 @@
+/** Sends a request to the best striker, and moves it to another one if that fails. */
+import { hash } from 'node:crypto';
+import type { Platform } from '#agent/platform/feature.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Answer, ChatEvent, RequestOptions, StrikerView, Work, WorkerEvent } from './contract.ts';
+import type { Directory } from './directory.ts';
+import { errors } from './errors.ts';
+import { FORGE_LIMITS as LIMITS } from './limits.ts';
+import type { AnswerPart, ChatRequest, EmbeddingRequest, EmbeddingResponse } from './messages.ts';
+import { type Candidate, keyOf, type Needs, route } from './routing.ts';
+import type { Usage } from './usage.ts';
+
+const CONVERSATIONS_MAX = 1_000;
+
+export interface Routing extends RequestOptions {
+  readonly user: string;
+  readonly signal: AbortSignal;
+  /** The caller can discard text that it has received. */
+  readonly mayRestart: boolean;
+  /** Use only this striker. */
+  readonly pinned?: StrikerView;
+}
+
+/** What a request has learnt from its failed attempts. */
+interface Attempts {
+  needs: Needs;
+  readonly failed: string[];
+}
+
+/** What has been generated so far, over all attempts. */
+interface Progress {
+  text: string;
+  tokens: number;
+  hasReasoning: boolean;
+  joules: number;
+}
+
+/** It counts towards the striker's load from the moment of the choice, so that simultaneous requests spread. */
+interface Chosen extends Candidate {
+  release(): void;
+}
+
+type Ending = Extract<AnswerPart, { kind: 'end' }>;
+
+export class Router {
+  readonly #platform: Platform;
+  readonly #directory: Directory;
+  readonly #usage: Usage;
+  readonly #conversations = new Map<string, string>();
+  readonly totals = { requests: 0, tokens: 0, failovers: 0 };
+
+  constructor(platform: Platform, directory: Directory, usage: Usage) {
+    this.#platform = platform;
+    this.#directory = directory;
+    this.#usage = usage;
+  }
+
+  async *chat(request: ChatRequest, routing: Routing): AsyncGenerator<ChatEvent> {
+    const conversation = hash('sha256', JSON.stringify(request.messages.slice(0, request.messages.findIndex(({ role }) => role === 'user') + 1)));
+    const cachedOn = request.messages.some(({ role }) => role === 'assistant') ? this.#conversations.get(conversation) : undefined;
+    const attempts: Attempts = { needs: { ...this.needsOf(request, routing), cachedOn }, failed: [] };
+    const tokensMax = Math.min(request.max_completion_tokens ?? request.max_tokens ?? Infinity, await this.#usage.allowance(routing.user));
+    const deadline = performance.now() + (routing.maxMs ?? Infinity);
+    const partial: Progress = { text: '', tokens: 0, hasReasoning: false, joules: 0 };
+    let chosen = await this.#choose(attempts, routing);
+    let ending: Ending | undefined;
+    let usage = { promptTokens: 0, completionTokens: 0 };
+    try {
+      for (;;) {
+        const resumedTokens = partial.tokens;
+        try {
+          const body = continuation(request, chosen.model.id, partial.text, tokensMax - partial.tokens);
+          ending = yield* this.#attempt(chosen, body, partial, deadline, routing);
+          const { prompt_tokens: prompt = 0, completion_tokens: completion = partial.tokens - resumedTokens } = ending.usage ?? {};
+          usage = { promptTokens: Math.max(0, prompt - resumedTokens), completionTokens: resumedTokens + completion };
+          break;
+        } catch (error) {
+          const [failed, why] = [chosen.striker, this.#note(error, chosen, attempts, routing)];
+          if (partial.tokens > 0) attempts.needs = { ...attempts.needs, model: chosen.model.id };
+          chosen = await this.#choose(attempts, routing, why);
+          const canContinue = chosen.striker.isLlamaCpp && !partial.hasReasoning && (request.response_format?.type ?? 'text') === 'text';
+          const restarts = partial.tokens > 0 && !canContinue;
+          if (restarts && !routing.mayRestart) throw why;
+          if (restarts) Object.assign(partial, { text: '', tokens: 0, hasReasoning: false });
+          yield { kind: 'failover', why: `${failed.node} failed: ${why.message}`, restarts };
+        }
+      }
+    } finally {
+      chosen.release();
+      // An answer that was cancelled or broke off counts as far as it got.
+      if (ending === undefined) usage.completionTokens = partial.tokens;
+      if (ending !== undefined || partial.tokens > 0) this.#record(routing.user, chosen, usage, partial.joules);
+    }
+    this.#remember(conversation, chosen);
+    const { striker, model } = chosen;
+    const origin = { node: striker.node, striker: striker.name, model: model.id, failovers: attempts.failed.length };
+    yield {
+      kind: 'done',
+      answer: { text: partial.text, toolCalls: ending.toolCalls, finishReason: ending.finishReason, ...origin, ...usage, joules: partial.joules },
+    };
+  }
+
+  async answer(request: ChatRequest, routing: Omit<Routing, 'mayRestart'>): Promise<Answer> {
+    for await (const event of this.chat(request, { ...routing, mayRestart: true })) if (event.kind === 'done') return event.answer;
+    throw new Fault(errors['RN-FORGE-006'], 'the answer has no end');
+  }
+
+  async embed(request: EmbeddingRequest, routing: Routing): Promise<EmbeddingResponse> {
+    await this.#usage.allowance(routing.user);
+    const attempts: Attempts = { needs: { ...this.needsOf(request, routing), isEmbedding: true }, failed: [] };
+    for (let chosen = await this.#choose(attempts, routing); ;) {
+      try {
+        for await (const event of this.#open(chosen, { striker: chosen.striker.name, embed: { ...request, model: chosen.model.id } }, routing.signal)) {
+          if (event.kind !== 'embeddings') continue;
+          this.#record(routing.user, chosen, { promptTokens: event.response.usage?.prompt_tokens ?? 0, completionTokens: 0 }, 0);
+          return event.response;
+        }
+        throw new Fault(errors['RN-FORGE-006'], 'the striker returned no embeddings');
+      } catch (error) {
+        chosen = await this.#choose(attempts, routing, this.#note(error, chosen, attempts, routing));
+      }
+    }
+  }
+
+  needsOf(request: ChatRequest | EmbeddingRequest, options: RequestOptions): Needs {
+    const json = JSON.stringify(request);
+    if (Buffer.byteLength(json) > LIMITS.requestBytesMax)
+      throw new Fault(errors['RN-FORGE-003'], `a request has at most ${String(LIMITS.requestBytesMax)} bytes`);
+    return {
+      model: request.model,
+      // Images are not tokenised as text.
+      characters: json.replaceAll(/"data:[^"]*"/g, '').length,
+      aid: options.on === undefined ? undefined : this.#platform.members.find(options.on).aid,
+      isPrivate: options.private,
+      needsWatts: options.maxJoules !== undefined,
+    };
+  }
+
+  /** One attempt, which ends early at the time or energy limit. */
+  async *#attempt(chosen: Chosen, chat: ChatRequest, partial: Progress, deadline: number, routing: Routing): AsyncGenerator<ChatEvent, Ending> {
+    const { node, name, watts, slots } = chosen.striker;
+    const limit = new AbortController();
+    const timers: NodeJS.Timeout[] = [];
+    const endIn = (ms: number, reason: string): void =>
+      void (Number.isFinite(ms) && timers.push(setTimeout(() => limit.abort(reason), Math.min(ms, 2 ** 31 - 1))));
+    endIn(deadline - performance.now(), 'time');
+    let startedAt: number | undefined;
+    let shown: number | undefined;
+    try {
+      for await (const event of this.#open(chosen, { striker: name, chat }, AbortSignal.any([routing.signal, limit.signal]))) {
+        if (event.kind === 'end') return event;
+        if (event.kind === 'text') {
+          partial.tokens += 1;
+          if (event.isReasoning) partial.hasReasoning = true;
+          else partial.text += event.text;
+          yield event;
+        } else if (event.kind === 'progress' && event.ahead === null && startedAt === undefined) {
+          startedAt = performance.now();
+          if (watts !== null) endIn((1_000 * ((routing.maxJoules ?? Infinity) - partial.joules)) / watts, 'energy');
+          yield { kind: 'start', node, model: chosen.model.id };
+        } else if (event.kind === 'progress' && event.ahead !== null && event.ahead !== shown) {
+          shown = event.ahead;
+          yield { kind: 'waiting', reason: `all ${String(slots)} slots on ${node} are in use; ${String(shown)} requests are ahead in the queue` };
+        }
+      }
+      throw new Fault(errors['RN-FORGE-006'], 'the striker stopped before the end of the answer');
+    } catch (error) {
+      if (limit.signal.aborted) return { kind: 'end', finishReason: String(limit.signal.reason), toolCalls: [], usage: null };
+      throw error;
+    } finally {
+      timers.forEach(clearTimeout);
+      if (startedAt !== undefined) partial.joules += ((watts ?? 0) * (performance.now() - startedAt)) / 1_000;
+    }
+  }
+
+  async *#open({ striker, release }: Chosen, work: Work, signal: AbortSignal): AsyncGenerator<WorkerEvent> {
+    try {
+      yield* this.#platform.streams.open(striker.aid, 'forge.work', work, { signal, idleTimeoutMs: LIMITS.silenceMsMax });
+    } finally {
+      release();
+    }
+  }
+
+  /** Prefers a striker that has not failed. `failure` is thrown if no striker is left. */
+  async #choose({ needs, failed }: Attempts, { pinned }: Routing, failure?: Fault): Promise<Chosen> {
+    const best = (): Candidate => {
+      const { strikers, unreachable } = this.#directory.list();
+      const candidates = route({ strikers: strikers.filter((striker) => keyOf(pinned ?? striker) === keyOf(striker)), unreachable }, needs);
+      return candidates.find(({ striker }) => !failed.includes(keyOf(striker))) ?? candidates[0];
+    };
+    for (let isStrict = false; ; isStrict = true) {
+      await this.#directory.refresh(isStrict);
+      try {
+        const candidate = best();
+        return { ...candidate, release: this.#directory.begin(candidate.striker) };
+      } catch (error) {
+        if (isStrict) throw failure ?? error;
+      }
+    }
+  }
+
+  /** Records a failed attempt. Throws if another attempt cannot help. */
+  #note(error: unknown, { striker, model }: Candidate, attempts: Attempts, { signal }: Routing): Fault {
+    if (!isFault(error) || signal.aborted || error.code === 'RN-FORGE-007') throw error;
+    const fault = error.code.startsWith('RN-FORGE') || error.retry === 'never' ? error : new Fault(errors['RN-FORGE-006'], error.message);
+    if (fault.code === 'RN-FORGE-003') attempts.needs = { ...attempts.needs, refusedContext: model.contextTokens };
+    if (attempts.failed.push(keyOf(striker)) >= LIMITS.attemptsMax) throw fault;
+    this.totals.failovers += 1;
+    return fault;
+  }
+
+  #record(user: string, { striker }: Candidate, tokens: Pick<Answer, 'promptTokens' | 'completionTokens'>, joules: number): void {
+    this.totals.requests += 1;
+    this.totals.tokens += tokens.completionTokens;
+    this.#usage.record({ user, node: striker.node, requests: 1, ...tokens, joules });
+  }
+
+  #remember(conversation: string, { striker }: Candidate): void {
+    this.#conversations.delete(conversation);
+    this.#conversations.set(conversation, keyOf(striker));
+    if (this.#conversations.size > CONVERSATIONS_MAX) this.#conversations.delete(this.#conversations.keys().next().value ?? '');
+  }
+}
+
+/** llama.cpp continues a final assistant message, and streams only the rest. */
+function continuation({ max_completion_tokens: _, max_tokens: __, ...request }: ChatRequest, model: string, text: string, tokensLeft: number): ChatRequest {
+  const last = request.messages.at(-1);
+  const prefix = last?.role === 'assistant' && typeof last.content === 'string' ? last.content : undefined;
+  const earlier = prefix === undefined ? request.messages : request.messages.slice(0, -1);
+  const messages = text === '' ? request.messages : [...earlier, { role: 'assistant', content: (prefix ?? '') + text }];
+  return { ...request, model, messages, ...(Number.isFinite(tokensLeft) && { max_tokens: Math.max(1, tokensLeft) }) };
+}

@@ -1,0 +1,114 @@
+/** Chooses the striker for a request. Pure. */
+import { Fault } from '#core/errors/fault.ts';
+import { nearest } from '#core/terminal/suggest.ts';
+import { printable } from '#core/terminal/table.ts';
+import type { ModelReport, StrikerList, StrikerView } from './contract.ts';
+import { errors } from './errors.ts';
+import { FORGE_LIMITS as LIMITS } from './limits.ts';
+
+/** Assumed for a model that has not answered yet. */
+const TOKENS_PER_SECOND_DEFAULT = 10;
+
+export interface Needs {
+  /** Undefined or `auto` for any. */
+  readonly model?: string | undefined;
+  readonly isEmbedding?: boolean;
+  readonly characters: number;
+  /** A striker with this context size has refused the prompt. */
+  readonly refusedContext?: number;
+  readonly aid?: string | undefined;
+  readonly isPrivate?: boolean | undefined;
+  readonly needsWatts?: boolean;
+  /** The key of the striker that has this conversation in its cache. */
+  readonly cachedOn?: string | undefined;
+}
+
+export interface Candidate {
+  readonly striker: StrikerView;
+  readonly model: ModelReport;
+}
+
+export const keyOf = ({ aid, name }: Pick<StrikerView, 'aid' | 'name'>): string => `${aid}/${name}`;
+
+/** The suitable strikers, best first. Throws with the first need that none of them meets. */
+export function route({ strikers, unreachable }: StrikerList, needs: Needs): readonly [Candidate, ...Candidate[]] {
+  const wanted = needs.model === 'auto' ? undefined : needs.model;
+  const placed = strikers.filter(({ aid }) => (needs.aid ?? aid) === aid);
+  const all = placed.flatMap((striker) => modelsOf(striker, wanted, needs.isEmbedding === true).map((model) => ({ striker, model })));
+  let left = all.filter(({ striker }) => striker.state === 'ready');
+  if (left.length === 0) throw whyNone({ strikers: placed, unreachable }, all, wanted);
+  const keep = (isSuitable: (candidate: Candidate) => boolean, fault: () => Fault): void => {
+    if (!left.some(isSuitable)) throw fault();
+    left = left.filter(isSuitable);
+  };
+  const nodes = (): string => [...new Set(left.map(({ striker }) => striker.node))].join(', ');
+  keep(
+    ({ striker }) => needs.isPrivate !== true || striker.receivesPrivate,
+    () => new Fault(errors['RN-FORGE-008'], `the prompt is private, and ${nodes()} may not receive private prompts`),
+  );
+  keep(
+    ({ striker }) => needs.needsWatts !== true || striker.watts !== null,
+    () => new Fault(errors['RN-FORGE-007'], `the power of ${nodes()} is unknown`, { next: 'For an energy limit, add the striker with --watts.' }),
+  );
+  keep(
+    (candidate) => fits(candidate, needs),
+    () => {
+      const largest = Math.max(...left.map(({ model }) => model.contextTokens));
+      return new Fault(
+        errors['RN-FORGE-003'],
+        `a prompt of ${String(needs.characters)} characters does not fit the largest context, ${String(largest)} tokens`,
+      );
+    },
+  );
+  keep(
+    ({ striker }) => striker.load < striker.slots + LIMITS.queueMax,
+    () => new Fault(errors['RN-FORGE-005'], `all slots on ${nodes()} are in use, and ${String(LIMITS.queueMax)} requests wait for each striker`),
+  );
+  const cost = (candidate: Candidate): number => (needs.cachedOn === keyOf(candidate.striker) && hasFreeSlot(candidate) ? 0 : costOf(candidate));
+  return left.toSorted((a, b) => cost(a) - cost(b)) as [Candidate, ...Candidate[]];
+}
+
+/** Proportional to the time until the answer would be complete. Rank weighs heavily, trust by at most a tenth. */
+function costOf({ striker, model }: Candidate): number {
+  const rounds = Math.floor(striker.load / striker.slots) + 1 + (0.25 * (striker.load % striker.slots)) / striker.slots;
+  return (rounds * (1.1 - 0.1 * striker.trust)) / (model.tokensPerSecond ?? TOKENS_PER_SECOND_DEFAULT) / Math.max(0.01, striker.rank) ** 2;
+}
+
+const hasFreeSlot = ({ striker }: Candidate): boolean => striker.load < striker.slots;
+
+/** llama.cpp counts the tokens itself and refuses. Other servers may truncate silently, so three characters count as a token. */
+function fits({ striker, model }: Candidate, { characters, refusedContext = 0, isEmbedding }: Needs): boolean {
+  return model.contextTokens > refusedContext && (striker.isLlamaCpp || isEmbedding === true || characters / 3 <= model.contextTokens);
+}
+
+/** At most one model for each striker. */
+function modelsOf({ models }: StrikerView, wanted: string | undefined, isEmbedding: boolean): readonly ModelReport[] {
+  if (wanted !== undefined) return models.filter(({ id }) => id === wanted || id === `${wanted}:latest`).slice(0, 1);
+  return models.filter(({ id }) => /embed/i.test(id) === isEmbedding).slice(0, 1);
+}
+
+function whyNone({ strikers, unreachable }: StrikerList, offering: readonly Candidate[], wanted: string | undefined): Fault {
+  const relevant = strikers.filter((striker) => striker.models.length === 0 || offering.some((candidate) => candidate.striker === striker));
+  const loading = relevant.find(({ state }) => state === 'loading');
+  if (loading !== undefined) return new Fault(errors['RN-FORGE-004'], `${loading.name} on ${loading.node} is still loading its model`);
+  const known = [...new Set(strikers.flatMap(({ models }) => models.map(({ id }) => id)))];
+  const outages = [...relevant.map(({ name, node }) => `${name} on ${node} is down`), ...unreachable.map((node) => `${node} is unreachable`)];
+  if (wanted !== undefined && known.length > 0 && outages.length === 0) {
+    const near = nearest(wanted, known);
+    return new Fault(
+      errors['RN-FORGE-002'],
+      printable(`no striker has the model '${wanted}'; ${near === undefined ? `there are ${known.join(', ')}` : `did you mean ${near}?`}`),
+    );
+  }
+  const missing = wanted === undefined ? 'a suitable model (capability ai-inference)' : `the model '${wanted}'`;
+  return new Fault(errors['RN-FORGE-001'], printable([`no node serves ${missing}`, ...outages].join('; ')));
+}
+
+export function rankAfter(rank: number, hasAgreed: boolean): number {
+  const next = 0.75 * rank + (hasAgreed ? 0.25 : 0);
+  return next > 0.98 ? 1 : next;
+}
+
+export function recoveredRank(rank: number, ageMs: number): number {
+  return 1 - (1 - rank) * 0.5 ** (Math.max(0, ageMs) / LIMITS.rankRecoveryMs);
+}

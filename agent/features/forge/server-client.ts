@@ -1,0 +1,130 @@
+/** The client for OpenAI-compatible model servers. It follows no redirects, and treats an answer without a finish reason as broken. */
+import type { IncomingMessage } from 'node:http';
+import { createParser } from 'eventsource-parser';
+import * as z from 'zod';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import { printable } from '#core/terminal/table.ts';
+import { errors } from './errors.ts';
+import { FORGE_LIMITS as LIMITS } from './limits.ts';
+import { type AnswerPart, serverChunk, type ToolCall } from './messages.ts';
+
+export interface Server {
+  /** Ends with the API's prefix, such as `/v1`. */
+  readonly url: string;
+  readonly key?: string | undefined;
+}
+
+const errorBody = z.object({ error: z.union([z.string(), z.object({ message: z.string(), type: z.string().nullish(), code: z.unknown().optional() })]) });
+
+/** `path` is relative to the server's URL. Without a body it is a GET. */
+export async function fetchJson(server: Server, path: string, body: object | undefined, signal: AbortSignal): Promise<unknown> {
+  try {
+    return JSON.parse(await textOf(await send(server, path, body, signal)));
+  } catch (error) {
+    throw asFault(error, server, signal);
+  }
+}
+
+export async function* streamChat(server: Server, request: object, signal: AbortSignal): AsyncGenerator<AnswerPart> {
+  const stalled = new AbortController();
+  const watch = (ms: number): NodeJS.Timeout => setTimeout(() => stalled.abort(new Error(`no output for ${formatDuration(ms)}`)), ms);
+  const either = AbortSignal.any([signal, stalled.signal]);
+  let timer = watch(LIMITS.firstTokenMsMax);
+  const calls = new Map<number, ToolCall>();
+  let finishReason: string | undefined;
+  let usage: Extract<AnswerPart, { kind: 'end' }>['usage'] = null;
+  try {
+    const response = await send(server, 'chat/completions', { ...request, stream: true, stream_options: { include_usage: true } }, either);
+    const isStream = response.headers['content-type']?.startsWith('text/event-stream') === true;
+    for await (const data of isStream ? eventsOf(response) : [await textOf(response)]) {
+      const chunk = serverChunk.parse(JSON.parse(data));
+      if (chunk.error !== undefined) throw refusal(500, data);
+      const [choice] = chunk.choices;
+      const { content, reasoning, reasoning_content: thought = reasoning, tool_calls: parts } = choice?.delta ?? choice?.message ?? {};
+      finishReason = choice?.finish_reason ?? (isStream ? finishReason : 'stop');
+      usage = chunk.usage ?? usage;
+      for (const [at, { index = at, id, function: piece }] of (parts ?? []).entries()) {
+        const call = calls.get(index) ?? { id: id ?? `call_${String(index)}`, type: 'function', function: { name: '', arguments: '' } };
+        call.function.name ||= piece?.name ?? '';
+        call.function.arguments += piece?.arguments ?? '';
+        calls.set(index, call);
+      }
+      if (!content && !thought && calls.size === 0) continue;
+      // A slow reader is not the server's fault.
+      clearTimeout(timer);
+      if (thought) yield { kind: 'text', text: thought, isReasoning: true };
+      if (content) yield { kind: 'text', text: content, isReasoning: false };
+      timer = watch(LIMITS.stallMsMax);
+    }
+    if (finishReason === undefined) throw new Error('the stream ended before the answer did');
+  } catch (error) {
+    throw asFault(error, server, either);
+  } finally {
+    clearTimeout(timer);
+  }
+  yield { kind: 'end', finishReason, toolCalls: [...calls.values()], usage };
+}
+
+async function send({ url, key }: Server, path: string, body: object | undefined, signal: AbortSignal): Promise<IncomingMessage> {
+  const { request } = await (url.startsWith('https:') ? import('node:https') : import('node:http'));
+  const headers = { 'content-type': 'application/json', ...(key === undefined ? {} : { authorization: `Bearer ${key}` }) };
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    // llama-server closes kept connections without notice, which would fail the next request.
+    request(new URL(path, `${url}/`), { method: body === undefined ? 'GET' : 'POST', headers, signal, agent: false }, resolve)
+      .on('error', reject)
+      .end(body === undefined ? undefined : JSON.stringify(body));
+  });
+  if (response.statusCode !== 200) throw refusal(response.statusCode ?? 0, await textOf(response));
+  return response;
+}
+
+async function* eventsOf(response: IncomingMessage): AsyncGenerator<string> {
+  const events: string[] = [];
+  const parser = createParser({ onEvent: ({ data }) => events.push(data) });
+  let pending = 0;
+  for await (const text of response.setEncoding('utf8') as AsyncIterable<string>) {
+    parser.feed(text);
+    pending = events.length > 0 ? 0 : pending + text.length;
+    if (pending > LIMITS.responseBytesMax) throw new Error('an event of the stream is too large');
+    for (const data of events.splice(0)) {
+      if (data === '[DONE]') return;
+      yield data;
+    }
+  }
+}
+
+async function textOf(response: IncomingMessage): Promise<string> {
+  let all = '';
+  for await (const text of response.setEncoding('utf8') as AsyncIterable<string>) {
+    all += text;
+    if (all.length > LIMITS.responseBytesMax) throw new Fault(errors['RN-FORGE-007'], 'the response is too large', { next: 'Ask for less in one request.' });
+  }
+  return all;
+}
+
+function refusal(status: number, body: string): Error {
+  const { error = '' } = errorBody.safeParse(jsonOf(body)).data ?? {};
+  const text = printable(typeof error === 'string' ? error : error.message).slice(0, 300) || `HTTP status ${String(status)}`;
+  if (/exceed_context_size|context_length_exceeded|maximum context length/.test(body)) return new Fault(errors['RN-FORGE-003'], text);
+  if (status === 503 && /loading/i.test(text)) return new Fault(errors['RN-FORGE-004'], 'the server is loading its model');
+  if (status === 401 || status === 403) return new Error('the server refuses the key; give it with --key-file');
+  return [400, 413, 422, 501].includes(status) ? new Fault(errors['RN-FORGE-007'], text) : new Error(text);
+}
+
+function asFault(error: unknown, { url }: Server, signal: AbortSignal): Fault {
+  if (isFault(error)) return error;
+  const isMalformed = error instanceof SyntaxError || error instanceof z.ZodError;
+  const why = signal.aborted ? messageOf(signal.reason) : isMalformed ? "the response is not in OpenAI's format" : messageOf(error);
+  return new Fault(errors['RN-FORGE-006'], `${url}: ${why}`);
+}
+
+function jsonOf(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,107 @@
+import type { Server } from 'node:http';
+import type { ApiContext } from '#agent/platform/contract.ts';
+import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
+import { HttpEndpoint } from '#agent/platform/http/endpoint.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { keyFor, userOfKey } from './api-keys.ts';
+import { Batches } from './batch.ts';
+import type { RequestOptions, StrikerConfig, Work } from './contract.ts';
+import { Directory } from './directory.ts';
+import { askJury } from './jury.ts';
+import { FORGE_LIMITS as LIMITS } from './limits.ts';
+import { LocalStrikers } from './local-strikers.ts';
+import type { ChatRequest } from './messages.ts';
+import { serveModelFiles } from './model-files.ts';
+import { ENDPOINT_NAME } from './names.ts';
+import { requestOf } from './question.ts';
+import { Router } from './router.ts';
+import { Usage } from './usage.ts';
+
+export async function start(platform: Platform): Promise<Service<'forge'>> {
+  const { members, rpc, api, settings } = platform;
+  const local = new LocalStrikers(platform);
+  const directory = new Directory(platform);
+  const usage = new Usage(platform);
+  const router = new Router(platform, directory, usage);
+  const batches = new Batches(platform, router, directory);
+  const endpoint: HttpEndpoint = new HttpEndpoint(platform, ENDPOINT_NAME, async () =>
+    (await import('./openai-app.ts')).application(router, directory, (key) => userOfKey(endpoint.token, key)),
+  );
+  let modelFiles: Server | undefined;
+  const offerModelFiles = (): void => {
+    const configs = (): readonly StrikerConfig[] => local.all.map(({ config }) => config);
+    if (configs().some(({ file }) => file !== undefined)) modelFiles ??= serveModelFiles(platform, configs);
+  };
+  const callerOf = ({ user = 'local' }: RequestOptions, { caller, signal }: ApiContext): { user: string; signal: AbortSignal } => ({
+    user: caller?.name ?? user,
+    signal,
+  });
+  const refuseIfClosed = (from: string): void => {
+    if (!settings.tasks && from !== members.self().aid)
+      throw new Fault('RN-TASK-002', `${members.self().name} accepts no work from other nodes (\`tasks: false\`)`);
+  };
+  offerModelFiles();
+  await endpoint.restore();
+  return {
+    api: {
+      'forge.list': async () => {
+        await directory.refresh(true);
+        return directory.list();
+      },
+      'forge.add': async ({ node, config, dryRun }, { signal }) => {
+        const member = node === undefined ? members.self() : members.find(node);
+        return directory.view(member, await rpc.call(member.aid, 'forge.register', { config, dryRun }, { signal, timeoutMs: 4 * LIMITS.probeMs }));
+      },
+      'forge.remove': async ({ node, name }, { signal }) => {
+        const { service } = await rpc.call(node, 'forge.unregister', { name }, { signal });
+        if (service !== null)
+          await api.call('services.stop', { name: service }).catch((error: unknown) => {
+            if (!isFault(error, 'RN-SERVICE-001')) throw error;
+          });
+        await directory.refresh(true);
+        return null;
+      },
+      'forge.ask': (question, context) => router.answer(requestOf(question), { ...question, ...callerOf(question, context) }),
+      'forge.chat': ({ request, ...options }, context) => router.chat(request as ChatRequest, { ...options, ...callerOf(options, context), mayRestart: true }),
+      'forge.jury': (question, context) => askJury(router, directory, { ...question, ...callerOf(question, context) }),
+      'forge.batch': (batch, context) => batches.run({ ...batch, user: callerOf(batch, context).user }, context.body, context.signal),
+      'forge.usage': ({ days }) => usage.meshWide(days),
+      'forge.endpoint': async ({ listen, user }, { caller }) => {
+        const status = listen === undefined ? endpoint.status() : await (listen === null ? endpoint.disable() : endpoint.enable(listen));
+        return { ...status, key: endpoint.token === undefined ? null : keyFor(endpoint.token, user ?? caller?.name ?? 'local') };
+      },
+    },
+    rpc: {
+      'forge.describe': () => local.all.map(({ report }) => report),
+      'forge.register': async ({ config, dryRun }, { from }) => {
+        refuseIfClosed(from);
+        const report = await local.add(config, dryRun);
+        offerModelFiles();
+        return report;
+      },
+      'forge.unregister': ({ name }) => local.remove(name),
+      'forge.used': ({ days }) => usage.local(days),
+    },
+    streams: {
+      'forge.work': (work, { from, signal }) => {
+        refuseIfClosed(from);
+        return local.find(work.striker).serve(work as Work, signal);
+      },
+    },
+    problems: () => [...local.problems(), ...endpoint.problems()],
+    metrics: (): readonly Sample[] => [
+      { name: 'robonet_forge_requests_total', help: 'Answered requests that were made at this node.', type: 'counter', value: router.totals.requests },
+      { name: 'robonet_forge_tokens_total', help: 'Tokens generated for those requests.', type: 'counter', value: router.totals.tokens },
+      { name: 'robonet_forge_failovers_total', help: 'Attempts that failed and were repeated.', type: 'counter', value: router.totals.failovers },
+      ...local.all.flatMap(({ report: { name: striker, state, load } }): Sample[] => [
+        { name: 'robonet_forge_striker_up', help: 'Whether the model server is ready.', type: 'gauge', value: Number(state === 'ready'), labels: { striker } },
+        { name: 'robonet_forge_striker_requests', help: 'Running and waiting requests.', type: 'gauge', value: load, labels: { striker } },
+      ]),
+    ],
+    stop: async () => {
+      local.stop();
+      modelFiles?.close().closeAllConnections();
+      await Promise.all([endpoint.stop(), usage.flush()]);
+    },
+  };
+}

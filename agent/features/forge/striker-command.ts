@@ -1,0 +1,95 @@
+/** `robonet forge add`, `list`, `remove` and `usage`. */
+import { clientFor } from '#agent/cli/connection.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable, renderTable } from '#core/terminal/table.ts';
+import { MINUTE } from '#core/time/time.ts';
+import { nameFrom, readText } from './command-input.ts';
+import type { StrikerView } from './contract.ts';
+import { errors } from './errors.ts';
+import { STRIKER_COLUMNS, strikerRows, USAGE_COLUMNS, usageRow } from './tables.ts';
+
+export async function add(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const url = serverUrl(invocation.argument(0) ?? '');
+  const keyFile = invocation.text('keyFile');
+  const config = {
+    name: invocation.text('name') ?? nameFrom(new URL(url).host),
+    url,
+    key: keyFile === undefined ? undefined : readText(keyFile, 4_096).trim(),
+    contextTokens: invocation.number('context'),
+    tokensPerSecond: invocation.number('speed'),
+    slots: invocation.number('slots'),
+    watts: invocation.number('watts'),
+  };
+  const dryRun = invocation.flag('dryRun');
+  const striker = await clientFor(invocation).call('forge.add', { node: invocation.text('on'), config, dryRun }, { signal: context.signal, timeoutMs: MINUTE });
+  if (dryRun)
+    return sayWould(context, `add ${striker.name} on ${striker.node} with ${striker.models.map(({ id }) => id).join(', ') || 'a model that is loading'}`);
+  context.output.document('striker', striker);
+  printStrikers([striker], context);
+  return undefined;
+}
+
+/** Accepts `host:port`, and a URL with or without `/v1`. */
+function serverUrl(typed: string): string {
+  const url = URL.parse(typed.includes('://') ? typed : `http://${typed}`);
+  if (url === null || !/^https?:$/.test(url.protocol) || url.username !== '' || url.password !== '')
+    throw new Fault('RN-CLI-001', 'expected a URL such as http://localhost:11434, without a password', { next: 'Give a key with --key-file.' });
+  return url.origin + (url.pathname.replace(/(?:\/chat\/completions)?\/*$/, '') || '/v1');
+}
+
+export async function list(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
+  const listed = await clientFor(invocation).call('forge.list', {}, { signal });
+  output.document('strikers', listed);
+  if (listed.strikers.length > 0) printStrikers(listed.strikers, context);
+  else output.note('No strikers. Add one with `robonet forge add URL` or `robonet forge serve MODEL.gguf`.');
+  if (listed.unreachable.length > 0) output.note(printable(`Unreachable: ${listed.unreachable.join(', ')}`));
+  return undefined;
+}
+
+export function printStrikers(strikers: readonly StrikerView[], context: VerbContext): void {
+  printTable(STRIKER_COLUMNS, strikers.flatMap(strikerRows), context);
+  context.output.line(...strikers.flatMap(({ name, node, notes }) => notes.map((note) => printable(`${name} on ${node}: ${note}`))));
+}
+
+export async function remove(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const [name = '', on] = [invocation.argument(0), invocation.text('on')];
+  const { strikers } = await client.call('forge.list', {}, { signal });
+  const [striker, ...others] = strikers.filter((each) => each.name === name && (on ?? each.node) === each.node);
+  if (striker === undefined) throw new Fault(errors['RN-FORGE-002'], printable(`there is no striker '${name}' on ${on ?? 'a reachable node'}`));
+  if (others.length > 0) throw new Fault('RN-CLI-001', `several nodes have a striker '${name}'`, { next: `Choose one, as in --on ${striker.node}.` });
+  const what = `${name} on ${striker.node}${striker.service === null ? '' : ` and its service ${striker.service}`}`;
+  if (invocation.flag('dryRun')) return sayWould(context, `remove ${what}`);
+  await client.call('forge.remove', { node: striker.aid, name }, { signal, timeoutMs: MINUTE });
+  output.document('striker', striker);
+  output.line(printable(`Removed ${what}.`));
+  return undefined;
+}
+
+export async function usage(invocation: Invocation, context: VerbContext): Promise<number> {
+  const { output, signal } = context;
+  const report = await clientFor(invocation).call('forge.usage', { days: invocation.number('days') }, { signal });
+  output.document('forge-usage', report);
+  if (report.rows.length > 0) printTable(USAGE_COLUMNS, report.rows.map(usageRow), context);
+  else output.note('No requests in this time.');
+  if (report.unreachable.length === 0) return EXIT.ok;
+  output.complain(printable(`Requests made at ${report.unreachable.join(', ')} are missing: no answer.`));
+  return EXIT.partlyFailed;
+}
+
+function printTable(columns: readonly string[], rows: readonly (readonly string[])[], { output }: VerbContext): void {
+  const headings = columns.map((column) => ({ heading: column.toUpperCase() }));
+  output.line(
+    ...renderTable(
+      headings,
+      rows.map((row) => row.map((cell) => printable(cell))),
+      output.palette.dim,
+    ),
+  );
+}

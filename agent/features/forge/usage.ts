@@ -1,0 +1,97 @@
+/** Usage is recorded on the node where a request was made, and summed over the mesh on demand. */
+import { existsSync } from 'node:fs';
+import type { DatabaseSync } from 'node:sqlite';
+import type { Platform } from '#agent/platform/feature.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { DAY } from '#core/time/time.ts';
+import { contract, type UsageReport, type UsageRow } from './contract.ts';
+import { errors } from './errors.ts';
+import { FORGE_LIMITS as LIMITS } from './limits.ts';
+
+const MIGRATIONS = [
+  'CREATE TABLE usage (day INTEGER, user TEXT, node TEXT, requests INTEGER, promptTokens INTEGER, completionTokens INTEGER, joules REAL, PRIMARY KEY (day, user, node))',
+];
+const FIGURES = ['requests', 'promptTokens', 'completionTokens', 'joules'] as const;
+
+export class Usage {
+  readonly #platform: Platform;
+  #database: Promise<DatabaseSync> | undefined;
+  #pending: UsageRow[] = [];
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+  }
+
+  /** Written within a few seconds, so that a busy node makes few writes. */
+  record(row: UsageRow): void {
+    this.#pending.push(row);
+    this.#timer ??= setTimeout(() => void this.flush(), LIMITS.probeMs).unref();
+  }
+
+  async flush(): Promise<void> {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    if (this.#pending.length === 0) return;
+    try {
+      const database = await this.#open();
+      const sums = FIGURES.map((figure) => `${figure} = ${figure} + excluded.${figure}`).join(', ');
+      const add = database.prepare(`INSERT INTO usage VALUES (:day, :user, :node, :${FIGURES.join(', :')}) ON CONFLICT DO UPDATE SET ${sums}`);
+      for (const row of sum(this.#pending.splice(0))) add.run({ ...row, day: this.#today() });
+      database.prepare('DELETE FROM usage WHERE day < ?').run(this.#today() - LIMITS.usageMsMax / DAY);
+    } catch (error) {
+      this.#platform.log('warning', `usage was not recorded: ${messageOf(error)}`);
+    }
+  }
+
+  async local(days: number): Promise<UsageRow[]> {
+    const database = existsSync(this.#platform.directory) ? await this.#open() : undefined;
+    const saved = database?.prepare(`SELECT user, node, ${FIGURES.join(', ')} FROM usage WHERE day > ?`).all(this.#today() - days) ?? [];
+    return sum([...(saved as UsageRow[]), ...this.#pending]);
+  }
+
+  async meshWide(days: number): Promise<UsageReport> {
+    const { members, rpc } = this.#platform;
+    const unreachable: string[] = [];
+    const parts = members.list().map(async ({ aid, name, self, liveness }) => {
+      try {
+        if (self || liveness === 'up') return await rpc.call(aid, 'forge.used', { days }, { timeoutMs: LIMITS.silenceMsMax });
+      } catch (error) {
+        if (!isFault(error)) throw error;
+      }
+      unreachable.push(name);
+      return [];
+    });
+    return { rows: sum((await Promise.all(parts)).flat()), unreachable };
+  }
+
+  /** The tokens that a user has left today; Infinity without a limit. Throws if there are none. */
+  async allowance(user: string): Promise<number> {
+    const limits = new Map(Object.entries(this.#platform.config.read(contract.settings).daily_tokens));
+    const limit = limits.get(user) ?? limits.get('default');
+    if (limit === undefined) return Infinity;
+    const rows = (await this.meshWide(1)).rows.filter((row) => row.user === user);
+    const used = rows.reduce((total, row) => total + row.promptTokens + row.completionTokens, 0);
+    if (used >= limit) throw new Fault(errors['RN-FORGE-009'], `${user} has used ${String(used)} of ${String(limit)} tokens today`);
+    return limit - used;
+  }
+
+  #today(): number {
+    return Math.floor(this.#platform.clock.now().wall / DAY);
+  }
+
+  #open(): Promise<DatabaseSync> {
+    return (this.#database ??= this.#platform.database(MIGRATIONS));
+  }
+}
+
+function sum(rows: readonly UsageRow[]): UsageRow[] {
+  const totals = new Map<string, UsageRow>();
+  for (const row of rows) {
+    const total = totals.get(`${row.user} ${row.node}`);
+    if (total === undefined) totals.set(`${row.user} ${row.node}`, { ...row });
+    else for (const figure of FIGURES) total[figure] += row[figure];
+  }
+  return [...totals].sort(([a], [b]) => a.localeCompare(b)).map(([, row]) => row);
+}
