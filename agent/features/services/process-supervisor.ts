@@ -5,7 +5,7 @@ import { chmodSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { DYNAMIC_UIDS, findAccount, loginVariables, SANDBOX_USER } from '#agent/platform/sandbox/accounts.ts';
+import { DYNAMIC_UIDS, findAccount, grantedGroups, loginVariables, SANDBOX_USER } from '#agent/platform/sandbox/accounts.ts';
 import { becomeAccount, becomeSandboxUser, signalGroup, withUserName, withVariables } from '#agent/platform/sandbox/become.ts';
 import { carryOut, type Confined, grantWords, memoryOf, PATH } from '#agent/platform/sandbox/sandbox.ts';
 import { withWatchdog } from '#agent/platform/watchdog.ts';
@@ -84,7 +84,7 @@ export class ProcessSupervisor implements Supervisor {
     const passwd = join(this.#runDirectory, `service-${name}.passwd`);
     const become =
       account === undefined
-        ? [...withUserName(uid, home, passwd), ...limits, `--nproc=${String(LIMITS.processesMax)}`, ...becomeSandboxUser(uid, grant)]
+        ? [...withUserName(uid, home, passwd), ...limits, `--nproc=${String(LIMITS.processesMax)}`, ...becomeSandboxUser(uid, grantedGroups(grant ?? {}))]
         : [...limits, ...becomeAccount(account)];
     return {
       argv: [...become, ...withVariables(env), ...grantWords(grant), '/bin/sh', '-c', 'exec "$@"', 'sh', ...command],

@@ -1,6 +1,7 @@
 /** A started task, whether it is a process in the task sandbox or a call to a skill that another feature provides. */
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
+import { inheritedDescriptorMask } from '#agent/platform/sandbox/descriptors.ts';
 import type { Confined } from '#agent/platform/sandbox/sandbox.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -38,7 +39,7 @@ export function spawnConfined(confined: Confined, hasInput: boolean): Execution 
     child = spawn(program, words, {
       cwd: confined.cwd,
       env: confined.environment,
-      stdio: [hasInput ? 'pipe' : 'ignore', 'pipe', 'pipe'],
+      stdio: [hasInput ? 'pipe' : 'ignore', 'pipe', 'pipe', ...inheritedDescriptorMask()],
       detached: true,
     }) as typeof child;
   } catch (error) {

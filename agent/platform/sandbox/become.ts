@@ -1,8 +1,7 @@
 /** Changes the user of a command on a machine without systemd. */
 import { spawnSync } from 'node:child_process';
 import { chmodSync, rmSync, writeFileSync } from 'node:fs';
-import { type Account, grantedGroups, passwdWith } from './accounts.ts';
-import type { Grant } from './grant.ts';
+import { type Account, passwdWith } from './accounts.ts';
 import { refusalOf } from './group-places.ts';
 import { PATH } from './sandbox.ts';
 
@@ -10,8 +9,7 @@ const WITH_PASSWD = ['unshare', '--mount', '--propagation=slave', '/bin/sh', '-c
 
 let canMount: boolean | undefined;
 
-export function becomeSandboxUser(uid: number, grant: Grant = {}): readonly string[] {
-  const groups = grantedGroups(grant);
+export function becomeSandboxUser(uid: number, groups: readonly number[] = []): readonly string[] {
   const membership = groups.length === 0 ? '--clear-groups' : `--groups=${groups.join(',')}`;
   return ['setpriv', `--reuid=${String(uid)}`, `--regid=${String(uid)}`, membership, '--no-new-privs', '--inh-caps=-all', '--bounding-set=-all'];
 }

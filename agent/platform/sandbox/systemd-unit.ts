@@ -3,7 +3,7 @@ import { chmodSync, renameSync, writeFileSync } from 'node:fs';
 import { deviceNodes, DYNAMIC_UIDS, findAccount, grantedGroups, loginVariables, passwdWith, SANDBOX_USER } from './accounts.ts';
 import { memoryOf, type SandboxCommand } from './sandbox.ts';
 
-const ISOLATION = [
+export const ISOLATION = [
   'DynamicUser=yes',
   'PrivateDevices=yes',
   // systemd tells everybody on the bus what runs, with its words and variables.

@@ -15,8 +15,8 @@ export type Confinement =
 
 /** Looks, and leaves everything as it is. */
 export function confinementHere(): Confinement {
-  if (existsSync('/run/systemd/system') && existsSync('/run/dbus/system_bus_socket')) return { kind: 'systemd', hasMemoryController: hasMemoryController() };
-  const missing = ['setpriv', 'prlimit'].filter((program) => !PATH.split(':').some((folder) => existsSync(join(folder, program))));
+  if (existsSync('/run/systemd/system') && existsSync('/run/dbus/system_bus_socket')) return { kind: 'systemd', hasMemoryController: systemdHasController('memory') };
+  const missing = ['setpriv', 'prlimit'].filter((program) => !hasProgram(program));
   if (mayBecomeOthers() && missing.length === 0) return { kind: 'own-user', places: groupPlaces() };
   const why = missing.length === 0 ? 'the agent is not root' : `${missing.join(' and ')} of util-linux ${missing.length === 1 ? 'is' : 'are'} missing`;
   return { kind: 'none', why: `there is no systemd with D-Bus, and ${why}` };
@@ -31,11 +31,17 @@ export async function openSandbox(): Promise<Sandbox> {
   return cgroupSandbox(openUserSandbox(), here.places);
 }
 
-/** Raspberry Pi OS boots without it, and systemd then ignores MemoryMax silently. */
-function hasMemoryController(): boolean {
+export function hasProgram(name: string): boolean {
+  return PATH.split(':').some((folder) => existsSync(join(folder, name)));
+}
+
+/** systemd silently ignores a limit whose controller is missing. Raspberry Pi OS boots without `memory`. */
+export function systemdHasController(name: 'cpu' | 'memory' | 'pids'): boolean {
   const unified = '/sys/fs/cgroup/cgroup.controllers';
-  if (existsSync(unified)) return /\bmemory\b/.test(readFileSync(unified, 'utf8'));
-  return /^\d+:memory:.*\.(service|scope|slice)$/m.test(readFileSync('/proc/self/cgroup', 'utf8'));
+  if (existsSync(unified)) return readFileSync(unified, 'utf8').trim().split(' ').includes(name);
+  // In cgroup version 1, only units with a CPU limit appear in that hierarchy.
+  const place = name === 'cpu' ? '' : '.*\\.(service|scope|slice)$';
+  return new RegExp(`^\\d+:${name}(,\\w+)?:${place}`, 'm').test(readFileSync('/proc/self/cgroup', 'utf8'));
 }
 
 function mayBecomeOthers(): boolean {

@@ -3,7 +3,7 @@ import { chownSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, unlinkSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { accountSandbox } from './account-sandbox.ts';
-import { DYNAMIC_UIDS, findAccount, loginVariables, SANDBOX_USER } from './accounts.ts';
+import { DYNAMIC_UIDS, findAccount, grantedGroups, loginVariables, SANDBOX_USER } from './accounts.ts';
 import { becomeSandboxUser, withUserName, withVariables } from './become.ts';
 import { refusalOf } from './group-places.ts';
 import { SANDBOX_LIMITS as LIMITS } from './limits.ts';
@@ -47,7 +47,7 @@ export function userSandbox(first = USER_FIRST): Sandbox {
     let user = first;
     while (taken.has(user)) user += 1;
     taken.add(user);
-    const become = becomeSandboxUser(user, order.grant);
+    const become = becomeSandboxUser(user, grantedGroups(order.grant ?? {}));
     let hasEnded = false;
     let signalling = 0;
     const signal = (name: 'TERM' | 'KILL', after: () => void = () => undefined): void => {

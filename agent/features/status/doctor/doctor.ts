@@ -6,6 +6,8 @@ import type { Discovery } from '#agent/features/discovery/discovery.ts';
 import type { FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
 import { seedReport } from '#agent/platform/seed-report.ts';
 import { seedFindings, sensorFindings } from '#agent/features/status/doctor/board.ts';
+import { pluginsFinding } from '#agent/features/status/doctor/plugins.ts';
+import { strictMechanism } from '#agent/platform/sandbox/strict/mechanism.ts';
 import { commandsFinding } from '#agent/features/status/doctor/commands.ts';
 import { type Attempt, type DiskFacts, examine } from '#agent/features/status/doctor/examine.ts';
 import { reach } from '#agent/features/status/doctor/reach.ts';
@@ -53,7 +55,7 @@ export async function runDoctor(inputs: DoctorInputs): Promise<DoctorReport> {
     wallYear: new Date().getUTCFullYear(),
   });
   // Only the agent knows what the agent may do.
-  const commands = inputs.status === null ? [] : [commandsFinding(confinementHere())];
+  const commands = inputs.status === null ? [] : [commandsFinding(confinementHere()), pluginsFinding(strictMechanism())];
   const board = inputs.board === undefined ? [] : [...sensorFindings(inputs.board.facts), ...seedFindings(seedReport(inputs.board.runDirectory))];
   return { findings: [...findings, ...commands, ...board], tookMs: Math.round(performance.now() - began) };
 }

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 const PREFIX = 'robonet-lab-';
 
 /** v1 hierarchies a container's systemd looks at; others (cpuset, devices) need settings before they take a process. */
-const HIERARCHIES = new Set(['name=systemd', 'memory', 'cpu', 'cpu,cpuacct', 'pids', '']);
+const HIERARCHIES = new Set(['name=systemd', 'memory', 'cpu', 'cpuacct', 'cpu,cpuacct', 'pids', '']);
 
 /** Directories of our own group, one per usable hierarchy. */
 function ownGroups(): readonly string[] {

@@ -1,0 +1,76 @@
+/** The strict sandbox without systemd: bubblewrap in a control group. It starts as root, so it needs no user namespaces. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { DYNAMIC_UIDS } from '../accounts.ts';
+import { becomeSandboxUser, signalGroup, withVariables } from '../become.ts';
+import { ControlGroup, memoryLimits, prepareGroups } from '../control-groups.ts';
+import { type GroupPlace, refusalOf } from '../group-places.ts';
+import { PATH } from '../sandbox.ts';
+import { seccompFilter } from './seccomp.ts';
+import { ENVIRONMENT, groupsOf, ownerDigest, SCRATCH, type StrictCommand, type StrictSandbox, SYSTEM_PATHS, UNIT_PREFIX } from './strict-sandbox.ts';
+
+/** Above the users of tasks. */
+const FIRST_UID = DYNAMIC_UIDS.first + 2_048;
+/** bubblewrap's monitor and its init process. */
+const OWN_TASKS = 2;
+const CPU_PERIOD_US = 100_000;
+const NAMESPACES = ['--unshare-pid', '--unshare-net', '--unshare-ipc', '--unshare-uts', '--unshare-cgroup-try', '--die-with-parent', '--new-session'];
+
+let isPrepared = false;
+
+export function openBubblewrap(places: readonly GroupPlace[], hasMemoryController: boolean, directory: string): StrictSandbox {
+  if (!isPrepared) prepareGroups(places, UNIT_PREFIX);
+  isPrepared = true;
+  const filter = join(directory, 'seccomp.bpf');
+  writeFileSync(filter, seccompFilter(process.arch === 'arm64' ? 'arm64' : 'x64'));
+  return (order) => {
+    const group = new ControlGroup(places, UNIT_PREFIX);
+    let killer: NodeJS.Timeout | undefined;
+    const cleanUp = (): void => {
+      clearTimeout(killer);
+      group.signal('SIGKILL');
+      group.remove();
+    };
+    const cpu = order.cpuPercent === null ? {} : cpuLimits(order.cpuPercent);
+    const enter = group.create({ ...memoryLimits(order.memoryBytes), 'pids.max': order.tasks + OWN_TASKS, ...cpu }, cleanUp);
+    const limits = ['prlimit', '--core=0', `--fsize=${String(order.fileBytes)}`, ...(hasMemoryController || order.limitsOwnData ? [] : [`--data=${String(order.memoryBytes)}`])];
+    const bwrap = ['/bin/sh', '-c', 'exec "$@" 3<"$0"', filter, 'bwrap', '--seccomp', '3', ...NAMESPACES, ...fileSystem(order), '--clearenv'];
+    return {
+      argv: [...enter, ...limits, ...bwrap, ...becomeSandboxUser(uidOf(order), groupsOf(order)), ...withVariables(ENVIRONMENT), ...order.command],
+      cwd: '/',
+      environment: { PATH },
+      limitCpu: (percent) => Promise.resolve(void refusalOf(() => group.limit(cpuLimits(percent)))),
+      stop: (monitor) => {
+        group.signal('SIGTERM', monitor);
+        killer ??= setTimeout(signalGroup, order.graceMs, monitor, 'SIGKILL');
+      },
+      cleanUp,
+    };
+  };
+}
+
+function cpuLimits(percent: number): Record<string, string | number> {
+  const quota = (CPU_PERIOD_US * percent) / 100;
+  return { 'cpu.max': `${String(quota)} ${String(CPU_PERIOD_US)}`, 'cpu.cfs_quota_us': quota };
+}
+
+function fileSystem({ mounts, read, devices, scratchBytes, workdir }: StrictCommand): readonly string[] {
+  return [
+    ...['--proc', '/proc', '--dev', '/dev'],
+    ...[...SYSTEM_PATHS, ...read].flatMap((path) => bind('--ro-bind-try', path, path)),
+    ...devices.flatMap((path) => bind('--dev-bind-try', path, path)),
+    ...mounts.flatMap(({ from, to, isWritable = false }) => bind(isWritable ? '--bind' : '--ro-bind', from, to)),
+    ...(scratchBytes === 0 ? [] : ['--perms', '1777', '--size', String(scratchBytes), '--tmpfs', SCRATCH]),
+    ...['--remount-ro', '/dev', '--remount-ro', '/', '--chdir', workdir],
+  ];
+}
+
+/** bubblewrap would create missing parent folders for root alone. */
+function bind(option: string, from: string, to: string): readonly string[] {
+  const parents = [...to.matchAll(/(?<=.)\//g)].flatMap(({ index }) => ['--dir', to.slice(0, index)]);
+  return [...parents, option, from, to];
+}
+
+function uidOf(order: StrictCommand): number {
+  return FIRST_UID + (ownerDigest(order).readUInt32BE() % (DYNAMIC_UIDS.last - FIRST_UID));
+}

@@ -1,0 +1,96 @@
+/** The strict sandbox as a transient systemd service with an empty root folder. */
+import { randomBytes } from 'node:crypto';
+import { chmodSync, mkdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { literalWords } from '#core/node/systemd-words.ts';
+import { deviceNodes } from '../accounts.ts';
+import { refusalOf } from '../group-places.ts';
+import { carryOut, PATH } from '../sandbox.ts';
+import { ISOLATION } from '../systemd-unit.ts';
+import { ENVIRONMENT, groupsOf, ownerDigest, SCRATCH, type StrictCommand, type StrictSandbox, SYSTEM_PATHS, UNIT_PREFIX } from './strict-sandbox.ts';
+
+const RETRY_MS = 200;
+/** The shell turns a signal into an exit code, and counts as one task. */
+const SHELL = ['/bin/sh', '-c', '"$@"; exit $?', 'sh'];
+const STRICT = [
+  'PrivateNetwork=yes',
+  'PrivateIPC=yes',
+  'ProtectHostname=yes',
+  'MountAPIVFS=yes',
+  'ProcSubset=pid',
+  'TemporaryFileSystem=/sys:ro /run:ro',
+  'InaccessiblePaths=-+/tmp -+/var/tmp -+/dev/shm -+/dev/mqueue -+/dev/hugepages',
+  'SystemCallFilter=~@privileged @resources @mount @debug @obsolete @keyring socket io_uring_setup userfaultfd process_vm_readv process_vm_writev',
+  'MemorySwapMax=0',
+  'LimitCORE=0',
+  'OOMPolicy=continue',
+];
+
+const run = (...words: readonly string[]): Promise<void> => new Promise((resolve) => carryOut(words, resolve));
+
+let leftoversStopped: Promise<void> | undefined;
+
+/** Resolves when the units that an earlier agent left have stopped. */
+export async function openSystemd(hasMemoryController: boolean, directory: string): Promise<StrictSandbox> {
+  await (leftoversStopped ??= run('systemctl', 'stop', `${UNIT_PREFIX}-*.service`));
+  return (order) => {
+    const unit = `${UNIT_PREFIX}-${randomBytes(8).toString('hex')}.service`;
+    const root = join(directory, unit);
+    mkdirSync(root);
+    chmodSync(root, 0o755);
+    const properties = [
+      ...ISOLATION,
+      ...STRICT,
+      `RootDirectory=${root}`,
+      ...accessOf(order),
+      ...limitsOf(order),
+      ...(hasMemoryController || order.limitsOwnData ? [] : [`LimitDATA=${String(order.memoryBytes)}`]),
+    ];
+    const options = [
+      ...['--quiet', '--pipe', '--wait', '--collect', '--service-type=exec', `--unit=${unit}`, `--description=roboNet plugin ${order.owner}`],
+      ...properties.map((property) => `--property=${property}`),
+      ...Object.entries(ENVIRONMENT).map(([name, value]) => `--setenv=${name}=${value}`),
+    ];
+    let hasEnded = false;
+    // A unit that is about to start cannot be stopped yet.
+    const stop = (): void => {
+      if (!hasEnded) carryOut(['systemctl', 'stop', unit], () => setTimeout(stop, RETRY_MS));
+    };
+    return {
+      argv: ['systemd-run', ...options, '--', ...literalWords([...SHELL, ...order.command])],
+      cwd: '/',
+      environment: { PATH, LANG: 'C.UTF-8' },
+      limitCpu: (percent) => run('systemctl', 'set-property', '--runtime', unit, `CPUQuota=${String(percent)}%`),
+      stop,
+      cleanUp: () => {
+        hasEnded = true;
+        refusalOf(() => rmSync(root, { recursive: true, force: true }));
+      },
+    };
+  };
+}
+
+function accessOf(order: StrictCommand): readonly string[] {
+  const { mounts, read, devices, mayWriteDevices, scratchBytes, workdir } = order;
+  return [
+    `User=robonet-p${ownerDigest(order).toString('hex', 0, 6)}`,
+    ...groupsOf(order).map((gid) => `SupplementaryGroups=${String(gid)}`),
+    ...[...SYSTEM_PATHS, ...read].map((path) => `BindReadOnlyPaths=-"${path}"`),
+    ...mounts.map(({ from, to, isWritable = false }) => `${isWritable ? 'BindPaths' : 'BindReadOnlyPaths'}="${from}":"${to}"`),
+    ...devices.map((path) => `BindPaths=-${path}`),
+    ...deviceNodes({ devices }).map((path) => `DeviceAllow=${path} ${mayWriteDevices ? 'rw' : 'r'}`),
+    ...(scratchBytes === 0 ? [] : [`TemporaryFileSystem=${SCRATCH}:size=${String(scratchBytes)},mode=1777`]),
+    `WorkingDirectory=${workdir}`,
+  ];
+}
+
+function limitsOf({ memoryBytes, fileBytes, tasks, cpuPercent, graceMs }: StrictCommand): readonly string[] {
+  return [
+    `MemoryMax=${String(memoryBytes)}`,
+    `LimitFSIZE=${String(fileBytes)}`,
+    `TasksMax=${String(tasks + 1)}`,
+    ...(cpuPercent === null ? [] : [`CPUQuota=${String(cpuPercent)}%`]),
+    // 0 would mean no timeout.
+    `TimeoutStopSec=${String(Math.max(1, graceMs))}ms`,
+  ];
+}
