@@ -8,6 +8,7 @@ export const sentinel: Feature = {
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   background: true,
   service: () => import('./service.ts'),
 };
