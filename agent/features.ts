@@ -21,6 +21,7 @@ import { objects } from './features/objects/feature.ts';
 import { onboarding } from './features/onboarding/feature.ts';
 import { plans } from './features/plans/feature.ts';
 import { pools } from './features/pools/feature.ts';
+import { plugins } from './features/plugins/feature.ts';
 import { queries } from './features/queries/feature.ts';
 import { s3 } from './features/s3/feature.ts';
 import { secrets } from './features/secrets/feature.ts';
@@ -61,6 +62,7 @@ export const features: readonly Feature[] = [
   pools,
   forge,
   queries,
+  plugins,
   files,
   actions,
   plans,

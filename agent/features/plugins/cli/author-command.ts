@@ -1,0 +1,66 @@
+/** `robonet plugin new` and `sign`. Neither needs an agent. */
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { basename, isAbsolute, join } from 'node:path';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { fileTrouble } from '#core/node/read-text-file.ts';
+import { printable } from '#core/terminal/table.ts';
+import { ensureOperatorKey, formatPublicKey, operatorSigner } from '#mesh/driver/operator-key.ts';
+import { errors } from '../model/errors.ts';
+import { pluginName } from '../model/manifest.ts';
+import { type Package, packageOf, readFiles } from '../package/package.ts';
+import { SIGNATURE_FILE, signFiles } from '../package/signature.ts';
+import { templateFiles } from './templates.ts';
+
+export function newPlugin(invocation: Invocation, context: VerbContext): undefined {
+  const typed = invocation.argument(0) ?? '';
+  const [name, folder] = [basename(typed), isAbsolute(typed) || typed.startsWith('.') ? typed : `./${typed}`];
+  const problem = pluginName.safeParse(name).error?.issues[0]?.message;
+  if (problem !== undefined) throw new Fault(errors['RN-PLUGIN-002'], printable(`'${name}' cannot be a plugin's name: ${problem}`), { next: 'Choose another name.' });
+  if (existsSync(folder)) throw new Fault(errors['RN-PLUGIN-002'], `${folder} exists already`, { effect: 'Nothing was written.', next: 'Choose another name.' });
+  const files = templateFiles(invocation.text('template') ?? 'hello', name);
+  const names = Object.keys(files);
+  if (invocation.flag('dryRun')) return sayWould(context, `create ${folder} with ${names.join(', ')}`);
+  writing(folder, () => {
+    mkdirSync(folder, { recursive: true });
+    for (const [file, text] of Object.entries(files)) writeFileSync(join(folder, file), text, { mode: file.endsWith('.sh') ? 0o755 : 0o644 });
+  });
+  const { tier, skills } = packageOf(readFiles(folder)).manifest;
+  context.output.document('plugin-new', { folder, files: names });
+  context.output.line(`Created ${folder} with ${names.join(', ')}. Next:`, `  robonet plugin install ${folder} --on NODE${tier < 3 ? ' --sign' : ''}`);
+  context.output.line(Object.hasOwn(skills, name) ? `  robonet run --skill ${name}` : `  robonet ask ${name}`);
+  return undefined;
+}
+
+export async function signPlugin(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const folder = invocation.argument(0) ?? '';
+  const { files, manifest } = packageOf(readFiles(folder));
+  const { name, version } = manifest;
+  if (invocation.flag('dryRun')) return sayWould(context, `sign ${name} ${version} with your operator key`);
+  const validMs = invocation.number('expires');
+  const expires = validMs === undefined ? null : new Date(Date.now() + validMs);
+  const publisher = ensureOperatorKey(context.env).name;
+  const signer = await operatorSigner(context.env);
+  const signature = await signFiles(files, signer, publisher, expires);
+  writing(folder, () => writeFileSync(join(folder, SIGNATURE_FILE), signature));
+  const key = formatPublicKey(signer.publicKey);
+  context.output.document('plugin-sign', { name, version, key, expires: expires?.toISOString() ?? null });
+  context.output.line(`Signed ${name} ${version} with ${key}`);
+  return undefined;
+}
+
+/** Signs in memory, and leaves the folder as it is. */
+export async function withSignature({ files }: Package, { env }: VerbContext): Promise<Package> {
+  const publisher = ensureOperatorKey(env).name;
+  return packageOf(new Map([...files, [SIGNATURE_FILE, await signFiles(files, await operatorSigner(env), publisher, null)]]));
+}
+
+function writing(folder: string, write: () => void): void {
+  try {
+    write();
+  } catch (error) {
+    throw new Fault(errors['RN-PLUGIN-002'], `cannot write to ${folder}: ${fileTrouble(error)}`, { next: 'Use a folder that you can write to.', cause: error });
+  }
+}

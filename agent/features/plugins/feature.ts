@@ -1,0 +1,23 @@
+/** Sandboxed plugins that add skills, queries and metrics. */
+import { existsSync } from 'node:fs';
+import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
+
+export const plugins: Feature = {
+  name: 'plugins',
+  requires: ['approvals', 'queries', 'status', 'tasks'],
+  commands,
+  contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
+  panels: () => import('./panels.ts'),
+  service: () => import('./service.ts'),
+  background: ({ store, config, directory }, wake) => {
+    const check = (): void => {
+      if (store.local.list('trusted/', { limit: 1 }).entries.length > 0 || config.raw('scripts') === true || existsSync(directory)) wake();
+    };
+    check();
+    const subscriptions = [store.onChange('trusted/', check), config.onChange(check)];
+    return () => subscriptions.forEach((unsubscribe) => unsubscribe());
+  },
+};

@@ -1,0 +1,70 @@
+/** Limits of plugins. Those of each tier are in tiers.ts. */
+import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
+
+export const PLUGIN_LIMITS = {
+  /** Plugins in a mesh. */
+  pluginsMax: 32,
+  /** Files of one plugin, their total size, and the size of its manifest. */
+  filesMax: 64,
+  packageBytesMax: 16 * 1024 * 1024,
+  manifestBytesMax: 8 * 1024,
+  /** Skills, queries, columns of a query, and entries of each permission. */
+  entriesMax: 8,
+  /** The installed version and those that `rollback` can return to. */
+  releasesKept: 4,
+  /** An uploaded package that no installation uses is deleted after this time. */
+  unusedPackageMs: HOUR,
+  /** Time to fetch a package from another node. */
+  fetchMsMax: 2 * MINUTE,
+  /** How often a node compares its plugins with the mesh's record. */
+  checkMs: 2 * SECOND,
+  /** Time until a node tries again to start a plugin that it refused. */
+  refusedRetryMs: 10 * SECOND,
+  /** Time for a plugin's code to load. */
+  startMsMax: MINUTE,
+  /** A plugin that does not answer for this long is killed. */
+  watchdogMs: 30 * SECOND,
+  /** So many crashes on one node within the window disable a plugin on all nodes. */
+  crashesMax: 3,
+  crashWindowMs: 10 * MINUTE,
+  /** Delay before the first restart; it doubles with each crash. */
+  backoffMs: SECOND,
+  /** Time for a query, and the interval of those that feed metrics. */
+  queryMsMax: 15 * SECOND,
+  metricsMs: 15 * SECOND,
+  /** Rows of a query, and characters of one value. More are cut off. */
+  rowsMax: 200,
+  valueCharactersMax: 200,
+  /** Input and result of a JavaScript skill, a file that it reads, an HTTP response, and its saved state. */
+  payloadBytesMax: 1024 * 1024,
+  /** One message from a plugin, and its messages in a second. More count as a crash. */
+  messageBytesMax: 4 * 1024 * 1024,
+  messagesPerSecondMax: 5_000,
+  /** API requests of a plugin: per second, and at one time. More are refused. */
+  requestsPerSecond: 100,
+  openRequestsMax: 16,
+  /** Writes to `kv` and `state`: the sustained interval, and the burst. */
+  writeIntervalMs: SECOND,
+  writeBurst: 20,
+  /** Time for an HTTP request. */
+  httpMsMax: 10 * SECOND,
+  /** Keys of a plugin in the mesh's store, and the size of one value. */
+  keysMax: 64,
+  valueBytesMax: 2 * 1024,
+  /** Size and entries of a tier-1 plugin's state folder. More count as a crash. */
+  stateBytesMax: 64 * 1024 * 1024,
+  stateFilesMax: 10_000,
+  /** Memory of the QuickJS engine, inside the tier's limit. */
+  engineBytesMax: 32 * 1024 * 1024,
+  /** Log lines kept in memory for each plugin, and characters of one. */
+  logLinesMax: 500,
+  logCharactersMax: 500,
+  /** Different denied attempts that are kept for each plugin. */
+  denialsMax: 16,
+  /** A raw script: its text, its time and its output. */
+  scriptBytesMax: 32 * 1024,
+  scriptMsMax: 30 * SECOND,
+  scriptOutputBytesMax: 1024 * 1024,
+  /** Time from the approval of a raw script to its start. */
+  scriptApprovalMs: 10 * MINUTE,
+} as const;

@@ -1,0 +1,68 @@
+/** What a plugin has logged and done on this node. The log is kept in memory; denials and crashes survive a restart. */
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import * as z from 'zod';
+import { refusalOf } from '#agent/platform/sandbox/group-places.ts';
+import { printable } from '#core/terminal/table.ts';
+import { type Behaviour, behaviour, type LogLine } from '../model/schemas.ts';
+import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
+
+const saved = z.object({ digest: z.string(), behaviour });
+
+export const noBehaviour = (): Behaviour => ({ calls: 0, failures: 0, crashes: 0, used: [], denied: [] });
+
+export class Activity {
+  readonly lines: LogLine[] = [];
+  behaviour = noBehaviour();
+  readonly #path: string;
+  readonly #onDenial: (attempt: string, isNew: boolean) => void;
+  #digest = '';
+  #sequence = 0;
+
+  constructor(path: string, onDenial: (attempt: string, isNew: boolean) => void) {
+    this.#path = path;
+    this.#onDenial = onDenial;
+    try {
+      if (existsSync(path)) ({ digest: this.#digest, behaviour: this.behaviour } = saved.parse(JSON.parse(readFileSync(path, 'utf8'))));
+    } catch {
+      this.log('the record of earlier behaviour is damaged, and starts anew');
+    }
+  }
+
+  /** Each version has its own record. */
+  observe(digest: string): void {
+    if (digest !== this.#digest) [this.#digest, this.behaviour] = [digest, noBehaviour()];
+  }
+
+  log(text: string): void {
+    for (const line of text.trimEnd().split(/\r?\n/, LIMITS.logLinesMax))
+      this.lines.push({ at: Date.now(), sequence: (this.#sequence += 1), text: printable(line.slice(0, LIMITS.logCharactersMax).replaceAll('\t', '  ')) });
+    this.lines.splice(0, this.lines.length - LIMITS.logLinesMax);
+  }
+
+  used(permission: string): void {
+    if (this.behaviour.used.includes(permission)) return;
+    this.behaviour.used.push(permission);
+    this.save();
+  }
+
+  denied(text: string): void {
+    const attempt = printable(text.slice(0, LIMITS.valueCharactersMax));
+    const { denied } = this.behaviour;
+    const isNew = !denied.includes(attempt) && denied.length < LIMITS.denialsMax;
+    this.log(`denied: ${attempt}`);
+    if (isNew) {
+      denied.push(attempt);
+      this.save();
+    }
+    this.#onDenial(attempt, isNew);
+  }
+
+  /** A full disk must not stop the plugin. */
+  save(): void {
+    refusalOf(() => {
+      mkdirSync(dirname(this.#path), { recursive: true, mode: 0o700 });
+      writeFileSync(this.#path, JSON.stringify({ digest: this.#digest, behaviour: this.behaviour }));
+    });
+  }
+}

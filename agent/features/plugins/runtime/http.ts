@@ -1,0 +1,54 @@
+/** HTTP requests that the agent makes for a plugin. */
+import type { IncomingMessage } from 'node:http';
+import type { Readable } from 'node:stream';
+import * as z from 'zod';
+import { formatBytes } from '#core/terminal/size.ts';
+import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
+
+export const httpRequest = z.object({
+  url: z.url({ protocol: /^https?$/, error: 'expected an http:// or https:// URL' }).max(4_096),
+  method: z
+    .string()
+    .toUpperCase()
+    .pipe(z.enum(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE']))
+    .default('GET'),
+  // These would address another site on the same server, or another protocol.
+  headers: z.record(z.string().regex(/^(?!(?:host|upgrade|content-length|transfer-encoding)$)[\w-]{1,64}$/i), z.string().max(4_096)).default({}),
+  body: z.string().max(LIMITS.payloadBytesMax).optional(),
+});
+
+/** An entry without a port allows the scheme's default port. */
+export function isAllowed({ hostname, port, protocol }: URL, allowed: readonly string[]): boolean {
+  return allowed.some((entry) => {
+    const [host = '', allowedPort = ''] = entry.split(':');
+    const isHost = host.startsWith('*.') ? hostname.endsWith(host.slice(1)) : hostname === host;
+    return isHost && (allowedPort === '*' || allowedPort === port || (port === '' && allowedPort === (protocol === 'https:' ? '443' : '80')));
+  });
+}
+
+/** Redirects are returned, not followed, so that each request is checked. */
+export async function sendRequest({ url, method, headers, body }: z.infer<typeof httpRequest>, stopping: AbortSignal): Promise<unknown> {
+  const { request } = new URL(url).protocol === 'https:' ? await import('node:https') : await import('node:http');
+  const timeout = AbortSignal.timeout(LIMITS.httpMsMax);
+  try {
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      request(url, { method, headers, agent: false, signal: AbortSignal.any([stopping, timeout]) }, resolve)
+        .on('error', reject)
+        .end(body);
+    });
+    return { status: response.statusCode, headers: response.headers, body: await readPayload(response, 'the response') };
+  } catch (error) {
+    if (timeout.aborted) throw new Error('the request timed out', { cause: error });
+    throw error instanceof AggregateError ? error.errors[0] : error;
+  }
+}
+
+export async function readPayload(stream: Readable, what: string): Promise<string> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of stream as AsyncIterable<Buffer>) {
+    if ((bytes += chunk.length) > LIMITS.payloadBytesMax) throw new Error(`${what} is larger than ${formatBytes(LIMITS.payloadBytesMax)}`);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks).toString();
+}

@@ -1,0 +1,221 @@
+/** Keeps one plugin running on this node: checks it, starts it, replaces it with new versions, and restarts it after crashes. */
+import { join } from 'node:path';
+import type { Platform } from '#agent/platform/feature.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { printable } from '#core/terminal/table.ts';
+import type { Entry } from '#mesh/store/types.ts';
+import { type Author, type NodeReport, type Release, settings } from '../model/schemas.ts';
+import { errors } from '../model/errors.ts';
+import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
+import type { PackageCache } from '../storage/package-cache.ts';
+import { admit, checkAuthor, checkGrant } from '../package/admission.ts';
+import { isJavaScript, MANIFEST_FILE } from '../model/manifest.ts';
+import type { Package } from '../package/package.ts';
+import type { Installation, Records } from '../storage/records.ts';
+import { describeTier, type Tier } from '../model/tiers.ts';
+import { Activity } from './activity.ts';
+import { createBroker } from './broker.ts';
+import { executableRuntime } from './executable.ts';
+import { HostProcess } from './host-process.ts';
+import { Instance, isOverQuota } from './instance.ts';
+import type { Launcher } from './launcher.ts';
+import type { Runtime } from './runtime.ts';
+
+export interface Parts {
+  readonly platform: Platform;
+  readonly records: Records;
+  readonly cache: PackageCache;
+  readonly launcher: Launcher;
+}
+
+export class Supervisor {
+  readonly activity: Activity;
+  /** Serves new calls. After a refused or failed upgrade, this is still the old version. */
+  active: Instance | undefined;
+  /** Set when the files on disk no longer match their digest. */
+  tampering: string | undefined;
+  /** Set when this node has decided to disable the plugin, until the installation changes. */
+  disabledFor: string | undefined;
+  state: NodeReport['state'] = 'starting';
+  detail: string | null = null;
+  entry: Entry<Installation>;
+  readonly #parts: Parts;
+  readonly #folder: string;
+  readonly #onChange: () => void;
+  readonly #instances = new Set<Instance>();
+  #starting: { readonly done: Promise<void>; readonly abort: AbortController } | undefined;
+  #crashTimes: number[] = [];
+  #startAt = 0;
+  #collectAt = 0;
+  #alteredDigest = '';
+
+  constructor(parts: Parts, entry: Entry<Installation>, folder: string, onChange: () => void) {
+    this.#parts = parts;
+    this.entry = entry;
+    this.#folder = folder;
+    this.#onChange = onChange;
+    this.activity = new Activity(join(folder, 'behaviour.json'), (attempt, isNew) => this.#onDenial(attempt, isNew));
+  }
+
+  /** Takes the latest record, and looks for changes on disk. */
+  inspect(entry: Entry<Installation>): void {
+    if (entry.revision !== this.entry.revision) {
+      if (this.tampering !== undefined) this.#parts.cache.discard(this.#alteredDigest);
+      this.#starting?.abort.abort();
+      [this.tampering, this.disabledFor, this.#crashTimes, this.#startAt] = [undefined, undefined, [], 0];
+      this.#set('starting', null);
+    }
+    this.entry = entry;
+    const { active } = this;
+    if (active !== undefined && !this.#parts.cache.hasManifest(active.release.digest, active.manifestBytes)) this.#onAltered(active.release, MANIFEST_FILE);
+  }
+
+  reconcile(authors: readonly Author[], suspension: string | undefined): void {
+    const disabled = this.#parts.records.whyDisabled(this.entry) ?? this.disabledFor;
+    if (suspension !== undefined || disabled !== undefined) {
+      void this.stop();
+      return this.#set(suspension === undefined ? 'disabled' : 'suspended', suspension ?? disabled ?? null);
+    }
+    try {
+      if (this.active !== undefined) checkAuthor(this.active.release, authors);
+    } catch (error) {
+      void this.stop();
+      this.#refuse(error);
+    }
+    this.#collect();
+    if (this.#starting !== undefined || performance.now() < this.#startAt) return;
+    if (this.active?.release.digest === this.entry.value.releases[0].digest) return this.#set('running', null);
+    const abort = new AbortController();
+    const done = this.#start(authors, abort.signal).finally(() => {
+      this.#starting = undefined;
+      this.#onChange();
+    });
+    this.#starting = { done, abort };
+  }
+
+  /** With `drain`, calls in progress finish first. */
+  async stop(mode: 'drain' | 'now' = 'now'): Promise<void> {
+    this.#starting?.abort.abort();
+    this.active = undefined;
+    await Promise.all([this.#starting?.done, ...[...this.#instances].map((instance) => this.#retire(instance, mode))]);
+  }
+
+  async #retire(instance: Instance, mode: 'drain' | 'now'): Promise<void> {
+    await (mode === 'drain' ? instance.drain() : instance.stop());
+    this.#instances.delete(instance);
+  }
+
+  async #start(authors: readonly Author[], signal: AbortSignal): Promise<void> {
+    const { platform, records, cache } = this.#parts;
+    const { key: name, value } = this.entry;
+    const [wanted] = value.releases;
+    const startedAt = performance.now();
+    try {
+      if (cache.load(wanted.digest) === 'altered') return this.#onAltered(wanted, 'a file');
+      const loaded = await cache.obtain(wanted.digest, value.nodes);
+      const release = admit(loaded, authors, null);
+      if (release.manifest.name !== name) throw new Fault(errors['RN-PLUGIN-003'], `name check failed: the package of ${name} is ${release.manifest.name}`);
+      checkGrant(release, records.grantsOf(value), platform.members.self().aid);
+      signal.throwIfAborted();
+      this.activity.observe(release.digest);
+      const instance = await this.#launch(loaded, release, signal);
+      if (signal.aborted) return await instance.stop();
+      if (this.active !== undefined) void this.#retire(this.active, 'drain');
+      this.#instances.add((this.active = instance));
+      this.#collectAt = 0;
+      this.#set('running', null);
+      const { version, tier } = release.manifest;
+      this.#record('PLUGIN_STARTED', 'info', `${name} ${version} started at ${describeTier(tier)} in ${(performance.now() - startedAt).toFixed(0)} ms`);
+    } catch (error) {
+      if (signal.aborted) return;
+      if (isFault(error)) this.#refuse(error);
+      else this.#onCrash(`it did not start: ${messageOf(error)}`);
+    }
+  }
+
+  async #launch({ files, manifest }: Package, release: Release, signal: AbortSignal): Promise<Instance> {
+    const { platform, launcher } = this.#parts;
+    const { activity } = this;
+    const stateFolder = manifest.tier === 1 ? join(this.#folder, 'state') : undefined;
+    const prepared = await launcher.prepare({ ...manifest, tier: manifest.tier as Tier, files, stateFolder });
+    const onCrash = (reason: string): void => {
+      if (this.active !== instance) return activity.log(`version ${manifest.version} crashed: ${reason}`);
+      // An executable's other calls have their own sandboxes.
+      this.active = undefined;
+      void this.#retire(instance, 'drain');
+      this.#onCrash(reason);
+    };
+    const runtime: Runtime = isJavaScript(manifest)
+      ? new HostProcess({ prepared, activity, onCrash, broker: createBroker(platform, manifest, this.#folder, activity) })
+      : executableRuntime(prepared, manifest.main, activity, onCrash);
+    const instance = new Instance(release, files.get(MANIFEST_FILE) ?? new Uint8Array(0), runtime, activity);
+    if (runtime instanceof HostProcess) await runtime.load(manifest, platform.members.self().name, signal);
+    return instance;
+  }
+
+  #collect(): void {
+    if (this.active === undefined || performance.now() < this.#collectAt) return;
+    const isFirst = this.#collectAt === 0;
+    this.#collectAt = performance.now() + LIMITS.metricsMs;
+    this.active.collectMetrics();
+    // After a start, the plugin has one interval in which to delete files.
+    if (isFirst || this.active.release.manifest.tier !== 1 || !isOverQuota(join(this.#folder, 'state'))) return;
+    void this.stop();
+    this.#onCrash(`/state exceeds ${formatBytes(LIMITS.stateBytesMax)} or ${String(LIMITS.stateFilesMax)} files`);
+  }
+
+  #onCrash(text: string): void {
+    const [now, reason] = [performance.now(), printable(text)];
+    this.#crashTimes = [...this.#crashTimes.filter((at) => now - at < LIMITS.crashWindowMs), now];
+    this.activity.behaviour.crashes += 1;
+    this.activity.save();
+    const count = this.#crashTimes.length;
+    const delayMs = LIMITS.backoffMs * 2 ** (count - 1);
+    this.#startAt = now + delayMs;
+    if (count >= LIMITS.crashesMax) this.#disable(`it crashed ${String(count)} times`, reason);
+    else {
+      this.#set('restarting', reason);
+      this.#record('PLUGIN_CRASHED', 'info', `${this.entry.key} crashed: ${reason}; restarting in ${formatDuration(delayMs)}`);
+      setTimeout(this.#onChange, delayMs + 1).unref();
+    }
+    this.#onChange();
+  }
+
+  #onDenial(attempt: string, isNew: boolean): void {
+    const { node, config } = this.#parts.platform;
+    const plugin = this.entry.key;
+    if (isNew) node.record({ code: 'PLUGIN_DENIED', severity: 'warning', text: `plugin ${plugin} tried to ${attempt}, and was denied`, data: { plugin } });
+    if (config.read(settings).on_violation === 'warn' || this.disabledFor !== undefined) return;
+    this.#disable('it broke its permissions', `it tried to ${attempt}`);
+    this.#onChange();
+  }
+
+  #disable(what: string, detail: string): void {
+    this.disabledFor = `${what} on ${this.#parts.platform.members.self().name}: ${detail}`;
+    this.activity.log(`disabled: ${this.disabledFor}`);
+  }
+
+  #onAltered({ manifest: { name, version, tier }, digest }: Release, file: string): void {
+    this.#alteredDigest = digest;
+    this.tampering = `${file} of ${name} ${version}, installed at tier ${String(tier)}, was changed on disk`;
+  }
+
+  #refuse(error: unknown): void {
+    const text = messageOf(error);
+    this.#startAt = performance.now() + LIMITS.refusedRetryMs;
+    if (text !== this.detail) this.#record('PLUGIN_REFUSED', 'warning', `${this.entry.key} is not started: ${text}`);
+    this.#set('refused', text);
+  }
+
+  #set(state: NodeReport['state'], detail: string | null): void {
+    [this.state, this.detail] = [state, detail];
+  }
+
+  #record(code: `PLUGIN_${string}`, severity: 'info' | 'warning', text: string): void {
+    this.activity.log(text);
+    this.#parts.platform.node.record({ code, severity, text: `plugin ${text}`, data: { plugin: this.entry.key } });
+  }
+}

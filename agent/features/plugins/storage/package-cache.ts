@@ -1,0 +1,76 @@
+/** The packages on this node's disk. Each is checked against its digest whenever it is loaded. */
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Platform } from '#agent/platform/feature.ts';
+import { refusalOf } from '#agent/platform/sandbox/group-places.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { errors } from '../model/errors.ts';
+import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
+import { MANIFEST_FILE } from '../model/manifest.ts';
+import { digestOf, type Package, packageOf, readFiles, receivePackage } from '../package/package.ts';
+
+export class PackageCache {
+  readonly #platform: Platform;
+  readonly #folder: string;
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+    this.#folder = join(platform.directory, 'packages');
+  }
+
+  load(digest: string): Package | 'missing' | 'altered' {
+    if (!existsSync(join(this.#folder, digest))) return 'missing';
+    try {
+      const files = readFiles(join(this.#folder, digest));
+      return digestOf(files) === digest ? packageOf(files) : 'altered';
+    } catch (error) {
+      if (isFault(error)) return 'altered';
+      throw error;
+    }
+  }
+
+  /** Cheap enough to call every few seconds. */
+  hasManifest(digest: string, expected: Uint8Array): boolean {
+    let isSame = false;
+    refusalOf(() => (isSame = readFileSync(join(this.#folder, digest, MANIFEST_FILE)).equals(expected)));
+    return isSame;
+  }
+
+  save({ digest, files }: Package): void {
+    if (typeof this.load(digest) !== 'string') return;
+    const partial = join(this.#folder, `${digest}.partial`);
+    mkdirSync(partial, { recursive: true, mode: 0o700 });
+    for (const [name, bytes] of files) writeFileSync(join(partial, name), bytes, { flush: true });
+    this.discard(digest);
+    renameSync(partial, join(this.#folder, digest));
+  }
+
+  discard(digest: string): void {
+    rmSync(join(this.#folder, digest), { recursive: true, force: true });
+  }
+
+  /** From the disk, or else from any online member, `preferred` first. */
+  async obtain(digest: string, preferred: readonly string[]): Promise<Package> {
+    const own = this.load(digest);
+    if (typeof own !== 'string') return own;
+    const { members, streams } = this.#platform;
+    const others = members.online().filter(({ self }) => !self);
+    for (const { aid } of others.toSorted((a, b) => Number(preferred.includes(b.aid)) - Number(preferred.includes(a.aid)))) {
+      try {
+        const signal = AbortSignal.any([this.#platform.signal, AbortSignal.timeout(LIMITS.fetchMsMax)]);
+        const fetched = await receivePackage(streams.open(aid, 'plugins.package', { digest }, { signal }));
+        if (fetched.digest !== digest) continue;
+        this.save(fetched);
+        return fetched;
+      } catch (error) {
+        if (!isFault(error)) throw error;
+      }
+    }
+    throw new Fault(errors['RN-PLUGIN-004'], "no online node has the plugin's files", { next: 'Install the plugin again from its folder.' });
+  }
+
+  removeUnused(used: ReadonlySet<string>): void {
+    for (const name of existsSync(this.#folder) ? readdirSync(this.#folder) : [])
+      if (!used.has(name) && Date.now() - statSync(join(this.#folder, name)).mtimeMs > LIMITS.unusedPackageMs) this.discard(name);
+  }
+}

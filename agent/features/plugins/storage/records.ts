@@ -1,0 +1,71 @@
+/** The plugins' keys in the replicated store. */
+import * as z from 'zod';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { FeatureStore } from '#agent/platform/store.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { nearest } from '#core/terminal/suggest.ts';
+import type { Entry } from '#mesh/store/types.ts';
+import { type Author, author, type Grant, grant, release } from '../model/schemas.ts';
+import { errors } from '../model/errors.ts';
+
+export const KEYS = { installations: 'trusted/', grants: 'approved/grants/', authors: 'approved/authors/', disabled: 'disabled/', data: 'data/' } as const;
+
+const installation = z.object({
+  /** Random. Grants of an earlier installation under the same name do not apply. */
+  id: z.string().regex(/^[0-9a-f]{16}$/),
+  /** The current version first. */
+  releases: z.tuple([release], release),
+  nodes: z.array(z.string()),
+});
+export type Installation = z.infer<typeof installation>;
+
+/** Applies until the installation changes. */
+const disabled = z.object({ revision: z.int(), reason: z.string().max(1_000) });
+
+export class Records {
+  readonly installations: FeatureStore<Installation>;
+  readonly disabled: FeatureStore<z.infer<typeof disabled>>;
+  /** `NODE_ID/suspended`: why that node runs no plugins. */
+  readonly suspensions: FeatureStore<string>;
+  readonly #platform: Platform;
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+    this.installations = platform.store.at(KEYS.installations, installation);
+    this.disabled = platform.store.at(KEYS.disabled, disabled);
+    this.suspensions = platform.store.at('nodes/', z.string().max(1_000));
+  }
+
+  all(): readonly Entry<Installation>[] {
+    return this.installations.local.list('').entries;
+  }
+
+  find(name: string): Entry<Installation> {
+    const found = this.installations.local.get(name);
+    if (found !== undefined) return found;
+    const near = nearest(
+      name,
+      this.all().map(({ key }) => key),
+    );
+    throw new Fault(errors['RN-PLUGIN-001'], `there is no plugin '${name}'${near === undefined ? '' : ` (did you mean ${near}?)`}`);
+  }
+
+  grantsOf({ id }: Pick<Installation, 'id'>): readonly Grant[] {
+    return this.#platform.store
+      .at(KEYS.grants, grant)
+      .local.list(`${id}/`)
+      .entries.map(({ value }) => value);
+  }
+
+  whyDisabled({ key, revision }: Entry<Installation>): string | undefined {
+    const record = this.disabled.local.get(key)?.value;
+    return record?.revision === revision ? record.reason : undefined;
+  }
+
+  async authors(): Promise<Author[]> {
+    const { api, store } = this.#platform;
+    const listed = store.at(KEYS.authors, author).local.list('').entries;
+    const operators = (await api.call('approvals.operators', {})).filter(({ role, key }) => role !== 'viewer' && !listed.some((each) => each.key === key));
+    return [...listed.map(({ value }) => value), ...operators.map(({ name, key, role }): Author => ({ name, key, status: role === 'admin' ? 'pinned' : 'known' }))];
+  }
+}
