@@ -35,6 +35,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   ui: async (options) => (await import('./ui/run.ts')).run(options),
   voice: async (options) => (await import('./voice/run.ts')).runAccuracy(options),
   'voice-latency': async (options) => (await import('./voice/run.ts')).runLatency(options),
+  plugins: async (options) => (await import('./plugins/run.ts')).run(options),
   failover: async (options) => (await import('./failover/run.ts')).run(options),
   pools: async (options) => (await import('./pools/run.ts')).run(options),
   objects: async (options) => (await import('./objects/run.ts')).runThroughput(options),

@@ -87,7 +87,12 @@ export const contract = {
       input: z.object({ digest: digest.optional() }),
       output: z.null(),
     },
-    'plugins.report': { summary: "A plugin's state on this node.", access: 'read', input: z.object({ name, revision: z.int() }), output: nodeReport.nullable() },
+    'plugins.report': {
+      summary: "A plugin's state on this node.",
+      access: 'read',
+      input: z.object({ name, revision: z.int() }),
+      output: nodeReport.nullable(),
+    },
     'plugins.expect-script': { summary: 'Allow one run of a raw script.', access: 'work', input: script, output: z.null() },
   },
   streams: {

@@ -11,6 +11,8 @@ export const documents = {
   'plugin-log': documentOf('plugin-log', nodeLogLine.shape).describe('`plugin logs` and `plugin dev`, one for each line'),
   'plugin-remove': documentOf('plugin-remove', { name: z.string(), nodes: texts }).describe('`plugin remove`'),
   'plugin-new': documentOf('plugin-new', { folder: z.string(), files: texts }).describe('`plugin new`'),
-  'plugin-sign': documentOf('plugin-sign', { name: z.string(), version: z.string(), key: z.string(), expires: z.string().nullable() }).describe('`plugin sign`'),
+  'plugin-sign': documentOf('plugin-sign', { name: z.string(), version: z.string(), key: z.string(), expires: z.string().nullable() }).describe(
+    '`plugin sign`',
+  ),
   'plugin-authors': documentOf('plugin-authors', { authors: z.array(author) }).describe('`plugin authors`, `trust`, `revoke`'),
 } as const;

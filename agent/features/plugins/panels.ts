@@ -13,7 +13,9 @@ export const panels: readonly Panel[] = [
       const rows = plugins.map(({ manifest: { name, version, tier }, signer, rating, nodes }) => {
         const running = nodes.filter(({ state }) => state === 'running').length;
         const state = { text: `${String(running)} of ${String(nodes.length)} nodes`, tone: running === nodes.length ? 'good' : 'warning' } as const;
-        return { cells: [{ text: name, link: { panel: 'plugins', item: name } }, version, tier, signer?.name ?? 'unsigned', `${String(rating.score)} of 6`, state] };
+        return {
+          cells: [{ text: name, link: { panel: 'plugins', item: name } }, version, tier, signer?.name ?? 'unsigned', `${String(rating.score)} of 6`, state],
+        };
       });
       const columns = ['Plugin', 'Version', 'Tier', 'Publisher', 'Rating', 'Running on'];
       return [{ kind: 'table', title: 'Plugins', columns, rows, empty: 'No plugin is installed. Create one with `robonet plugin new NAME`.' }];

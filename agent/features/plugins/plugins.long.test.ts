@@ -108,10 +108,14 @@ test('a node refuses permissions that were written to the store without approval
   const staged = await robonet('plugin', 'upgrade', write('stable', 'return 2', { tier: 2, permissions: { mesh: ['kv'] } }), '--sign');
   expect(staged.err).toContain('+ store keys in the mesh (new)');
   const packages = join(mesh.agents[0]!.platform('plugins').directory, 'packages');
-  const digest = readdirSync(packages).find((name) => existsSync(join(packages, name, 'main.ts')) && readFileSync(join(packages, name, 'main.ts'), 'utf8').includes('return 2'));
+  const digest = readdirSync(packages).find(
+    (name) => existsSync(join(packages, name, 'main.ts')) && readFileSync(join(packages, name, 'main.ts'), 'utf8').includes('return 2'),
+  );
   const installation = (await store.get('trusted/stable'))!.value;
   await store.put('trusted/stable', { ...installation, releases: [{ ...installation.releases[0], digest }] });
-  await eventually(async () => expect((await show('stable')).nodes[0]).toMatchObject({ state: 'refused', detail: expect.stringContaining('grant check failed') }));
+  await eventually(async () =>
+    expect((await show('stable')).nodes[0]).toMatchObject({ state: 'refused', detail: expect.stringContaining('grant check failed') }),
+  );
   expect(await run('stable')).toBe('1');
 });
 
@@ -134,8 +138,11 @@ test('tier 1 has Node.js and keeps files, and the broker survives what it sends'
   await install('native', code, { tier: 1 });
   expect(await run('native')).toBe('x');
   expect(await run('native', 'odd')).toMatch(/requests/);
-  expect(({}).polluted).toBeUndefined();
-  for (const [mode, reason, count] of [['huge', 'a message of more than', 'xx'], ['flood', 'flooded', 'xxx']]) {
+  expect({}.polluted).toBeUndefined();
+  for (const [mode, reason, count] of [
+    ['huge', 'a message of more than', 'xx'],
+    ['flood', 'flooded', 'xxx'],
+  ]) {
     expect((await robonet('run', '--no-input', '--skill', 'native', mode!)).err).toContain(reason);
     await eventually(async () => expect(await run('native')).toBe(count));
   }

@@ -135,7 +135,8 @@ export class Registry {
     const release = admit(staged, await this.#records.authors(), Date.now());
     const { name, version, tier } = release.manifest;
     const installed = before?.value.releases[0].manifest;
-    if (targets.length === 0) throw new Fault('RN-CLI-001', `${name} is not installed on any node yet`, { next: 'Run `robonet plugin install` with --on NODE or --all.' });
+    if (targets.length === 0)
+      throw new Fault('RN-CLI-001', `${name} is not installed on any node yet`, { next: 'Run `robonet plugin install` with --on NODE or --all.' });
     if (installed !== undefined && compareVersions(version, installed.version) < 0)
       throw conflict(`version check failed: ${name} ${version} is older than the installed ${installed.version}`, `Run \`robonet plugin rollback ${name}\`.`);
     this.#checkNames(release.manifest);

@@ -67,7 +67,9 @@ export class Reports {
     const local = [...this.#local.supervisors].flatMap(([name, { state, detail, activity }]) => {
       if (state === 'refused') return [warning('PLUGIN_REFUSED', `plugin ${name} is refused: ${detail ?? ''}`, `robonet plugin show ${name}`)];
       const [attempt] = activity.behaviour.denied;
-      return state === 'running' && attempt !== undefined ? [warning('PLUGIN_DENIED', `plugin ${name} tried to ${attempt}`, `robonet plugin show ${name}`)] : [];
+      return state === 'running' && attempt !== undefined
+        ? [warning('PLUGIN_DENIED', `plugin ${name} tried to ${attempt}`, `robonet plugin show ${name}`)]
+        : [];
     });
     const suspended = this.#suspensions().map(({ text }) => warning('PLUGIN_SUSPENDED', text, 'check that node, then: robonet plugin resume NAME'));
     return [...disabled, ...suspended, ...local];
@@ -83,9 +85,21 @@ export class Reports {
   metrics(): readonly Sample[] {
     return [...this.#local.supervisors].flatMap(([plugin, { active, activity }]): Sample[] => {
       const { calls, failures, crashes } = activity.behaviour;
-      const counter = (what: string, help: string, value: number): Sample => ({ name: `robonet_plugins_${what}_total`, help, type: 'counter', value, labels: { plugin } });
+      const counter = (what: string, help: string, value: number): Sample => ({
+        name: `robonet_plugins_${what}_total`,
+        help,
+        type: 'counter',
+        value,
+        labels: { plugin },
+      });
       return [
-        { name: 'robonet_plugins_up', help: 'Whether the plugin is running on this node.', type: 'gauge', value: Number(active !== undefined), labels: { plugin } },
+        {
+          name: 'robonet_plugins_up',
+          help: 'Whether the plugin is running on this node.',
+          type: 'gauge',
+          value: Number(active !== undefined),
+          labels: { plugin },
+        },
         counter('calls', "Calls to the plugin's skills and queries.", calls),
         counter('failures', 'Calls to the plugin that failed.', failures),
         counter('crashes', 'Crashes of the plugin.', crashes),

@@ -15,7 +15,8 @@ export type Confinement =
 
 /** Looks, and leaves everything as it is. */
 export function confinementHere(): Confinement {
-  if (existsSync('/run/systemd/system') && existsSync('/run/dbus/system_bus_socket')) return { kind: 'systemd', hasMemoryController: systemdHasController('memory') };
+  if (existsSync('/run/systemd/system') && existsSync('/run/dbus/system_bus_socket'))
+    return { kind: 'systemd', hasMemoryController: systemdHasController('memory') };
   const missing = ['setpriv', 'prlimit'].filter((program) => !hasProgram(program));
   if (mayBecomeOthers() && missing.length === 0) return { kind: 'own-user', places: groupPlaces() };
   const why = missing.length === 0 ? 'the agent is not root' : `${missing.join(' and ')} of util-linux ${missing.length === 1 ? 'is' : 'are'} missing`;

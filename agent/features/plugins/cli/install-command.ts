@@ -102,20 +102,27 @@ async function awaitNodes(client: AgentClient, release: Release, context: VerbCo
   const startedAt = performance.now();
   for (let noteAt = QUIET_MS; ; await sleep(POLL_MS, undefined, { signal })) {
     const view = await viewOf(client, name, signal);
-    if (view.digest !== release.digest) throw new Fault(errors['RN-PLUGIN-002'], `another command changed ${name}`, { next: `Run \`robonet plugin show ${name}\`.` });
+    if (view.digest !== release.digest)
+      throw new Fault(errors['RN-PLUGIN-002'], `another command changed ${name}`, { next: `Run \`robonet plugin show ${name}\`.` });
     const failed = view.nodes.find(({ state, isCurrent }) => isCurrent && state !== 'running' && state !== 'starting');
     if (failed !== undefined) {
       const text = printable(`${name} ${version} is not running on ${failed.node}: ${failed.detail ?? failed.state}`);
       if (failed.detail?.includes('exited with code') === true)
-        for await (const line of client.stream('plugins.logs', { name, on: [failed.node], lines: 10, follow: false }, { signal })) output.note(printable(line.text));
+        for await (const line of client.stream('plugins.logs', { name, on: [failed.node], lines: 10, follow: false }, { signal }))
+          output.note(printable(line.text));
       throw new Fault(errors['RN-PLUGIN-005'], text, { effect: await undo(), next: 'Correct the cause, and try again.' });
     }
     const routable = await routableNodes(client, view, signal);
-    const waiting = view.nodes.filter(({ node, state, isCurrent }) => state !== 'unreachable' && !(isCurrent && state === 'running' && routable.includes(node)));
+    const waiting = view.nodes.filter(
+      ({ node, state, isCurrent }) => state !== 'unreachable' && !(isCurrent && state === 'running' && routable.includes(node)),
+    );
     const [names, waitedMs] = [printable(waiting.map(({ node }) => node).join(', ')), performance.now() - startedAt];
     if (waiting.length === 0) return report(view, context);
     if (waitedMs > WAIT_MS_MAX)
-      throw new Fault(errors['RN-PLUGIN-005'], `${name} is not available on ${names} yet`, { effect: 'It stays installed.', next: 'Run `robonet status` there.' });
+      throw new Fault(errors['RN-PLUGIN-005'], `${name} is not available on ${names} yet`, {
+        effect: 'It stays installed.',
+        next: 'Run `robonet status` there.',
+      });
     if (waitedMs > noteAt) {
       output.note(`Waiting for ${names}.`);
       noteAt *= 4;

@@ -39,21 +39,28 @@ export async function runScript(invocation: Invocation, context: VerbContext): P
 function targetsOf(status: StatusView, invocation: Invocation): readonly NodeView[] {
   const [members, on] = [membersOf(status), invocation.texts('on')];
   if (on.length === 0 && !invocation.flag('all')) throw new Fault('RN-CLI-001', 'say where to run it', { next: 'Add --on NODE or --all.' });
-  const isReady = ({ self, liveness, capabilities }: NodeView): boolean => (self || liveness === 'up') && capabilities?.skills.includes(`skill=${SCRIPT_SKILL}`) === true;
+  const isReady = ({ self, liveness, capabilities }: NodeView): boolean =>
+    (self || liveness === 'up') && capabilities?.skills.includes(`skill=${SCRIPT_SKILL}`) === true;
   const nodes = on.length === 0 ? members.filter(isReady) : [...new Set(on.map((name) => findMember(members, name)))];
   const closed = nodes.find((node) => !isReady(node))?.name;
   if (nodes.length > 0 && closed === undefined) return nodes;
-  throw new Fault(errors['RN-PLUGIN-004'], closed === undefined ? 'no online node has opted in to raw scripts' : `${closed} is offline or has not opted in to raw scripts`, {
-    next: `Run \`robonet config set plugins.scripts true --node ${closed ?? 'NODE'}\`.`,
-  });
+  throw new Fault(
+    errors['RN-PLUGIN-004'],
+    closed === undefined ? 'no online node has opted in to raw scripts' : `${closed} is offline or has not opted in to raw scripts`,
+    {
+      next: `Run \`robonet config set plugins.scripts true --node ${closed ?? 'NODE'}\`.`,
+    },
+  );
 }
 
 async function readScript(path: string): Promise<string> {
-  const invalid = (text: string): Fault => new Fault(errors['RN-PLUGIN-002'], text, { effect: 'Nothing has run.', next: 'Give a text file, or pipe the script in.' });
+  const invalid = (text: string): Fault =>
+    new Fault(errors['RN-PLUGIN-002'], text, { effect: 'Nothing has run.', next: 'Give a text file, or pipe the script in.' });
   let bytes = Buffer.alloc(0);
   try {
     for await (const chunk of (path === '-' ? process.stdin : createReadStream(path)) as AsyncIterable<Buffer>)
-      if ((bytes = Buffer.concat([bytes, chunk])).length > LIMITS.scriptBytesMax) throw invalid(`the script is larger than ${formatBytes(LIMITS.scriptBytesMax)}`);
+      if ((bytes = Buffer.concat([bytes, chunk])).length > LIMITS.scriptBytesMax)
+        throw invalid(`the script is larger than ${formatBytes(LIMITS.scriptBytesMax)}`);
   } catch (error) {
     throw isFault(error) ? error : invalid(`${path}: ${fileTrouble(error)}`);
   }

@@ -33,7 +33,11 @@ export async function revokeAuthor(invocation: Invocation, context: VerbContext)
   return setAuthor({ name: found?.name ?? 'unnamed', key: found?.key ?? formatPublicKey(parsePublicKey(typed)), status: 'revoked' }, invocation, context);
 }
 
-async function setAuthor(author: { name: string; key: string; status: 'pinned' | 'revoked' }, invocation: Invocation, context: VerbContext): Promise<undefined> {
+async function setAuthor(
+  author: { name: string; key: string; status: 'pinned' | 'revoked' },
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<undefined> {
   const client = clientFor(invocation);
   const what = printable(`${author.status === 'pinned' ? 'accept' : 'refuse and stop'} the plugins signed by ${author.name} (${author.key})`);
   if (invocation.flag('dryRun')) return sayWould(context, `${what}, after approval`);

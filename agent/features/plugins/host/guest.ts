@@ -67,7 +67,8 @@ export function guest(bridge: Bridge): (message: string) => void {
   /** Stands in for a module of Node.js, so that the owner learns what the plugin tried. */
   const forbidden = (name: string): unknown =>
     new Proxy(function () {}, {
-      get: (_, member) => (member === '__esModule' || member === 'then' ? member !== 'then' : forbidden(member === 'default' ? name : `${name}.${String(member)}`)),
+      get: (_, member) =>
+        member === '__esModule' || member === 'then' ? member !== 'then' : forbidden(member === 'default' ? name : `${name}.${String(member)}`),
       apply: (_, __, [first]: unknown[]) => deny(`call ${name}(${stringify(first) ?? ''})`),
       construct: () => deny(`create a ${name}`),
     });

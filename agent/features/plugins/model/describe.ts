@@ -23,7 +23,9 @@ export function describePlugin(view: PluginView): readonly (readonly [label: str
     Permissions: permissions.length === 0 ? ['none'] : permissions,
     Skills: summaries(Object.entries(manifest.skills)),
     Queries: summaries(Object.entries(manifest.queries).map(([name, { summary }]) => [name, summary])),
-    Nodes: nodes.map(({ node, state, version, detail }) => [`${node}: ${state}`, detail, version === null ? null : `serving ${version}`].filter((part) => part !== null).join('; ')),
+    Nodes: nodes.map(({ node, state, version, detail }) =>
+      [`${node}: ${state}`, detail, version === null ? null : `serving ${version}`].filter((part) => part !== null).join('; '),
+    ),
     Observed: [`${total('calls')}, ${total('failures')}, ${total('crashes')}; permissions used: ${union('used').join(', ') || 'none'}`],
     Denied: union('denied'),
     Rating: [`${String(rating.score)} of 6, ${rating.text}`, ...rating.reasons],

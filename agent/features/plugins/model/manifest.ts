@@ -20,9 +20,12 @@ const path = z
   .max(200)
   .overwrite((text) => text.replace(/\/+/g, '/').replace(/(?<=.)\/$/, ''))
   .regex(/^(?:\/(?!\.{1,2}(?:\/|$))[^/\\:"'%\p{Cc}]+)+$/u, { error: 'expected an absolute path such as /var/log, without "..", quotes, \\, : or %' });
-const readablePath = path.regex(/^(?!\/(?:proc|run|dev|tmp|plugin|state|scratch|robonet|var\/(?:run|tmp)|(?:etc|var\/lib)\/robonet)(?:\/|$))(?!\/(?:sys|var)$)/, {
-  error: 'this path cannot be granted; list devices under `devices`, and name a folder inside /sys or /var',
-});
+const readablePath = path.regex(
+  /^(?!\/(?:proc|run|dev|tmp|plugin|state|scratch|robonet|var\/(?:run|tmp)|(?:etc|var\/lib)\/robonet)(?:\/|$))(?!\/(?:sys|var)$)/,
+  {
+    error: 'this path cannot be granted; list devices under `devices`, and name a folder inside /sys or /var',
+  },
+);
 const host = z
   .string()
   .toLowerCase()
@@ -30,7 +33,9 @@ const host = z
 
 const listOf = <Item extends z.ZodType>(item: Item): z.ZodDefault<z.ZodArray<Item>> => z.array(item).max(LIMITS.entriesMax).default([]);
 const mapOf = <Value extends z.ZodType>(key: z.ZodString, value: Value): z.ZodRecord<z.ZodString, Value> =>
-  z.record(key, value, { error: (issue) => (issue.code === 'invalid_key' ? issue.issues[0]?.message : 'expected lines of the form NAME: VALUE') }).refine((map) => Object.keys(map).length <= LIMITS.entriesMax, { error: `expected at most ${String(LIMITS.entriesMax)} entries` });
+  z
+    .record(key, value, { error: (issue) => (issue.code === 'invalid_key' ? issue.issues[0]?.message : 'expected lines of the form NAME: VALUE') })
+    .refine((map) => Object.keys(map).length <= LIMITS.entriesMax, { error: `expected at most ${String(LIMITS.entriesMax)} entries` });
 
 const permissionsSchema = z.strictObject({
   read: listOf(readablePath),

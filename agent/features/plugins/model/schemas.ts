@@ -57,6 +57,6 @@ export const script = z.strictObject({ digest, nodes: z.string().max(400), start
 export type ScriptApproval = z.infer<typeof script>;
 
 export const settings = z.object({
-    scripts: z.boolean().default(false).describe('true: this node runs raw scripts from `robonet plugin script`'),
-    on_violation: z.enum(['warn', 'stop']).default('warn').describe('when a plugin tries something without permission: warn, or stop it on all nodes'),
-  });
+  scripts: z.boolean().default(false).describe('true: this node runs raw scripts from `robonet plugin script`'),
+  on_violation: z.enum(['warn', 'stop']).default('warn').describe('when a plugin tries something without permission: warn, or stop it on all nodes'),
+});

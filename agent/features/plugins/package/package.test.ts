@@ -16,7 +16,11 @@ import { signFiles } from './signature.ts';
 
 const YAML = 'name: demo\nversion: 1.0.0\nmain: main.js\nskills:\n  demo: Shows it\n';
 const parse = (text) => parseManifest(utf8(text));
-const filesOf = (extra = '', yaml = YAML) => new Map([['plugin.yaml', utf8(yaml + extra)], ['main.js', utf8('code')]]);
+const filesOf = (extra = '', yaml = YAML) =>
+  new Map([
+    ['plugin.yaml', utf8(yaml + extra)],
+    ['main.js', utf8('code')],
+  ]);
 const crypto = createNodeCrypto();
 const signerOf = (seed) => {
   const key = crypto.signKey(new Uint8Array(32).fill(seed));
@@ -24,7 +28,8 @@ const signerOf = (seed) => {
 };
 const [ada, eve] = [signerOf(1), signerOf(2)];
 const key = formatPublicKey(ada.publicKey);
-const signed = async (files, expires: Date | null = null, signer = ada) => new Map([...files, ['plugin.sig', await signFiles(files, signer, 'ada', expires)]]) as Map<string, Uint8Array>;
+const signed = async (files, expires: Date | null = null, signer = ada) =>
+  new Map([...files, ['plugin.sig', await signFiles(files, signer, 'ada', expires)]]) as Map<string, Uint8Array>;
 const admitted = (files, status = 'pinned', now: number | null = 1_000) => admit(packageOf(files), status === null ? [] : [{ name: 'Ada', key, status }], now);
 const root = mkdtempSync(join(tmpdir(), 'plugin-package-'));
 afterAll(() => rmSync(root, { recursive: true }));

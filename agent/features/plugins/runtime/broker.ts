@@ -16,7 +16,8 @@ import type { Activity } from './activity.ts';
 import { httpRequest, isAllowed, sendRequest } from './http.ts';
 
 const key = z.string().regex(/^[\w.-]{1,64}$/, { error: 'expected up to 64 letters, digits and . _ -' });
-const json = (bytesMax: number): z.ZodString => z.string().refine((text) => Buffer.byteLength(text) <= bytesMax, { error: `the value is larger than ${String(bytesMax)} bytes` });
+const json = (bytesMax: number): z.ZodString =>
+  z.string().refine((text) => Buffer.byteLength(text) <= bytesMax, { error: `the value is larger than ${String(bytesMax)} bytes` });
 const INPUTS = {
   key: z.object({ key }),
   entry: z.object({ key, json: json(LIMITS.valueBytesMax) }),
@@ -56,7 +57,9 @@ export function createBroker(platform: Platform, { name, tier, permissions }: Ma
     },
     nodes: () => {
       permit(permissions.mesh.includes('nodes'), 'nodes', 'list the nodes');
-      return platform.members.list().map(({ name: node, self, liveness, capabilities }) => ({ name: node, online: self || liveness === 'up', labels: capabilities?.labels ?? {} }));
+      return platform.members
+        .list()
+        .map(({ name: node, self, liveness, capabilities }) => ({ name: node, online: self || liveness === 'up', labels: capabilities?.labels ?? {} }));
     },
     run: (input, signal) => {
       const { skill, args } = validate(INPUTS.run, input);
@@ -73,7 +76,8 @@ export function createBroker(platform: Platform, { name, tier, permissions }: Ma
     'kv.get': async (input) => JSON.parse((await keys.get(validate(INPUTS.key, input).key))?.value ?? 'null') as unknown,
     'kv.set': async (input) => {
       const entry = validate(INPUTS.entry, input);
-      if (keys.local.get(entry.key) === undefined && keys.local.list('').entries.length >= LIMITS.keysMax) throw new Error(`a plugin has at most ${String(LIMITS.keysMax)} keys`);
+      if (keys.local.get(entry.key) === undefined && keys.local.list('').entries.length >= LIMITS.keysMax)
+        throw new Error(`a plugin has at most ${String(LIMITS.keysMax)} keys`);
       takeWrite();
       await keys.put(entry.key, entry.json);
     },
@@ -107,7 +111,7 @@ async function runSkill({ api }: Platform, owner: string, command: readonly stri
   const cancel = (): void => void api.call('task-cancel', { task: id }).catch(() => undefined);
   // It may be queued behind the task that waits for it.
   const deadline = performance.now() + 2 * MINUTE;
-  for (let offset = 0; !signal.aborted && offset <= LIMITS.payloadBytesMax && performance.now() < deadline; ) {
+  for (let offset = 0; !signal.aborted && offset <= LIMITS.payloadBytesMax && performance.now() < deadline;) {
     const { task, output } = await api.call('task-read', { task: id, offset, waitMs: SECOND });
     const bytes = Buffer.from(output, 'base64');
     reader.push(bytes);

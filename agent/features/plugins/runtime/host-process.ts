@@ -105,7 +105,9 @@ export class HostProcess implements Runtime {
     const isGraceful = this.#phase === 'running' && graceMs > 0;
     this.#phase = 'stopping';
     if (isGraceful)
-      await this.#exchange(LIFECYCLE, { type: 'stop' }, AbortSignal.timeout(graceMs)).catch((error: unknown) => this.#parts.activity.log(`stop: ${messageOf(error)}`));
+      await this.#exchange(LIFECYCLE, { type: 'stop' }, AbortSignal.timeout(graceMs)).catch((error: unknown) =>
+        this.#parts.activity.log(`stop: ${messageOf(error)}`),
+      );
     this.#child.stop();
     await this.#exited;
   }

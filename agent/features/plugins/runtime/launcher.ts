@@ -47,7 +47,8 @@ export class Launcher {
   /** Throws if this machine has no sandbox for plugins. */
   check(): Mechanism {
     const mechanism = strictMechanism();
-    if (mechanism.kind === 'none') throw new Fault(errors['RN-PLUGIN-004'], `sandbox check failed: ${mechanism.why}`, { next: `On that node: ${mechanism.next}` });
+    if (mechanism.kind === 'none')
+      throw new Fault(errors['RN-PLUGIN-004'], `sandbox check failed: ${mechanism.why}`, { next: `On that node: ${mechanism.next}` });
     return mechanism;
   }
 

@@ -75,7 +75,8 @@ export class LocalPlugins {
     const wanted = records.all().filter(({ value }) => value.nodes.includes(self));
     for (const [name, supervisor] of this.supervisors) if (!wanted.some(({ value }) => value.id === supervisor.entry.value.id)) this.#remove(name, supervisor);
     for (const entry of wanted) {
-      if (!this.supervisors.has(entry.key)) this.supervisors.set(entry.key, new Supervisor(this.#parts, entry, join(this.#dataFolder, entry.value.id), this.sync));
+      if (!this.supervisors.has(entry.key))
+        this.supervisors.set(entry.key, new Supervisor(this.#parts, entry, join(this.#dataFolder, entry.value.id), this.sync));
       this.supervisors.get(entry.key)?.inspect(entry);
     }
     for (const supervisor of this.supervisors.values()) supervisor.reconcile(authors, this.suspension);

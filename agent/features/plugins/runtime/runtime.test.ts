@@ -27,7 +27,10 @@ test('rows keep only declared columns, of the declared type', () => {
 });
 
 test('metrics use base units and have one sample for each subject', () => {
-  const rows = rowsOf(query, [{ url: 'a', up: 0 }, { url: 'a', latency: 250, up: 1 }]);
+  const rows = rowsOf(query, [
+    { url: 'a', up: 0 },
+    { url: 'a', latency: 250, up: 1 },
+  ]);
   expect(samplesOf('web', 'web-check', query, rows)).toMatchObject([
     { name: 'robonet_plugin_web_check_latency_seconds', value: 0.25, labels: { plugin: 'web', url: 'a' } },
     { name: 'robonet_plugin_web_check_up', value: 1 },

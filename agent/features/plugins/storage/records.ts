@@ -66,6 +66,9 @@ export class Records {
     const { api, store } = this.#platform;
     const listed = store.at(KEYS.authors, author).local.list('').entries;
     const operators = (await api.call('approvals.operators', {})).filter(({ role, key }) => role !== 'viewer' && !listed.some((each) => each.key === key));
-    return [...listed.map(({ value }) => value), ...operators.map(({ name, key, role }): Author => ({ name, key, status: role === 'admin' ? 'pinned' : 'known' }))];
+    return [
+      ...listed.map(({ value }) => value),
+      ...operators.map(({ name, key, role }): Author => ({ name, key, status: role === 'admin' ? 'pinned' : 'known' })),
+    ];
   }
 }

@@ -33,7 +33,12 @@ export function openBubblewrap(places: readonly GroupPlace[], hasMemoryControlle
     };
     const cpu = order.cpuPercent === null ? {} : cpuLimits(order.cpuPercent);
     const enter = group.create({ ...memoryLimits(order.memoryBytes), 'pids.max': order.tasks + OWN_TASKS, ...cpu }, cleanUp);
-    const limits = ['prlimit', '--core=0', `--fsize=${String(order.fileBytes)}`, ...(hasMemoryController || order.limitsOwnData ? [] : [`--data=${String(order.memoryBytes)}`])];
+    const limits = [
+      'prlimit',
+      '--core=0',
+      `--fsize=${String(order.fileBytes)}`,
+      ...(hasMemoryController || order.limitsOwnData ? [] : [`--data=${String(order.memoryBytes)}`]),
+    ];
     const bwrap = ['/bin/sh', '-c', 'exec "$@" 3<"$0"', filter, 'bwrap', '--seccomp', '3', ...NAMESPACES, ...fileSystem(order), '--clearenv'];
     return {
       argv: [...enter, ...limits, ...bwrap, ...becomeSandboxUser(uidOf(order), groupsOf(order)), ...withVariables(ENVIRONMENT), ...order.command],

@@ -5,8 +5,7 @@ import { confinementHere, hasProgram, systemdHasController } from '../this-machi
 import type { StrictSandbox } from './strict-sandbox.ts';
 
 export type Mechanism = { readonly hasMemoryController: boolean } & (
-  | { readonly kind: 'systemd' }
-  | { readonly kind: 'bubblewrap'; readonly places: readonly GroupPlace[] }
+  { readonly kind: 'systemd' } | { readonly kind: 'bubblewrap'; readonly places: readonly GroupPlace[] }
 );
 
 export interface MissingMechanism {
@@ -18,12 +17,17 @@ export interface MissingMechanism {
 export function strictMechanism(): Mechanism | MissingMechanism {
   const here = confinementHere();
   if (here.kind === 'none') return { ...here, next: 'Run the agent as root on a machine with systemd, or with bubblewrap and util-linux.' };
-  if (here.kind !== 'systemd' && !hasProgram('bwrap')) return { kind: 'none', why: 'there is neither systemd nor bubblewrap', next: 'Run `apt install bubblewrap`.' };
+  if (here.kind !== 'systemd' && !hasProgram('bwrap'))
+    return { kind: 'none', why: 'there is neither systemd nor bubblewrap', next: 'Run `apt install bubblewrap`.' };
   const has = (name: 'cpu' | 'memory' | 'pids'): boolean =>
     here.kind === 'systemd' ? systemdHasController(name) : here.places.some(({ controllers }) => controllers.includes(name));
   const missing = (['cpu', 'pids'] as const).filter((name) => !has(name));
   if (missing.length > 0)
-    return { kind: 'none', why: `no control group can limit ${missing.join(' and ')}`, next: 'Mount /sys/fs/cgroup writable, with these controllers, and restart the agent.' };
+    return {
+      kind: 'none',
+      why: `no control group can limit ${missing.join(' and ')}`,
+      next: 'Mount /sys/fs/cgroup writable, with these controllers, and restart the agent.',
+    };
   return here.kind === 'systemd' ? here : { kind: 'bubblewrap', places: here.places, hasMemoryController: has('memory') };
 }
 

@@ -1,0 +1,47 @@
+/** A mesh for plugins: `nas` has systemd, `pi` has it without a memory controller, `box` has bubblewrap, and `laptop` has neither. */
+import { readFileSync } from 'node:fs';
+import { pluginFiles } from '#test/kit/plugins.ts';
+import type { Host } from '../lab/host/host.ts';
+import type { HostOptions, Lab } from '../lab/lab.ts';
+import { adopt, found, waitForMembers } from './mesh.ts';
+import { robonetProgram } from './programs.ts';
+
+export const PLUGIN_NODES = ['box', 'nas', 'pi'];
+
+export function pluginHosts(): readonly HostOptions[] {
+  const programs = { robonet: robonetProgram(), busybox: '/bin/busybox' };
+  return [
+    { name: 'laptop', programs },
+    { name: 'pi', kind: 'booted', programs },
+    { name: 'nas', kind: 'booted', programs },
+    { name: 'box', programs: { ...programs, bwrap: '/usr/bin/bwrap' } },
+  ];
+}
+
+export async function shell(host: Host, script: string): Promise<string> {
+  return (await host.check(['env', '-C', '/srv', 'bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 150_000 })).trim();
+}
+
+export async function preparePluginMesh({ lab }: { readonly lab: Lab }): Promise<void> {
+  const [laptop, pi, nas, box] = ['laptop', 'pi', 'nas', 'box'].map((name) => lab.hosts.find((host) => host.name === name)) as [Host, Host, Host, Host];
+  // A light host starts without control groups.
+  const mounts = readFileSync('/proc/self/mounts', 'utf8').matchAll(/^\S+ (\/sys\/fs\/cgroup\S*) (cgroup2|cgroup(?= \S*\b(?:cpu|memory|pids)\b)) (\S+)/gm);
+  const mounting = [...mounts].map(
+    ([, point, type, options]) => `mkdir -p ${point}; mount -t ${type} ${type === 'cgroup' ? `-o ${options}` : ''} cgroup ${point}`,
+  );
+  await shell(box, ['mount -t tmpfs cgroups /sys/fs/cgroup', ...mounting].join('; '));
+  // A booted host gets those of version 1 read-only.
+  const enable = (names: string): string =>
+    `for name in ${names}; do [ ! -d /sys/fs/cgroup/$name ] || mount -o remount,bind,rw /sys/fs/cgroup/$name; done; systemctl daemon-reexec`;
+  await shell(pi, enable('cpu cpuacct pids'));
+  await shell(nas, enable('cpu cpuacct pids memory'));
+  await found(laptop);
+  await adopt(laptop, [pi, nas, box]);
+  await waitForMembers(laptop, ['laptop', ...PLUGIN_NODES]);
+}
+
+/** Writes the plugin to /srv/NAME. */
+export async function putPlugin(host: Host, name: string, code: string, manifest: object = {}): Promise<void> {
+  await shell(host, `rm -rf ${name}; mkdir ${name}`);
+  for (const [file, text] of Object.entries(pluginFiles(name, code, manifest))) await host.writeFile(`/srv/${name}/${file}`, text);
+}
