@@ -37,6 +37,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   'voice-latency': async (options) => (await import('./voice/run.ts')).runLatency(options),
   plugins: async (options) => (await import('./plugins/run.ts')).run(options),
   failover: async (options) => (await import('./failover/run.ts')).run(options),
+  workflows: async (options) => (await import('./workflows/run.ts')).run(options),
   pools: async (options) => (await import('./pools/run.ts')).run(options),
   objects: async (options) => (await import('./objects/run.ts')).runThroughput(options),
   'objects-scale': async (options) => (await import('./objects/run.ts')).runScale(options),

@@ -24,7 +24,7 @@ const answer = (name: 'approve' | 'reject', summary: string): VerbSpec => ({
   summary,
   arguments: [runArgument, { form: '[step]', text: 'needed if several steps wait' }],
   options: [dryRunOption],
-  examples: [[`robonet workflow ${name} release`, '`robonet status` lists the steps that wait']],
+  examples: [[name === 'approve' ? 'robonet workflow approve release' : 'robonet workflow reject release', '`robonet status` lists the steps that wait']],
   exits: [unknown, agentSilent],
   run: async (invocation, context) => (await import('./run-command.ts')).answerApproval(name === 'approve', invocation, context),
 });

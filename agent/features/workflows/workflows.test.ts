@@ -2,16 +2,21 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { eventually, startAgents, type TestAgents } from '#test/kit/agents.ts';
 import { panels } from './panels.ts';
 import { readWorkflowFile } from './workflow-file.ts';
 
+// The machine's own sandbox ends the tasks of every other agent when it opens, so each agent gets accounts of its own.
+vi.mock('#agent/platform/sandbox/this-machine.ts', async (original) => {
+  const { userSandbox } = await import('#agent/platform/sandbox/user-sandbox.ts');
+  let first = 63_000;
+  return { ...(await original()), openSandbox: async () => userSandbox((first += 50)) };
+});
+
 let mesh: TestAgents;
 beforeAll(async () => {
   mesh = await startAgents(['attic', 'shed']);
-  // Opening a sandbox ends the tasks that it finds on the machine, so both are opened first.
-  for (const agent of mesh.agents) await agent.robonet(['run', '--on', agent.name, '--', 'true']);
 }, 60_000);
 afterAll(() => mesh.stop());
 
@@ -57,7 +62,7 @@ steps:
       'impossible',
       `inputs: { who: }
 steps:
-  a: { run: date, needs: ram>=900G }
+  a: { run: date, needs: memory>=900G }
   b: { run: date, on: shad }
   c: { call: kv.putt }
   d: { call: kv.put, with: { key: x } }
