@@ -1,5 +1,5 @@
 /**
- * What black-box tests may rely on (protocol.md §2.16): status and trust documents of real nodes are as docs/reference/json.md says,
+ * What black-box tests may rely on: status and trust documents of real nodes are as docs/reference/json.md says,
  * complete, and hold no secret.
  */
 import { describe, expect, test } from 'vitest';

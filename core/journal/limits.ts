@@ -1,4 +1,4 @@
-/** Bounds of durable files (protocol.md §2.10). */
+/** Bounds of durable files. */
 
 /** Payload of one journal record; a longer one is a bug of ours, and a longer length on disk is damage. */
 export const RECORD_BYTES_MAX = 1_048_576;

@@ -1,5 +1,5 @@
 /**
- * The framing of journal records: length, CRC-32, payload (protocol.md §2.10). The checksum covers the length too, so
+ * The framing of journal records: length, CRC-32, payload. The checksum covers the length too, so
  * that a damaged length is noticed and not followed. Pure: where the bytes live is `core/node`'s business.
  */
 import { assert } from '#core/errors/assert.ts';

@@ -1,5 +1,5 @@
 /**
- * Reading a journal back after any accident (protocol.md §2.10). A torn tail, what a power cut leaves, is told apart from
+ * Reading a journal back after any accident. A torn tail, what a power cut leaves, is told apart from
  * a corrupt middle, what a dying card leaves: the first is cut off, the second makes the node degraded.
  */
 import { DAMAGE_SEARCH_BYTES_MAX, RECORD_BYTES_MAX } from './limits.ts';

@@ -1,5 +1,5 @@
 /**
- * A small value kept in two slots (protocol.md §2.9, start-up discipline): the newer of the two that is whole counts, and
+ * A small value kept in two slots (start-up discipline): the newer of the two that is whole counts, and
  * a write goes to the other one, so that an interrupted write always leaves the previous value.
  */
 import { assert } from '#core/errors/assert.ts';

@@ -1,5 +1,5 @@
 /**
- * Bounds of RMP, the restricted msgpack (protocol.md §2.1). Bytes beyond any of them are refused before a decoder or an
+ * Bounds of RMP, the restricted msgpack. Bytes beyond any of them are refused before a decoder or an
  * allocator sees them.
  */
 

@@ -1,5 +1,5 @@
 /**
- * The strict scanner in front of every msgpack decoder (protocol.md D16, §2.1): one pass over the bytes, no allocation
+ * The strict scanner in front of every msgpack decoder: one pass over the bytes, no allocation
  * that depends on them, every limit checked before it could matter. What passes has exactly one meaning and one spelling.
  * Must never read outside the given bytes and never throw.
  */

@@ -1,5 +1,5 @@
 /**
- * Writing msgpack by position into one reused buffer: the fast path for known shapes (performance.md). Always shortest
+ * Writing msgpack by position into one reused buffer: the fast path for known shapes. Always shortest
  * forms, so whatever is written passes the scanner as long as its caller keeps maps sorted and within the limits.
  */
 import { assert } from '#core/errors/assert.ts';

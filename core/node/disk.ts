@@ -1,5 +1,5 @@
 /**
- * Durable files (protocol.md §2.9, §2.10): a write counts only once it has been confirmed by the disk and read back, and
+ * Durable files: a write counts only once it has been confirmed by the disk and read back, and
  * an interrupted one leaves the previous contents. Runs as root on machines of other people, so it follows no links and
  * writes to nothing but plain files.
  * Must never retry after a failed fsync: the kernel has then dropped the data and says "fine" the second time.

@@ -1,5 +1,5 @@
 /**
- * An append-only journal on disk (protocol.md §2.10): framing and recovery come from `core/journal`, this file moves the
+ * An append-only journal on disk: framing and recovery come from `core/journal`, this file moves the
  * bytes. Appends reach the kernel at once and the disk when the caller says so.
  * Must never go on after a failed write or fsync: from then on every call is the same fault.
  */

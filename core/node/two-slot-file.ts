@@ -1,5 +1,5 @@
 /**
- * A small value in two files, A and B (protocol.md §2.9): the durable memory of the incarnation. Each write goes to the
+ * A small value in two files, A and B: the durable memory of the incarnation. Each write goes to the
  * older slot and is confirmed before it counts, so a power cut at any moment leaves the value before or the value after.
  */
 import * as fs from 'node:fs';
@@ -15,7 +15,7 @@ const SLOT_FILE_BYTES_MAX = SLOT_BYTES_MAX + 64;
 export interface TwoSlotFile {
   /** The newest whole value when it was opened, or what was written since; undefined when there was none. */
   readonly value: Uint8Array | undefined;
-  /** Slots that existed but were damaged when the pair was opened: with no value, the incarnation is lost (§2.10). */
+  /** Slots that existed but were damaged when the pair was opened: with no value, the incarnation is lost. */
   readonly damaged: readonly SlotName[];
   /** Durably replace the value. */
   write(payload: Uint8Array): void;

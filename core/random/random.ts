@@ -3,7 +3,7 @@
  * seeded one in the simulator), `Rng` for choices that need no secrecy (jitter, sampling).
  */
 
-/** Unpredictable bytes; in production the operating system's CSPRNG (protocol.md §2.1). */
+/** Unpredictable bytes; in production the operating system's CSPRNG. */
 export type Entropy = (byteCount: number) => Uint8Array;
 
 /** Reproducible pseudo-random numbers; forked by label, so that a new draw in one machine does not shift the others. */

@@ -39,7 +39,7 @@ export interface GrantChange {
 /** Why an identity is barred: it convicted itself (the evidence is a proof), or the owner says so. */
 export type BanCause = 'equivocation' | 'owner';
 
-/** An identity may never come back, nor may the machine that a hardware secret binds it to (protocol.md §2.14). */
+/** An identity may never come back, nor may the machine that a hardware secret binds it to. */
 export interface BanChange {
   readonly kind: 'bar';
   readonly aid: Aid;
@@ -90,7 +90,7 @@ export type LedgerChange =
   | { readonly kind: 'remove'; readonly aid: Aid; readonly how: 'leave' | 'forget'; readonly by: Aid }
   /** An identity whose keys are gone: it is never used again, and `successor` has taken its place, if anybody has. */
   | { readonly kind: 'close'; readonly aid: Aid; readonly successor: Aid | null; readonly by: Aid }
-  /** Rotations of a member, in order: from here on an older key of it is nobody's (protocol.md §3.8, identity-log seals). */
+  /** Rotations of a member, in order: from here on an older key of it is nobody's (identity-log seals). */
   | { readonly kind: 'rotate'; readonly aid: Aid; readonly events: readonly SignedObject[] }
   /** The whole log of a member that is to vote: from here on its signature counts where the configuration names it. */
   | { readonly kind: 'voter'; readonly aid: Aid; readonly events: readonly SignedObject[] }

@@ -1,5 +1,5 @@
 /**
- * The birth certificate of a mesh (protocol.md §2.14): what it is called, who founded it, how it decides and lets machines
+ * The birth certificate of a mesh: what it is called, who founded it, how it decides and lets machines
  * in. Its digest *is* the mesh, so nothing in it can ever be changed. The founders' identities are in the signed body,
  * their establishment logs and signatures beside it; an identity proves its own log, so the pair cannot be exchanged.
  */
@@ -30,7 +30,7 @@ export interface Genesis {
   readonly name: string;
   /** In the order of their signatures; all are voters. */
   readonly founders: readonly Founder[];
-  /** Voters that must agree; more than half of the founders, at most all (protocol.md §3.1). */
+  /** Voters that must agree; more than half of the founders, at most all. */
   readonly quorum: number;
   readonly trustProfile: TrustProfile;
   /** The times of elections and leases, which are safe only where all voters have the same (C-73). */

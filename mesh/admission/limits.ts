@@ -6,13 +6,13 @@ export const ADMISSION_LIMITS = {
   meshNameCharactersMax: 48,
   /** Characters of a node's name; longer ones are cut, the suffix that makes them unique included. */
   nodeNameCharactersMax: 63,
-  /** Founders of one mesh, all of them voters; more are refused (protocol.md §3.1). */
+  /** Founders of one mesh, all of them voters; more are refused. */
   foundersMax: 7,
   /** Bytes of a signed genesis; it must fit into one ledger entry and into one frame to a stranger. */
   genesisBytesMax: 2_560,
   /** Bytes of a signed membership record; larger ones are refused before they are decoded. */
   recordBytesMax: 1_024,
-  /** Bytes of one ledger entry's body (protocol.md §3.10, 22); larger ones are not entries. */
+  /** Bytes of one ledger entry's body (22); larger ones are not entries. */
   entryBytesMax: 65_536,
   /** Characters of a token; a longer text is refused unread. */
   tokenCharactersMax: 2_048,
@@ -47,7 +47,7 @@ export const ADMISSION_LIMITS = {
   settledMax: 2_048,
   /** Members whose scores one ledger entry has; more take further entries. */
   scoresPerEntryMax: 48,
-  /** A voter puts a score into the log when it has moved by so much, in ten-thousandths (protocol.md §2.12). */
+  /** A voter puts a score into the log when it has moved by so much, in ten-thousandths. */
   scoreStep: 500,
   /** Members of one mesh; further machines are refused. */
   membersMax: 1_024,
@@ -82,7 +82,7 @@ export const ADMISSION_LIMITS = {
   denialsMax: 64,
   /** Bytes of what a waiting machine says it can do; larger statements are dropped. */
   lobbyCapabilitiesBytesMax: 3_072,
-  /** Time between two promotions out of quarantine in an `open` mesh (protocol.md §2.14). */
+  /** Time between two promotions out of quarantine in an `open` mesh. */
   promotionMsMin: HOUR,
   /** Score in ten-thousandths from which a quarantined machine may be promoted. */
   promotionScoreMin: 3_000,

@@ -1,5 +1,5 @@
 /**
- * Where machines wait for a person's approval (protocol.md §2.14): few, for a while, and without any right but to ask how
+ * Where machines wait for a person's approval: few, for a while, and without any right but to ask how
  * it stands. Presence renews the wait. A person names a machine by its complete fingerprint, read from the machine itself;
  * anything less, or another one, approves nobody, because whoever sits in between shows its own key.
  *

@@ -60,7 +60,7 @@ export interface Candidate {
 /** Who rises next, or when to ask again (null: not before somebody's score has grown). */
 export type PromotionDecision = { readonly kind: 'promote'; readonly member: Member } | { readonly kind: 'none'; readonly retryAfterMs: Millis | null };
 
-/** In an `open` mesh, at most one member per hour rises out of quarantine, the best first (protocol.md §2.14). */
+/** In an `open` mesh, at most one member per hour rises out of quarantine, the best first. */
 export function decidePromotion(registry: Registry, candidates: readonly Candidate[], wall: Millis): PromotionDecision {
   let best: { readonly member: Member; readonly score: number } | undefined;
   for (const { aid, score } of candidates) {

@@ -1,5 +1,5 @@
 /**
- * What the voters together think of a member (protocol.md §2.12): each puts its own scores into the log, signed, and the
+ * What the voters together think of a member: each puts its own scores into the log, signed, and the
  * lower median of those of the present voters counts. So everybody computes the same number, and fewer than half of the
  * voters cannot move it out of what the honest ones say.
  */

@@ -1,5 +1,5 @@
 /**
- * Whether a machine that has proved its identity may come in (protocol.md §2.14): as a member that it already is, by a
+ * Whether a machine that has proved its identity may come in: as a member that it already is, by a
  * token, by a person's word, or into quarantine where the mesh is open. Judged by a voter against the newest registry and
  * its own clock. Decides only; what it decides takes effect when the ledger has committed it.
  */
@@ -28,7 +28,7 @@ import {
 } from './registry.ts';
 import { lesserRole, type Role } from './roles.ts';
 
-/** How somebody comes: HELLO's mode 0, 1 or 2 (protocol.md §2.4). */
+/** How somebody comes: HELLO's mode 0, 1 or 2. */
 export type Approach = { readonly kind: 'member' } | { readonly kind: 'token'; readonly tokenId: Uint8Array } | { readonly kind: 'request' };
 
 /** A machine that the handshake has authenticated. */
@@ -63,7 +63,7 @@ export interface AdmissionDraft {
   readonly way: AdmissionWay;
 }
 
-/** A single-use token was shown twice: one of the two is a thief (protocol.md §2.14). */
+/** A single-use token was shown twice: one of the two is a thief. */
 export interface TokenAlarm {
   readonly code: 'TOKEN_REUSED';
   readonly tokenId: Uint8Array;

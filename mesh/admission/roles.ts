@@ -1,6 +1,6 @@
 /**
  * The words of admission: how a mesh lets machines in, how fast its trust grows, and what a machine may become at most.
- * A role is a ceiling, never a grant of trust: the effective right is the minimum of role and level (protocol.md §2.13).
+ * A role is a ceiling, never a grant of trust: the effective right is the minimum of role and level.
  */
 
 /** What admission allows at most. */
@@ -9,13 +9,13 @@ export type Role = 'quarantine' | 'observer' | 'member' | 'voter';
 /** All roles, the lowest first. */
 export const ROLES = ['quarantine', 'observer', 'member', 'voter'] as const;
 
-/** How new machines get in (protocol.md §2.14). */
+/** How new machines get in. */
 export type AdmissionMode = 'closed' | 'approve' | 'token' | 'open';
 
 /** All modes, the default first. */
 export const ADMISSION_MODES = ['approve', 'closed', 'token', 'open'] as const;
 
-/** How fast trust grows (protocol.md §2.12). */
+/** How fast trust grows. */
 export type TrustProfile = 'lab' | 'home' | 'fleet';
 
 /** All profiles, the default first. */
@@ -26,7 +26,7 @@ export function lesserRole(a: Role, b: Role): Role {
   return ROLES.indexOf(a) <= ROLES.indexOf(b) ? a : b;
 }
 
-/** The trust level above which a role never counts (protocol.md §2.13): quarantine stays a stranger, an observer a newcomer. */
+/** The trust level above which a role never counts: quarantine stays a stranger, an observer a newcomer. */
 export function roleLevelMax(role: Role): 0 | 1 | 2 | 3 | 4 {
   switch (role) {
     case 'quarantine':

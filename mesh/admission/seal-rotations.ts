@@ -1,5 +1,5 @@
 /**
- * Rotations in the ledger (protocol.md §3.8, identity-log seals): from the entry on, an older key of the member is nobody's
+ * Rotations in the ledger (identity-log seals): from the entry on, an older key of the member is nobody's
  * on every node that has the entry, whether or not it has ever met the member. A member's log is not in the ledger, only
  * its newest digest; the voter has verified the log, and everybody else checks that the rotations continue that digest. A
  * founder's log is in the genesis, so its rotations are verified in full: they change the keys that decide.

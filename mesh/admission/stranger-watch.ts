@@ -1,5 +1,5 @@
 /**
- * One machine that shows one strange identity after another (protocol.md §6, A11). Identities cost nothing, so they are
+ * One machine that shows one strange identity after another (A11). Identities cost nothing, so they are
  * counted by what does: the machine, which is its hardware address where the neighbour table knows it (one that changes
  * its network address is still one), else its source address. Many of them become one alert, not many. Nothing is decided
  * by it but how a person is told; what strangers may do is bounded elsewhere.

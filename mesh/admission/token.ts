@@ -1,6 +1,6 @@
 /**
  * The invitation as a person or an image carries it: `rnj1.` and base64url, safe to paste. Whoever holds one can prove it
- * to the mesh, and the mesh to its bearer, without either showing the secret (protocol.md §2.14). A text that is no token
+ * to the mesh, and the mesh to its bearer, without either showing the secret. A text that is no token
  * is told apart from a damaged, cut or foreign one, because the cure differs. Never logged, never in argv or environment.
  */
 import { base64url, fromBase64url } from '#core/bytes/bytes.ts';

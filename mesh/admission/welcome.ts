@@ -1,6 +1,6 @@
 /**
  * What a machine believes that is told it has been admitted: the genesis must be that of the mesh it was told to join, and
- * the membership record must be about itself and signed by a voter of that genesis (protocol.md §2.4, §2.14). A mesh that
+ * the membership record must be about itself and signed by a voter of that genesis. A mesh that
  * merely has the right name, or answers on the right address, is turned down here. Keeps nothing: the caller does.
  */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';

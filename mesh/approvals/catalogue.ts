@@ -1,5 +1,5 @@
 /**
- * The commands that nobody carries out by himself (protocol.md §3.6), as data: what each can do, and what it takes. Which
+ * The commands that nobody carries out by himself, as data: what each can do, and what it takes. Which
  * of them a release can also carry out is its nodes' business; a command that stands here is governed wherever it is built.
  */
 
@@ -99,7 +99,7 @@ export const OPERATIONS: readonly Operation[] = [
 
 const BY_NAME: ReadonlyMap<string, Operation> = new Map(OPERATIONS.map((operation) => [operation.name, operation]));
 
-/** Not a command: how many voters must have an entry of the log before it counts, and elect who leads (protocol.md §3.3). */
+/** Not a command: how many voters must have an entry of the log before it counts, and elect who leads. */
 export const LOG_QUORUM = 'decisions';
 
 /** Not a command: how many different admins must sign a command that needs a person. */

@@ -1,6 +1,6 @@
 /**
  * Whether a command is approved: the question that every executor answers for itself, and anybody offline and later again,
- * from the evidence alone (protocol.md §3.6 EXECUTE). The checks are a list, each with the rule it keeps and its reason;
+ * from the evidence alone. The checks are a list, each with the rule it keeps and its reason;
  * the first that fails is the answer.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
@@ -173,7 +173,7 @@ export function verifyCertificate(evidence: CertificateEvidence): CertificateVer
   return { kind: 'approved' };
 }
 
-/** How many parties speak here: whoever asks and the node at which it is asked are one (protocol.md §3.6). */
+/** How many parties speak here: whoever asks and the node at which it is asked are one. */
 export function partiesOf(request: ApprovalRequest, decisions: readonly Decision[]): number {
   const asker = aidText(request.initiator);
   const host = aidText(request.host);
@@ -182,7 +182,7 @@ export function partiesOf(request: ApprovalRequest, decisions: readonly Decision
 
 /**
  * Whether a voter may speak to an order: not where it takes something away from this very voter. Of one or two each may: one
- * alone would otherwise rid itself of the other (protocol.md §3.3 rule 8).
+ * alone would otherwise rid itself of the other.
  */
 export function hasSay(order: Order, voter: Aid, { voters }: Pick<Electorate, 'voters'>): boolean {
   return operationOf(order.operation)?.against !== true || voters.length <= 2 || !order.targets.some((target) => bytesEqual(target, voter));

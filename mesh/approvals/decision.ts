@@ -1,6 +1,6 @@
 /**
  * What a voter says to a request: yes or no, bound to the digest of exactly that request and signed with the voter's key
- * (protocol.md §3.6). A certificate is a set of such yeses; a veto one or more noes.
+ *. A certificate is a set of such yeses; a veto one or more noes.
  */
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
 import { RmpReader } from '#core/msgpack/reader.ts';

@@ -21,7 +21,7 @@ export interface Electorate {
   readonly memberCount: number;
   /** The key in force of a member that is not suspended; undefined for everybody else. */
   readonly keyOf: (aid: Aid) => Uint8Array | undefined;
-  /** θ_eff in ten-thousandths (protocol.md §2.13): who has a lower score does not approve. */
+  /** θ_eff in ten-thousandths: who has a lower score does not approve. */
   readonly scoreMin: number;
 }
 

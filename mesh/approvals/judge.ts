@@ -1,5 +1,5 @@
 /**
- * What a voter's own check says to a request before it approves by itself (protocol.md §3.6): `approve`, `ask` where only a
+ * What a voter's own check says to a request before it approves by itself: `approve`, `ask` where only a
  * person can decide, `refuse` where not even that helps. Judged by each voter with its own knowledge; nobody is bound by it
  * but the voter itself.
  */
@@ -28,7 +28,7 @@ export interface VoterKnowledge {
   readonly personElsewhere: boolean;
   /** Seen alive from here. */
   readonly isUp: (target: Aid) => boolean;
-  /** Trusted far enough here to become a voter (protocol.md §2.13). */
+  /** Trusted far enough here to become a voter. */
   readonly mayVote: (target: Aid) => boolean;
   /** The evidence that the command names was verified here. */
   readonly isProven: (target: Aid) => boolean;
@@ -42,7 +42,7 @@ export interface VoterJudgement {
   readonly why: readonly string[];
 }
 
-/** Level T2 (protocol.md §2.13). */
+/** Level T2. */
 const LEVEL_MIN = 2;
 
 export function judgeRequest(approvals: Approvals, electorate: Electorate, state: RequestState, knows: VoterKnowledge): VoterJudgement {

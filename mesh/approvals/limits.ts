@@ -2,7 +2,7 @@
 import { HOUR, MINUTE } from '#core/time/time.ts';
 
 export const APPROVAL_LIMITS = {
-  /** A request that is not certified within so long of its entry has expired; nothing runs (protocol.md §3.2). */
+  /** A request that is not certified within so long of its entry has expired; nothing runs. */
   validityMs: 10 * MINUTE,
   /** … nor one that is not certified within so many entries of the log. */
   validityEntries: 1_000,
@@ -24,12 +24,12 @@ export const APPROVAL_LIMITS = {
   pendingPerMemberMax: 3,
   /** Requests that wait in all; a further one changes nothing. */
   pendingMax: 16,
-  /** A voter approves nothing by itself while more than so many other requests wait (protocol.md §3.6). */
+  /** A voter approves nothing by itself while more than so many other requests wait. */
   pendingApproveMax: 3,
   /** … nor more than so many in an hour; a person still can. */
   approvedPerHourMax: 10,
   /** Settled requests whose details are kept; of older ones only the log knows. */
   settledMax: 256,
-  /** Voters of one mesh, and so decisions on one request (protocol.md §3.1). */
+  /** Voters of one mesh, and so decisions on one request. */
   votersMax: 7,
 } as const;

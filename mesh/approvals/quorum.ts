@@ -1,5 +1,5 @@
 /**
- * How many must approve: M = ⌊(N + c)/2⌋ + 1 of N voters, where c of them may be copies or lie (protocol.md §3.6). Two such
+ * How many must approve: M = ⌊(N + c)/2⌋ + 1 of N voters, where c of them may be copies or lie. Two such
  * sets always share an honest voter. A command may ask for more, or for as few as a majority, by a setting of its own.
  */
 

@@ -1,6 +1,6 @@
 /**
  * A request: which command, with which arguments, on which machines, asked by whom and why. What is signed names arguments
- * and targets by their digests only, so an approval can never be turned on anything else (protocol.md §3.10, 26); the
+ * and targets by their digests only, so an approval can never be turned on anything else (26); the
  * order in the clear travels beside it, for those who must understand it.
  */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';

@@ -1,5 +1,5 @@
 /**
- * The executor's side (protocol.md §3.6 EXECUTE): whether this machine's turn has come, and whether it believes it. What the
+ * The executor's side: whether this machine's turn has come, and whether it believes it. What the
  * log has certified is verified here once more, with what only this machine knows: its own clock, whom it holds for
  * contested, which effects it has had already.
  */

@@ -1,6 +1,6 @@
 /**
  * What meshes tell each other of themselves: what one can do in all, and which others lie behind it. Each piece of news
- * names the sites it has come through. Who finds itself on that way drops it: so nothing goes in circles (protocol.md §3.9).
+ * names the sites it has come through. Who finds itself on that way drops it: so nothing goes in circles.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import { Fields } from '#mesh/hcth/fields.ts';

@@ -1,7 +1,7 @@
 /**
  * One Noise handshake (Noise specification §5.3) as a pure state: messages in, messages out. It proves that both ends
  * hold the keys they show and agree on everything said, prologue included; whose keys those are is HCTH's question.
- * Must never do Diffie-Hellman work for a first message whose pre-shared key is wrong (protocol.md §2.4: 135 µs instead
+ * Must never do Diffie-Hellman work for a first message whose pre-shared key is wrong (135 µs instead
  * of 1.8 ms for a flood of bad tokens).
  */
 import { concat } from '#core/bytes/bytes.ts';
@@ -73,7 +73,7 @@ export class Handshake {
     return this.#symmetric.hash;
   }
 
-  /** `h` at the moment the last written or read payload was sealed: what a signature inside that payload covers (§2.4). */
+  /** `h` at the moment the last written or read payload was sealed: what a signature inside that payload covers. */
   get hashBeforePayload(): Uint8Array {
     return this.#hashBeforePayload;
   }

@@ -1,4 +1,4 @@
-/** Bounds of the secure channel (protocol.md §2.4). */
+/** Bounds of the secure channel. */
 
 /** A Noise message, ever (Noise specification §3). */
 export const NOISE_MESSAGE_BYTES_MAX = 65_535;

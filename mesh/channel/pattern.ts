@@ -1,6 +1,5 @@
 /**
- * Noise handshake patterns as data (Noise specification §7, §9): the tokens of each message, in order. The suite is fixed
- * (protocol.md D2): 25519, ChaChaPoly, SHA256.
+ * Noise handshake patterns as data (Noise specification §7, §9): the tokens of each message, in order. The suite is fixed: 25519, ChaChaPoly, SHA256.
  */
 
 /** What one token of a message does. */

@@ -1,5 +1,5 @@
 /**
- * Records: frames sealed by a session's cipher (protocol.md §2.5). The first 20 header bytes are authenticated with the
+ * Records: frames sealed by a session's cipher. The first 20 header bytes are authenticated with the
  * payload; the checksum covers the wire bytes and is there for accidents only.
  */
 import { assert } from '#core/errors/assert.ts';
@@ -25,7 +25,7 @@ export function sealRecord(checksum: Checksum, cipher: CipherState, fields: Fram
   return frame;
 }
 
-/** Open a received frame. A failure is a link alarm and never held against the peer (§2.5). */
+/** Open a received frame. A failure is a link alarm and never held against the peer. */
 export function openRecord(cipher: CipherState, frame: Frame): Opened {
   if ((frame.flags & FLAG.ENC) === 0) return refused('AEAD_FAIL', 'a frame inside the session was not sealed');
   const plaintext = cipher.open(frame.covered, frame.payload);

@@ -20,7 +20,7 @@ export function isSnapshotPoint({ index, kind }: LogEntry, everyEntries: number)
   return index % everyEntries === 0 || kind === CHECKPOINT_ENTRY;
 }
 
-/** What makes a proposal the same proposal: a retry under the same key never applies twice (protocol.md §3.3, rule 11). */
+/** What makes a proposal the same proposal: a retry under the same key never applies twice. */
 export interface ProposalKey {
   readonly aid: Uint8Array;
   readonly incarnation: number;

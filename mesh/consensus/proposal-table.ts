@@ -1,6 +1,6 @@
 /**
  * Which proposals have been applied, and where: a retry under a known key is answered with its first index and never
- * applied again (protocol.md §3.3 rule 11). Part of the replicated state: everybody's is the same at the same index, and
+ * applied again. Part of the replicated state: everybody's is the same at the same index, and
  * it travels in snapshots.
  */
 import { fromHex, hex } from '#core/bytes/bytes.ts';

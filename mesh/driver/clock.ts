@@ -1,6 +1,6 @@
 /**
  * The real clock of a node: monotonic and wall time together, optionally at another rate for laboratories. The
- * monotonic one stands still while a machine sleeps; a jump between the two is how that is noticed (protocol.md §2.0).
+ * monotonic one stands still while a machine sleeps; a jump between the two is how that is noticed.
  */
 import { performance } from 'node:perf_hooks';
 import type { Instant, Millis } from '#core/time/time.ts';

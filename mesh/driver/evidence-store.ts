@@ -1,5 +1,5 @@
 /**
- * Evidence on disk: one file per piece, named by what it is and its digest (protocol.md §2.10). Convictions (`proof-…`) go
+ * Evidence on disk: one file per piece, named by what it is and its digest. Convictions (`proof-…`) go
  * last when the store is full; what cannot be read is passed over, for every piece is verified again before it counts.
  */
 import * as fs from 'node:fs';

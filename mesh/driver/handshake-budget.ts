@@ -1,6 +1,6 @@
 /**
  * How many handshakes of strangers per second this machine can afford: measured at start, so that a small board and a
- * server both spend at most a tenth of one core on whoever knocks (protocol.md §2.15).
+ * server both spend at most a tenth of one core on whoever knocks.
  */
 import { performance } from 'node:perf_hooks';
 import type { CryptoPort } from '#core/crypto/crypto.ts';

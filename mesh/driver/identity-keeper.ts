@@ -1,6 +1,5 @@
 /**
- * The identity file of a running node: opening it, rotating its key, letting the next key go (protocol.md §2.14
- * "Rotation"). Every change is one file replaced as a whole and confirmed by the disk, so a power cut at any moment leaves
+ * The identity file of a running node: opening it, rotating its key, letting the next key go. Every change is one file replaced as a whole and confirmed by the disk, so a power cut at any moment leaves
  * the identity before or the identity after; nobody is told of anything that is not on the disk.
  */
 import * as fs from 'node:fs';

@@ -1,5 +1,5 @@
 /**
- * The identity on disk and the incarnation of this start (protocol.md §2.9 "start-up discipline", §2.14). The identity is
+ * The identity on disk and the incarnation of this start. The identity is
  * made here, on the machine, at first start; on other hardware it is not used: a fresh one takes its place and the old
  * file is kept. The incarnation is durable, confirmed and read back before the network opens.
  */
@@ -126,7 +126,7 @@ export function startIncarnation(
   const readings: SlotReading[] = slots.damaged.map(() => ({ kind: 'unreadable' as const }));
   if (stored !== undefined) readings.push({ kind: 'stored', stored });
   const own = readOwnStatements(crypto, state.statements);
-  // Without a readable incarnation a large step is taken, and peers that know better prove it (§2.9, R2).
+  // Without a readable incarnation a large step is taken, and peers that know better prove it (R2).
   const decision = decideStart({
     slots: readings,
     spokenBefore: options.spokenBefore,

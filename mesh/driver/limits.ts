@@ -6,7 +6,7 @@ export const DRIVER_LIMITS = {
   eventFileBytesMax: 1024 * 1024,
   /** Events kept in memory for `recentEvents`. */
   eventsRecentMax: 1_000,
-  /** Peer records are flushed this often at the latest; an idle node stretches it (protocol.md §2.10). */
+  /** Peer records are flushed this often at the latest; an idle node stretches it. */
   flushMs: MINUTE,
   flushIdleMs: 5 * MINUTE,
   /** A journal is rewritten at this size. */

@@ -43,7 +43,7 @@ import type { Streams } from './streams/streams.ts';
 import type { Topics } from './streams/topics.ts';
 import type { Store } from './store/store.ts';
 
-/** An address somebody claims a node listens on; only ever a hint (protocol.md §2.14, mDNS). */
+/** An address somebody claims a node listens on; only ever a hint (mDNS). */
 export interface AddressHint {
   readonly host: string;
   readonly port: number;
@@ -138,7 +138,7 @@ export interface MeshNode {
   /** Rotate this node's key, or say whether it could be (`dryRun`). */
   rotate(order: RotationOrder): Promise<{ readonly rotation: number; readonly aid: string }>;
 
-  /** The history from which a peer's trust follows, and its offline-checkable export (protocol.md §2.12). */
+  /** The history from which a peer's trust follows, and its offline-checkable export. */
   explainTrust(aidOrName: string): Promise<TrustExplanation>;
   /** An identity, and where its hardware keeps a secret its machine too, may never come back. */
   bar(aidOrName: string, reason: string): Promise<Ordered<NamedIdentity>>;

@@ -1,5 +1,5 @@
 /**
- * Everything a node keeps on disk, behind one door (protocol.md §2.10): what is read at start, and how each kind of
+ * Everything a node keeps on disk, behind one door: what is read at start, and how each kind of
  * record is written. Writes are synchronous and confirmed where the protocol says "before": the driver performs them
  * before anything is sent. A failed write is a fault that ends the node; it never goes on with a memory it cannot keep.
  */

@@ -8,7 +8,7 @@ export const FEDERATION_LIMITS = {
   nameBytesMax: 48,
   /** What one site is allowed: jobs by name, and the two words `capability` and `transit`. */
   exportsMax: 16,
-  /** Borders that a request may cross; longer ways are neither told nor taken (protocol.md §3.9). */
+  /** Borders that a request may cross; longer ways are neither told nor taken. */
   hopsMax: 4,
   /** Requests and answers that wait for one site; a further request is refused, and none is taken from the site while so many wait for it. */
   messagesWaitingMax: 64,

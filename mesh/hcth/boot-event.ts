@@ -1,5 +1,5 @@
 /**
- * The boot event: first statement of an incarnation, signed (protocol.md §2.2). It names the incarnation and its nonce,
+ * The boot event: first statement of an incarnation, signed. It names the incarnation and its nonce,
  * which scope every sequence number and every statement that follows, and says what the node knew of itself when it
  * started. Peers learn from it why the node started, and what it runs.
  */

@@ -1,5 +1,5 @@
 /**
- * The classes of what can be wrong with a peer's history, as data (protocol.md §2.11). Always authenticated: nothing that
+ * The classes of what can be wrong with a peer's history, as data. Always authenticated: nothing that
  * somebody on the path can produce appears here, and neither do bad checksums, failed seals, timeouts or wrong tokens.
  * What a class costs in trust is computed in mesh/trust from this table.
  */

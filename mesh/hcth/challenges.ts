@@ -1,6 +1,6 @@
 /**
  * Challenges: 16 random bytes per slot and peer that its next checkpoint must echo, which is what makes pre-computed
- * chains worthless (protocol.md §2.8, D7). An echo is fresh for two slots, then stale (no credit, no penalty: anybody on
+ * chains worthless (D7). An echo is fresh for two slots, then stale (no credit, no penalty: anybody on
  * the path can delay), and one that was never issued is the peer's own doing. The bytes come from outside.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';

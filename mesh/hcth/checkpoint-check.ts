@@ -1,5 +1,5 @@
 /**
- * What a received checkpoint is worth (protocol.md §2.8, H-20 ff): signature, scope, its position against what really
+ * What a received checkpoint is worth (H-20 ff): signature, scope, its position against what really
  * arrived, its acknowledgement against what was really sent, its echo against the challenges really issued. Every refusal
  * here is the peer's own doing, because the frame around it was verified; a stale echo is not one (it only earns nothing).
  */

@@ -1,5 +1,5 @@
 /**
- * What a `ckroot` or `bye` statement says (protocol.md §2.2): one root over the heads of all links at that moment, so that
+ * What a `ckroot` or `bye` statement says: one root over the heads of all links at that moment, so that
  * a few bytes every ten minutes commit a node to everything it has said to everybody; and how far it had the mesh's log,
  * so that a node whose ledger lost its end knows it.
  */

@@ -1,6 +1,6 @@
 /**
  * Checkpoints: the sender signs where its direction of the link stands, how much of the other direction it has received,
- * and the newest challenge it was given (protocol.md §2.8). Because each acknowledges the opposite direction the two
+ * and the newest challenge it was given. Because each acknowledges the opposite direction the two
  * histories are braided: a peer can show anybody "you signed that you had received this from me".
  * Making and reading the bytes; what a received one is worth is judged in checkpoint-check.ts.
  */
@@ -138,7 +138,7 @@ export function compareCheckpoints(a: Checkpoint, b: Checkpoint): number {
 }
 
 /**
- * Whether two checkpoints say two things in one place (protocol.md §2.9, slot keys): an equivocation. Place 0 is none: the
+ * Whether two checkpoints say two things in one place (slot keys): an equivocation. Place 0 is none: the
  * genesis of a direction depends on what both ends agree on, so its head says nothing of the signer alone (ADR 0007).
  */
 export function checkpointsConflict(a: Checkpoint, b: Checkpoint): boolean {

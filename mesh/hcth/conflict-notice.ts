@@ -1,5 +1,5 @@
 /**
- * Notices that one identity lives on two machines (protocol.md §2.9 R4, class B4), as they are told to everybody. What is
+ * Notices that one identity lives on two machines, as they are told to everybody. What is
  * proof in one, and what is not: the two boot events are signed by the identity, so they prove that it has begun two
  * incarnations, which every restart does. That both live *at the same time* is the observer's word, unless the reader has a
  * live link to the older of the two: an identity of one machine stops being an incarnation before it begins a newer one.

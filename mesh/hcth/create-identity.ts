@@ -1,6 +1,6 @@
 /**
  * Making an identity from raw randomness: the device does it itself, on first boot; an image never carries a private key
- * (protocol.md §2.14). Pure: the caller draws the bytes.
+ *. Pure: the caller draws the bytes.
  */
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { assert } from '#core/errors/assert.ts';

@@ -1,5 +1,5 @@
 /**
- * The two kinds of establishment events (protocol.md §2.2): the inception, whose digest *is* the identity, and the
+ * The two kinds of establishment events: the inception, whose digest *is* the identity, and the
  * rotation, signed by the key that the event before had only committed to. Bytes and their meaning; whether a log of them
  * holds together is decided in establishment.ts.
  */

@@ -1,6 +1,5 @@
 /**
- * What a few establishment events that somebody shows us mean for the log we hold of an identity (protocol.md §2.4,
- * H-7). Events prove themselves, so it does not matter who shows them; only a shower who shows events that cannot be right
+ * What a few establishment events that somebody shows us mean for the log we hold of an identity. Events prove themselves, so it does not matter who shows them; only a shower who shows events that cannot be right
  * has said something false. What is known already is recognised by its digest and not verified again.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';

@@ -1,6 +1,6 @@
 /**
  * The establishment log of an identity: one inception, then rotations, each signed by the key the event before committed
- * to (protocol.md §2.2). Verifying one gives the identity and its current keys; two logs of one identity either continue
+ * to. Verifying one gives the identity and its current keys; two logs of one identity either continue
  * each other or prove that it said two things in one place. Never pruned, never merged.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';

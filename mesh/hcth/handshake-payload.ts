@@ -1,5 +1,5 @@
 /**
- * What each side says of itself inside the encrypted handshake (protocol.md §2.4), and what the other side believes of it:
+ * What each side says of itself inside the encrypted handshake, and what the other side believes of it:
  * a valid establishment log, a boot event by its current key, a signature over this very session's handshake hash, and
  * the Noise static of that same log. Both of the last two are needed: DH proves the static, the signature proves the
  * current signing key. Whether the peer may enter is decided elsewhere; here only who it is.

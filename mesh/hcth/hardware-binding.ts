@@ -1,5 +1,5 @@
 /**
- * What binds an identity to the machine it was made on (protocol.md §2.12 "Hardware binding", §2.14). The agent's
+ * What binds an identity to the machine it was made on. The agent's
  * hardware readers implement it; the identity file is sealed with a key derived from `secret`.
  */
 

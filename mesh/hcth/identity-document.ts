@@ -1,6 +1,6 @@
 /**
  * What is public of an identity, as a document that people carry: its establishment log, its membership, where its mesh is
- * found. With the next key beside it the identity can be taken over on another device (protocol.md §2.14 "Rotation"); that
+ * found. With the next key beside it the identity can be taken over on another device; that
  * is what the escrow file of `provision` holds. Nothing in it is believed: the log proves itself, and the mesh its members.
  */
 import { base64url, fromBase64url, hex } from '#core/bytes/bytes.ts';

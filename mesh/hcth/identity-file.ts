@@ -1,5 +1,5 @@
 /**
- * The identity file: a node's secret keys, sealed to the machine they were made on (protocol.md §2.14 "Hardware binding").
+ * The identity file: a node's secret keys, sealed to the machine they were made on.
  * The key is HKDF(hardware secret, AID, "HCTH1:hw"), so a copied card opens only where it was sealed; with a soft binding
  * that catches accidents, not thieves. Opened elsewhere it says which facts changed, and the old identity is not used.
  */

@@ -1,7 +1,6 @@
 /**
  * How people and files see an identity: the text form `rn1…` (all 256 bits) and the fingerprint `XXXX-XXXX-XXXX-XXXX`
- * (80 bits, what humans compare; enough because the attack is a second preimage against one displayed value, protocol.md
- * §2.2). The fingerprint parser forgives what people do to such texts; the text form is exact, for machines.
+ * (80 bits, what humans compare; enough because the attack is a second preimage against one displayed value). The fingerprint parser forgives what people do to such texts; the text form is exact, for machines.
  */
 import { base32, fromBase32 } from '#core/bytes/bytes.ts';
 
@@ -40,7 +39,7 @@ export function fingerprintOf(aid: Aid): string {
 /**
  * The canonical fingerprint meant by what a person typed: either case, any or no separators, and the digits that do not
  * occur in base32 read as the letters they look like (0 O, 1 I, 8 B). `undefined` where it is not a complete fingerprint:
- * part of one is never enough to approve (protocol.md §2.14).
+ * part of one is never enough to approve.
  */
 export function parseFingerprint(typed: string): string | undefined {
   const text = typed

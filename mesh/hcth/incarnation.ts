@@ -1,6 +1,6 @@
 /**
  * Incarnations: every start of a node gets a durable, strictly larger number and a fresh nonce before anything is signed
- * (protocol.md D5, §2.9 "listen before you speak"). That is why a crash is never a fork: what a restored or restarted node
+ * ("listen before you speak"). That is why a crash is never a fork: what a restored or restarted node
  * says is scoped by a nonce that its former self never had. Pure decisions; writing, reading back and the network are the
  * driver's, which refuses to start when the write cannot be read back.
  */
@@ -112,7 +112,7 @@ export function judgeSelfEvidence(
 }
 
 /**
- * How long a run must have lasted before it goes on to the next incarnation on a peer's bare word (R6 of protocol.md §2.9), in
+ * How long a run must have lasted before it goes on to the next incarnation on a peer's bare word (R6), in
  * milliseconds. A memory that was put back heals at once, and soon again; a liar pushes a node once an hour in the end.
  * @param restores runs in a row that began with `restore`, this one included
  */
@@ -121,7 +121,7 @@ export function hearsayWaitMs(restores: number): Millis {
   return Math.min(LIMITS.hearsayWaitMsMax, LIMITS.hearsayWaitMsMin * 2 ** Math.min(30, restores - 1));
 }
 
-/** Whether wall and monotonic clock moved so far apart that the process was suspended or live-snapshotted: a new incarnation must begin before anything is signed (protocol.md §2.0). */
+/** Whether wall and monotonic clock moved so far apart that the process was suspended or live-snapshotted: a new incarnation must begin before anything is signed. */
 export function isClockJump(jumpMs: Millis): boolean {
   return Math.abs(jumpMs) > LIMITS.clockJumpMsMax;
 }

@@ -1,5 +1,5 @@
 /**
- * A piece of evidence that convicts nobody and must not be lost (protocol.md §2.10, "evidence store"): the signed objects
+ * A piece of evidence that convicts nobody and must not be lost ("evidence store"): the signed objects
  * of both sides, the class of the break they belong to, and what it was in words. Stays on the disk of whoever found it.
  */
 import type { RmpValue } from '#core/msgpack/value.ts';

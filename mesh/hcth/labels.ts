@@ -1,5 +1,5 @@
 /**
- * Domain separation of everything that is signed or hashed (protocol.md §2.1). A signature covers `label ‖ 00 ‖ body`,
+ * Domain separation of everything that is signed or hashed. A signature covers `label ‖ 00 ‖ body`,
  * so bytes signed for one purpose never verify for another. A label is never reused with another meaning.
  */
 import { concat, utf8 } from '#core/bytes/bytes.ts';

@@ -20,7 +20,7 @@ export const HCTH_LIMITS = {
   checkpointFramesMax: 1_024,
   /** … or so many bytes … */
   checkpointBytesMax: 16 * 1_024 * 1_024,
-  /** … or so much time. One slot (protocol.md §2.12). */
+  /** … or so much time. One slot. */
   slotMs: MINUTE,
   /** Slots for which an issued challenge stays fresh; an older one is stale (no credit, no penalty). */
   challengeSlotsFresh: 2,

@@ -1,6 +1,6 @@
 /**
  * One direction of a link's history: the running head, and a bounded ring of past positions so that what the other side
- * acknowledges can be checked (protocol.md §2.8). Sender and receiver run the same class over the same frames; that is
+ * acknowledges can be checked. Sender and receiver run the same class over the same frames; that is
  * the point. The caller has already checked that a frame carries exactly the next sequence number.
  *
  * Invariants: `sequence` only grows; a number is never used for two contents; after a void nothing may be signed until the

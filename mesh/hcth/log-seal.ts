@@ -1,6 +1,5 @@
 /**
- * Seals: what stands in a node's own statement log for entries that are gone for a known reason, pruned (protocol.md
- * §2.2) or found damaged and reported. A seal is signed and names its neighbours, so that nobody without the identity's
+ * Seals: what stands in a node's own statement log for entries that are gone for a known reason, pruned or found damaged and reported. A seal is signed and names its neighbours, so that nobody without the identity's
  * key can hide a missing entry behind one, or move one.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';

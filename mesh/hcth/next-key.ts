@@ -1,5 +1,5 @@
 /**
- * The next key as it leaves the device (protocol.md §2.2, §2.14): a short text that survives paper, a telephone and a
+ * The next key as it leaves the device: a short text that survives paper, a telephone and a
  * scanner. It names the identity and the rotation it is for, so that the wrong paper is recognised before anything is
  * signed, and ends in a checksum, so that a slip of the pen is too. Whoever holds it can take the identity over.
  */

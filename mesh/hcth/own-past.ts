@@ -1,5 +1,5 @@
 /**
- * A node's own stored past, verified entry by entry (protocol.md §2.2, §2.10): each entry is signed by the identity and
+ * A node's own stored past, verified entry by entry: each entry is signed by the identity and
  * names the one before it, so that whoever has the disk but not the key can change nothing unnoticed, whatever checksums
  * they write. The first bad entry is named by its place, and by what happened there. The end of a log proves nothing of
  * what was cut off behind it: that is for the peers to say, who hold what was signed last.

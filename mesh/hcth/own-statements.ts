@@ -1,5 +1,5 @@
 /**
- * A node's own boot events and statements as records of a journal (protocol.md §2.2, §2.10): what it must know of itself
+ * A node's own boot events and statements as records of a journal: what it must know of itself
  * at the next boot, and how the journal is kept short. What is pruned stays sealed: a digest over all of it, so that a
  * pruned statement that turns up again can be told from one that never was.
  */

@@ -1,6 +1,6 @@
 /**
  * The first bad entry of a node's stored past: what it is called, how the node reports it to its peers in a signed
- * statement of the kind `report`, and which break that is (protocol.md §2.11). Reporting it is the node's own doing: its
+ * statement of the kind `report`, and which break that is. Reporting it is the node's own doing: its
  * peers hold what it signed last, and would find out from that less exactly.
  */
 import type { BreakClass } from './breaks.ts';

@@ -1,5 +1,5 @@
 /**
- * What a node remembers of one peer across restarts (protocol.md §2.10): positions, the newest two checkpoints each way,
+ * What a node remembers of one peer across restarts: positions, the newest two checkpoints each way,
  * its boot event as evidence, and its trust history (opaque here). One such record per peer goes into the peers' journal;
  * the newest wins.
  */

@@ -1,5 +1,5 @@
 /**
- * Proofs of equivocation (protocol.md §2.9, case R5; §2.11): one identity signed two different things for one place in its
+ * Proofs of equivocation (case R5): one identity signed two different things for one place in its
  * history. A proof carries everything that is needed to judge it, so that anybody can, and `verifyProof` takes nothing
  * else. It must never convict an honest node: what is not plainly two contents of one slot, signed by the one key that
  * was in force, is refused with a reason.
@@ -36,7 +36,7 @@ export type ProofVerdict =
   | {
       readonly kind: 'proven';
       readonly established: Established;
-      /** Rotations before the key that signed both: a later rotation supersedes what that key signs (§2.2). */
+      /** Rotations before the key that signed both: a later rotation supersedes what that key signs. */
       readonly epoch: number;
       /** The place, for people: `frame 17 of incarnation 3`. */
       readonly place: string;

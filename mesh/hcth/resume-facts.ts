@@ -1,6 +1,5 @@
 /**
- * What a judge can establish by comparing its own records of a peer with what the peer shows on reconnecting (protocol.md
- * §2.9). Facts only, each one of a few words; what follows from them stands in one table (resume-table.ts).
+ * What a judge can establish by comparing its own records of a peer with what the peer shows on reconnecting. Facts only, each one of a few words; what follows from them stands in one table (resume-table.ts).
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';

@@ -1,5 +1,5 @@
 /**
- * The resume decision table (protocol.md §2.9) as data: the first row whose facts fit decides. All cases are here and only
+ * The resume decision table as data: the first row whose facts fit decides. All cases are here and only
  * here; adding a consequence means adding a column. R0, R1 R7 and R8 continue the link; the others end it with the class that
  * the trust history records and the code that the peer is told.
  */

@@ -1,5 +1,5 @@
 /**
- * Where a link goes on after a reconnect, seen from one end (protocol.md §2.9). `decideResume` judges the peer's direction
+ * Where a link goes on after a reconnect, seen from one end. `decideResume` judges the peer's direction
  * by the table; `resumeSending` places our own direction by what the peer says it has received. Both ends run both over
  * the same two resume blocks and so arrive at the same two chains.
  */

@@ -1,5 +1,5 @@
 /**
- * Rotating an identity (protocol.md §2.2, §2.14): the next key, committed to long before, becomes the current one, with a
+ * Rotating an identity: the next key, committed to long before, becomes the current one, with a
  * fresh static key and a commitment to a fresh next key. Planned: the old key signs too. Recovery: the next key alone,
  * because the old one may be in somebody's hands or lost. The AID stays, and with it everything it has earned. Pure: the
  * caller draws the bytes, and writes the result to the disk before anybody is told.

@@ -1,5 +1,5 @@
 /**
- * Records that a node keeps for itself, under its own signature (protocol.md §2.10): a checksum tells a fault of the card,
+ * Records that a node keeps for itself, under its own signature: a checksum tells a fault of the card,
  * the signature also tells an edit by somebody who has the disk and not the key. What a node remembers of its peers (how
  * far they came, what it trusts them with) is believed only if it has written it itself.
  */

@@ -1,6 +1,5 @@
 /**
- * The envelope of everything a node signs: the exact bytes and the signature over `label ‖ 00 ‖ bytes` (protocol.md
- * §2.1). The receiver verifies the bytes it received and only then decodes them; nothing is ever encoded again before
+ * The envelope of everything a node signs: the exact bytes and the signature over `label ‖ 00 ‖ bytes`. The receiver verifies the bytes it received and only then decodes them; nothing is ever encoded again before
  * verification, so two encoders can never disagree about what was signed.
  */
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';

@@ -1,6 +1,6 @@
 /**
  * The statement log of one incarnation: the few signed events a node must be able to be held to (votes, approvals,
- * accusations, checkpoint roots, its farewell), chained from the boot event on (protocol.md §2.2). Two different
+ * accusations, checkpoint roots, its farewell), chained from the boot event on. Two different
  * statements at one place `(AID, incarnation, nonce, number)` convict; the nonce keeps a restored node from colliding
  * with its former self. Own statements that promise something are made durable before they are sent: the caller's duty.
  */

@@ -1,5 +1,5 @@
 /**
- * Which place a statement fills, so that two different ones in it convict (protocol.md §2.9, slot keys). Every statement
+ * Which place a statement fills, so that two different ones in it convict (slot keys). Every statement
  * fills its number; a vote also fills its term, whatever its number. Only statements of one life are compared: an honest
  * voter whose card lost a vote votes again in another one, and contradicts nobody.
  */

@@ -1,5 +1,5 @@
 /**
- * Whether what a judge remembers of a peer's place is sound (protocol.md §2.9, R6): before a peer is blamed for another
+ * Whether what a judge remembers of a peer's place is sound (R6): before a peer is blamed for another
  * account of the common history, the judge's own is held against its disk, and against every signature of both sides that
  * says something of it. Nothing here can clear the judge by the word of the peer: only its own signatures, its own record
  * and what the peer signed count.

@@ -1,5 +1,5 @@
 /**
- * What a voter promises in a statement of the kind `vote` (protocol.md §3.4): in this term of this mesh nobody but the
+ * What a voter promises in a statement of the kind `vote`: in this term of this mesh nobody but the
  * candidate. The bytes are defined here, where contradictions are judged: two such promises of one life prove themselves.
  */
 import { RmpReader } from '#core/msgpack/reader.ts';

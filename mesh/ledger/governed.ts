@@ -1,5 +1,5 @@
 /**
- * The decisions about members and rules that take the approval of several voters (protocol.md §3.6), as orders, and back:
+ * The decisions about members and rules that take the approval of several voters, as orders, and back:
  * the arguments of the command are the very body that its entry in the log would have.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';

@@ -1,5 +1,5 @@
 /**
- * Which addresses may be dialled on hearsay (protocol.md §2.14, mDNS): private, unique-local, link-local and loopback
+ * Which addresses may be dialled on hearsay (mDNS): private, unique-local, link-local and loopback
  * literals. A spoofed hint can therefore never turn a mesh into a weapon against a host on the internet. Addresses that
  * a person typed are not subject to this.
  */
@@ -85,7 +85,7 @@ function linkOf(text: string): string {
   return text.includes(':') ? sourceKey(text) : text.split('.').slice(0, 3).join('.');
 }
 
-/** The part of a source address that connection limits count by: an IPv4 address, or the /64 of an IPv6 one (§2.15). */
+/** The part of a source address that connection limits count by: an IPv4 address, or the /64 of an IPv6 one. */
 export function sourceKey(host: string): string {
   const plain = host.startsWith('::ffff:') ? host.slice(7) : host;
   if (!plain.includes(':')) return plain;

@@ -178,7 +178,7 @@ export class DialPlan {
     entry.dueAt = NEVER;
   }
 
-  /** The link broke: probe at once, whoever has the lower identity (§2.15: killed process suspect within 3 s). */
+  /** The link broke: probe at once, whoever has the lower identity (killed process suspect within 3 s). */
   broken(id: string, now: Millis): void {
     const entry = this.#targets.get(`member ${id}`);
     if (entry === undefined) return;

@@ -1,5 +1,5 @@
 /**
- * The contract of protocol.md §2.16: every refusal code can be provoked, is told to the other end in a REJECT or BYE, and
+ * Every refusal code can be provoked, is told to the other end in a REJECT or BYE, and
  * stands in the diary of the node that refuses. One row per code; a code without a row fails.
  */
 import { describe, expect, test } from 'vitest';
@@ -154,7 +154,7 @@ const PROVOKED: Readonly<Record<RefusalCode, () => Provoked>> = {
     stage.world.run(6_000);
     return { told: rejectIn(line.received), events: stage.founder.events };
   },
-  // From many addresses: one address alone is closed without a word, which costs less (§2.15).
+  // From many addresses: one address alone is closed without a word, which costs less.
   RATE_LIMIT: () => {
     const stage = new Stage();
     const lines = Array.from({ length: 20 }, (_, index) => stage.world.stranger(stage.founder, `10.0.8.${index}`));

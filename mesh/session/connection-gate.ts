@@ -1,5 +1,5 @@
 /**
- * The door in front of the handshake (protocol.md §2.15): half-open connections, new connections per source, and the
+ * The door in front of the handshake: half-open connections, new connections per source, and the
  * CPU that strangers may cost. Half of the handshake budget is kept for addresses where members were last seen, so that
  * a flood of strangers cannot keep members out. Nothing here ever touches an identity's trust.
  */

@@ -1,4 +1,4 @@
-/** Every bound of a connection (protocol.md §2.5, §2.13, §2.15), with what happens there; docs/LIMITS.md repeats them. */
+/** Every bound of a connection, with what happens there; docs/LIMITS.md repeats them. */
 import { DAY, MINUTE, SECOND } from '#core/time/time.ts';
 import { LEVEL_PERMISSIONS } from '#mesh/trust/permissions.ts';
 
@@ -64,7 +64,7 @@ export const GATE_LIMITS = {
   logLinesPerSecondTotal: 50,
 } as const;
 
-/** What one level may send to us per second (§2.13); exceeding it is back-pressure, never a break. */
+/** What one level may send to us per second; exceeding it is back-pressure, never a break. */
 export interface LevelRate {
   readonly framesPerSecond: number;
   readonly bytesPerSecond: number;

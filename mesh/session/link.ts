@@ -1,6 +1,6 @@
 /**
  * The history shared with one peer: both directions' chains, the challenges, the newest checkpoints. It outlives the TCP
- * connections that carry it; one session at a time works on it (protocol.md §2.7–§2.9). Plain state with its few
+ * connections that carry it; one session at a time works on it. Plain state with its few
  * operations; who may do what when is the session's business.
  */
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
@@ -55,7 +55,7 @@ export class Link {
     this.#bytes += bytes;
   }
 
-  /** A checkpoint is due: a new slot, or enough frames or bytes (§2.8). */
+  /** A checkpoint is due: a new slot, or enough frames or bytes. */
   isCheckpointDue(slot: number): boolean {
     return this.sending.signable && (slot !== this.#slot || this.#frames >= LIMITS.checkpointFrames || this.#bytes >= LIMITS.checkpointBytes);
   }

@@ -1,5 +1,5 @@
 /**
- * An establishment log that does not fit into a handshake payload, in pieces (protocol.md §2.4 "digest and fetch"). Events
+ * An establishment log that does not fit into a handshake payload, in pieces. Events
  * prove themselves and are public, so it does not matter that the responder's travel before there is a key. Bounded on
  * both sides: one log, once, never more events than were announced, each piece small enough for a stranger's frame.
  */

@@ -1,5 +1,5 @@
 /**
- * From HELLO to ACCEPT (protocol.md §2.4), for either side of a connection. Frames here carry their own counters 0, 1, 2 …
+ * From HELLO to ACCEPT, for either side of a connection. Frames here carry their own counters 0, 1, 2 …
  * and are not chained. Every way out that is not an acceptance has a code; nothing that happens before both ends have
  * proved themselves is held against anybody.
  */
@@ -292,7 +292,7 @@ export class Opening {
     this.#theirEphemeral = message.slice(0, EPHEMERAL_BYTES);
     const seen = this.#host.recognize(this.#session, this.#theirEphemeral);
     if (seen !== undefined) return this.#refuse(seen);
-    // With a token the first message is checked by one AEAD before anything expensive is done (§2.4).
+    // With a token the first message is checked by one AEAD before anything expensive is done.
     if (this.mode !== 1 && !this.#host.maySpendHandshake(this.#session)) return this.#defer('no budget left for handshakes of strangers');
     const read = this.#noise().read(message);
     if (read.kind === 'failed') return this.#turn(this.mode === 1 ? 'TOKEN_BAD' : 'HS_FAIL', read.why);

@@ -1,5 +1,5 @@
 /**
- * The two directions of encryption of one session, with their re-keying (protocol.md §2.4): each direction re-keys itself
+ * The two directions of encryption of one session, with their re-keying: each direction re-keys itself
  * after a fixed number of records, and after every fifteenth frame that is a checkpoint, which is a quarter of an hour.
  * Both ends count the same frames, so no message is needed and no record is lost (docs/adr/0010).
  */

@@ -1,6 +1,6 @@
 /**
  * One connection, from its first byte to its last, as a machine: bytes and the present go in; bytes to write, a request to
- * close and calls to the host come out. Order of the checks on a frame is that of protocol.md §2.5: what stands left of
+ * close and calls to the host come out. Order of the checks on a frame is that of docs/protocols/wire.md: what stands left of
  * the AEAD is anybody's doing on the path and never a penalty; what stands right of it is the peer's own.
  *
  * Invariants: nothing is delivered to the host before both sides accepted; after the end nothing is delivered at all.
@@ -238,7 +238,7 @@ export class Session implements SessionHandle, OpeningPort {
       this.refuse({ kind: 'refuse', code: 'SLOW_CONSUMER', why: `${bytes} bytes wait unsent, the limit is ${LIMITS.outboundBytesMax}` });
   }
 
-  /** How long reading should pause so that the peer keeps to its rate; 0 for not at all (§2.13: back-pressure, no break). */
+  /** How long reading should pause so that the peer keeps to its rate; 0 for not at all (back-pressure, no break). */
   pauseMs(now: Millis): Millis {
     return this.#state === 'open' ? Math.max(this.#frames.waitMs(now), this.#bytes.waitMs(now)) : 0;
   }
@@ -481,7 +481,7 @@ export class Session implements SessionHandle, OpeningPort {
 
   #partialMsMax(): Millis {
     if (this.#reader.bytesHeld < HEADER_BYTES) return LIMITS.headerMsMax;
-    // 16 KiB/s of a large frame may take longer than the fixed time (§2.15: "payload ≤ 10 s or ≥ 16 KiB/s").
+    // 16 KiB/s of a large frame may take longer than the fixed time ("payload ≤ 10 s or ≥ 16 KiB/s").
     return Math.max(LIMITS.payloadMsMax, (this.#reader.bytesHeld * 1_000) / LIMITS.payloadBytesPerSecondMin);
   }
 

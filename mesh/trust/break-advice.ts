@@ -1,4 +1,4 @@
-/** What an owner should do about a break of each class (protocol.md §2.11), in one or two sentences. Null: nothing. */
+/** What an owner should do about a break of each class, in one or two sentences. Null: nothing. */
 import type { BreakClass } from '#mesh/hcth/breaks.ts';
 
 /** One entry per class. */

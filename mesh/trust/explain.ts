@@ -85,7 +85,7 @@ export function explainResult(history: TrustHistory, profile: TrustProfile): rea
   ];
 }
 
-/** What the level is good for, as far as people ask: work, calls, secrets, decisions (§2.13). */
+/** What the level is good for, as far as people ask: work, calls, secrets, decisions. */
 const ASKED: readonly (readonly [TrustAction, string])[] = [
   ['receive-workloads', 'receive tasks'],
   ['call-standard', 'call others'],

@@ -1,5 +1,5 @@
 /**
- * One step of the trust score: what an event does to a peer's standing (protocol.md §2.11, §2.12). All quantities are
+ * One step of the trust score: what an event does to a peer's standing. All quantities are
  * integers, and decay is applied only where an event ends a span, so a run of slots gives the same state whether it is
  * folded at once or slot by slot.
  */

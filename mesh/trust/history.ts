@@ -1,6 +1,6 @@
 /**
  * The history from which a peer's trust follows: runs of credited slots, of time without credit and of absence, and the
- * breaks between them (protocol.md §2.12). Compact, bounded, and complete: score and level are a pure fold over it, so
+ * breaks between them. Compact, bounded, and complete: score and level are a pure fold over it, so
  * anybody holding the history computes the same number. Time here is the observer's own running time; while the observer
  * is off, nothing passes.
  */

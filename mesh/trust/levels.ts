@@ -1,5 +1,5 @@
 /**
- * Trust levels T0…T4 (protocol.md §2.13): reached at a threshold, left 0.05 below it, so that a score at the border does
+ * Trust levels T0…T4: reached at a threshold, left 0.05 below it, so that a score at the border does
  * not flap. Nobody under a cloud profits from that: a frozen, contested or convicted peer has the level of its bare score.
  */
 import type { Score } from './score.ts';

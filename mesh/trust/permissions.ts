@@ -1,5 +1,5 @@
 /**
- * What each trust level permits (protocol.md §2.13), as data. A level is a ceiling; the role given at admission is
+ * What each trust level permits, as data. A level is a ceiling; the role given at admission is
  * another, and the effective right is the smaller of the two.
  */
 import type { TrustLevel } from './levels.ts';

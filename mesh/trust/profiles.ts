@@ -1,5 +1,5 @@
 /**
- * The three profiles of trust (protocol.md §2.12): how many frames (Λ) and how much time (Θ) make about two thirds of each
+ * The three profiles of trust: how many frames (Λ) and how much time (Θ) make about two thirds of each
  * factor. Fixed in the genesis of a mesh.
  */
 import { DAY, HOUR, MINUTE, type Millis } from '#core/time/time.ts';

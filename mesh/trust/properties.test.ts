@@ -1,5 +1,5 @@
 /**
- * "Properties a test can check" (protocol.md §2.12), each by its name. Properties of links and slots are checked on the
+ * "Properties a test can check", each by its name. Properties of links and slots are checked on the
  * meter that turns a link into events; the rest on the fold of events.
  */
 import fc from 'fast-check';

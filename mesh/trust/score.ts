@@ -1,5 +1,5 @@
 /**
- * The trust score: `C · sqrt(S_len · S_time)` (protocol.md §2.12), as an integer number of ten-thousandths, rounded down.
+ * The trust score: `C · sqrt(S_len · S_time)`, as an integer number of ten-thousandths, rounded down.
  * What decides is that integer, never a floating-point number.
  */
 import type { Millis } from '#core/time/time.ts';

@@ -1,6 +1,6 @@
 /**
  * Turns what happens on a link into the events of a trust history: counts frames, notes fresh checkpoints and breaks, and
- * settles each slot when it is over (protocol.md §2.12). Slots lie on a fixed grid of the observer's monotonic clock, so a
+ * settles each slot when it is over. Slots lie on a fixed grid of the observer's monotonic clock, so a
  * peer cannot choose where they begin.
  */
 import { NEVER, type Millis } from '#core/time/time.ts';

@@ -1,5 +1,5 @@
 /**
- * θ_eff, the threshold for approving in a young mesh (protocol.md §2.13): nobody can have earned 0.60 in a mesh that is an
+ * θ_eff, the threshold for approving in a young mesh: nobody can have earned 0.60 in a mesh that is an
  * hour old, so it grows with the mesh: min(0.60, 0.8·S*(age)). Founders can work from minute one, and a later newcomer is
  * always behind them.
  */

@@ -1,4 +1,4 @@
-/** The other end of `BatchWriter`: which messages a frame holds, and where (protocol.md §2.6). */
+/** The other end of `BatchWriter`: which messages a frame holds, and where. */
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { type Refused, refused } from './decoded.ts';
 import type { Frame } from './header.ts';

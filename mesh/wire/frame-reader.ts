@@ -1,5 +1,5 @@
 /**
- * Cutting a byte stream into frames (protocol.md §2.5). Magic, version and length are checked as soon as their bytes are
+ * Cutting a byte stream into frames. Magic, version and length are checked as soon as their bytes are
  * there, before anything behind them is kept; the checksum when the frame is complete. Everything here is attacker-
  * controlled on the path, so no refusal of this file says anything about the peer's identity.
  * Must never allocate what a length field merely claims.

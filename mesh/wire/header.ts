@@ -1,5 +1,5 @@
 /**
- * The 24 bytes in front of every payload (protocol.md §2.5). Writing them, and the checks that come only after the
+ * The 24 bytes in front of every payload. Writing them, and the checks that come only after the
  * payload is authenticated: what stands here is then the peer's own doing.
  */
 import { assert } from '#core/errors/assert.ts';

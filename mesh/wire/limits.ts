@@ -1,5 +1,5 @@
 /**
- * Every number the wire format is bounded by (protocol.md §2.5, §2.6). Reaching one closes the connection with a code of
+ * Every number the wire format is bounded by. Reaching one closes the connection with a code of
  * `refusal.ts`; nothing is buffered, decoded or allocated beyond it. docs/protocols/wire.md repeats the table.
  */
 

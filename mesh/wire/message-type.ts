@@ -1,5 +1,5 @@
 /**
- * The registry of message types and channels (protocol.md §2.5, §2.6). Numbers here are the protocol: they change only
+ * The registry of message types and channels. Numbers here are the protocol: they change only
  * with the protocol version.
  */
 

@@ -1,17 +1,17 @@
 /**
- * Every message of version 1 as typed data (protocol.md §2.4–§2.9). Machines see only these, never bytes: a value of one
+ * Every message of version 1 as typed data. Machines see only these, never bytes: a value of one
  * of these types has passed all checks of form and size, and nothing else. Whether what it says is true (signatures,
  * sequence, permission) is for the layers above. Byte strings are views into the received record; do not write to them.
  */
 import type { FarewellCode, RefusalCode } from './refusal.ts';
 
-/** A signed object as it travels: verify the bytes first, decode `body` only then (§2.1). `sig` has 64 bytes. */
+/** A signed object as it travels: verify the bytes first, decode `body` only then. `sig` has 64 bytes. */
 export interface SignedBytes {
   readonly body: Uint8Array;
   readonly sig: Uint8Array;
 }
 
-/** How the initiator wants in: 0 as a member, 1 with a token, 2 by a person's approval (§2.4). */
+/** How the initiator wants in: 0 as a member, 1 with a token, 2 by a person's approval. */
 export type HelloMode = 0 | 1 | 2;
 
 /** First frame in each direction, in plaintext; both are part of the handshake's prologue. */
@@ -31,7 +31,7 @@ export interface Hello {
   readonly random: Uint8Array;
 }
 
-/** A place in one direction of a link's history (§2.8). `nonce` 16 bytes, `head` 32 bytes. */
+/** A place in one direction of a link's history. `nonce` 16 bytes, `head` 32 bytes. */
 export interface Position {
   readonly incarnation: number;
   readonly nonce: Uint8Array;
@@ -39,7 +39,7 @@ export interface Position {
   readonly head: Uint8Array;
 }
 
-/** What both sides compare before a link continues (§2.9). */
+/** What both sides compare before a link continues. */
 export interface ResumeBlock {
   /** My newest checkpoint to you, signed by me. */
   readonly ownCheckpoint: SignedBytes | null;
@@ -55,7 +55,7 @@ export interface ResumeBlock {
 export type EstablishmentPart =
   { readonly kind: 'events'; readonly events: readonly SignedBytes[] } | { readonly kind: 'digest'; readonly digest: Uint8Array; readonly count: number };
 
-/** Encrypted payload of HS2 and HS3 (§2.4). */
+/** Encrypted payload of HS2 and HS3. */
 export interface HandshakePayload {
   readonly kind: 'handshake-payload';
   readonly establishment: EstablishmentPart;
@@ -76,7 +76,7 @@ export interface HandshakePayload {
   readonly settlement?: SignedBytes;
 }
 
-/** What the receiver of a resume block decided (§2.9). */
+/** What the receiver of a resume block decided. */
 export type ResumeVerdict = 'first-contact' | 'continue' | 'restart' | 'fast-forward';
 
 /** Ends the handshake: you are in, as this, within these limits. */
@@ -99,7 +99,7 @@ export interface Accept {
 export interface Reject {
   readonly kind: 'reject';
   readonly code: RefusalCode;
-  /** The receiver's own signatures that show why (§2.9, R2). */
+  /** The receiver's own signatures that show why (R2). */
   readonly evidence: readonly SignedBytes[];
   /** Earliest useful next attempt; null for "this will not change by waiting". */
   readonly retryAfterMs: number | null;
@@ -132,7 +132,7 @@ export interface Ckpt {
   readonly checkpoint: SignedBytes;
 }
 
-/** "What I sent after `from` up to `to` is lost; the chain goes on from `head`" (§2.8). `head` has 32 bytes. */
+/** "What I sent after `from` up to `to` is lost; the chain goes on from `head`". `head` has 32 bytes. */
 export interface Void {
   readonly kind: 'void';
   readonly from: number;

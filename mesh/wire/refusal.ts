@@ -1,5 +1,5 @@
 /**
- * The refusal codes of protocol.md §2.16: the one list of reasons for which a connection, a frame or a request is turned
+ * The refusal codes: the one list of reasons for which a connection, a frame or a request is turned
  * away. A code travels in REJECT and BYE and appears in the event stream; codes are API, texts are not.
  * Must never contain anything that depends on the peer's bytes: the texts are shown to people.
  */

@@ -1,5 +1,5 @@
 /**
- * Next keys in escrow on this machine (protocol.md §2.14 "Rotation"): one file per identity below the user's data folder,
+ * Next keys in escrow on this machine: one file per identity below the user's data folder,
  * readable by the user alone. The file is the identity document of `robonet identity export-next` with the host it came
  * from; it is all that is needed to take the identity back when the device is lost, so it is only ever replaced as a whole,
  * by a later one.

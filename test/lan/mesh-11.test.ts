@@ -19,7 +19,7 @@ import type { Reception, Visit } from './stage/stranger/raw-client.ts';
 
 const PORT = 7411;
 const STRANGER_SCRIPTS = join(import.meta.dirname, 'stage/stranger');
-/** A half-open connection has 5 s in all; a frame of an open one 10 s (protocol.md §2.15). */
+/** A half-open connection has 5 s in all; a frame of an open one 10 s. */
 const CLOSED_WITHIN_MS = 12_000;
 const programs = (): { readonly robonet: string } => ({ robonet: robonetProgram() });
 const members = ['victim', 'friend'];

@@ -12,7 +12,7 @@ import { useLan } from './stage/lan.ts';
 import { adopt, expectHealthy, found, waitForMembers } from './stage/mesh.ts';
 import { robonetProgram } from './stage/programs.ts';
 
-/** The lab profile of protocol.md §2.12: Λ = 64 frames, Θ = 24 min; slots of 60 s, at most 8 frames and 1.5 slots credited. */
+/** The lab profile: Λ = 64 frames, Θ = 24 min; slots of 60 s, at most 8 frames and 1.5 slots credited. */
 const LENGTH_SCALE = 64;
 const TIME_SCALE_MS = 24 * 60_000;
 const SLOT_FRAMES_MAX = 8;

@@ -1,4 +1,4 @@
-/** What this node is in the mesh's consensus, and what it could run a plugin in (protocol.md §2.16). Pure. */
+/** What this node is in the mesh's consensus, and what it could run a plugin in. Pure. */
 import { type Millis, NEVER } from '#core/time/time.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
 
@@ -12,7 +12,7 @@ export interface RaftView {
   readonly lease: number | null;
 }
 
-/** Walls between a plugin and this machine (protocol.md §5). */
+/** Walls between a plugin and this machine. */
 export interface SandboxView {
   readonly available: boolean;
   /** Names of the walls that work here. */

@@ -1,6 +1,6 @@
 /**
  * Who votes, who only follows, and how many must agree: one value, replicated as a log entry, never a local file. N is
- * the number of voters written here, never the number of those that happen to be reachable (protocol.md §3.1).
+ * the number of voters written here, never the number of those that happen to be reachable.
  */
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';

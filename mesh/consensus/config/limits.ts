@@ -1,6 +1,6 @@
 /** Bounds of a configuration. */
 export const CONFIG_LIMITS = {
-  /** Voters of one mesh; a further one is refused (protocol.md §3.1). */
+  /** Voters of one mesh; a further one is refused. */
   votersMax: 7,
   /** Learners that get the log pushed; further machines follow by fetching. */
   learnersMax: 16,

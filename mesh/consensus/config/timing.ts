@@ -1,5 +1,5 @@
 /**
- * The times that consensus goes by, validated together: each is only right relative to the others (protocol.md §3.2).
+ * The times that consensus goes by, validated together: each is only right relative to the others.
  * All in milliseconds of the monotonic clock.
  */
 import type { Millis } from '#core/time/time.ts';

@@ -1,5 +1,5 @@
 /**
- * How a mesh chooses its voters by itself (protocol.md §3.7): three as soon as three machines are eligible, five out of
+ * How a mesh chooses its voters by itself: three as soon as three machines are eligible, five out of
  * five; an odd number, because the even one more can lose no more; spread over what fails together. A voter that stays away,
  * sleeps, is trusted no longer or is taken out of service is replaced, once its successor votes. One change at a time, and none that
  * anybody could miss: the machine judges each again (C-14, C-15). Pure: the leader says what it sees.

@@ -1,5 +1,5 @@
 /**
- * Until when the leader may act alone (protocol.md §3.5): from the time at which it *sent* the newest heartbeat that a
+ * Until when the leader may act alone: from the time at which it *sent* the newest heartbeat that a
  * quorum has answered, on its own monotonic clock. What it may be used for: reads, scheduling, the gateway. Never for
  * membership, approvals, secrets. A clock that jumped, a process that stalled, a transfer of leadership void it.
  */

@@ -1,12 +1,12 @@
 /**
  * What the disk does: which writes it has confirmed, since when the oldest is waiting, how full it is. A leader whose
  * disk hangs goes on sending heartbeats and does no good; so it writes something now and then, and steps down when that
- * does not come back (protocol.md §3.2, §3.10 no. 3).
+ * does not come back (§3.10 no. 3).
  */
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { LEASE_LIMITS as LIMITS } from './limits.ts';
 
-/** How full a disk is: `high`: no snapshots and no bulk, `full`: no votes and no leader (§3.3 rule 14). */
+/** How full a disk is: `high`: no snapshots and no bulk, `full`: no votes and no leader. */
 export type Fullness = 'ample' | 'high' | 'full';
 
 /** The same from a measurement: 90 and 95 %, unless what is left is much all the same, as on a large disk. */

@@ -37,7 +37,7 @@ export function maybeCommit(node: RaftNode): void {
       valuesOf(node, leading, config, node.persisted, ({ match }) => match),
     );
   const { newest, previous } = node.configs;
-  // The second voter of two is not removed by the first alone: until that is committed, both have to have it (§3.3 rule 8).
+  // The second voter of two is not removed by the first alone: until that is committed, both have to have it.
   const needsBoth = newest.index > node.commit && previous.config.voters.length === 2 && newest.config.voters.length === 1;
   const index = needsBoth ? Math.min(reached(newest.config), reached(previous.config)) : reached(newest.config);
   if (index <= node.commit || node.log.termAt(index) !== node.term) return;
@@ -150,7 +150,7 @@ export function tickLeader(node: RaftNode): void {
   if (leading.transfer !== null && mono >= leading.transfer.until) endTransfer(node, leading);
   if (node.storage.fullness === 'full' && leading.transfer === null && !maybeTransferAway(node, leading)) return stepDown(node, 'its disk is full');
   if (mono >= leading.heartbeatAt) {
-    // One write now and then, whether or not there is anything to write (§3.2).
+    // One write now and then, whether or not there is anything to write.
     if (node.storage.waitingSince === NEVER && mono - node.storage.freshAt >= timing.probeMs) node.probe();
     maybeChangeByItself(node, leading);
     maybeYield(node, leading);

@@ -1,5 +1,5 @@
 /**
- * The consensus machine (protocol.md §3; Ongaro's dissertation): a function of its state and one input. No clock, no
+ * The consensus machine (Ongaro's dissertation): a function of its state and one input. No clock, no
  * timer, no randomness, no disk inside: the present and one random number come with every input, writes go out and come
  * back as `persisted`. docs/protocols/consensus.md has the rules (C-…) and the divergences.
  */

@@ -1,7 +1,7 @@
 /**
  * What the servers of one log say to each other. Requests and replies pair; every message carries the sender's term.
  * Whoever delivers them has authenticated the sender and dropped those of other meshes, of non-members and of contested
- * identities (protocol.md §3.3 rule 13).
+ * identities.
  */
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import type { LogEnd, PackedEntry } from '../log.ts';

@@ -1,6 +1,6 @@
 /**
  * Taking in a snapshot, piece by piece. It is installed only whole, and with entries behind it that name its digest, signed by a
- * quorum (protocol.md §3.3 rule 10); otherwise everything stays as it was.
+ * quorum; otherwise everything stays as it was.
  */
 import type { ServerId } from '../config/configuration.ts';
 import { type Judged, judgeSnapshot, type SignerKeys } from '../snapshot/judge.ts';

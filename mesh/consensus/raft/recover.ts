@@ -1,5 +1,5 @@
 /**
- * Asking what was promised before the restart, and answering those who ask (protocol.md §3.4). Answers come from the disk,
+ * Asking what was promised before the restart, and answering those who ask. Answers come from the disk,
  * also while the own recovery is not finished: otherwise a cold start of everybody would wait for itself.
  */
 import { NEVER } from '#core/time/time.ts';

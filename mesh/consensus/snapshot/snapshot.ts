@@ -1,7 +1,7 @@
 /**
  * The state at one index in the place of all entries up to it. What is hashed covers the configuration and the table of
  * proposals too, and the few entries that stay. The digest is committed as an entry of its own, signed by a quorum
- * (named-state.ts), and nobody takes a snapshot over whose digest was not (protocol.md §3.3 rule 10).
+ * (named-state.ts), and nobody takes a snapshot over whose digest was not.
  */
 import { concat, utf8 } from '#core/bytes/bytes.ts';
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';

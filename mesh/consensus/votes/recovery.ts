@@ -1,5 +1,5 @@
 /**
- * What a voter has to ask before it votes again (protocol.md §3.4). A card can lose what it confirmed, and a restart has
+ * What a voter has to ask before it votes again. A card can lose what it confirmed, and a restart has
  * forgotten the promise to the running lease: so after every start the others are asked which terms they know and which
  * vote of ours they hold, and nothing is promised before a quorum, ourselves included, has spoken.
  */

@@ -1,5 +1,5 @@
 /**
- * A vote as a statement of the voter's statement log (protocol.md §3.4): whoever votes twice in one term of one
+ * A vote as a statement of the voter's statement log: whoever votes twice in one term of one
  * incarnation has signed the proof. Signing is the caller's, who owns the statement log; what is signed stands in `hcth/vote.ts`.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';

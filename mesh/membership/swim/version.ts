@@ -1,5 +1,5 @@
 /**
- * How new a word about a member is: the incarnation of its run (HCTH, §2.8), and inside it the number of times it had to
+ * How new a word about a member is: the incarnation of its run (HCTH), and inside it the number of times it had to
  * say that it is still there. Only the member itself raises either.
  */
 import { SWIM_LIMITS as LIMITS } from './limits.ts';

@@ -236,7 +236,7 @@ export class Admissions {
     }
   }
 
-  /** In an open mesh the best of the quarantined rises, at most one per hour (§2.14). */
+  /** In an open mesh the best of the quarantined rises, at most one per hour. */
   #maybePromote(): void {
     const mesh = this.#node.mesh;
     this.#promoteAt = NEVER;
@@ -431,7 +431,7 @@ export class Admissions {
     if (this.#node.mesh?.isVoter(this.#node.self.text) === true) this.#deps.gossip.send(session, GOSSIP_TOPIC.MEMBERSHIP, encodeRequests(this.#waitingHere()));
   }
 
-  /** One alert for all that one machine tries (§6, A11). */
+  /** One alert for all that one machine tries (A11). */
   #onStrangers(group: StrangerGroup): void {
     const { mac, addresses, identities, turnedAway, firstAt, lastAt } = group;
     const from = mac === null ? `the address ${addresses.join(', ')}` : `one machine (${mac}; ${addresses.join(', ')})`;

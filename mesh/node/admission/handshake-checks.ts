@@ -98,7 +98,7 @@ export class HandshakeChecks {
     return [...this.#node.contexts.values()].filter(({ session }) => session.mode === 1 && session.state === 'opening' && session.peer !== null).length;
   }
 
-  /** Drawn once per handshake, seen twice: somebody plays back what was recorded, or sends us our own words (§2.4). */
+  /** Drawn once per handshake, seen twice: somebody plays back what was recorded, or sends us our own words. */
   recognize(session: Session, once: Uint8Array): Rejection | undefined {
     const known = this.memory.recognize(once);
     if (known === undefined) return undefined;
@@ -263,7 +263,7 @@ export class HandshakeChecks {
     const mesh = this.#node.mesh;
     if (mesh === null) return rejection('MESH_MISMATCH', 'this node is in no mesh');
     const voterKeys = this.#voterKeys(mesh);
-    // Our log may be behind the decision that admitted it: a voter's signature over its membership is as good (§2.14).
+    // Our log may be behind the decision that admitted it: a voter's signature over its membership is as good.
     const standing = this.#node.peers.get(peer.text);
     if (standing?.trust.standing === 'convicted')
       return {
@@ -308,7 +308,7 @@ export class HandshakeChecks {
   }
 
   /**
-   * One connection per peer (§2.4). We never go on with a second one of our own; where both ends dialled at once, the
+   * One connection per peer. We never go on with a second one of our own; where both ends dialled at once, the
    * connection that the lower identity initiated is kept. A peer that comes again with an older connection still open is
    * not a duplicate: that is judged with its history (R0, R1, R4).
    */

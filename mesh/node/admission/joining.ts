@@ -75,7 +75,7 @@ export class Joining {
     return { kind: 'accept', accept: own, link: lobbyLink(this.#node, peer) };
   }
 
-  /** Believe that we have been admitted: genesis of the mesh we were told, our own record, signed by a voter (§2.4). */
+  /** Believe that we have been admitted: genesis of the mesh we were told, our own record, signed by a voter. */
   believeWelcome(bytes: Uint8Array | null, peer: PeerIdentity): Rejection | undefined {
     const joiner = this.#joiner;
     const decoded = bytes === null ? undefined : decodeMessage(MESSAGE_TYPE.WELCOME, bytes);

@@ -146,7 +146,7 @@ export class EvidenceRegistry {
     }
     const known = own ? this.#node.self.established : this.#node.peers.get(text)?.established;
     if (decoded.kind !== 'rotation' && known != null && known.rotations > verdict.epoch) {
-      // A rotation supersedes what the key before it signs later, and nobody can tell when this was signed (§2.2).
+      // A rotation supersedes what the key before it signs later, and nobody can tell when this was signed.
       this.keep('B5', decoded.aid, [decoded.first, decoded.second], `signed by the key before rotation ${verdict.epoch + 1}`);
       return false;
     }

@@ -173,7 +173,7 @@ export class KeyRotations {
     this.#maybeSeal(established);
   }
 
-  /** Only the owner has the next key: whoever was a copy is out, and the doubt about this identity ends (§2.14). */
+  /** Only the owner has the next key: whoever was a copy is out, and the doubt about this identity ends. */
   #settle(peer: Peer): void {
     const { standing } = peer.trust;
     this.rotated.emit(peer);

@@ -46,7 +46,7 @@ export class SelfEvidence {
     this.#deps = deps;
     deps.links.rejected.on((peer, code, evidence) => this.#onRefused(peer, code, evidence));
     deps.links.messages.handle('evidence', (message, _peer, _session, identity) => {
-      // Our own signatures, shown to us inside a session: what a refusal would show (§2.9).
+      // Our own signatures, shown to us inside a session: what a refusal would show.
       return this.#onEvidence(
         identity,
         message.items.map(({ object }) => ({ body: object.body.slice(), sig: object.sig.slice() })),
@@ -61,7 +61,7 @@ export class SelfEvidence {
     if (this.#told.admits(peer.text, name, this.#node.now.mono)) this.#onShown(peer, 'IDENTITY_STALE', evidence);
   }
 
-  /** A peer has turned us away, and shows what we have signed ourselves (§2.9, self-report rule). */
+  /** A peer has turned us away, and shows what we have signed ourselves (self-report rule). */
   #onRefused(peer: PeerIdentity, code: RefusalCode, evidence: readonly SignedObject[]): void {
     const { mesh } = this.#node;
     if (code === 'EQUIVOCATION') return this.#deps.evidence.onOwnContradiction(evidence);
@@ -142,7 +142,7 @@ export class SelfEvidence {
     if (verdict.kind === 'advance') this.#advance(shown.incarnation);
   }
 
-  /** Our own signature says that we had been further: go on behind it, and well behind where our own count is lost (§2.10). */
+  /** Our own signature says that we had been further: go on behind it, and well behind where our own count is lost. */
   #advance(shown: number): void {
     const atLeast = shown + (this.#node.options.startReason === 'unreadable' ? HCTH_LIMITS.incarnationUnreadableStep : 1);
     this.#node.event(

@@ -1,5 +1,5 @@
 /**
- * Calls under way in both directions. Delivery is at most once (protocol.md §2.7): a call that lost its link is reported
+ * Calls under way in both directions. Delivery is at most once: a call that lost its link is reported
  * as lost, never repeated here. Deadlines are swept in coarse steps, so that a call costs no timer of its own.
  */
 import { type Millis, NEVER } from '#core/time/time.ts';

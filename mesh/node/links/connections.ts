@@ -85,7 +85,7 @@ export class Connections {
     }
   }
 
-  /** Unfinished frames altogether have a limit; beyond it the least trusted connections go (§2.15). */
+  /** Unfinished frames altogether have a limit; beyond it the least trusted connections go. */
   #count(context: Connection): void {
     const node = this.#node;
     const held = context.session.state === 'closed' ? 0 : context.session.bytesHeld;

@@ -101,7 +101,7 @@ export class MemberTracker {
       peer.flushedSequence = sequence;
       if (peer.session !== null) linked = true;
     }
-    // An idle mesh says nothing that is worth the wear of a card each minute (§2.10).
+    // An idle mesh says nothing that is worth the wear of a card each minute.
     if (linked) this.#flushWithin(busy ? LIMITS.flushMs : LIMITS.flushIdleMs);
     this.storePeerCache();
   }

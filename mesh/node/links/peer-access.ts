@@ -41,7 +41,7 @@ export class PeerAccess {
   levelOf(peer: Peer): TrustLevel {
     const member = this.#node.mesh?.member(peer.text);
     if (member === undefined) return 0;
-    // Voters are not throttled by those they admit, nor who gets the log sent: else nobody could receive the ledger (§2.13, young meshes).
+    // Voters are not throttled by those they admit, nor who gets the log sent: else nobody could receive the ledger (young meshes).
     const floor = Math.max(
       this.#node.options.levelFloor ?? 0,
       (member.voter || this.#node.mesh?.log.isServer(peer.text) === true) && peer.trust.suspension === null ? 2 : 0,

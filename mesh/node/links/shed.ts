@@ -1,5 +1,5 @@
 /**
- * Which connections go when unfinished frames altogether take too much memory (protocol.md §2.15): strangers before
+ * Which connections go when unfinished frames altogether take too much memory: strangers before
  * machines in the lobby, those before members, members by trust; among equals the one that holds most.
  */
 

@@ -91,7 +91,7 @@ export class Proposals {
 
   /** Propose a decision; `done` hears why it was not taken, or nothing, at once where this node is the only voter. */
   commit(change: LedgerChange, done: Done = () => undefined): void {
-    // Which machine is the original is for the owner alone to say, and the owner says it at the one that is to stay (§2.11).
+    // Which machine is the original is for the owner alone to say, and the owner says it at the one that is to stay.
     const isOwnCase = change.kind === 'settle' && bytesEqual(change.aid, this.#node.self.aid);
     this.enter(encodeChange(change), done, change.kind === 'rotate' || isOwnCase);
   }

@@ -86,7 +86,7 @@ export class RepairFence {
     if (message.kind === 'standing') return this.#onStanding(from, message);
     if ((message.kind === 'append' || message.kind === 'snapshot') && this.#hooks.takeCopy(from, message)) return;
     if (this.isApart(from) && message.kind !== 'fetch' && message.kind !== 'fetch-snapshot') return;
-    // Which of two machines votes, nobody can say (§3.3 rule 13); what was signed may still be told.
+    // Which of two machines votes, nobody can say; what was signed may still be told.
     const isDisputed = this.#hooks.isDisputed(from) && message.kind !== 'fetch' && message.kind !== 'append';
     if (!isDisputed && !this.#hooks.isIgnored(from)) this.#step({ kind: 'receive', from, message, bytesMax });
   }

@@ -48,7 +48,7 @@ export const SWARM_LIMITS = {
   establishmentServedMs: MINUTE,
   /** Old keys reported, each once per identity, rotation and source; then all are forgotten. */
   oldKeysMax: 256,
-  /** A root over all link heads is signed this often (protocol.md §2.2). */
+  /** A root over all link heads is signed this often. */
   statementRootMs: 10 * MINUTE,
   /** Who brings an entry under a key of the voter that is not known here has so long to show the voter's log. */
   voterKeyMsMax: 3 * SECOND,
@@ -64,7 +64,7 @@ export const SWARM_LIMITS = {
   voterChangeMs: 2 * SECOND,
   /** Decisions waiting for a quorum at one node; more are refused. */
   decisionsMax: 256,
-  /** A voter looks this often whether its scores have moved, for the log (protocol.md §2.12). */
+  /** A voter looks this often whether its scores have moved, for the log. */
   scoreReportMs: 10 * MINUTE,
   /** The leader looks this often whether somebody should have a vote, or no longer. */
   growthMs: 10 * SECOND,
@@ -103,7 +103,7 @@ export const SWARM_LIMITS = {
   invitationMsMin: MINUTE,
   invitationMsMax: 30 * 24 * HOUR,
   invitationUsesMax: 100,
-  /** Peer records are offered to the disk this often (protocol.md §2.10). */
+  /** Peer records are offered to the disk this often. */
   flushMs: MINUTE,
   /** … and only this often while no link carried more frames than an idle mesh makes: up to 50, 130 where members are reached through others, and 200 more for the leader's heartbeats. */
   flushIdleMs: 5 * MINUTE,

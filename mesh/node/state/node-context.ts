@@ -186,7 +186,7 @@ export class NodeContext {
     this.fx.event({ at: Math.floor(this.now.wall), code, severity, text: printable(text), aid, source, data });
   }
 
-  /** An event that remote input can cause at will: limited per source, the rest is counted (§2.15). */
+  /** An event that remote input can cause at will: limited per source, the rest is counted. */
   incident(code: string, severity: EventRecord['severity'], text: string, source: string, aid: string | null, data: EventRecord['data'] = {}): void {
     const swallowed = this.gate.mayLog(source, this.now.mono);
     if (swallowed === undefined) return;

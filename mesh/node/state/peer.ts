@@ -1,6 +1,6 @@
 /**
  * What this node knows of one other member: who it is, where our shared history stands, what it says of itself. The part
- * that must survive a restart goes into a peer record (protocol.md §2.10); the rest is told again.
+ * that must survive a restart goes into a peer record; the rest is told again.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';

@@ -267,7 +267,7 @@ export interface SwarmEffects {
   readonly neighbours: readonly string[];
   /** Peers whose record is to be read from the disk again, by their key; the answer is the input `stored-record`. */
   readonly recheck: readonly string[];
-  /** This run is over: start again with an incarnation of at least this, for this reason (protocol.md §2.9). */
+  /** This run is over: start again with an incarnation of at least this, for this reason. */
   readonly reincarnate: { readonly atLeast: number; readonly why: 'restore' } | null;
   /** Something waits for the end of the turn. */
   readonly flushWanted: boolean;

@@ -1,6 +1,6 @@
 /**
  * What the mesh shows of itself: plain data for the layers above (agent API, command line, tests). Everything here is
- * safe to print; secrets never appear (protocol.md §2.16).
+ * safe to print; secrets never appear.
  */
 import type { Millis } from '#core/time/time.ts';
 import type { TimingProfile } from '#mesh/consensus/config/timing.ts';
@@ -17,10 +17,10 @@ export type Liveness = 'up' | 'suspect' | 'down' | 'stopped' | 'left';
 /** `failing`: a link is wanted and cannot be had, whoever else may reach the member; `none`: none is kept. */
 export type LinkState = 'open' | 'failing' | 'none';
 
-/** Where this node stands in the life of a machine (design.md §4). */
+/** Where this node stands in the life of a machine. */
 export type NodeState = 'unjoined' | 'joining' | 'lobby' | 'member' | 'contested' | 'refused';
 
-/** T0 stranger … T4 node (protocol.md §2.13). */
+/** T0 stranger … T4 node. */
 export type TrustLevel = 0 | 1 | 2 | 3 | 4;
 
 /** What a node can do; announced to all members. Unknown facts are null, never guessed. */
@@ -102,7 +102,7 @@ export interface BannedView {
 
 /** One member as seen from this node; the node itself is in the list too (`self: true`). */
 export interface NodeView {
-  /** `rn1…` (protocol.md §2.2). */
+  /** `rn1…`. */
   readonly aid: string;
   /** `XXXX-XXXX-XXXX-XXXX`. */
   readonly fingerprint: string;
@@ -148,7 +148,7 @@ export interface AccessView {
   readonly remedy: string | null;
 }
 
-/** This node's own judgement of one peer (protocol.md §2.12, §2.13, §2.16). */
+/** This node's own judgement of one peer. */
 export interface TrustView {
   readonly score: number;
   readonly level: TrustLevel;
@@ -272,7 +272,7 @@ export interface ClosedView {
   readonly successor: { readonly aid: string; readonly fingerprint: string; readonly name: string | null } | null;
 }
 
-/** A line of the event stream: stable code, then particulars (protocol.md §2.16). */
+/** A line of the event stream: stable code, then particulars. */
 export interface EventRecord {
   /** Wall clock, milliseconds. */
   readonly at: Millis;

@@ -1,7 +1,7 @@
 /**
  * The signed evidence in an export: whether boot events, checkpoints and positions of the two parties tell one story.
  * What each party has signed is checked by itself (order, scope), then against what the other has signed: each checkpoint
- * acknowledges the opposite direction, so the two histories must agree wherever both speak of one place (§2.8).
+ * acknowledges the opposite direction, so the two histories must agree wherever both speak of one place.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';

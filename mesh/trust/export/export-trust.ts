@@ -1,6 +1,5 @@
 /**
- * The trust export: one JSON document from which anybody can recompute a score without the mesh (protocol.md §2.16,
- * SECU-02). It holds the history as a hash chain, the result, what both parties have signed of their common chain, and
+ * The trust export: one JSON document from which anybody can recompute a score without the mesh. It holds the history as a hash chain, the result, what both parties have signed of their common chain, and
  * the observer's signature over all of it. Integers and texts only, so that the document has exactly one encoding to sign.
  */
 import { hex } from '#core/bytes/bytes.ts';

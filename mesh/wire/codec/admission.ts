@@ -1,5 +1,5 @@
 /**
- * ADMIT_REQ, ADMIT_STATUS and WELCOME: the conversation of the lobby (protocol.md §2.14). Maps: rare, and likely to grow.
+ * ADMIT_REQ, ADMIT_STATUS and WELCOME: the conversation of the lobby. Maps: rare, and likely to grow.
  */
 import { binField, intField, strField } from '#core/msgpack/fields.ts';
 import { encodeRmp } from '#core/msgpack/encode.ts';

@@ -1,6 +1,6 @@
 /**
- * BATCH: all messages of one event-loop turn in one frame (protocol.md §2.6), because one seal, one chain step and one
- * write cost nearly the same for one message as for a hundred (performance.md). A frame of one message goes out plain.
+ * BATCH: all messages of one event-loop turn in one frame, because one seal, one chain step and one
+ * write cost nearly the same for one message as for a hundred. A frame of one message goes out plain.
  * The header's type and channel are those of the first message.
  */
 import { assert } from '#core/errors/assert.ts';

@@ -1,5 +1,5 @@
 /**
- * Bulk transfers: BULK_OFFER, BULK_CHUNK, BULK_ACK (protocol.md §2.5: no fragmentation, chunks under a manifest instead).
+ * Bulk transfers: BULK_OFFER, BULK_CHUNK, BULK_ACK (no fragmentation, chunks under a manifest instead).
  */
 import { RmpReader } from '#core/msgpack/reader.ts';
 import type { RmpWriter } from '#core/msgpack/writer.ts';

@@ -1,6 +1,6 @@
 /**
  * Calls and news: REQ, RES, ERR, CANCEL, GOSSIP, and the opaque envelopes RAFT and SENTINEL. By position, bodies as raw
- * `bin` so that a payload is never decoded on the way (performance.md).
+ * `bin` so that a payload is never decoded on the way.
  */
 import { type KnownText, RmpReader } from '#core/msgpack/reader.ts';
 import type { RmpWriter } from '#core/msgpack/writer.ts';

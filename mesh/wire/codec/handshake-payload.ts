@@ -1,5 +1,5 @@
 /**
- * The encrypted payload of HS2 and HS3 (protocol.md §2.4, §2.9): who I am, since when, signed over this very handshake,
+ * The encrypted payload of HS2 and HS3: who I am, since when, signed over this very handshake,
  * and where our shared history stands. Nothing in it is believed until HCTH has verified the signatures.
  */
 import { binField, binOf, intOf, listField, listOf, mapOf, strField } from '#core/msgpack/fields.ts';

@@ -1,5 +1,5 @@
 /**
- * HELLO (protocol.md §2.4): the only message in plaintext from a complete stranger, hence the smallest. The initiator
+ * HELLO: the only message in plaintext from a complete stranger, hence the smallest. The initiator
  * offers versions as a list, the responder answers with one number; that also tells the two apart.
  */
 import { binField, intField, intOf, listField } from '#core/msgpack/fields.ts';

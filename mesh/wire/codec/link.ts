@@ -1,5 +1,5 @@
 /**
- * Messages that keep a link and its history: PING, PONG, CKPT, VOID, EVIDENCE, EST_FETCH, EST (protocol.md §2.8, §2.9).
+ * Messages that keep a link and its history: PING, PONG, CKPT, VOID, EVIDENCE, EST_FETCH, EST.
  * All by position; the two heartbeats are among the hottest messages there are.
  */
 import { RmpReader } from '#core/msgpack/reader.ts';

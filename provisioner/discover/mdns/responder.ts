@@ -18,7 +18,7 @@ export class Responder {
     return this.#own;
   }
 
-  /** When to call `take`; Infinity when nothing is pending. Answers within a second of the last are delayed and merged (§6). */
+  /** When to call `take`; Infinity when nothing is pending. Answers within a second of the last are delayed and merged. */
   get dueAt(): number {
     return Math.max(this.#wantedAt, this.#sentAt + MULTICAST_INTERVAL_MS);
   }
@@ -31,19 +31,19 @@ export class Responder {
     if (records.length > 0) this.#wantedAt = now;
   }
 
-  /** Queue the answers that the querier does not list as known (§7.1). `random` is in [0, 1). */
+  /** Queue the answers that the querier does not list as known. `random` is in [0, 1). */
   query(questions: readonly MdnsQuestion[], known: readonly MdnsRecord[], now: number, random: number): void {
     for (const { answers, additionals } of this.#match(questions)) {
       // All or none, because the cache-flush bit would evict the records left out.
       if (answers.every((record) => known.some((other) => other.ttl >= record.ttl / 2 && identityOf(other) === identityOf(record)))) continue;
       for (const record of answers) this.#answers.add(record);
       for (const record of additionals) this.#additionals.add(record);
-      // Many hosts answer for a shared record, so each waits 20 to 120 ms (§6).
+      // Many hosts answer for a shared record, so each waits 20 to 120 ms.
       this.#wantedAt = Math.min(this.#wantedAt, answers.some(isShared) ? now + 20 + 100 * random : now);
     }
   }
 
-  /** The pending response, with the cache-flush bit on unique records (§10.2). */
+  /** The pending response, with the cache-flush bit on unique records. */
   take(now: number): MdnsResponse {
     const response = responseOf(this.#answers, this.#additionals, (record) => ({ ...record, flush: !isShared(record) }));
     this.#clear();
@@ -51,7 +51,7 @@ export class Responder {
     return response;
   }
 
-  /** The unicast reply to an ordinary DNS client: short TTLs and no cache-flush bit (§6.7). */
+  /** The unicast reply to an ordinary DNS client: short TTLs and no cache-flush bit. */
   legacyReply(questions: readonly MdnsQuestion[]): MdnsResponse {
     const matches = this.#match(questions);
     const section = (name: keyof MdnsResponse): ReadonlySet<MdnsRecord> => new Set(matches.flatMap((match) => match[name]));

@@ -8,7 +8,6 @@ import type { RunningCommand } from './command.ts';
 import type { Host } from './host/host.ts';
 import { waitFor } from './wait-for.ts';
 
-/** See the file's head. */
 export class Capture {
   readonly #file: string;
   readonly #command: RunningCommand;

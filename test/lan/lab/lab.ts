@@ -63,7 +63,6 @@ export interface HostOptions {
 const FIRST_NUMBER = 10;
 const LOG_FILES = ['/var/lib/robonet/agent.log'];
 
-/** See the file's head. */
 export class Lab {
   readonly hosts: Host[] = [];
   readonly #id: string;

@@ -13,7 +13,6 @@ export const keys = { enter: '\r', up: '\u001b[A', down: '\u001b[B', space: ' ',
 const COLUMNS = 140;
 const ROWS = 50;
 
-/** See the file's head. */
 export class Terminal {
   readonly #command: RunningCommand;
   #seen = 0;

@@ -1,5 +1,5 @@
 /**
- * Every break that an untouched machine records has a cause of its class (protocol.md §2.9, §2.11): declared losses come of
+ * Every break that an untouched machine records has a cause of its class: declared losses come of
  * power cuts, B2 and B3 of restored or copied disks and memories, B4 of copies, B5 of two things said in one place; nothing
  * else ever comes of anything here but of lies, and those cost the liar alone. In a trace without tampering this says: nobody loses more than a declared loss.
  */

@@ -1,5 +1,5 @@
 /**
- * Seven vote at most, and none of them is in quarantine (C-62); protocol.md §4.5 would allow max(1, ⌊(N − 1)/3⌋).
+ * Seven vote at most, and none of them is in quarantine (C-62).
  */
 import type { MakeChecker } from './checker.ts';
 

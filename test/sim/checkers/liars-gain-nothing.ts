@@ -1,6 +1,6 @@
 /**
  * What one member says costs no other member anything: by itself, without a word of the owner, everybody honest is clear in
- * the eyes of everybody honest, and nobody calls itself contested (protocol.md §2.9 self-report, §2.13, §4.5).
+ * the eyes of everybody honest, and nobody calls itself contested.
  */
 import { honestMachines, type MakeChecker } from './checker.ts';
 

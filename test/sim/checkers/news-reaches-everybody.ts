@@ -1,6 +1,6 @@
 /**
  * What one untouched member knows of an identity, all untouched members come to know: a proof convicts everywhere, and a
- * contest that one has seen is held by all (protocol.md §2.9, "gossip"). Two memories of one run have one boot event, so
+ * contest that one has seen is held by all ("gossip"). Two memories of one run have one boot event, so
  * that they are two cannot be shown to others: there every peer finds out by itself, and with whoever lies about itself.
  */
 import { honestMachines, type MakeChecker } from './checker.ts';

@@ -1,6 +1,6 @@
 /**
  * Whoever knows that a key was replaced has no link to a machine that still holds it: a stolen card, a restored disk, a copy
- * that did not hear of the rotation (protocol.md §2.14).
+ * that did not hear of the rotation.
  */
 import { hasOldKey, honestMachines, type MakeChecker } from './checker.ts';
 

@@ -1,4 +1,4 @@
-/** A score lies between 0 and 1, and is 0 once convicted (protocol.md §2.12). */
+/** A score lies between 0 and 1, and is 0 once convicted. */
 import type { MakeChecker } from './checker.ts';
 
 export const scoresInRange: MakeChecker = () => ({

@@ -1,6 +1,6 @@
 /**
  * A rotation costs nothing: in the step in which a judge learns of it, neither the credit for length nor the credit for time
- * that the identity has earned gets smaller, and its standing gets no worse (protocol.md §2.14).
+ * that the identity has earned gets smaller, and its standing gets no worse.
  */
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { isHonest, type MakeChecker } from './checker.ts';

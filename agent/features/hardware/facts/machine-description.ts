@@ -1,6 +1,6 @@
 /**
  * What the kernel's files leave open, asked of systeminformation: two functions of an allow-list, no arguments, never anything from
- * outside (the library runs shell commands; libraries.md §2.3), loaded only when needed because loading costs start time, and never
+ * outside (the library runs shell commands), loaded only when needed because loading costs start time, and never
  * for a staged machine. Its answer only fills gaps.
  */
 import type { FactsRoot } from './facts-root.ts';

@@ -16,7 +16,6 @@ export interface Ext4Place {
 const BLOCK_BYTES = 1_024;
 const BALLAST = 'ballast';
 
-/** See the file's head. */
 export class Ext4Disk {
   readonly #mountPoint: string;
   readonly #image: string;

@@ -54,7 +54,6 @@ export interface HostProcess {
 
 const HOST_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
-/** See the file's head. */
 export class Host {
   readonly description: HostDescription;
   #machine: Machine | undefined;

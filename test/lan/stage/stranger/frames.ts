@@ -10,7 +10,7 @@ import { helloFeatures, MESH_VERSION } from '#mesh/wire/mesh-version.ts';
 const HEADER_BYTES = 24;
 const CHECKSUM_AT = 20;
 
-/** Message types used here (protocol.md §2.6). */
+/** Message types used here. */
 export const frameTypes = { hello: 0x01, hs1: 0x02, hs3: 0x04 } as const;
 
 /** Fields of a header, each of which may be spoiled. */
