@@ -56,7 +56,7 @@ test('every command in a document, an example or an advice is understood', () =>
   const tree = [...readTree(resolve(import.meta.dirname, '..'))].filter(([path]) => !isTest(path) && !path.startsWith('docs/adr/'));
   const lines = new Set([
     ...tree.flatMap(([path, text]) => [...quotedIn(text), ...(path.endsWith('.md') ? blocksIn(text) : [])]),
-    ...Object.values(programs).flatMap(examplesOf),
+    ...Object.values(programs).flatMap((program) => [...examplesOf(program), ...(program.everyday ?? []).map(([command]) => command)]),
   ]);
   expect(lines.size).toBeGreaterThan(200);
   expect([...lines].flatMap((line) => complaint(line) ?? [])).toEqual([]);

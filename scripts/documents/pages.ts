@@ -8,6 +8,7 @@ import { commandsPage } from './commands-page.ts';
 import { errorsPage } from './errors-page.ts';
 import { jsonPage } from './json-page.ts';
 import { limitsOf, limitsPage } from './limits-table.ts';
+import { useCasesPage } from './use-cases-page.ts';
 
 export async function generatedPages(tree: SourceTree): Promise<Readonly<Record<string, string>>> {
   return {
@@ -17,6 +18,7 @@ export async function generatedPages(tree: SourceTree): Promise<Readonly<Record<
     'docs/reference/errors.md': errorsPage(),
     'docs/reference/json.md': jsonPage(),
     'docs/reference/workflow.schema.json': `${JSON.stringify(workflowJsonSchema(), null, 2)}\n`,
+    'docs/reference/use-cases.md': useCasesPage(tree),
     'docs/reference/limits.md': limitsPage(limitsOf(tree)),
   };
 }

@@ -134,6 +134,7 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'fetch-model',
+    hidden: true,
     summary: 'copy a stored model into the current folder; used by the service of `forge serve`',
     arguments: [
       { form: '<version>', text: 'of the stored file' },

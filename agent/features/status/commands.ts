@@ -48,7 +48,7 @@ export const commands: readonly CommandGroup[] = [
       },
       {
         name: 'doctor',
-        summary: 'explain what is wrong, first of all silence',
+        summary: 'diagnose network, discovery and disk problems',
         description:
           'Looks at every network interface, multicast in and out, TCP to each known or typed node, clock, versions, identity and disk. Works, with less to say, when the agent is not running.',
         options: [peerOption],

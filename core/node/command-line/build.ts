@@ -60,6 +60,7 @@ export function buildCommand(spec: ProgramSpec, choose: (chosen: Chosen) => void
   });
   root.helpOption('-h, --help', 'show this help');
   fill(root, spec, choose);
+  root.addHelpText('before', () => (spec.everyday === undefined ? '' : ['Everyday commands:', ...exampleLines(spec.everyday), ''].join('\n')));
   for (const option of globalOptions) addOption(root, option);
   root.helpCommand('help [verb]', 'show help for a verb');
   root.version(spec.version, '-V, --version', 'print the version');
@@ -111,12 +112,16 @@ function read(parse: NonNullable<OptionSpec['parse']>, text: string): unknown {
   return outcome.value;
 }
 
+function exampleLines(examples: NonNullable<VerbSpec['examples']>): readonly string[] {
+  const width = Math.max(0, ...examples.map(([command]) => command.length));
+  return examples.map(([command, effect]) => `  ${command.padEnd(width)}  ${effect}`);
+}
+
 function helpTail(spec: VerbSpec): string {
   const examples = spec.examples ?? [];
-  const width = Math.max(0, ...examples.map(([command]) => command.length));
   const exits = new Map<ExitCode, string>([[EXIT.ok, 'done'], ...(spec.exits ?? []), [EXIT.usage, 'the command line was not understood']]);
   const lines: string[] = [];
-  if (examples.length > 0) lines.push('', 'Examples:', ...examples.map(([command, effect]) => `  ${command.padEnd(width)}  ${effect}`));
+  if (examples.length > 0) lines.push('', 'Examples:', ...exampleLines(examples));
   if (spec.run !== undefined || spec.verbs === undefined) {
     lines.push(
       '',

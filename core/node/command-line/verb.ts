@@ -74,6 +74,8 @@ export interface VerbContext {
 
 export interface ProgramSpec extends VerbSpec {
   readonly version: string;
+  /** Commands and their effects that `--help` shows first. */
+  readonly everyday?: VerbSpec['examples'];
 }
 
 /** `--dry-run`, the same words everywhere. */
