@@ -6,6 +6,7 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { runChecks } from '#scripts/quality/checks.ts';
 import { type Tally, failuresOfReport, sumOf, tallyLine, tallyOfReport } from '#scripts/quality/tally.ts';
+import { condaProgram, LLAMA_CPP } from '#scripts/toolchain/conda.ts';
 
 const root = resolve(import.meta.dirname, '..');
 const stageNames = ['check', 'unit', 'fuzz', 'build', 'bin', 'lan'] as const;
@@ -38,7 +39,11 @@ const stages: Readonly<Record<StageName, (all: boolean) => Promise<StageResult>>
   fuzz: async () => one('fuzz', (await run([join(root, 'scripts', 'fuzz.ts'), '--seconds', String(FUZZ_SECONDS), '--seed', commitSeed()])) === 0),
   build: async () => one('build', (await run([join(root, 'scripts', 'build.ts')])) === 0),
   bin: async (all) => await vitest('bin', all),
-  lan: async (all) => await vitest(all ? 'lan*' : 'lan-journeys', all, [join(root, 'scripts', 'lab-shell.ts'), '--', process.execPath]),
+  lan: async (all) => {
+    // The virtual LAN has no package mirror.
+    if (all) condaProgram(LLAMA_CPP, 'llama-server');
+    return await vitest(all ? 'lan*' : 'lan-journeys', all, [join(root, 'scripts', 'lab-shell.ts'), '--', process.execPath]);
+  },
 };
 
 /** The first digits of the commit; where there is no repository, one fixed seed. */

@@ -8,6 +8,8 @@ const INSTALL =
   '[ -e "$1/.complete" ] || { rm -rf "$1" && micromamba create --yes --quiet --prefix "$1" --override-channels --channel conda-forge "$2" && touch "$1/.complete"; }';
 const COMMAND_NOT_FOUND = 127;
 
+export const LLAMA_CPP = 'llama.cpp=*=cpu*';
+
 /**
  * The path of a program from conda-forge, installed into the cache on first use: `condaProgram('etcd=3.6', 'etcdctl')`.
  * The virtual LAN has no internet, so the first call must happen outside it.

@@ -3,13 +3,12 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { condaProgram } from '#scripts/toolchain/conda.ts';
+import { condaProgram, LLAMA_CPP } from '#scripts/toolchain/conda.ts';
 import { tinyModel } from '#test/kit/tiny-model.ts';
 import { record } from './lab/report.ts';
 import { waitFor } from './lab/wait-for.ts';
 import { useLan } from './stage/lan.ts';
 import { adopt, found, waitForMembers } from './stage/mesh.ts';
-import { LLAMA_CPP } from './stage/models.ts';
 import { robonetProgram } from './stage/programs.ts';
 import { expectNobodyQuarantined } from './stage/sentinel.ts';
 

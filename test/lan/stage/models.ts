@@ -5,8 +5,6 @@ import type { RunningCommand } from '../lab/command.ts';
 import type { Host } from '../lab/host/host.ts';
 import { waitFor } from '../lab/wait-for.ts';
 
-export const LLAMA_CPP = 'llama.cpp=*=cpu*';
-
 /** Starts the paced stand-in on the host's loopback. */
 export async function startPacedModel(host: Host, port: number, options: ModelOptions): Promise<RunningCommand> {
   const program = resolve(import.meta.dirname, '../../kit/model-server.ts');
