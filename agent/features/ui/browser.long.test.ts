@@ -1,3 +1,4 @@
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { features } from '#agent/features.ts';
@@ -62,6 +63,8 @@ const visit = async (route, on = page) => {
   await on.evaluate('new Promise(requestAnimationFrame)');
   await on.locator('.blocks').waitFor();
 };
+// `SCREENSHOTS=FOLDER` saves the pages, to look at them.
+const screenshot = (name, on = page) => process.env.SCREENSHOTS && on.screenshot({ path: join(process.env.SCREENSHOTS, `${name}.png`) });
 const unsignedRequest = async (admission) => (await attic.client.call('set-admission', { admission })).request;
 const phaseOf = async (request) => (await attic.client.call('request', { request })).phase;
 
@@ -139,6 +142,7 @@ test('a sentence is drawn as a plan and runs only when told to', async () => {
   await click(/^Run$/);
   await page.getByRole('table', { name: 'Result' }).getByText('cellar').waitFor();
   expect(await accessibilityViolations(page)).toEqual([]);
+  await screenshot('sentence');
   await click('Close');
 });
 
@@ -161,10 +165,37 @@ test("a feature's panel is searched, sorted, filtered and paged, and its action 
   await expect.poll(names).toEqual(['file 119']);
 });
 
+test('a running task is cancelled, and a service is inspected and stopped', async () => {
+  const running = attic.robonet(['run', '--', 'sleep', '600']);
+  await visit('tasks');
+  await click(/^Cancel task /);
+  await click('Cancel task', page.getByRole('dialog'));
+  expect((await running).code).not.toBe(0);
+  await attic.client.call('services.apply', { name: 'clock', spec: { command: ['sh', '-c', 'echo tick; sleep 600'] } });
+  await visit('services/clock');
+  await page.getByRole('group', { name: 'Log' }).getByText('tick').waitFor();
+  await click('Stop');
+  await click('Stop', page.getByRole('dialog'));
+  await eventually(async () => expect(await attic.client.call('services.list', {})).toEqual([]));
+});
+
+test('an alert is acknowledged and silenced', async () => {
+  const rules = join(mesh.folder, 'rules.yaml');
+  writeFileSync(rules, 'rules: [{name: memory-used, when: memory > 0, for: 0s}]');
+  expect(await attic.robonet(['alerts', 'apply', rules])).toMatchObject({ code: 0 });
+  await visit('alerts');
+  await click('Acknowledge memory-used');
+  await shows('acknowledged by');
+  await screenshot('alert');
+  await click('Silence 1 h memory-used');
+  await click('End memory-used');
+  await shows('Nothing is silenced.');
+});
+
 test.each([
   ['desktop', 'light', DESKTOP],
   ['phone', 'dark', PHONE],
-])('on a %s in %s, no page breaks an accessibility rule or scrolls sideways', async (_device, colorScheme, device) => {
+])('on a %s in %s, no page breaks an accessibility rule or scrolls sideways', async (name, colorScheme, device) => {
   const request = await unsignedRequest('closed');
   onTestFinished(() => attic.robonet(['deny', request]));
   const opened = await openPage(browser, ui.url, { ...device, colorScheme });
@@ -174,7 +205,7 @@ test.each([
     await visit(route, opened.page);
     expect(await accessibilityViolations(opened.page), route).toEqual([]);
     expect(await opened.page.evaluate('document.documentElement.scrollWidth'), route).toBe(device.viewport.width);
-    if (process.env.SHOTS) await opened.page.screenshot({ path: `${process.env.SHOTS}/${_device}-${route.replace('/', '-')}.png` });
+    await screenshot(`${name}-${route.replace('/', '-')}`, opened.page);
   }
   expect(opened.faults).toEqual([]);
 });
