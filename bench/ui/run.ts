@@ -19,6 +19,11 @@ const OBSERVE = `
   new PerformanceObserver((list) => list.getEntries().forEach(({ duration, interactionId }) => interactionId && (slowestInput = Math.max(slowestInput, duration))))
     .observe({ type: 'event', durationThreshold: 16 });`;
 
+const TABLE_SHOWN = `new Promise(function look(resolve) {
+  if (document.querySelector('tbody tr')) resolve(performance.now());
+  else requestAnimationFrame(() => look(resolve));
+})`;
+
 export async function run({ rounds, say }: SuiteOptions): Promise<SuiteResult> {
   const [mesh, browser] = await Promise.all([startSyntheticMesh(NODES), launchBrowser()]);
   const main = join(import.meta.dirname, '../../agent/main.ts');
@@ -43,7 +48,7 @@ export async function run({ rounds, say }: SuiteOptions): Promise<SuiteResult> {
 
 async function measure(browser: Browser, url: string): Promise<Readonly<Record<string, number>>> {
   const { page } = await openPage(browser, url);
-  const loadMs = await page.waitForFunction(`document.querySelector('tbody tr') && performance.now()`).then((handle) => handle.jsonValue());
+  const loadMs = await page.evaluate<number>(TABLE_SHOWN);
   const devtools = await page.context().newCDPSession(page);
   await devtools.send('Performance.enable', { timeDomain: 'threadTicks' });
   const busySeconds = async (): Promise<number> =>
@@ -71,7 +76,7 @@ async function measure(browser: Browser, url: string): Promise<Readonly<Record<s
   return {
     'page files, compressed, kB': sizes(false).reduce((sum, size) => sum + size, 0),
     'one refresh, compressed, kB': sizes(true)[1] ?? 0,
-    'first load until the table shows, ms': Number(loadMs),
+    'first load until the table shows, ms': loadMs,
     'slowest input to paint, ms': slowestInput,
     'main thread CPU of the slowest sort or page turn, ms': Math.max(...clickCpuMs),
     'main thread CPU while updating, %': (100_000 * busy) / WATCH_MS,
