@@ -6,13 +6,13 @@ const ANYWHERE =
   phrases(`please, pls, plz, kindly, thank you very much, thank you so much, thank you, thanks a lot, thanks so much, thanks in advance, many thanks, thanks, thx,
   cheers, for me, for us, if you do not mind, if you would not mind, if you can, if you could, if you would, if possible, if that is ok, if that is okay, real quick, quickly,
   if it is not too much trouble, when you get a chance, when you have a moment, when you get a moment, when you have a second, when you get a sec, when you can,
-  much appreciated, do me a favor and, do me a favour and, go ahead and`);
+  much appreciated, do me a favor and, do me a favour and, go ahead and, be a dear and, gracefully, safely, cleanly, simply, i appreciate it, no rush, ta`);
 const GREETINGS =
   phrases(`hello there, hi there, hey there, hello, hi, hey, yo, good morning, good afternoon, good evening, robonet, dear, excuse me, sorry to bother you but,
   sorry to bother you, sorry but, sorry, quick question, out of curiosity, just curious, just wondering, so, well, oh, actually, right, alright, ok, okay, yes, yeah, and`);
 const REQUESTS =
   `(?:can|could|would|will) you(?: be so kind as to| be able to| mind| possibly| maybe)?|do you (?:mind|think you (?:can|could))|any chance you (?:can|could)
-  |(?:i|we) (?:would |really |just )?(?:like|love|want|need)(?: you)?(?: to)?|(?:want|need)(?: you)? to|i would (?:appreciate it|be grateful) if you(?: could| would)?
+  |(?:i|we) (?:would |really |just )?(?:like|love|want|need)(?: you)?(?: to)?|(?:me )?(?:want|need)(?: you)? to|(?:me )?want|need(?= (?:reboot|restart|shut|know|see))|mind|i would (?:appreciate it|be grateful) if you(?: could| would)?
   |it would be (?:great|nice|good) if you(?: could| would)?|i (?:was wondering|wonder) if you(?: could| would| can)?|would it be possible (?:for you )?to
   |lets|(?:it is )?time to|try(?: to)?|just|now|first|then|also|next|finally|afterwards|after that|(?:when|once) (?:that is|it is|you are) (?:done|finished)`.replaceAll(
     /\n */g,
@@ -36,6 +36,8 @@ export interface Utterance {
   readonly endsAsQuestion: boolean;
   /** "Would you mind rebooting": a verb in -ing may give an order. */
   readonly allowsGerund: boolean;
+  /** "I need attic rebooted". */
+  readonly isWish: boolean;
 }
 
 export function removeCourtesy(all: readonly Word[], isName: (text: string) => boolean): Utterance {
@@ -48,21 +50,23 @@ export function removeCourtesy(all: readonly Word[], isName: (text: string) => b
   const fluent = all
     .filter((word, at) => !isHesitation(word, at) || isBetweenNames(at))
     .filter((word, at, words) => word.text !== words[at - 1]?.text || /\d|\//.test(word.text) || word.text === 'not');
-  let words = replaceAll(replaceAll(fluent, anywhere, ''), tagQuestion, '');
+  let words = fluent;
   const leading: string[] = [];
   for (;;) {
     const match = isName(words[0]?.text ?? '') ? undefined : (findWords(words, greeting) ?? findWords(words, request));
-    if (match === undefined) break;
-    leading.push(...words.slice(0, match.to).map(({ text }) => text));
-    words = words.slice(match.to);
+    const shorter = match === undefined ? replaceAll(replaceAll(words, anywhere, ''), tagQuestion, '') : undefined;
+    if (shorter?.length === words.length) break;
+    leading.push(...words.slice(0, match?.to ?? 0).map(({ text }) => text));
+    words = shorter ?? words.slice(match?.to);
   }
-  const isRequest = leading.includes('you') || leading.includes('possible') || all[0]?.text === 'please';
+  const isRequest = leading.includes('you') || leading.includes('mind') || leading.includes('possible') || all[0]?.text === 'please';
   const isQuestion = !isRequest && words.some(({ text }) => text === '?');
   return {
     words: trim(words.map((word) => (word.text === '?' ? { ...word, text: ',' } : word))),
     isQuestion,
     endsAsQuestion: words.at(-1)?.text === '?',
     allowsGerund: leading.includes('mind') || leading.includes('try'),
+ isWish: leading.some((word) => /^(need|want|like)$/.test(word)),
   };
 }
 

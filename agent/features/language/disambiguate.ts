@@ -13,8 +13,7 @@ export interface Context {
 type Rule = (tokens: readonly Token[], lexicon: Lexicon, context: Context) => readonly Token[];
 
 export function disambiguate(tokens: readonly Token[], lexicon: Lexicon, context: Context): readonly Token[] {
-  const rules: readonly Rule[] = [
-    bootTime,
+  const rules: readonly Rule[] = [bootTime, groupsOfNodes,
     comparedNodes,
     systemAsNode,
     serviceState,
@@ -46,7 +45,11 @@ export function retag({ text, raw, start, end, before }: Token, tag: Tag): Token
 export function merge(tokens: readonly Token[], parts: readonly Token[], tag: Tag): readonly Token[] {
   const ordered = tokens.filter((token) => parts.includes(token));
   const text = ordered.map((token) => token.text).join(' ');
-  return tokens.flatMap((token) => (token === ordered[0] ? [{ ...retag(token, tag), text, ...spanOf(ordered) }] : parts.includes(token) ? [] : [token]));
+  const span = spanOf(ordered);
+  // In "memory is not low", the "not" moves in front of what it negates.
+  const not = tokens.find((token) => token.kind === 'not' && !parts.includes(token) && token.start >= span.start && token.end <= span.end && token !== tokens[tokens.indexOf(ordered[0] ?? token) - 1]);
+  const merged = (first: Token): Token => ({ ...retag(first, tag), text, ...span, ...(not !== undefined && { before: tokens[tokens.indexOf(not) + 1]?.before ?? [] }) });
+  return tokens.flatMap((token) => (token === ordered[0] ? [...(not === undefined ? [] : [not]), merged(token)] : parts.includes(token) || token === not ? [] : [token]));
 }
 
 export function has(tokens: readonly Token[], ...kinds: readonly Token['kind'][]): boolean {
@@ -73,7 +76,7 @@ const bootTime: Rule = (tokens) => {
   if (boot === undefined || tokens.some(({ before }) => before.some((word) => /^(i|you|we)$/.test(word)))) return tokens;
   const last = tokens.find(({ text }) => /^(last|past|within)$/.test(text));
   const hour = tokens.find(({ kind, text }) => kind === 'recent' && text.endsWith('hour'));
-  if (hour !== undefined) return merge(tokens, [boot, hour], { kind: 'condition', condition: { question: 'load', column: 'uptime', is: '<', value: 3_600 } });
+  if (hour !== undefined) return merge(tokens, [boot, hour, ...(last === undefined ? [] : [last])], { kind: 'condition', condition: { question: 'load', column: 'uptime', is: '<', value: 3_600 } });
   const after = tokens.slice(tokens.indexOf(boot) + 1).find(({ text }) => !/^(last|past|within)$/.test(text));
   if (after?.kind === 'number')
     return merge(tokens, [boot, ...tokens.filter(({ text }) => /^(last|past|within)$/.test(text))], { kind: 'compare', is: '<', question: 'load' });
@@ -83,9 +86,20 @@ const bootTime: Rule = (tokens) => {
       token === boot ? retag(token, UPTIME) : token === last ? retag(token, { kind: 'superlative', order: 'bottom', sense: 'length' }) : token,
     );
   const isTime =
-    has(tokens, 'when', 'recent') || tokens.some((token) => token.text === 'how long ago' || (token.kind === 'superlative' && token.sense === 'length'));
+    has(tokens, 'when', 'since', 'recent') || tokens.some((token) => token.text === 'how long ago' || (token.kind === 'superlative' && token.sense === 'length'));
   return isTime && !has(tokens, 'not') ? merge(tokens, last === undefined ? [boot] : [boot, last], UPTIME) : tokens;
 };
+
+/** "The hottest pi" is about all Pis, and "all 4 nodes" or "the 2 pis" only repeats how many there are. */
+const groupsOfNodes: Rule = (tokens, lexicon) =>
+  tokens.flatMap((token, at) => {
+    const [previous, next] = [tokens[at - 1], tokens[at + 1]];
+    if (token.kind === 'ambiguous' && previous?.kind === 'superlative') return [retag(token, { kind: 'name', names: token.names })];
+    if (token.kind === 'ambiguous' && token.before.some((word) => /^(what|which)$/.test(word)) && has(tokens, 'name')) return [retag(token, { kind: 'topic', question: 'inventory' })];
+    if (token.kind !== 'number' || has(tokens, 'superlative')) return [token];
+    const size = next?.kind === 'name' ? next.names.length : previous?.kind === 'all' && (next === undefined || next.kind === 'nodes') ? lexicon.names.length : 0;
+    return token.value === size && size > 1 && previous?.kind !== 'compare' ? [] : [token];
+  });
 
 /** "Which is hotter, attic or shed?" ranks the two. */
 const comparedNodes: Rule = (tokens) => {
@@ -182,13 +196,10 @@ const running: Rule = (tokens) =>
     if (token.kind === 'online' && tokens.some((other) => other.kind === 'topic' && !other.isGeneric) && token.text === 'reachable') return [];
     if (token.kind === 'online' && (tokens.some(({ text }) => text === 'how long') || next?.before.includes('for') === true)) return [retag(token, UPTIME)];
     if (token.kind !== 'running') return [token];
-    if (
-      token.text !== 'working' &&
-      token.before.includes('what') &&
-      !has(tokens.slice(0, at), 'topic') &&
-      (next === undefined || !has([next], 'condition', 'superlative', 'level', 'compare'))
-    )
-      return [retag(token, { kind: 'topic', question: 'processes' })];
+    if (has(tokens, 'count') && tokens[at - 2]?.kind === 'unit') return [retag(token, UPTIME)];
+    const earlier = tokens.slice(0, at);
+    const asksWhat = token.before.includes('what') ? !has(earlier, 'topic') : earlier[0]?.before.includes('what') === true && earlier.every(({ kind }) => kind === 'name');
+    if (asksWhat && token.text !== 'working' && !has(tokens.slice(at + 1, at + 2), 'condition', 'superlative', 'level', 'compare')) return [retag(token, { kind: 'topic', question: 'processes' })];
     if (has(tokens, 'topic', 'condition', 'superlative', 'compare', 'level', 'need')) return [];
     return [retag(token, token.text === 'working' ? { kind: 'topic', question: 'health', isGeneric: true } : { kind: 'online' })];
   });
@@ -239,6 +250,7 @@ const genericNouns: Rule = (tokens) =>
       return has(tokens, 'topic', 'condition') ? [] : [retag(token, { kind: 'topic', question: 'health' })];
     }
     if (token.kind !== 'topic') return [token];
+    if ((token.question === 'services' && isAbout(others, 'ports')) || (token.text.endsWith('slow') && isAbout(others, 'ping'))) return [];
     if (token.isGeneric !== true) return [token];
     if (token.question === 'load') {
       if (isAbout(others, 'temperature', 'inventory') && !isAbout(others, 'memory', 'disk')) return [];
@@ -267,10 +279,12 @@ const tense: Rule = (tokens) =>
     const isUnderstood = {
       past: isUptime || isAbout(tokens, 'logs', 'services', 'security') || tokens.some(({ before }) => before.includes('wondering')),
       when: isUptime,
+      since: isUptime,
       why: tokens.some(({ text }) => /^(slow|sluggish|laggy)$/.test(text)),
       today: !isAbout(tokens, 'logs') && !has(tokens, 'superlative', 'past'),
-      recent: isAbout(tokens, 'logs') || (!token.text.endsWith('hour') && (isUptime || isAbout(tokens, 'security', 'health', 'services'))),
+      recent: isAbout(tokens, 'logs') || (token.text === 'latest' && !isAbout(tokens, 'inventory', 'processes')) || (!token.text.endsWith('hour') && (isUptime || isAbout(tokens, 'security', 'health', 'services'))),
     };
+    if (/^times?$/.test(token.text) && (isUptime || isAbout(tokens, 'ping')) && !has(tokens, 'count')) return [];
     if (!Object.hasOwn(isUnderstood, token.kind)) return [token];
     return isUnderstood[token.kind as keyof typeof isUnderstood] ? [] : [retag(token, { kind: 'unsupported' })]; // checked above
   });

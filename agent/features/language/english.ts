@@ -11,7 +11,13 @@ export const FILLERS =
   too, so, very, really, pretty, quite, just, only, still, currently, current, now, right now, at the moment, at present, presently, already, again, yet, quick, brief, simple,
   whole, entire, overall, both, either, each other one, some, doing, getting, gets, going, goes, seem, seems, sitting, level, amount, number, value, percentage, result,
   wondering, wonder, curious, possible, is it possible, able, enough, plenty, installed, pending, waiting, outstanding, behind, missing, on the network, on my network,
-  in the network, on the lan, in use right now, in total, side by side, respectively, combined with, exactly what, keep an eye on, monitor, watch, remind me what, tail, dump, grab, fetch, pull, showed up, popped up, nearly, almost, roughly, around, quite a bit, a bit, these days, actually, really need, inspect, review, examine, query, ask, take, help me, trying to, figure out, find me, interested in, idea, any idea, happen to, in celsius`);
+  in the network, on the lan, in use right now, in total, side by side, respectively, combined with, exactly what, keep an eye on, monitor, watch, situation, breakdown, rundown, readout, figure, data, snapshot, table, picture, look like, stay, staying, keeping, interesting, way, asap, mind,
+  giving, telling, listing, finding, go, come, appear, turn up, approximately, general, basic, detailed, worried, concerned, think, hoping, love, wish, sure, double check,
+  across the board, individual, individually, separately, stand, standing, sits, called, named, out there, over there, up there, over on, at all, by any chance, anymore, even,
+  against, through, into, inside, regarding, concerning, right, rather, fairly, somewhat, way too, far too, a little, kinda, sort of, become, becoming, hold, holding, report back,
+  output, look up, look into, look over, go through, go over, bring, provide, share, present, work out, identify, spot, detect, search, look for, looking for, out of them,
+  of the bunch, of all, put, under the hood, this minute, as of now, so far, live, real, actual, exact, rough, short summary, little bit, near, nearing, close to, approaching,
+  remind me what, tail, dump, grab, fetch, pull, showed up, popped up, nearly, almost, roughly, around, quite a bit, a bit, these days, actually, really need, inspect, review, examine, query, ask, take, help me, trying to, figure out, find me, interested in, idea, any idea, happen to, in celsius`);
 
 /** Words with a grammatical role, by that role. */
 export const KEYWORDS = {
@@ -22,17 +28,17 @@ export const KEYWORDS = {
   comma: ',',
   not: 'not, no, non, never, neither, no longer, zero',
   without: 'without, lacking, lack, lacks',
-  except: `except, except for, apart from, other than, aside from, besides, excluding, exclude, skip, skipping, ignore, ignoring, leave out, leaving out, minus, save for,
+  except: `except, except for, apart from, other than, aside from, besides, barring, forget about, excluding, exclude, skip, skipping, ignore, ignoring, leave out, leaving out, minus, save for,
     not counting, not including, with the exception of, omit, omitting, but not`,
   if: 'if, whether',
   pronoun: 'it, its, they, their, them, that one, itself',
   all: 'all, every, each, everywhere, everything, everybody, everyone, every single',
   any: 'any, anything, anyone, anybody, anywhere, something, someone, somewhere',
-  nodes: 'nodes, machines, boards, computers, devices, hosts, boxes, servers, ones, members, mesh, cluster, fleet, homelab',
+  nodes: 'nodes, machines, boards, computers, devices, hosts, boxes, servers, ones, members, rigs, pcs, setup, mesh, cluster, fleet, homelab',
   node: 'node, machine, board, computer, device, host, box, server, one, member',
   system: 'system, systems',
   count: 'how many, count, number of',
-  anomalies: `anomalies, anomaly, unusual, outlier, difference, differs, differ, different, compare, comparison, compared, versus, odd, weird, strange, suspicious, abnormal,
+  anomalies: `anomalies, anomaly, unusual, unexpected, funny, fishy, inconsistent, mismatch, outlier, difference, differs, differ, different, compare, comparison, compared, versus, odd, weird, strange, suspicious, abnormal,
     out of the ordinary, stands out, stand out, odd one out, the same, same`,
   sort: 'sort, sorted, rank, ranked, ranking, order, ordered, in order',
   more: 'more, higher',
@@ -44,10 +50,11 @@ export const KEYWORDS = {
   today: 'today, this morning, tonight, this evening, this afternoon',
   past: 'was, were, did, had, happened',
   when: 'when',
+  since: 'since',
   why: 'why',
   running: 'running, runs, active, working, started, up and running',
   stopped: 'stopped, inactive, dead',
-  online: 'online, alive, responding, responsive, reachable, awake, connected, answering, powered on, switched on, turned on',
+  online: 'online, alive, responding, responsive, reachable, awake, connected, answering, still there, still on, powered on, switched on, turned on',
   offline: 'offline, down, unreachable, unresponsive, off, disconnected, asleep',
   resources: 'resource, performance, vitals',
   bad: 'bad, serious, critical, worrying, important, alarming',
@@ -56,14 +63,14 @@ export const KEYWORDS = {
 
 export const ASPECTS = {
   free: 'free, left, available, remaining, remain, remains, spare, to spare, unused, left over, headroom',
-  used: `used, use, uses, using, usage, in use, utilization, utilisation, consumption, consuming, consumes, consumed, occupied, taken, taking, taking up, takes up, using up, used up,
-    eating, eating up, eats, hogging, hogs, chewing up`,
+  used: `used, use, uses, using, usage, in use, utilization, utilized, utilised, utilisation, consumption, consuming, consumes, consumed, occupied, taken, taking, taking up, takes up, using up, used up,
+    eating, gobbling, gobbling up, sucking up, soaking up, eating up, eats, hogging, hogs, chewing up`,
   total: 'total, size, capacity, how big, how large',
 } as const;
 
 export const LEVELS = {
-  high: 'high, heavy, heavily, under heavy, under high, too much, a lot of, lots of, maxed out, maxed, pegged, elevated',
-  low: 'low, short, out of, running out, run out, runs out, ran out, tight, little, not much, not enough, almost out of, nearly out of, about to run out',
+  high: 'high, spiking, through the roof, excessive, a ton of, loads of, flat out, heavy, heavily, under heavy, under high, too much, a lot of, lots of, maxed out, maxed, pegged, elevated',
+  low: 'low, short, out of, running out, run out, runs out, ran out, tight, little, not much, not enough, almost out of, nearly out of, about to run out, starved, starved of, starved for, nearly out, almost out, scarce',
 } as const;
 
 /** `size` words rank by total size where a query has one; `length` words rank by time. */

@@ -10,7 +10,7 @@ import { rejectQuestion } from './mood.ts';
 import { type Act, ORDER_VERBS, parseOrder } from './parse-order.ts';
 import { parseQuestion, type QuestionClause } from './parse-question.ts';
 import { isMeasured, type Selection, shownQuestions, stepsFor } from './parse-selection.ts';
-import { parseGuard, withGuard } from './parse-target.ts';
+import { parseGuard, parseTarget, withGuard } from './parse-target.ts';
 import { ask, spanOf } from './reading.ts';
 import { findWords, textOf, type Word } from './tokenize.ts';
 
@@ -22,11 +22,11 @@ const GUARD = /(?<!\S)(?:, )?(?:but )?(?:only )?(?<word>if|unless|provided that|
 const NOW =
   /(?<!\S)(?:right now|right away|straight away|immediately|now|asap|again|too|as well|afterwards|afterward|after that|after|first|(?:when|once) (?:it is |that is )?(?:done|finished))$/;
 /** Verbs that begin questions as well as orders. */
-const NEUTRAL_VERBS = new Set(['run', 'do', 'perform', 'get', 'give', 'bring', 'pull', 'grab', 'back', 'send', 'place', 'collect']);
+const NEUTRAL_VERBS = new Set(['run', 'do', 'perform', 'get', 'give', 'bring', 'pull', 'grab', 'back', 'send', 'place', 'collect', 'take']);
 
 /** `isRecurring`: a schedule checks again and again, so "when" means "if". */
-export function parseClauses({ words, isQuestion, endsAsQuestion, allowsGerund }: Utterance, lexicon: Lexicon, isRecurring: boolean): Graph {
-  const clauses = split(allowsGerund ? words.map(baseForm) : words, lexicon);
+export function parseClauses({ words, isQuestion, endsAsQuestion, allowsGerund, isWish }: Utterance, lexicon: Lexicon, isRecurring: boolean): Graph {
+  const clauses = split(placeLast(allowsGerund ? words.map(baseForm) : isWish ? wishAsOrder(words) : words, lexicon), lexicon);
   if (clauses.length > LIMITS.clausesMax) ask(`a sentence takes at most ${String(LIMITS.clausesMax)} steps.`);
   const stages: Stage[] = [];
   /** Actions that share the nodes of a later clause: "update and reboot attic". */
@@ -40,6 +40,10 @@ export function parseClauses({ words, isQuestion, endsAsQuestion, allowsGerund }
     }
     const previous = stages.at(-1);
     const order = parseOrder(withoutNow(clause.slice(0, guardAt?.from)), lexicon);
+    if (order === undefined && previous !== undefined && 'acts' in previous && beginsWithName(clause, lexicon)) {
+      stages.push({ selection: parseTarget(withoutNow(clause), lexicon, true) ?? ask('which nodes?'), acts: previous.acts });
+      continue;
+    }
     if (order === undefined) {
       const [state, subject] = [clause.at(-1), clause.slice(0, -1)];
       if (!isQuestion && state?.text === 'off' && subject.length > 0 && !subject.some(({ text }) => /^(is|are|which|what|who|any\w*)$/.test(text)))
@@ -146,6 +150,25 @@ function baseForm(word: Word): Word {
   return verb === undefined ? word : { ...word, text: verb };
 }
 
+/** "Attic rebooted", after "I need". */
+function wishAsOrder(words: readonly Word[]): readonly Word[] {
+  const [first] = words;
+  return first !== undefined && /^(rebooted|restarted|updated|upgraded|patched)$/.test(words.at(-1)?.text ?? '') ? [{ ...first, text: 'get', end: first.start }, ...words] : words;
+}
+
+/** "On attic, restart nginx" becomes "restart nginx on attic". */
+function placeLast(words: readonly Word[], lexicon: Lexicon): readonly Word[] {
+  const at = words.findIndex((_, index) => beginsOrder(words.slice(index), lexicon));
+  if (!/^(on|from)$/.test(words[0]?.text ?? '') || at < 2 || split(words.slice(at), lexicon).length > 1 || findWords(words, GUARD) !== undefined) return words;
+  const [place, order] = [trim(words.slice(0, at)), words.slice(at)];
+  return [...order, ...place.slice(/^(reboot|shut ?down|update|upgrade)$/.test(textOf(order)) && words[0]?.text === 'on' ? 1 : 0)];
+}
+
+function beginsWithName(words: readonly Word[], lexicon: Lexicon): boolean {
+  const [first] = lexicon.tag(words).tokens;
+  return first?.kind === 'name' && first.before.every((word) => /^(the|on)$/.test(word));
+}
+
 function withoutNow(words: readonly Word[]): readonly Word[] {
   return trim(words.slice(0, findWords(words, NOW)?.from));
 }
@@ -159,7 +182,7 @@ export function beginsOrder(words: readonly Word[], lexicon: Lexicon): boolean {
     `${first} ${second}` === 'back up' ||
     words
       .slice(1, 5)
-      .some(({ text }) => /^(script|skill|updates?|upgrades?|reboot|restart|date)$|\/|\.\w+$/.test(text) || lexicon.skills.includes(`skill=${text}`))
+      .some(({ text }) => /^(script|skill|update[sd]?|upgrade[sd]?|reboot(ed)?|restart(ed)?|date|down|offline)$|\/|\.\w+$/.test(text) || lexicon.skills.includes(`skill=${text}`))
   );
 }
 
@@ -180,7 +203,9 @@ function split(words: readonly Word[], lexicon: Lexicon): readonly (readonly Wor
     )
       continue;
     const isNextQuestion = length > 0 && QUESTION_START.test(rest[0]?.text ?? '') && (isOrder || (!isGuard && areSeparateQuestions(head, rest, lexicon)));
-    if (beginsOrder(rest, lexicon) || isNextQuestion) return [trim(head), ...split(rest, lexicon)];
+    // "Reboot attic and then shed".
+    const isNextTarget = isOrder && words.slice(at, at + length).some(({ text }) => text === 'then') && beginsWithName(rest, lexicon);
+    if (beginsOrder(rest, lexicon) || isNextQuestion || isNextTarget) return [trim(head), ...split(rest, lexicon)];
   }
   return [words];
 }

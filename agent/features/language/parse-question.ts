@@ -16,7 +16,7 @@ export interface QuestionClause {
 const LEFTOVERS: readonly Token['kind'][] = ['number', 'compare', 'bound', 'folder', 'stopped', 'first', 'sort', 'more', 'less', 'than'];
 /** Words of queries that are verbs of change at the start of a sentence. */
 const IMPERATIVE =
-  /^(?:open (?:up|the|a|all|port) |(?:secure|mount|expose) (?!points?\b)|(?:cool|warm|heat|load) (?:the|up|my) |free (?:some|the|more|a) |log (?:in|into|on to|out|off) |test (?:the )?(?:ram|memory|disk)|use )/;
+  /^(?:open (?:up|the|a|all|port) |(?:secure|mount|expose) (?!points?\b)|(?:cool|warm|heat|load) (?:the|up|my) |cool (?!nodes|machines)|free (?:some|the|more|a) |log (?:in|into|on to|out|off) |test (?:the )?(?:ram|memory|disk)|use |(?:take|put|knock) .*\b(?:down|off|offline|online)\b|bring .*\b(?:back|online)\b)/;
 /** Measures that people list without "and": "cpu memory disk". */
 const LISTED = ['load', 'memory', 'disk'];
 
@@ -90,9 +90,8 @@ export function rejectLeftovers(tokens: readonly Token[], lexicon: Lexicon): voi
       token.kind === 'condition' &&
       next?.kind === 'name' &&
       next.before.length === 0 &&
-      token.before.length > 0 &&
-      !token.before.includes('is') &&
-      token.condition.is !== 'exists'
+      
+      token.before.includes('of') && token.condition.is !== 'exists'
     )
       ask(`is ${next.text} meant, or every node that is ${token.text}?`, spanOf([token, next]), next.text, `${token.text} nodes`);
     // "GPU temperature" is not the temperature of nodes with a GPU.

@@ -35,7 +35,7 @@ export function parseSentence(utterance: Utterance, lexicon: Lexicon): Graph {
     return parseClauses(isRedundant ? { ...utterance, words: words.slice(0, notify.from) } : utterance, lexicon, false);
   }
   const inner = removeCourtesy(trim(time.rest), lexicon.isName);
-  const rest = inner.words.slice(findWords(inner.words, /^schedule(?: an?)?/)?.to ?? 0);
+  const rest = inner.words.slice(findWords(inner.words, /^(?:schedule|set up)/)?.to ?? 0);
   const notify = findWords(rest, NOTIFY);
   const [main, clause] = [trim(rest.slice(0, notify?.from)), notify === undefined ? undefined : trim(rest.slice(notify.to))];
   if (main.length === 0 && clause === undefined) ask('what is to happen then? Say for example "every night run a security scan on all nodes".');

@@ -7,7 +7,7 @@ import { ask, spanOf } from './reading.ts';
 import { textOf, type Word } from './tokenize.ts';
 
 const SMALL_WORDS =
-  /^(the|a|an|my|our|of|on|in|for|with|that|which|whose|where|is|are|has|have|having|been|too|both|currently|still|whichever|whatever|those|pending|need)$/;
+  /^(the|a|an|my|our|of|on|in|for|with|that|which|whose|where|is|are|has|have|having|been|too|both|currently|still|whichever|whatever|those|pending|need|called|named)$/;
 const CONDITION_WORDS = /^(at|do|does|gets|getting|goes|there|really|very|got|pending|waiting|looks|already)$/;
 const PRONOUN =
   /^(?:(?:on|of|from|to) )?(?:it|them|there|those|that one|those ones|(?:that|those|this|these) (?:nodes?|machines?)|them all|all of them|both|both of them|each of them)$/;
@@ -22,6 +22,8 @@ export function parseTarget(all: readonly Word[], lexicon: Lexicon, takesPreposi
   const leads =
     takesPreposition && /^(on|of|at|for|across|in|to|from|onto|off)$/.test(all[0]?.text ?? '') && lexicon.get(textOf(all.slice(0, 3)))?.kind !== 'need';
   const words = all.slice(leads ? 1 : 0).map((word) => (/^systems?$/.test(word.text) ? { ...word, text: word.text.replace('system', 'node') } : word));
+  const isWholeMesh = leads && /^(?:the |my )?(?:whole |entire )?(?:mesh|cluster|fleet)$/.test(textOf(words));
+  if (isWholeMesh) return parseTarget(words.slice(-1).map((word) => ({ ...word, text: 'everything' })), lexicon, false);
   const only = [words[0], words.at(-1)].filter((word) => /^(only|just)$/.test(word?.text ?? ''));
   const phrase = parsePhrase(
     words.filter((word) => !only.includes(word)),

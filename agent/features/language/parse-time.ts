@@ -29,7 +29,7 @@ const RECURRING = [
   `(?:on |at )?(?<days>(?=${DAY}s)${DAYS})(?: (?<part>${PART})s?)?`,
   `(?:on )?(?<days>${DAY}) (?<part>${PART})s`,
   `(?:every|each|once a|once per) (?:single )?(?<part>${PART})`,
-  `(?:once )?(?:every|each) (?<count>\\d+|other|few)(?: (?<unit>${UNIT}))?`,
+  `(?:once )?(?:every|each) (?<count>\\d+|few|other(?= ${UNIT}))(?: (?<unit>${UNIT}))?`,
   `(?:(?<times>once|twice|\\d+ times) (?:an?|per|every|each)|every|each) (?:single )?(?<unit>${UNIT})(?: on the hour)?(?: on (?<days>${DAYS}))?`,
   `(?<adverb>hourly|half-hourly|half hourly|daily|everyday|nightly|weekly|monthly|yearly)(?: on (?<days>${DAYS}))?`,
 ].map(pattern);
@@ -74,7 +74,9 @@ export function findTime(words: readonly Word[], allowsOnce: boolean): TimePhras
   };
   const recurring = take(...RECURRING);
   if (recurring !== undefined) {
-    const [clock, another] = [take(CLOCK), take(...RECURRING)];
+    const [clock, second] = [take(CLOCK), take(...RECURRING)];
+    // "A weekly scan on sundays" is one schedule.
+    const another = recurring['days'] !== undefined && second?.['adverb'] === 'weekly' ? undefined : second;
     const isUnread =
       clock === undefined &&
       rest.some(({ text, start }, at) => text === 'at' && start === (spans[0]?.end ?? 0) + 1 && !/^(least|most)$/.test(rest[at + 1]?.text ?? ''));

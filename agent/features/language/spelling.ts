@@ -48,7 +48,13 @@ export function suggest(typed: string, dictionary: ReadonlySet<string>, lexicon:
   const isDoubtful =
     !lexicon.isName(best.word) &&
     ((isSubstitution && typed.length <= 5 && !isVowelSlip(typed, best.word)) || (best.cost >= 2 && (lexicon.get(best.word)?.kind ?? 'filler') === 'filler'));
-  return { words: near.slice(0, 3).map(({ word }) => word), isCertain: !hasRival && !isOtherWord && !isDoubtful };
+  return { words: near.slice(0, 3).map(({ word }) => word), isCertain: !isDerived(typed, dictionary) && !hasRival && !isOtherWord && !isDoubtful };
+}
+
+/** "Mounted" and "hosting" are other words, not typos of "mounts" and "host". */
+function isDerived(typed: string, dictionary: ReadonlySet<string>): boolean {
+  const stem = /^(.{4,})(?:ed|ing|er|ly)$/.exec(typed)?.[1];
+  return stem !== undefined && dictionary.has(stem);
 }
 
 function isVowelSlip(a: string, b: string): boolean {

@@ -59,11 +59,12 @@ const SMALL_NUMBERS = phrases(
 );
 const TENS = phrases('twenty, thirty, forty, fifty, sixty, seventy, eighty, ninety');
 const TIME_UNIT = '(?:second|minute|hour|day|week|month|year)';
-const QUANTITIES: readonly (readonly [RegExp, string])[] = [
+const IDIOMS: readonly (readonly [RegExp, string])[] = [
   [/\b(?:an? )?half(?: an? |-| )hour\b(?!ly)/, '30 minutes'],
   [/\b(?:an? )?quarter (?:of an )?hour\b/, '15 minutes'],
   [/\ban hour and a half\b/, '90 minutes'],
   [/\b(?:a )?couple(?: of)?\b/, '2'],
+  [/\bupdate and (?:apt |apt-get )?upgrade\b/, 'upgrade'],
   [/\b3 quarters\b/, '75 %'],
   [/(?<=(?:than|over|under|above|below|least) )half(?: an? (?:gig|gb|gigabyte))\b/, '512 mb'],
   [/(?<=(?:than|over|under|above|below|least) )half\b|\bhalf(?= full)/, '50 %'],
@@ -94,7 +95,7 @@ export function tokenize(sentence: string, isName: (text: string) => boolean): r
       ...(isSentenceEnd ? [{ text: ',', raw: '.', start: span.end, end: span.end + 1 }] : []),
     ];
   });
-  return QUANTITIES.reduce((result, [pattern, text]) => replaceAll(result, pattern, text), joinNumbers(words));
+  return IDIOMS.reduce((result, [pattern, text]) => replaceAll(result, pattern, text), joinNumbers(words));
 }
 
 function normalise(text: string): string {

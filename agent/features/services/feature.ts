@@ -11,6 +11,7 @@ export const services: Feature = {
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
   panels: () => import('./panels.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   service: () => import('./service.ts'),
   background: ({ store, directory }, wake) => {
     const check = (): void => {

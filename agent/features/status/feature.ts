@@ -9,5 +9,6 @@ export const status: Feature = {
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   service: () => import('./service.ts'),
 };

@@ -9,6 +9,7 @@ export const tasks: Feature = {
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   service: () => import('./service.ts'),
   background: true,
   wire: {

@@ -20,9 +20,9 @@ export const MACHINE_QUESTIONS = [
     tookMsMax: 2 * SECOND,
     speech: {
       nouns: phrases(`inventory, hardware, kernel, agent, model, version, os, operating system, distro, distribution, linux, spec, specification, architecture,
-        arch, system info, system information, release, kind of, type of, robonet version, version of robonet`),
+        arch, 64 bit, 32 bit, 64-bit, 32-bit, build, platform, board type, system info, system information, release, kind of, type of, robonet version, version of robonet`),
       columns: { cores: phrases('core, cpus, processors, cpu count, core count') },
-      implied: phrases('info, information, details'),
+      implied: phrases('info, information, details, describe'),
     },
   },
   {
@@ -37,21 +37,21 @@ export const MACHINE_QUESTIONS = [
     isPrivate: false,
     tookMsMax: 2 * SECOND,
     speech: {
-      nouns: phrases('health, health check, healthcheck, checkup, check up, diagnostics, throttled, throttling, undervoltage, under-voltage, under voltage'),
+      nouns: phrases('health, health check, healthcheck, checkup, check up, diagnostics, diagnose, sanity check, power problem, power issue, power supply problem, throttled, throttling, undervoltage, under-voltage, under voltage'),
       generic:
         phrases(`status, state, condition, wrong, problem, issue, trouble, ok, okay, healthy, fine, alright, all right, good, well, normal, working properly, happy,
-        broken, going on, the matter, worry about, worried about, should know, should know about, need to know about, smoothly, behaving, shape, concern, fault`),
+        broken, going on, the matter, worry about, worried about, should know, should know about, need to know about, smoothly, behaving, shape, amiss, operational, functioning, stable, concern, fault`),
       adjectives: [
         {
           says: phrases(`unhealthy, in trouble, sick, have problem, has problem, with problem, having problem, have issue, has issue, with issue, having issue,
-            having trouble, need attention, acting up, misbehaving, unwell, unhappy`),
+            having trouble, need attention, need my attention, playing up, complaining, acting up, misbehaving, unwell, unhappy`),
           column: 'condition',
           is: 'exists',
           value: 0,
         },
       ],
       implied: phrases(
-        'check, checking, check on, check in on, check up on, tell me about, how is, how are, how about, overview, summary, stats, statistics, things, holding up, what is up, what is up with',
+        'check, checking, check on, check in on, check up on, tell me about, how is, how are, how about, overview, summary, stats, statistics, things, holding up, coping, faring, feeling, what is up, what is up with',
       ),
     },
   },
@@ -63,9 +63,9 @@ export const MACHINE_QUESTIONS = [
     isPrivate: false,
     tookMsMax: 2 * SECOND,
     speech: {
-      nouns: phrases('temperature, temp, heat, thermal'),
+      nouns: phrases('temperature, temp, heat, thermal, warmth, how many degrees'),
       adjectives: [
-        { says: phrases('hot, overheating, overheated, overheat, overheats, warm, heating up, toasty'), column: 'temperature', is: '>=', value: 70 },
+        { says: phrases('hot, overheating, overheated, overheat, overheats, warm, heating up, toasty, cooking, boiling, burning up, roasting, melting, on fire'), column: 'temperature', is: '>=', value: 70 },
         { says: phrases('cool, cold'), column: 'temperature', is: '<=', value: 40 },
       ],
       most: phrases('hottest, warmest'),

@@ -18,7 +18,7 @@ export const USAGE_QUESTIONS = [
     speech: {
       nouns: phrases('disk, disc, storage, drive, hard drive, hard disk, hdd, ssd, sd card, sd, filesystem, file system, partition, volume, mount, df'),
       columns: { free: phrases('space, room') },
-      adjectives: [{ says: phrases('full, nearly full, almost full, close to full, filling up, filled up, filled'), column: 'used', is: '>=', value: 85 }],
+      adjectives: [{ says: phrases('full, nearly full, almost full, close to full, filling up, filled up, filled, packed'), column: 'used', is: '>=', value: 85 }],
       most: phrases('fullest, closest to full, closest to being full, closest to running out, closest to filling up'),
       least: ['emptiest'],
       above: ['fuller'],
@@ -64,11 +64,11 @@ export const USAGE_QUESTIONS = [
           since reboot, since the last reboot, since last reboot, since its last reboot`),
       },
       adjectives: [
-        { says: phrases('busy, overloaded, under load, loaded, working hard, struggling, stressed, swamped'), column: 'busy', is: '>=', value: 75 },
-        { says: phrases('idle, idling, quiet, doing nothing'), column: 'busy', is: '<=', value: 10 },
+        { says: phrases('busy, overloaded, under load, loaded, working hard, struggling, stressed, swamped, hammered, overworked, strained, under pressure, under strain, under stress'), column: 'busy', is: '>=', value: 75 },
+        { says: phrases('idle, idling, quiet, doing nothing, not doing anything, not doing much'), column: 'busy', is: '<=', value: 10 },
       ],
-      most: phrases('busiest, working hardest, working the hardest, hardest working'),
-      least: phrases('idlest, quietest'),
+      most: phrases('busiest, working hardest, working the hardest, hardest working, doing the most, doing the most work'),
+      least: phrases('idlest, quietest, doing the least, doing the least work'),
       above: ['busier'],
       measure: 'busy',
     },
@@ -85,7 +85,7 @@ export const USAGE_QUESTIONS = [
     isPrivate: true,
     tookMsMax: 5 * SECOND,
     speech: {
-      nouns: phrases('process, processes, program, app, application, proc, ps, memory hog, ram hog, memory consumer, memory user'),
+      nouns: phrases('process, processes, program, app, application, proc, ps, hog, consumer, memory hog, ram hog, memory consumer, memory user'),
       measure: 'memory',
     },
   },
