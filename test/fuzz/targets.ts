@@ -12,6 +12,7 @@ import { objectTargets } from './targets/objects.ts';
 import { pastTargets } from './targets/past.ts';
 import { poolTargets } from './targets/pools.ts';
 import { repairTargets } from './targets/repair.ts';
+import { sentenceTargets } from './targets/sentences.ts';
 import { storeTargets } from './targets/store.ts';
 import { rmpTargets } from './targets/rmp.ts';
 import { storageTargets } from './targets/storage.ts';
@@ -39,4 +40,5 @@ export const fuzzTargets: readonly FuzzTarget[] = [
   ...objectTargets,
   ...poolTargets,
   ...audioTargets,
+  ...sentenceTargets,
 ];

@@ -5,15 +5,15 @@ import { findWords, replaceAll, type Word } from './tokenize.ts';
 const ANYWHERE =
   phrases(`please, pls, plz, kindly, thank you very much, thank you so much, thank you, thanks a lot, thanks so much, thanks in advance, many thanks, thanks, thx,
   cheers, for me, for us, if you do not mind, if you would not mind, if you can, if you could, if you would, if possible, if that is ok, if that is okay, real quick, quickly,
-  if it is not too much trouble, when you get a chance, when you have a moment, when you get a moment, when you have a second, when you get a sec, when you can,
+  if it is not too much trouble, when you get a chance, when you have a moment, when you have a minute, when you get a minute, when you have time, when you have a chance, whenever you can, if you have a moment, if you have a minute, if you please, if you have time, when you get a moment, when you have a second, when you get a sec, when you can,
   much appreciated, do me a favor and, do me a favour and, go ahead and, be a dear and, gracefully, safely, cleanly, simply, i appreciate it, no rush, ta`);
 const GREETINGS =
   phrases(`hello there, hi there, hey there, hello, hi, hey, yo, good morning, good afternoon, good evening, robonet, dear, excuse me, sorry to bother you but,
-  sorry to bother you, sorry but, sorry, quick question, out of curiosity, just curious, just wondering, so, well, oh, actually, right, alright, ok, okay, yes, yeah, and`);
+  sorry to bother you, sorry but, sorry, quick question, hope you are well, i hope you are well, hope all is well, morning all, greetings, pardon me, one more thing, by the way, btw, listen, ugh, out of curiosity, just curious, just wondering, so, well, oh, actually, right, alright, ok, okay, yes, yeah, and`);
 const REQUESTS =
   `(?:can|could|would|will) you(?: be so kind as to| be able to| mind| possibly| maybe)?|do you (?:mind|think you (?:can|could))|any chance you (?:can|could)
-  |(?:i|we) (?:would |really |just )?(?:like|love|want|need)(?: you)?(?: to)?|(?:me )?(?:want|need)(?: you)? to|(?:me )?want|need(?= (?:reboot|restart|shut|know|see))|mind|i would (?:appreciate it|be grateful) if you(?: could| would)?
-  |it would be (?:great|nice|good) if you(?: could| would)?|i (?:was wondering|wonder) if you(?: could| would| can)?|would it be possible (?:for you )?to
+  |(?:i|we) (?:would |really |just )?(?:like|love|want|need)(?: you)?(?: to)?|(?:me )?(?:want|need)(?: you)? to|(?:me )?want|need(?= (?:reboot|restart|shut|know|see))|mind|i would (?:really |greatly )?(?:appreciate(?: it)?|be (?:very |most )?(?:grateful|happy|glad)|love it)(?: if you(?: could| would)?| for)?
+  |it would be (?:great|nice|good|helpful|lovely|awesome) if you(?: could| would)?|i (?:was wondering|wonder) if you(?: could| would| can)?|would it be possible (?:for you )?to
   |lets|(?:it is )?time to|try(?: to)?|just|now|first|then|also|next|finally|afterwards|after that|(?:when|once) (?:that is|it is|you are) (?:done|finished)`.replaceAll(
     /\n */g,
     '',
@@ -50,10 +50,10 @@ export function removeCourtesy(all: readonly Word[], isName: (text: string) => b
   const fluent = all
     .filter((word, at) => !isHesitation(word, at) || isBetweenNames(at))
     .filter((word, at, words) => word.text !== words[at - 1]?.text || /\d|\//.test(word.text) || word.text === 'not');
-  let words = fluent;
+  let words: readonly Word[] = fluent;
   const leading: string[] = [];
   for (;;) {
-    const match = isName(words[0]?.text ?? '') ? undefined : (findWords(words, greeting) ?? findWords(words, request));
+    const match = isName(words[0]?.text ?? '') || isAboutName(words, isName) ? undefined : (findWords(words, greeting) ?? findWords(words, request));
     const shorter = match === undefined ? replaceAll(replaceAll(words, anywhere, ''), tagQuestion, '') : undefined;
     if (shorter?.length === words.length) break;
     leading.push(...words.slice(0, match?.to ?? 0).map(({ text }) => text));
@@ -66,8 +66,13 @@ export function removeCourtesy(all: readonly Word[], isName: (text: string) => b
     isQuestion,
     endsAsQuestion: words.at(-1)?.text === '?',
     allowsGerund: leading.includes('mind') || leading.includes('try'),
- isWish: leading.some((word) => /^(need|want|like)$/.test(word)),
+    isWish: leading.some((word) => /^(need|want|like)$/.test(word)),
   };
+}
+
+/** In "okay attic?", "okay" is the question. */
+function isAboutName([first, ...rest]: readonly Word[], isName: (text: string) => boolean): boolean {
+  return /^ok(ay)?$/.test(first?.text ?? '') && rest.every(({ text }) => isName(text) || text === '?');
 }
 
 /** Without commas at the ends or twice in a row. */

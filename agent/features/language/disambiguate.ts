@@ -13,7 +13,9 @@ export interface Context {
 type Rule = (tokens: readonly Token[], lexicon: Lexicon, context: Context) => readonly Token[];
 
 export function disambiguate(tokens: readonly Token[], lexicon: Lexicon, context: Context): readonly Token[] {
-  const rules: readonly Rule[] = [bootTime, groupsOfNodes,
+  const rules: readonly Rule[] = [
+    bootTime,
+    groupsOfNodes,
     comparedNodes,
     systemAsNode,
     serviceState,
@@ -47,9 +49,23 @@ export function merge(tokens: readonly Token[], parts: readonly Token[], tag: Ta
   const text = ordered.map((token) => token.text).join(' ');
   const span = spanOf(ordered);
   // In "memory is not low", the "not" moves in front of what it negates.
-  const not = tokens.find((token) => token.kind === 'not' && !parts.includes(token) && token.start >= span.start && token.end <= span.end && token !== tokens[tokens.indexOf(ordered[0] ?? token) - 1]);
-  const merged = (first: Token): Token => ({ ...retag(first, tag), text, ...span, ...(not !== undefined && { before: tokens[tokens.indexOf(not) + 1]?.before ?? [] }) });
-  return tokens.flatMap((token) => (token === ordered[0] ? [...(not === undefined ? [] : [not]), merged(token)] : parts.includes(token) || token === not ? [] : [token]));
+  const not = tokens.find(
+    (token) =>
+      token.kind === 'not' &&
+      !parts.includes(token) &&
+      token.start >= span.start &&
+      token.end <= span.end &&
+      token !== tokens[tokens.indexOf(ordered[0] ?? token) - 1],
+  );
+  const merged = (first: Token): Token => ({
+    ...retag(first, tag),
+    text,
+    ...span,
+    ...(not !== undefined && { before: tokens[tokens.indexOf(not) + 1]?.before ?? [] }),
+  });
+  return tokens.flatMap((token) =>
+    token === ordered[0] ? [...(not === undefined ? [] : [not]), merged(token)] : parts.includes(token) || token === not ? [] : [token],
+  );
 }
 
 export function has(tokens: readonly Token[], ...kinds: readonly Token['kind'][]): boolean {
@@ -72,11 +88,19 @@ const UPTIME = { kind: 'topic', question: 'load', column: 'uptime' } as const;
 
 /** "When was attic rebooted?" and "rebooted in the last 2 days" are about uptime. */
 const bootTime: Rule = (tokens) => {
-  const boot = tokens.find(({ text }) => /^(rebooted|restarted|booted)$/.test(text) || (/^(reboot|restart|boot)$/.test(text) && has(tokens, 'past')));
+  const boot = tokens.find(
+    ({ text }) =>
+      /^(rebooted|restarted|booted)$/.test(text) ||
+      (/^(reboot|restart|boot|start|started)$/.test(text) && has(tokens, 'past') && (!text.startsWith('start') || has(tokens, 'when'))),
+  );
   if (boot === undefined || tokens.some(({ before }) => before.some((word) => /^(i|you|we)$/.test(word)))) return tokens;
   const last = tokens.find(({ text }) => /^(last|past|within)$/.test(text));
   const hour = tokens.find(({ kind, text }) => kind === 'recent' && text.endsWith('hour'));
-  if (hour !== undefined) return merge(tokens, [boot, hour, ...(last === undefined ? [] : [last])], { kind: 'condition', condition: { question: 'load', column: 'uptime', is: '<', value: 3_600 } });
+  if (hour !== undefined)
+    return merge(tokens, [boot, hour, ...(last === undefined ? [] : [last])], {
+      kind: 'condition',
+      condition: { question: 'load', column: 'uptime', is: '<', value: 3_600 },
+    });
   const after = tokens.slice(tokens.indexOf(boot) + 1).find(({ text }) => !/^(last|past|within)$/.test(text));
   if (after?.kind === 'number')
     return merge(tokens, [boot, ...tokens.filter(({ text }) => /^(last|past|within)$/.test(text))], { kind: 'compare', is: '<', question: 'load' });
@@ -86,7 +110,8 @@ const bootTime: Rule = (tokens) => {
       token === boot ? retag(token, UPTIME) : token === last ? retag(token, { kind: 'superlative', order: 'bottom', sense: 'length' }) : token,
     );
   const isTime =
-    has(tokens, 'when', 'since', 'recent') || tokens.some((token) => token.text === 'how long ago' || (token.kind === 'superlative' && token.sense === 'length'));
+    has(tokens, 'when', 'since', 'recent') ||
+    tokens.some((token) => token.text === 'how long ago' || (token.kind === 'superlative' && token.sense === 'length'));
   return isTime && !has(tokens, 'not') ? merge(tokens, last === undefined ? [boot] : [boot, last], UPTIME) : tokens;
 };
 
@@ -94,10 +119,13 @@ const bootTime: Rule = (tokens) => {
 const groupsOfNodes: Rule = (tokens, lexicon) =>
   tokens.flatMap((token, at) => {
     const [previous, next] = [tokens[at - 1], tokens[at + 1]];
-    if (token.kind === 'ambiguous' && previous?.kind === 'superlative') return [retag(token, { kind: 'name', names: token.names })];
-    if (token.kind === 'ambiguous' && token.before.some((word) => /^(what|which)$/.test(word)) && has(tokens, 'name')) return [retag(token, { kind: 'topic', question: 'inventory' })];
+    if (token.kind === 'ambiguous' && (previous?.kind === 'superlative' || token.before.includes('whichever')))
+      return [retag(token, { kind: 'name', names: token.names })];
+    if (token.kind === 'ambiguous' && token.before.some((word) => /^(what|which)$/.test(word)) && has(tokens, 'name'))
+      return [retag(token, { kind: 'topic', question: 'inventory' })];
     if (token.kind !== 'number' || has(tokens, 'superlative')) return [token];
-    const size = next?.kind === 'name' ? next.names.length : previous?.kind === 'all' && (next === undefined || next.kind === 'nodes') ? lexicon.names.length : 0;
+    const size =
+      next?.kind === 'name' ? next.names.length : previous?.kind === 'all' && (next === undefined || next.kind === 'nodes') ? lexicon.names.length : 0;
     return token.value === size && size > 1 && previous?.kind !== 'compare' ? [] : [token];
   });
 
@@ -198,8 +226,12 @@ const running: Rule = (tokens) =>
     if (token.kind !== 'running') return [token];
     if (has(tokens, 'count') && tokens[at - 2]?.kind === 'unit') return [retag(token, UPTIME)];
     const earlier = tokens.slice(0, at);
-    const asksWhat = token.before.includes('what') ? !has(earlier, 'topic') : earlier[0]?.before.includes('what') === true && earlier.every(({ kind }) => kind === 'name');
-    if (asksWhat && token.text !== 'working' && !has(tokens.slice(at + 1, at + 2), 'condition', 'superlative', 'level', 'compare')) return [retag(token, { kind: 'topic', question: 'processes' })];
+    const asksWhat = token.before.includes('what')
+      ? !has(earlier, 'topic')
+      : earlier[0]?.before.includes('what') === true && earlier.every(({ kind }) => kind === 'name');
+    const isHeading = at === 0 && /^run(s|ning)$/.test(token.text) && next?.before.includes('on') === true;
+    if ((asksWhat || isHeading) && token.text !== 'working' && !has(tokens.slice(at + 1, at + 2), 'condition', 'superlative', 'level', 'compare'))
+      return [retag(token, { kind: 'topic', question: 'processes' })];
     if (has(tokens, 'topic', 'condition', 'superlative', 'compare', 'level', 'need')) return [];
     return [retag(token, token.text === 'working' ? { kind: 'topic', question: 'health', isGeneric: true } : { kind: 'online' })];
   });
@@ -246,7 +278,8 @@ const genericNouns: Rule = (tokens) =>
   tokens.flatMap((token, at) => {
     const others = phraseAround(tokens, token).filter((other) => other !== token && questionOf(other) !== undefined);
     if (token.kind === 'bad' || token.kind === 'log') {
-      if (token.kind === 'log') return isAbout(tokens, 'logs') ? [] : [retag(token, { kind: 'unknown' })];
+      if (token.kind === 'log')
+        return isAbout(tokens, 'logs') ? [] : [retag(token, has(tokens, 'any') ? { kind: 'topic', question: 'logs' } : { kind: 'unknown' })];
       return has(tokens, 'topic', 'condition') ? [] : [retag(token, { kind: 'topic', question: 'health' })];
     }
     if (token.kind !== 'topic') return [token];
@@ -261,6 +294,7 @@ const genericNouns: Rule = (tokens) =>
     if (tokens[at - 1]?.kind === 'not') return [token];
     const isSpecific = (other: Token): boolean =>
       other.kind === 'topic' && other.question !== token.question && (other.isGeneric !== true || token.question === 'health');
+    if (token.text === 'network' && tokens[at + 1]?.kind === 'nodes') return [];
     if (token.question === 'ping') return others.some((other) => isSpecific(other) && isAbout([other], 'addresses', 'ports', 'security')) ? [] : [token];
     return token.question === 'health' && others.some((other) => isSpecific(other) || (other.kind === 'condition' && other.condition.is === 'exists'))
       ? []
@@ -282,7 +316,10 @@ const tense: Rule = (tokens) =>
       since: isUptime,
       why: tokens.some(({ text }) => /^(slow|sluggish|laggy)$/.test(text)),
       today: !isAbout(tokens, 'logs') && !has(tokens, 'superlative', 'past'),
-      recent: isAbout(tokens, 'logs') || (token.text === 'latest' && !isAbout(tokens, 'inventory', 'processes')) || (!token.text.endsWith('hour') && (isUptime || isAbout(tokens, 'security', 'health', 'services'))),
+      recent:
+        isAbout(tokens, 'logs') ||
+        (token.text === 'latest' && !isAbout(tokens, 'inventory', 'processes')) ||
+        (!token.text.endsWith('hour') && (isUptime || isAbout(tokens, 'security', 'health', 'services'))),
     };
     if (/^times?$/.test(token.text) && (isUptime || isAbout(tokens, 'ping')) && !has(tokens, 'count')) return [];
     if (!Object.hasOwn(isUnderstood, token.kind)) return [token];

@@ -11,13 +11,13 @@ export const FILLERS =
   too, so, very, really, pretty, quite, just, only, still, currently, current, now, right now, at the moment, at present, presently, already, again, yet, quick, brief, simple,
   whole, entire, overall, both, either, each other one, some, doing, getting, gets, going, goes, seem, seems, sitting, level, amount, number, value, percentage, result,
   wondering, wonder, curious, possible, is it possible, able, enough, plenty, installed, pending, waiting, outstanding, behind, missing, on the network, on my network,
-  in the network, on the lan, in use right now, in total, side by side, respectively, combined with, exactly what, keep an eye on, monitor, watch, situation, breakdown, rundown, readout, figure, data, snapshot, table, picture, look like, stay, staying, keeping, interesting, way, asap, mind,
+  in the network, on the lan, in use right now, in total, side by side, respectively, combined with, exactly what, keep an eye on, monitor, watch, situation, breakdown, rundown, readout, figure, data, table, picture, look like, stay, staying, keeping, interesting, way, asap, mind,
   giving, telling, listing, finding, go, come, appear, turn up, approximately, general, basic, detailed, worried, concerned, think, hoping, love, wish, sure, double check,
   across the board, individual, individually, separately, stand, standing, sits, called, named, out there, over there, up there, over on, at all, by any chance, anymore, even,
-  against, through, into, inside, regarding, concerning, right, rather, fairly, somewhat, way too, far too, a little, kinda, sort of, become, becoming, hold, holding, report back,
-  output, look up, look into, look over, go through, go over, bring, provide, share, present, work out, identify, spot, detect, search, look for, looking for, out of them,
-  of the bunch, of all, put, under the hood, this minute, as of now, so far, live, real, actual, exact, rough, short summary, little bit, near, nearing, close to, approaching,
-  remind me what, tail, dump, grab, fetch, pull, showed up, popped up, nearly, almost, roughly, around, quite a bit, a bit, these days, actually, really need, inspect, review, examine, query, ask, take, help me, trying to, figure out, find me, interested in, idea, any idea, happen to, in celsius`);
+  against, through, into, inside, regarding, concerning, right, rather, fairly, somewhat, way too, far too, a little, kinda, sort of, become, becoming, holding, report back,
+  output, look up, look into, look over, go through, go over, name, work out, identify, spot, detect, search, look for, looking for, out of them,
+  of the bunch, of all, under the hood, this minute, as of now, so far, live, real, actual, exact, rough, short summary, little bit, near, nearing, close to, approaching,
+  remind me what, tail, dump, grab, fetch, pull, showed up, popped up, nearly, almost, roughly, around, quite a bit, a bit, these days, actually, really need, inspect, review, examine, query, ask, help me, would help, help, be aware of, aware of, trouble you, bother you, -h, trying to, figure out, find me, interested in, idea, any idea, happen to, in celsius`);
 
 /** Words with a grammatical role, by that role. */
 export const KEYWORDS = {
@@ -28,15 +28,15 @@ export const KEYWORDS = {
   comma: ',',
   not: 'not, no, non, never, neither, no longer, zero',
   without: 'without, lacking, lack, lacks',
-  except: `except, except for, apart from, other than, aside from, besides, barring, forget about, excluding, exclude, skip, skipping, ignore, ignoring, leave out, leaving out, minus, save for,
+  except: `except, except for, apart from, other than, aside from, just not, only not, but leave, but skip, but leave out, besides, barring, forget about, excluding, exclude, skip, skipping, ignore, ignoring, leave out, leaving out, minus, save for,
     not counting, not including, with the exception of, omit, omitting, but not`,
   if: 'if, whether',
   pronoun: 'it, its, they, their, them, that one, itself',
   all: 'all, every, each, everywhere, everything, everybody, everyone, every single',
-  any: 'any, anything, anyone, anybody, anywhere, something, someone, somewhere',
+  any: 'any, anything, somebody, anyone, anybody, anywhere, something, someone, somewhere',
   nodes: 'nodes, machines, boards, computers, devices, hosts, boxes, servers, ones, members, rigs, pcs, setup, mesh, cluster, fleet, homelab',
   node: 'node, machine, board, computer, device, host, box, server, one, member',
-  system: 'system, systems',
+  system: 'system, systems, sys',
   count: 'how many, count, number of',
   anomalies: `anomalies, anomaly, unusual, unexpected, funny, fishy, inconsistent, mismatch, outlier, difference, differs, differ, different, compare, comparison, compared, versus, odd, weird, strange, suspicious, abnormal,
     out of the ordinary, stands out, stand out, odd one out, the same, same`,
@@ -75,9 +75,9 @@ export const LEVELS = {
 
 /** `size` words rank by total size where a query has one; `length` words rank by time. */
 export const SUPERLATIVES = [
-  ['top', 'amount', 'most'],
-  ['bottom', 'amount', 'least, fewest'],
-  ['top', 'level', 'highest, greatest, heaviest, maximum, max, descending, high to low, decreasing'],
+  ['top', 'amount', 'most, under the most, under most'],
+  ['bottom', 'amount', 'least, fewest, under the least'],
+  ['top', 'level', 'highest, under the highest, under the heaviest, greatest, heaviest, maximum, max, descending, high to low, decreasing'],
   ['bottom', 'level', 'lowest, lightest, minimum, min, ascending, low to high, increasing'],
   ['top', 'size', 'biggest, largest, hungriest'],
   ['bottom', 'size', 'smallest'],
@@ -99,7 +99,7 @@ export const COMPARISONS = {
 
 /** Comparisons that follow their number. */
 export const BOUNDS = {
-  '>=': 'or more, or higher, or above, or over, or greater, or longer, or hotter, or warmer, or fuller, and above, and up, and over',
+  '>=': 'or more, or higher, or above, or over, or greater, or longer, or hotter, or warmer, or fuller, and above, +, and up, and over',
   '<=': 'or less, or lower, or below, or under, or fewer, or cooler, and below, and under',
 } as const;
 

@@ -86,7 +86,7 @@ export class Lexicon {
     for (const skill of this.skills) this.#addSkill(skill);
     for (const name of this.names) {
       const parts = partsOf(name);
-      const spoken = [parts.join(' '), parts.join(''), parts.join('-'), parts.toReversed().join(' '), parts.join(' ').replace(/\b1\b/, 'one')];
+      const spoken = [parts.join(' '), parts.join(''), parts.join('-'), parts.join('_'), parts.toReversed().join(' '), parts.join(' ').replace(/\b1\b/, 'one')];
       this.#add({ kind: 'name', names: [name] }, parts.length > 1 ? spoken : []);
     }
     for (const name of this.names) this.#add({ kind: 'name', names: [name] }, [name.toLowerCase()], true);

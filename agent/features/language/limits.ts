@@ -16,6 +16,8 @@ export const SENTENCE_LIMITS = {
   choicesMax: 3,
   /** Unknown words that are checked for typos; a sentence with more is not corrected. */
   typosMax: 4,
+  /** Corrected sentences that are tried. */
+  correctionsMax: 4,
   /** A number without a unit is taken as a percentage only above this: "load over 2" is asked about. */
   barePercentMin: 16,
   /** How many "the hottest nodes" are. */

@@ -14,11 +14,12 @@ import { parseGuard, parseTarget, withGuard } from './parse-target.ts';
 import { ask, spanOf } from './reading.ts';
 import { findWords, textOf, type Word } from './tokenize.ts';
 
-type Stage = { readonly selection: Selection } & ({ readonly acts: readonly Act[] } | { readonly as: QuestionClause['as'] });
+type Stage = { readonly selection: Selection } & ({ readonly acts: readonly Act[] } | { readonly as: QuestionClause['as']; readonly isRankCounted?: boolean });
 
 const CONNECTOR = /^(?: ?(?:,|and|then|also|afterwards|after that|next|finally|(?:when|once) (?:that is |it is |you are )?(?:done|finished))(?!\S))+/;
 const QUESTION_START = /^(show|check|tell|list|display|see|find|give|get|report|what|which|how|is|are|scan|ping)$/;
-const GUARD = /(?<!\S)(?:, )?(?:but )?(?:only )?(?<word>if|unless|provided that|provided|as long as|in case|when|whenever)(?!\S)/;
+const GUARD =
+  /(?<!\S)(?:, )?(?:but )?(?:only )?(?<word>if|unless|provided that|provided|as long as|in case|when(?! (?:did|was|were|does|will|has) )|whenever)(?!\S)/;
 const NOW =
   /(?<!\S)(?:right now|right away|straight away|immediately|now|asap|again|too|as well|afterwards|afterward|after that|after|first|(?:when|once) (?:it is |that is )?(?:done|finished))$/;
 /** Verbs that begin questions as well as orders. */
@@ -55,10 +56,11 @@ export function parseClauses({ words, isQuestion, endsAsQuestion, allowsGerund, 
     }
     // In "is attic hot? then reboot it", the question mark ends an earlier clause.
     if (isQuestion && (previous === undefined || 'acts' in previous || endsAsQuestion)) rejectQuestion(order.acts[0]?.action ?? '');
+    if (at === 0 && /\bafter(wards?| that)?$/.test(textOf(clause))) ask('after what?');
     const acts = [...waiting, ...order.acts];
     if (leadingGuard !== undefined && guardAt !== undefined) ask('a sentence takes one "if".');
     const guardWords = leadingGuard ?? (guardAt === undefined ? undefined : clause.slice(guardAt.from));
-    if (order.target === undefined && !order.hasPronoun && previous === undefined && guardWords === undefined && at < clauses.length - 1) {
+    if (order.target === undefined && order.pronoun === undefined && previous === undefined && guardWords === undefined && at < clauses.length - 1) {
       waiting = acts;
       continue;
     }
@@ -67,17 +69,19 @@ export function parseClauses({ words, isQuestion, endsAsQuestion, allowsGerund, 
       leadingGuard !== undefined &&
       order.target === undefined &&
       guard !== undefined &&
-      (guard.selection.query.on.length === 1 || (guard.isAnyNode && order.hasPronoun));
+      (guard.selection.query.on.length === 1 || (guard.isAnyNode && order.pronoun !== undefined));
     const target = isOwnSubject ? guard.selection : (order.target ?? previous?.selection);
     const end = withoutNow(clause.slice(0, guardAt?.from)).at(-1)?.end ?? 0;
     if (target === undefined)
       return ask(
         'which nodes? Name them, or say "all nodes".',
         { start: end, end },
-        ...(order.hasPronoun ? [] : [...lexicon.names.slice(0, lexicon.names.length > 3 ? 0 : 3), 'all nodes'].map((name) => ` ${order.preposition}${name}`)),
+        ...(order.pronoun !== undefined
+          ? []
+          : [...lexicon.names.slice(0, lexicon.names.length > 3 ? 0 : 3), 'all nodes'].map((name) => ` ${order.preposition}${name}`)),
       );
     if (order.target === undefined && previous !== undefined)
-      referBack(stages, previous, acts, guard === undefined ? undefined : withGuard({ ...target, questions: usedQuestions(target) }, guard), order.hasPronoun);
+      referBack(stages, previous, acts, guard === undefined ? undefined : withGuard({ ...target, questions: usedQuestions(target) }, guard), order.pronoun);
     else {
       if (at > 1 && clauses[0] !== undefined && findWords(clauses[0], GUARD)?.from === 0 && leadingGuard === undefined)
         ask('does the condition apply to both orders? Say one sentence for each.');
@@ -93,8 +97,10 @@ function usedQuestions(selection: Selection): readonly string[] {
 }
 
 /** Adds actions on "it" or "them". They join the previous stage where possible, so that its nodes are selected only once. */
-function referBack(stages: Stage[], previous: Stage, acts: readonly Act[], guarded: Selection | undefined, hasPronoun: boolean): void {
+function referBack(stages: Stage[], previous: Stage, acts: readonly Act[], guarded: Selection | undefined, pronoun: string | undefined): void {
   const { selection } = previous;
+  const isUncounted = !('acts' in previous) && selection.rank !== undefined && selection.rank.count > 1 && previous.isRankCounted !== true;
+  if ((pronoun === 'it' && selection.query.on.length > 1) || isUncounted) ask('which nodes? Name them, or say how many.');
   if ('acts' in previous) {
     if (guarded === undefined) stages[stages.length - 1] = { selection, acts: [...previous.acts, ...acts] };
     else if (isMeasured(selection)) ask('a sentence takes one condition for the same nodes.');
@@ -102,7 +108,7 @@ function referBack(stages: Stage[], previous: Stage, acts: readonly Act[], guard
     return;
   }
   const isSelective = isMeasured(guarded ?? selection) || selection.query.on.length + selection.query.needs.length > 0;
-  if (!isSelective || (!hasPronoun && selection.query.on.length !== 1) || previous.as === 'presence' || previous.as === 'anomalies')
+  if (!isSelective || (pronoun === undefined && selection.query.on.length !== 1) || previous.as === 'presence' || previous.as === 'anomalies')
     ask('which nodes? Name them, or say "all nodes".');
   const target = guarded ?? { ...selection, questions: usedQuestions(selection) };
   if (selection.questions.every((name) => target.questions.includes(name))) stages.pop();
@@ -129,7 +135,8 @@ function guardOf(
 
 function questionStage(words: readonly Word[], previous: Stage | undefined, lexicon: Lexicon): Stage {
   const { selection, as, tokens } = parseQuestion(words, lexicon);
-  if (previous === undefined || has(tokens, 'name', 'nodes', 'node', 'all', 'any', 'need')) return { selection, as };
+  if (previous === undefined || has(tokens, 'name', 'nodes', 'node', 'all', 'any', 'need'))
+    return { selection, as, isRankCounted: tokens.some((token) => token.kind === 'rank' && token.isCounted) };
   if (isMeasured(previous.selection)) ask('which nodes? They may no longer match after the first step, so name them.');
   return { selection: { ...selection, query: previous.selection.query }, as };
 }
@@ -153,7 +160,9 @@ function baseForm(word: Word): Word {
 /** "Attic rebooted", after "I need". */
 function wishAsOrder(words: readonly Word[]): readonly Word[] {
   const [first] = words;
-  return first !== undefined && /^(rebooted|restarted|updated|upgraded|patched)$/.test(words.at(-1)?.text ?? '') ? [{ ...first, text: 'get', end: first.start }, ...words] : words;
+  return first !== undefined && /^(rebooted|restarted|updated|upgraded|patched)$/.test(words.at(-1)?.text ?? '')
+    ? [{ ...first, text: 'get', end: first.start }, ...words]
+    : words;
 }
 
 /** "On attic, restart nginx" becomes "restart nginx on attic". */
@@ -182,7 +191,11 @@ export function beginsOrder(words: readonly Word[], lexicon: Lexicon): boolean {
     `${first} ${second}` === 'back up' ||
     words
       .slice(1, 5)
-      .some(({ text }) => /^(script|skill|update[sd]?|upgrade[sd]?|reboot(ed)?|restart(ed)?|date|down|offline)$|\/|\.\w+$/.test(text) || lexicon.skills.includes(`skill=${text}`))
+      .some(
+        ({ text }) =>
+          /^(script|skill|update[sd]?|upgrade[sd]?|reboot(ed)?|restart(ed)?|date|down|offline)$|\/|\.\w+$/.test(text) ||
+          lexicon.skills.includes(`skill=${text}`),
+      )
   );
 }
 

@@ -18,7 +18,8 @@ export interface OrderClause {
   readonly acts: readonly Act[];
   /** Undefined if the clause leaves the nodes to another one. */
   readonly target: Selection | undefined;
-  readonly hasPronoun: boolean;
+  /** The words that refer back, such as "it". */
+  readonly pronoun: string | undefined;
   /** The words that would come before a node's name. */
   readonly preposition: string;
 }
@@ -48,8 +49,8 @@ const TEMPLATES = Object.entries({
   reboot: [
     '(turn|switch|power) {nodes} off and [back] on [again]',
     '([soft] reboot|restart|bounce|power-cycle|power cycle) {nodes}',
-'a (reboot|restart) of {nodes}',
-'get {nodes} (rebooted|restarted)',
+    'a (reboot|restart) of {nodes}',
+    'get {nodes} (rebooted|restarted)',
     '(do|perform) (reboot|restart) {place}',
     'give {nodes} [quick] (reboot|restart)',
     '{names} (reboot|restart)',
@@ -57,9 +58,9 @@ const TEMPLATES = Object.entries({
   shutdown: [
     '(shutdown|poweroff|halt|(shut|power) down|(turn|switch|power|shut) off) {nodes}',
     '(shut|power|bring|take) {nodes} down',
-'(bring|take) down {nodes}',
-'take {nodes} offline',
-'a shutdown of {nodes}',
+    '(bring|take) down {nodes}',
+    'take {nodes} offline',
+    'a shutdown of {nodes}',
     '(turn|switch|power|shut) {nodes} off',
     '{names} (shutdown|poweroff|(shut|power) down|(turn|switch|power) off)',
   ],
@@ -83,7 +84,11 @@ const TEMPLATES = Object.entries({
     '(run|execute) {here} {names}',
     '[have] {names} run {here}',
   ],
-  'fetch-file': [`${FETCH} {there} (from|off [of]) {nodes} [to here|here]`, '(fetch|download|grab|retrieve) [file] {there} [on] {names}', '(fetch|get|download|grab|retrieve) {names} {there}'],
+  'fetch-file': [
+    `${FETCH} {there} (from|off [of]) {nodes} [to here|here]`,
+    '(fetch|download|grab|retrieve) [file] {there} [on] {names}',
+    '(fetch|get|download|grab|retrieve) {names} {there}',
+  ],
   'push-file': [
     `${PUSH} [local] [file] {file} [over] (to|at|as|into) {there} {place}`,
     `${PUSH} [local] [file] {file} [over] (to|on|onto) {nodes} (as|at|to|under) {there}`,
@@ -94,11 +99,9 @@ const TEMPLATES = Object.entries({
     `${COPY} {source} {folder} [over] (to|onto) {names}`,
     `${COPY} {folder} [over] (to|onto) {names} from {source}`,
     `${COPY} {folder} {source} to {names}`,
-'{folder} [from] {source} to {names} copy',
+    '{folder} [from] {source} to {names} copy',
   ],
-}).flatMap(([action, sources]) =>
-  sources.map((source) => ({ action, template: parseTemplate(source), isVerbFirst: !/^(a |\{|\[have)/.test(source) })),
-);
+}).flatMap(([action, sources]) => sources.map((source) => ({ action, template: parseTemplate(source), isVerbFirst: !/^(a |\{|\[have)/.test(source) })));
 
 /** The verbs that an order can begin with. */
 export const ORDER_VERBS: ReadonlySet<string> = new Set(TEMPLATES.filter(({ isVerbFirst }) => isVerbFirst).flatMap(({ template }) => firstWordsOf(template)));
@@ -106,7 +109,9 @@ export const ORDER_WORDS: readonly string[] = TEMPLATES.flatMap(({ template }) =
 
 const ARTICLES: ReadonlySet<string> = new Set(['the', 'a', 'an', 'my', 'our', ',']);
 const NO_NAME =
-  /^(not|no|nothing|none|never|it|them|all|every|any|some|something|everything|this|that|these|those|other|another|only|just|both|either|neither|half|again|\d+)$/;
+  /^(not|no|nothing|none|never|it|them|all|every|any|some|something|everything|this|that|these|those|other|another|only|just|both|either|neither|half|again|later|soon|tomorrow|tonight|stuff|things|\d+)$/;
+/** Words with another meaning that are also common names of services. */
+const SERVICE_NOUNS = /^(agent|network|bluetooth|syslog|app|monitor|status|data|live|test|watch|stats|search|speaker)$/;
 const PREPOSITION = /^(on|of|at|for|across|in|to|everywhere|there)$/;
 
 /** Undefined if no template matches. */
@@ -158,7 +163,7 @@ function content(words: readonly Word[] = []): readonly Word[] {
 function matcherFor(lexicon: Lexicon): Matcher {
   const isService = ({ text }: Word): boolean => {
     const tag = lexicon.get(text);
-    const isFree = tag === undefined || tag.kind === 'service' || /^(agent|network|bluetooth|syslog|cpufrequtils)$/.test(text);
+    const isFree = tag === undefined || ['service', 'unsupported', 'change'].includes(tag.kind) || SERVICE_NOUNS.test(text);
     return isFree && !NO_NAME.test(text) && !resemblesName(text, lexicon);
   };
   const kindsOf = (words: readonly Word[]): string => {
@@ -199,7 +204,7 @@ function orderOf(action: string, captures: Captures, lexicon: Lexicon): OrderCla
   );
   const target = parseTarget(nodes, lexicon, captures['place'] !== undefined);
   for (const word of said('service')) {
-    const near = SERVICES.find((known) => known.length >= 5 && editDistance(known, word.text) === 1);
+    const near = SERVICES.find((known) => known.length >= 5 && !word.text.startsWith(known) && editDistance(known, word.text) === 1);
     if (near !== undefined && !SERVICES.includes(word.text)) ask(`is the service called ${word.raw}?`, word, near, `service ${word.raw}`);
   }
   const words = said('service', 'known', 'word', 'skill', 'file', 'here', 'there').map(({ raw }) => raw);
@@ -212,7 +217,7 @@ function orderOf(action: string, captures: Captures, lexicon: Lexicon): OrderCla
   return {
     acts: lists.map((list) => ({ kind: 'act', action, words: list })),
     target,
-    hasPronoun: target === undefined && nodes.length > 0,
+    pronoun: target === undefined && nodes.length > 0 ? nodes.at(-1)?.text : undefined,
     preposition: captures['place'] === undefined ? '' : 'on ',
   };
 }

@@ -17,8 +17,11 @@ const LEFTOVERS: readonly Token['kind'][] = ['number', 'compare', 'bound', 'fold
 /** Words of queries that are verbs of change at the start of a sentence. */
 const IMPERATIVE =
   /^(?:open (?:up|the|a|all|port) |(?:secure|mount|expose) (?!points?\b)|(?:cool|warm|heat|load) (?:the|up|my) |cool (?!nodes|machines)|free (?:some|the|more|a) |log (?:in|into|on to|out|off) |test (?:the )?(?:ram|memory|disk)|use |(?:take|put|knock) .*\b(?:down|off|offline|online)\b|bring .*\b(?:back|online)\b)/;
-/** Measures that people list without "and": "cpu memory disk". */
-const LISTED = ['load', 'memory', 'disk'];
+const SEPARATORS: readonly Token['kind'][] = ['and', 'or', 'but', 'comma', 'if', 'nodes', 'node', 'pronoun', 'all', 'any'];
+const MEASURES = ['load', 'memory', 'disk', 'temperature'];
+const SIZED = ['disk', 'memory', 'processes', 'security', 'inventory'];
+/** The queries that each aspect can be said of: "updates available", "ports in use", "which kernel does it use". */
+const ASPECT_QUERIES = { total: SIZED, free: [...SIZED, 'load'], used: [...SIZED, 'load', 'temperature', 'ports', 'services', 'addresses'] };
 
 export function parseQuestion(words: readonly Word[], lexicon: Lexicon, context: Context = {}): QuestionClause {
   if (IMPERATIVE.test(textOf(words))) throw new ParseError('refused', `"${words[0]?.text ?? ''}" changes something (class: policy), and no sentence does that`);
@@ -60,8 +63,9 @@ function withDefaults(phrase: Phrase, words: readonly Word[], lexicon: Lexicon, 
   if (aspect !== undefined) ask(`${aspect.text}: disk, memory or CPU?`, { start: aspect.start, end: aspect.start }, 'disk ', 'memory ', 'cpu ');
   const specific = implied.find(({ question }) => question !== 'health') ?? implied[0];
   if (specific !== undefined) return add(specific.question);
+  if (words[0]?.text === 'how' && has(tokens, 'name', 'all') && phrase.fillers.length === 1) return add('health');
   if (context.questions?.[0] !== undefined && has(tokens, 'anomalies')) return add(context.questions[0]);
-  const isListing = (has(tokens, 'nodes', 'need') || /^is .* (on|there)$/.test(textOf(words))) && !has(tokens, 'anomalies');
+  const isListing = (has(tokens, 'nodes', 'need') || textOf(words).endsWith(' list') || /^is .* (on|there)$/.test(textOf(words))) && !has(tokens, 'anomalies');
   if (isListing) return add('health', retag(first, { kind: 'online' }));
   const subject =
     tokens
@@ -72,77 +76,63 @@ function withDefaults(phrase: Phrase, words: readonly Word[], lexicon: Lexicon, 
   return ask(`what do you want to know of ${subject}?`, spanOf(words), ...['health', 'load', 'disk usage'].map((topic) => `${verb}${topic} of ${subject}`));
 }
 
-export function rejectLeftovers(tokens: readonly Token[], lexicon: Lexicon): void {
-  const questions = tokens.flatMap((token) => lexicon.question(questionOf(token) ?? '') ?? []);
+function rejectLeftovers(tokens: readonly Token[], lexicon: Lexicon): void {
   for (const [at, token] of tokens.entries()) {
     const next = tokens[at + 1];
-    // "How many days", "in percent": a unit alone is fine if the answer has it.
-    const isUnused =
-      LEFTOVERS.includes(token.kind) ||
-      (token.kind === 'unit' &&
-        (token.text.includes('f') || !questions.some(({ columns, name }) => name !== 'logs' && columns.some(({ unit }) => unit === token.scale.unit)))) ||
-      (token.kind === 'aspect' &&
-        !(token.aspect === 'used'
-          ? questions.some(({ name }) => !['ping', 'health', 'logs'].includes(name))
-          : isAbout(tokens, 'disk', 'memory', 'processes', 'security', 'inventory') || (token.aspect === 'free' && isAbout(tokens, 'load'))));
-    if (isUnused) ask(`what does "${token.raw}" refer to?`);
-    if (
-      token.kind === 'condition' &&
-      next?.kind === 'name' &&
-      next.before.length === 0 &&
-      
-      token.before.includes('of') && token.condition.is !== 'exists'
-    )
+    if (isUnused(token, tokens, lexicon)) ask(`what does "${token.raw}" refer to?`);
+    if (token.kind === 'condition' && token.condition.is !== 'exists' && token.before.includes('of') && next?.kind === 'name' && next.before.length === 0)
       ask(`is ${next.text} meant, or every node that is ${token.text}?`, spanOf([token, next]), next.text, `${token.text} nodes`);
-    // "GPU temperature" is not the temperature of nodes with a GPU.
-    const isPart = token.kind === 'need' && !token.term.includes('=') && !has(tokens, 'nodes', 'node', 'name', 'all', 'any');
-    if (
-      isPart ||
-      (token.kind === 'need' && !token.term.includes('=') && has(tokens, 'name') && has(tokens, 'topic') && !has(tokens, 'online', 'nodes')) ||
-      (token.kind === 'need' &&
-        !token.term.includes('=') &&
-        next?.kind === 'topic' &&
-        next.before.length === 0 &&
-        !has(tokens, 'online') &&
-        !token.before.includes('with'))
-    )
-      if (!token.before.some((word) => /^(with|has|have)$/.test(word))) throw new ParseError('unknown', `no query reports on the ${token.text} itself`);
+    if (isDevice(token, next, tokens)) throw new ParseError('unknown', `no query reports on the ${token.text} itself`);
   }
+}
+
+/** A unit ("in percent") or an aspect ("free") needs no condition if the answer shows it anyway. */
+function isUnused(token: Token, tokens: readonly Token[], lexicon: Lexicon): boolean {
+  const questions = tokens.flatMap((other) => lexicon.question(questionOf(other) ?? '') ?? []);
+  if (token.kind === 'unit')
+    return token.text.includes('f') || !questions.some(({ columns, name }) => name !== 'logs' && columns.some(({ unit }) => unit === token.scale.unit));
+  if (token.kind === 'aspect') return !isAbout(tokens, ...ASPECT_QUERIES[token.aspect]);
+  return LEFTOVERS.includes(token.kind) || (token.kind === 'any' && token.before.at(-1) === 'tell');
+}
+
+/** "GPU temperature" is about the GPU, not about nodes that have one. */
+function isDevice(token: Token, next: Token | undefined, tokens: readonly Token[]): boolean {
+  if (token.kind !== 'need' || token.term.includes('=') || token.before.some((word) => /^(with|has|have)$/.test(word))) return false;
+  if (!has(tokens, 'nodes', 'node', 'name', 'all', 'any')) return true;
+  return !has(tokens, 'online') && ((has(tokens, 'name') && !has(tokens, 'nodes')) || (next?.kind === 'topic' && next.before.length === 0));
 }
 
 /** Two queries without a conjunction between them form a compound that no query answers: "disk temperature", "processes using the most CPU". */
 export function rejectCompounds(tokens: readonly Token[]): void {
-  const isList = tokens.filter((token) => token.kind === 'topic' && isAbout([token], ...LISTED, 'temperature')).length >= 3;
   let previous: Token | undefined;
   for (const [at, token] of tokens.entries()) {
-    if (
-      has([token], 'and', 'or', 'but', 'comma', 'if', 'nodes', 'node', 'pronoun', 'all', 'any') &&
-      !(token.kind === 'any' && tokens[at + 1]?.kind === 'topic')
-    )
-      previous = undefined;
+    const isDeterminer = token.kind === 'any' && tokens[at + 1]?.kind === 'topic';
+    if (SEPARATORS.includes(token.kind) && !isDeterminer) previous = undefined;
     if (questionOf(token) === undefined) continue;
-    const isNodeSet =
-      token.kind !== 'topic' &&
-      (has(tokens.slice(at + 1, at + 3), 'nodes', 'node') ||
-        token.before.some((word) => /^(where|whichever|whatever|whoever|those)$/.test(word)) ||
-        (token.kind === 'rank' && token.text.endsWith('est') && token.before.includes('the')));
-    const isPair =
-      previous?.kind === 'topic' &&
-      token.kind === 'topic' &&
-      token.before.length === 0 &&
-      (isList ||
-        (isAbout([previous], ...LISTED, 'temperature') && isAbout([token], 'memory', 'disk')) ||
-        previous.text === 'uptime' ||
-        token.text === 'uptime');
-    const isSecondProperty = previous !== undefined && previous.kind !== 'topic' && token.kind !== 'topic';
-    const isOwnClause = previous !== undefined && previous.kind !== 'topic' && token.before.some((word) => /^(show|list|give|tell|get)$/.test(word));
-    if (previous !== undefined && questionOf(previous) !== questionOf(token) && !isNodeSet && !isPair && !isSecondProperty && !isOwnClause)
-      ask(
-        `no query combines "${previous.text}" with "${token.text}".`,
-        { start: previous.end, end: previous.end },
-        ...(previous.kind === 'topic' && token.kind === 'topic' ? [' and'] : []),
-      );
     if (previous?.text.startsWith('how long') === true && token.kind === 'condition') ask('only the current value is known, not how long it has lasted.');
+    if (previous !== undefined && questionOf(previous) !== questionOf(token) && !isSeparate(previous, token, tokens)) {
+      const joined = previous.kind === 'topic' && token.kind === 'topic' ? [' and'] : [];
+      ask(`no query combines "${previous.text}" with "${token.text}".`, { start: previous.end, end: previous.end }, ...joined);
+    }
     previous = token;
   }
+}
+
+function isSeparate(previous: Token, token: Token, tokens: readonly Token[]): boolean {
+  const follows = (pattern: RegExp): boolean => token.before.some((word) => pattern.test(word));
+  // "Hot busy nodes", "if it is hot show the load".
+  if (previous.kind !== 'topic') return token.kind !== 'topic' || follows(/^(show|list|give|tell|get)$/);
+  // "The load of hot nodes", "the load of the hottest".
+  if (token.kind !== 'topic') {
+    const at = tokens.indexOf(token);
+    return (
+      has(tokens.slice(at + 1, at + 3), 'nodes', 'node') ||
+      follows(/^(where|whichever|whatever|whoever|those)$/) ||
+      (token.text.endsWith('est') && follows(/^the$/))
+    );
+  }
+  // "CPU memory disk" is a list without commas.
+  const isLongList = tokens.filter((other) => other.kind === 'topic' && isAbout([other], ...MEASURES)).length >= 3;
+  const isPair = (isAbout([previous], ...MEASURES) && isAbout([token], 'memory', 'disk')) || previous.text === 'uptime' || token.text === 'uptime';
+  return token.before.length === 0 && (isLongList || isPair);
 }

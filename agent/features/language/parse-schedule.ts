@@ -1,5 +1,5 @@
 /** A whole sentence: its time, its clauses, and what to notify about ("every night run a security scan and tell me if anything is odd"). Pure. */
-import { type Graph, type Step, stepOf } from '#agent/features/plans/graph.ts';
+import { type Graph, type Step, stepOf, stepsOf } from '#agent/features/plans/graph.ts';
 import { removeCourtesy, trim, type Utterance } from './courtesy.ts';
 import { has } from './disambiguate.ts';
 import type { Lexicon } from './lexicon.ts';
@@ -45,6 +45,9 @@ export function parseSentence(utterance: Utterance, lexicon: Lexicon): Graph {
       : parseClauses({ ...utterance, words: main, allowsGerund: utterance.allowsGerund || inner.allowsGerund }, lexicon, time.isRecurring);
   const steps = clause === undefined ? (graph ?? []) : graph === undefined ? notifyAlone(clause, lexicon) : withNotification(graph, clause, lexicon);
   if (stepOf(steps, 'act') !== undefined) checkOrderTime(time, main, words);
+  const isSeveral = stepsOf(steps, 'query').length > 1 || stepsOf(steps, 'act').length > 1;
+  if (isSeveral && !time.isRecurring && time.spans.some(({ start }) => start > (main[0]?.start ?? 0)))
+    ask('do all steps wait, or only the last? To delay all, say the time first.');
   return [time.step(), ...steps];
 }
 

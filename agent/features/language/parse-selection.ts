@@ -55,7 +55,8 @@ function joinNames(tokens: readonly Token[]): readonly Token[] {
   for (const [at, token] of tokens.entries()) {
     if (token.kind !== 'name') continue;
     const [previous, next] = [tokens[at - 1], tokens[at + 1]];
-    if (previous?.kind === 'node' && token.before.every((word) => /^(called|named)$/.test(word)) && !has(tokens.slice(0, at), 'rank')) return joinNames(merge(tokens, [previous, token], token));
+    if (previous?.kind === 'node' && token.before.every((word) => /^(called|named)$/.test(word)) && !has(tokens.slice(0, at), 'rank'))
+      return joinNames(merge(tokens, [previous, token], token));
     if (next?.kind === 'node' && next.before.length === 0) return joinNames(merge(tokens, [token, next], token));
     const length = tokens.slice(at + 1).findIndex((other) => !has([other], ...CONJUNCTIONS));
     const other = tokens[at + 1 + length];

@@ -23,7 +23,12 @@ export function parseTarget(all: readonly Word[], lexicon: Lexicon, takesPreposi
     takesPreposition && /^(on|of|at|for|across|in|to|from|onto|off)$/.test(all[0]?.text ?? '') && lexicon.get(textOf(all.slice(0, 3)))?.kind !== 'need';
   const words = all.slice(leads ? 1 : 0).map((word) => (/^systems?$/.test(word.text) ? { ...word, text: word.text.replace('system', 'node') } : word));
   const isWholeMesh = leads && /^(?:the |my )?(?:whole |entire )?(?:mesh|cluster|fleet)$/.test(textOf(words));
-  if (isWholeMesh) return parseTarget(words.slice(-1).map((word) => ({ ...word, text: 'everything' })), lexicon, false);
+  if (isWholeMesh)
+    return parseTarget(
+      words.slice(-1).map((word) => ({ ...word, text: 'everything' })),
+      lexicon,
+      false,
+    );
   const only = [words[0], words.at(-1)].filter((word) => /^(only|just)$/.test(word?.text ?? ''));
   const phrase = parsePhrase(
     words.filter((word) => !only.includes(word)),

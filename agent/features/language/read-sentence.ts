@@ -1,5 +1,5 @@
 /** From a sentence to a plan, a question back, or a refusal (docs/internals/sentences.md). Pure, and the same on every node. */
-import { type Graph, stepOf } from '#agent/features/plans/graph.ts';
+import { type Graph, graphId, stepOf } from '#agent/features/plans/graph.ts';
 import { planFault } from '#agent/features/plans/type-check.ts';
 import { COURTESY_WORDS, POLITE_WORDS, removeCourtesy, type Utterance } from './courtesy.ts';
 import { type LoadedIntent, matchIntent } from './intents.ts';
@@ -10,36 +10,61 @@ import { ORDER_WORDS } from './parse-order.ts';
 import { parseSentence, SCHEDULE_WORDS } from './parse-schedule.ts';
 import { TIME_WORDS } from './parse-time.ts';
 import { applyEdits, ask, type Edit, ParseError, type PlanReading, type Reading, type Rejection } from './reading.ts';
-import { suggest } from './spelling.ts';
+import { suggest, type Suggestion } from './spelling.ts';
 import { literalsOf } from './template.ts';
 import { NUMBER_WORDS, tokenize, type Word } from './tokenize.ts';
 
 const dictionaries = new WeakMap<Lexicon, ReadonlySet<string>>();
 
+interface Typo extends Suggestion {
+  readonly word: Word;
+}
+
+type Parse = (sentence: string) => Reading;
+
 export function readSentence(sentence: string, lexicon: Lexicon, intents: readonly LoadedIntent[] = []): Reading {
-  const read = (text: string): Reading => readExactly(text, lexicon, intents);
-  const exact = read(sentence);
+  const parse: Parse = (text) => readExactly(text, lexicon, intents);
+  const exact = parse(sentence);
   if (exact.kind === 'graph') return exact;
-  const withChoices = (rejection: Rejection, candidates: readonly string[]): Rejection => ({
-    ...rejection,
-    choices: [...new Set(candidates)].filter((candidate) => read(candidate).kind === 'graph').slice(0, LIMITS.choicesMax),
-  });
   const typos = exact.isNotAnOrder === true ? [] : typosIn(sentence, lexicon, intents);
-  if (typos.length === 0) return withChoices(exact, exact.choices);
-  const edits = typos.map(({ word, words }): Edit => ({ ...word, text: words[0] ?? '' }));
-  const corrected = applyEdits(sentence, edits);
-  const reading = read(corrected);
-  // A change is never planned from a guess. Only its courtesy words may be misspelt.
-  const isSafe = reading.kind === 'graph' && (!changesSomething(reading) || edits.every(({ text }) => COURTESY_WORDS.has(text)));
-  if (isSafe && typos.every(({ isCertain }) => isCertain)) return { ...reading, corrections: typos.map(({ word, words }) => [word.raw, words[0] ?? '']) };
-  const alternatives = typos.flatMap(({ word, words }, at) => words.slice(1).map((text) => applyEdits(sentence, edits.with(at, { ...word, text }))));
-  const offered = withChoices(exact, [corrected, ...alternatives, ...exact.choices, ...(reading.kind === 'graph' ? [] : reading.choices)]);
-  if (offered.choices.length > 0)
-    return exact.kind === 'refused' ? { ...offered, kind: 'unknown', message: `"${typos[0]?.word.raw ?? ''}" has no meaning here` } : offered;
-  const [{ word, words } = { word: undefined, words: [] }] = typos;
-  return exact.kind === 'unknown' && exact.message.startsWith(`"${word?.raw ?? ''}"`)
-    ? { ...offered, message: `${exact.message}; did you mean "${words[0] ?? ''}"?` }
-    : offered;
+  return corrected(sentence, typos, parse) ?? withChoices(exact, sentence, typos, parse);
+}
+
+/** One edit for each typo, in every combination. */
+function combinations(typos: readonly Typo[], list: 'words' | 'likely'): readonly (readonly Edit[])[] {
+  const all = typos.reduce<readonly (readonly Edit[])[]>(
+    (sets, typo) => sets.flatMap((set) => typo[list].map((text) => [...set, { ...typo.word, text }])),
+    [[]],
+  );
+  return typos.length === 0 ? [] : all.slice(0, LIMITS.correctionsMax);
+}
+
+/** The plan, if all likely corrections that parse agree on it. A change is never planned from a guess: only its courtesy words may be misspelt. */
+function corrected(sentence: string, typos: readonly Typo[], parse: Parse): PlanReading | undefined {
+  const plans = combinations(typos, 'likely').flatMap((edits) => {
+    const reading = parse(applyEdits(sentence, edits));
+    return reading.kind === 'graph' ? [{ edits, reading }] : [];
+  });
+  const [first] = plans;
+  if (first === undefined || new Set(plans.map(({ reading }) => graphId(reading.graph))).size > 1) return undefined;
+  if (changesSomething(first.reading) && !first.edits.every(({ text }) => COURTESY_WORDS.has(text))) return undefined;
+  return { ...first.reading, corrections: first.edits.map(({ start, end, text }) => [sentence.slice(start, end), text]) };
+}
+
+/** Offers only sentences that have a plan, and each plan once. */
+function withChoices(rejection: Rejection, sentence: string, typos: readonly Typo[], parse: Parse): Rejection {
+  const respelt = combinations(typos, 'words').map((edits) => applyEdits(sentence, edits));
+  const choices = new Map<string, string>();
+  for (const candidate of [...respelt, ...rejection.choices]) {
+    const reading = choices.size < LIMITS.choicesMax ? parse(candidate) : undefined;
+    if (reading?.kind === 'graph' && !choices.has(graphId(reading.graph))) choices.set(graphId(reading.graph), candidate);
+  }
+  const result = { ...rejection, choices: [...choices.values()] };
+  const [typo] = typos;
+  if (typo === undefined) return result;
+  const unknown = `"${typo.word.raw}" has no meaning here`;
+  if (choices.size > 0) return rejection.kind === 'refused' ? { ...result, kind: 'unknown', message: unknown } : result;
+  return rejection.message === unknown ? { ...result, message: `${unknown}; did you mean "${typo.words[0] ?? ''}"?` } : result;
 }
 
 export function changesSomething({ graph, intent }: PlanReading): boolean {
@@ -91,11 +116,7 @@ function checked(graph: Graph, lexicon: Lexicon): Graph {
   return fault === undefined ? graph : ask(fault);
 }
 
-function typosIn(
-  sentence: string,
-  lexicon: Lexicon,
-  intents: readonly LoadedIntent[],
-): readonly { readonly word: Word; readonly words: readonly string[]; readonly isCertain: boolean }[] {
+function typosIn(sentence: string, lexicon: Lexicon, intents: readonly LoadedIntent[]): readonly Typo[] {
   const builtIn = dictionaries.get(lexicon) ?? dictionaryOf(lexicon);
   dictionaries.set(lexicon, builtIn);
   const declared = intents.flatMap(({ templates, lists }) => [...templates.flatMap(literalsOf), ...Object.values(lists).flat()]);

@@ -5,8 +5,8 @@ import type { Lexicon } from './lexicon.ts';
 export interface Suggestion {
   /** The nearest words, best first. */
   readonly words: readonly string[];
-  /** The first is close and has no rival, so a question may use it without asking. */
-  readonly isCertain: boolean;
+  /** The words among them that are so close that a question may use one without asking. */
+  readonly likely: readonly string[];
 }
 
 /** "Atic" is more likely a misspelt node than a service. */
@@ -17,7 +17,7 @@ export function resemblesName(word: string, { names }: Lexicon): boolean {
 export function suggest(typed: string, dictionary: ReadonlySet<string>, lexicon: Lexicon): Suggestion | undefined {
   if (typed.length < 3 || typed.length > 40 || !/^[a-z][a-z\d-]*$/.test(typed)) return undefined;
   const parts = typed.split('-');
-  if (parts.length > 1 && parts.every((part) => dictionary.has(part) && !/\d/.test(part))) return { words: [parts.join(' ')], isCertain: true };
+  if (parts.length > 1 && parts.every((part) => dictionary.has(part) && !/\d/.test(part))) return { words: [parts.join(' ')], likely: [parts.join(' ')] };
   const limit = typed.length >= 7 ? 2 : 1;
   const near: { readonly word: string; readonly cost: number }[] = [];
   for (const word of dictionary) {
@@ -34,21 +34,23 @@ export function suggest(typed: string, dictionary: ReadonlySet<string>, lexicon:
   near.sort((a, b) => a.cost - b.cost);
   const [best] = near;
   const split = (best?.cost ?? 2) >= 2 ? splitCompound(typed, lexicon) : undefined;
-  if (split !== undefined) return { words: [split], isCertain: true };
+  if (split !== undefined) return { words: [split], likely: [split] };
   if (best === undefined) return undefined;
-  const meaning = (word: string): string => JSON.stringify(lexicon.get(word) ?? word);
-  const hasRival = near.some(
-    ({ word, cost }) => (cost === best.cost || (lexicon.isName(word) && lexicon.isName(best.word))) && meaning(word) !== meaning(best.word),
-  );
-  // A short word with one letter changed is usually another word ("lead", "load"), and pi-5 is not a typo of pi-4.
-  const isOtherWord =
-    typed.replaceAll(/\D/g, '') !== best.word.replaceAll(/\D/g, '') ||
-    (!isReordering(typed, best.word) && (typed[0] !== best.word[0] || (typed.length <= 4 && best.word.length <= typed.length && !/(.)\1/.test(typed))));
-  const isSubstitution = typed.length === best.word.length && !isReordering(typed, best.word);
-  const isDoubtful =
-    !lexicon.isName(best.word) &&
-    ((isSubstitution && typed.length <= 5 && !isVowelSlip(typed, best.word)) || (best.cost >= 2 && (lexicon.get(best.word)?.kind ?? 'filler') === 'filler'));
-  return { words: near.slice(0, 3).map(({ word }) => word), isCertain: !isDerived(typed, dictionary) && !hasRival && !isOtherWord && !isDoubtful };
+  const nearest = near.filter(({ word, cost }) => cost === best.cost || (lexicon.isName(word) && lexicon.isName(best.word))).map(({ word }) => word);
+  return {
+    words: near.slice(0, 3).map(({ word }) => word),
+    likely: isDerived(typed, dictionary) ? [] : nearest.filter((word) => isLikelySlip(typed, word, lexicon)),
+  };
+}
+
+/** A short word with one letter changed is usually another word ("lead", "load"), and pi-5 is not a typo of pi-4. */
+function isLikelySlip(typed: string, word: string, lexicon: Lexicon): boolean {
+  if (typed.replaceAll(/\D/g, '') !== word.replaceAll(/\D/g, '')) return false;
+  if (isReordering(typed, word)) return true;
+  if (typed[0] !== word[0] || (typed.length <= 4 && word.length <= typed.length && !/(.)\1/.test(typed))) return false;
+  if (lexicon.isName(word)) return true;
+  if (typed.length === word.length && typed.length <= 5) return isVowelSlip(typed, word);
+  return editDistance(typed, word) === 1 || (lexicon.get(word)?.kind ?? 'filler') !== 'filler';
 }
 
 /** "Mounted" and "hosting" are other words, not typos of "mounts" and "host". */

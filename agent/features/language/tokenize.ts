@@ -15,7 +15,7 @@ const WORD = /[<>]=?|[≥≤=%&+,;?]|\.\.\.|…|\d{1,2}:\d\d(?:[ap]m)?\b|\d{1,3}
 
 const REPLACEMENTS = new Map(
   Object.entries({
-    ...{ '&': 'and', '+': 'and', '≥': '>=', '≤': '<=', ';': ',', '-': ',', '–': ',', '—': ',', cannot: 'can not', "can't": 'can not', "won't": 'will not' },
+    ...{ '&': 'and', '≥': '>=', '≤': '<=', ';': ',', '-': ',', '–': ',', '—': ',', cannot: 'can not', "can't": 'can not', "won't": 'will not' },
     ...{
       "let's": 'lets',
       whats: 'what is',
@@ -65,6 +65,9 @@ const IDIOMS: readonly (readonly [RegExp, string])[] = [
   [/\ban hour and a half\b/, '90 minutes'],
   [/\b(?:a )?couple(?: of)?\b/, '2'],
   [/\bupdate and (?:apt |apt-get )?upgrade\b/, 'upgrade'],
+  [/(?<!(?:\d|%|gb|mb|c|degrees|days) )\+/, 'and'],
+  [/(?<=\b(?:all|everything|nodes|machines) )bar\b/, 'except'],
+  [/(?<=\bleave .*)\b(?:alone|untouched|out)$/, ''],
   [/\b3 quarters\b/, '75 %'],
   [/(?<=(?:than|over|under|above|below|least) )half(?: an? (?:gig|gb|gigabyte))\b/, '512 mb'],
   [/(?<=(?:than|over|under|above|below|least) )half\b|\bhalf(?= full)/, '50 %'],

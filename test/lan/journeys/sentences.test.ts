@@ -10,7 +10,13 @@ import { expectNobodyQuarantined } from '../stage/sentinel.ts';
 const FACTS = '/srv/facts';
 const NAMES = ['laptop', 'nas', 'pi-attic'];
 const guide = readFileSync(new URL('../../../docs/guides/sentences.md', import.meta.url), 'utf8');
-const examples = (heading) => [...guide.split(`## ${heading}\n`)[1].split('\n## ')[0].matchAll(/^robonet do "(.*)"$/gm)].map(([, sentence]) => sentence);
+const examples = (heading) =>
+  [
+    ...guide
+      .split(`## ${heading}\n`)[1]
+      .split('\n## ')[0]
+      .matchAll(/^robonet do "(.*)"$/gm),
+  ].map(([, sentence]) => sentence);
 const laptop = () => lan.host('laptop');
 const say = (sentence, ...options) => robonetOk<any>(laptop(), ['do', sentence, ...options]);
 const confirmed = async (sentence) => ['robonet', 'do', sentence, '--confirm', (await say(sentence, '--plan')).id];

@@ -19,7 +19,8 @@ export const MACHINE_QUESTIONS = [
     isPrivate: false,
     tookMsMax: 2 * SECOND,
     speech: {
-      nouns: phrases(`inventory, hardware, kernel, agent, model, version, os, operating system, distro, distribution, linux, spec, specification, architecture,
+      nouns:
+        phrases(`inventory, hardware, hw, kernel, agent, model, version, os, operating system, distro, distribution, linux, spec, specification, architecture,
         arch, 64 bit, 32 bit, 64-bit, 32-bit, build, platform, board type, system info, system information, release, kind of, type of, robonet version, version of robonet`),
       columns: { cores: phrases('core, cpus, processors, cpu count, core count') },
       implied: phrases('info, information, details, describe'),
@@ -37,9 +38,11 @@ export const MACHINE_QUESTIONS = [
     isPrivate: false,
     tookMsMax: 2 * SECOND,
     speech: {
-      nouns: phrases('health, health check, healthcheck, checkup, check up, diagnostics, diagnose, sanity check, power problem, power issue, power supply problem, throttled, throttling, undervoltage, under-voltage, under voltage'),
+      nouns: phrases(
+        'health, health check, healthcheck, checkup, check up, diagnostics, diagnose, sanity check, power problem, power issue, power supply problem, throttled, throttling, undervoltage, under-voltage, under voltage',
+      ),
       generic:
-        phrases(`status, state, condition, wrong, problem, issue, trouble, ok, okay, healthy, fine, alright, all right, good, well, normal, working properly, happy,
+        phrases(`status, state, condition, wrong, went wrong, gone wrong, should be aware of, should worry about, should be worried about, problem, issue, trouble, ok, okay, healthy, fine, alright, all right, good, well, normal, working properly, happy,
         broken, going on, the matter, worry about, worried about, should know, should know about, need to know about, smoothly, behaving, shape, amiss, operational, functioning, stable, concern, fault`),
       adjectives: [
         {
@@ -65,7 +68,14 @@ export const MACHINE_QUESTIONS = [
     speech: {
       nouns: phrases('temperature, temp, heat, thermal, warmth, how many degrees'),
       adjectives: [
-        { says: phrases('hot, overheating, overheated, overheat, overheats, warm, heating up, toasty, cooking, boiling, burning up, roasting, melting, on fire'), column: 'temperature', is: '>=', value: 70 },
+        {
+          says: phrases(
+            'hot, overheating, overheated, overheat, overheats, warm, heating up, toasty, cooking, boiling, burning up, roasting, melting, on fire',
+          ),
+          column: 'temperature',
+          is: '>=',
+          value: 70,
+        },
         { says: phrases('cool, cold'), column: 'temperature', is: '<=', value: 40 },
       ],
       most: phrases('hottest, warmest'),

@@ -18,7 +18,9 @@ export const USAGE_QUESTIONS = [
     speech: {
       nouns: phrases('disk, disc, storage, drive, hard drive, hard disk, hdd, ssd, sd card, sd, filesystem, file system, partition, volume, mount, df'),
       columns: { free: phrases('space, room') },
-      adjectives: [{ says: phrases('full, nearly full, almost full, close to full, filling up, filled up, filled, packed'), column: 'used', is: '>=', value: 85 }],
+      adjectives: [
+        { says: phrases('full, nearly full, almost full, close to full, filling up, filled up, filled, packed'), column: 'used', is: '>=', value: 85 },
+      ],
       most: phrases('fullest, closest to full, closest to being full, closest to running out, closest to filling up'),
       least: ['emptiest'],
       above: ['fuller'],
@@ -56,7 +58,7 @@ export const USAGE_QUESTIONS = [
     isPrivate: false,
     tookMsMax: 2 * SECOND,
     speech: {
-      nouns: phrases('load, load average, loadavg, workload, how hard, slow, sluggish, laggy'),
+      nouns: phrases('load, load average, loadavg, load avg, how much work, doing anything, doing much, activity, workload, how hard, slow, sluggish, laggy'),
       generic: phrases('cpu, processor'),
       columns: {
         uptime:
@@ -64,7 +66,14 @@ export const USAGE_QUESTIONS = [
           since reboot, since the last reboot, since last reboot, since its last reboot`),
       },
       adjectives: [
-        { says: phrases('busy, overloaded, under load, loaded, working hard, struggling, stressed, swamped, hammered, overworked, strained, under pressure, under strain, under stress'), column: 'busy', is: '>=', value: 75 },
+        {
+          says: phrases(
+            'busy, overloaded, under load, loaded, working hard, struggling, stressed, swamped, hammered, overworked, strained, under pressure, under strain, under stress',
+          ),
+          column: 'busy',
+          is: '>=',
+          value: 75,
+        },
         { says: phrases('idle, idling, quiet, doing nothing, not doing anything, not doing much'), column: 'busy', is: '<=', value: 10 },
       ],
       most: phrases('busiest, working hardest, working the hardest, hardest working, doing the most, doing the most work'),

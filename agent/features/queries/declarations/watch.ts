@@ -20,7 +20,7 @@ export const WATCH_QUESTIONS = [
     speech: {
       nouns:
         phrases(`ping, ping matrix, ping time, latency, latencies, link, rtt, round trip, round trip time, round-trip time, response time, lag, connectivity,
-        reach each other, see each other, talk to each other, reach the others, reach one another, can reach, reach, talk to, communicate, pinging, delay`),
+        reach each other, see each other, talk to each other, reach the others, reach one another, can reach, reach, talk to, answer each other, respond to each other, communicate, pinging, delay`),
       generic: phrases('network, connection, fast, each other, the others, the other nodes'),
       measure: 'time',
       above: ['slower'],
@@ -47,7 +47,7 @@ export const WATCH_QUESTIONS = [
     speech: {
       nouns:
         phrases(`security, secure, insecure, vulnerability, vulnerabilities, vulnerable, failed login, failed login attempt, failed ssh login, failed ssh login attempt,
-        package, outdated, setuid, setuid file, ssh setting, weak ssh setting, failed to log in, root login, password login, break in, break into, tried to break in, tried to break into, intrusion, world-writable, break-in attempt, login attempt, login failure, weak spot, weakness, security hole, security risk`),
+        package, outdated, setuid, setuid file, ssh setting, weak ssh setting, failed to log in, root login, password login, break in, break into, tried to break in, tried to break into, intrusion, world-writable, trying to log in, tried to log in, trying to break in, trying to get in, break-in attempt, login attempt, login failure, weak spot, weakness, security hole, security risk`),
       adjectives: [
         {
           says: phrases(`updates, upgrades, patches, pending update, out of date, out-of-date, need updating, need an update, need update, need to be updated, need upgrading,
