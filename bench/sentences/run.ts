@@ -5,7 +5,7 @@ import { median } from '../statistics.ts';
 import type { SuiteOptions, SuiteResult } from '../suite.ts';
 
 const SETS = ['held-out.txt'];
-const TIMINGS = 5;
+const TIMINGS = 20;
 
 export function run({ say }: SuiteOptions): SuiteResult {
   const figures = SETS.map((set) => {
@@ -41,12 +41,10 @@ export function run({ say }: SuiteOptions): SuiteResult {
   return { figures, table: [headings, headings.map(() => '---'), ...rows].map((row) => `| ${row.join(' | ')} |\n`).join('') };
 }
 
-/** The median of a few warm runs, in milliseconds. */
+/** Mean CPU time of a parse in milliseconds, after the run that scored it. */
 function timeOf(sentence: string): number {
-  const times = Array.from({ length: TIMINGS }, () => {
-    const beganAt = performance.now();
-    readSentence(sentence, homeLexicon);
-    return performance.now() - beganAt;
-  });
-  return median(times.sort((a, b) => a - b));
+  const before = process.threadCpuUsage();
+  for (let round = 0; round < TIMINGS; round += 1) readSentence(sentence, homeLexicon);
+  const { user, system } = process.threadCpuUsage(before);
+  return (user + system) / 1_000 / TIMINGS;
 }

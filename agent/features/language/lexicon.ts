@@ -96,7 +96,9 @@ export class Lexicon {
   get(phrase: string): Tag | undefined {
     const exact = this.#mesh.get(phrase) ?? this.#base.get(phrase);
     if (exact !== undefined) return exact;
-    const singular = this.#base.get(phrase.replaceAll(/(?<=[a-z]{2}[^s ])s\b/g, '')) ?? this.#base.get(phrase.replace(/(?<=[a-z]{2})s$/, ''));
+    const singular = phrase.includes('s')
+      ? (this.#base.get(phrase.replaceAll(/(?<=[a-z]{2}[^s ])s\b/g, '')) ?? this.#base.get(phrase.replace(/(?<=[a-z]{2})s$/, '')))
+      : undefined;
     return singular?.kind === 'filler' && !phrase.includes(' ') && phrase.length < 5 ? undefined : (singular ?? this.#changeOf(phrase));
   }
 
@@ -106,9 +108,9 @@ export class Lexicon {
     return named(this.verbs.questions, name);
   }
 
-  /** Every word of every phrase. */
-  words(): readonly string[] {
-    return [...this.#base.keys(), ...this.#mesh.keys()].flatMap((phrase) => phrase.split(' '));
+  /** Every word of the built-in phrases, or of this mesh's own. */
+  words(source: 'built-in' | 'mesh'): readonly string[] {
+    return [...(source === 'mesh' ? this.#mesh : this.#base).keys()].flatMap((phrase) => phrase.split(' '));
   }
 
   /** Cuts words into the longest known phrases. Fillers at the end are returned in `trailing`. */
@@ -116,8 +118,11 @@ export class Lexicon {
     const tokens: Token[] = [];
     let before: string[] = [];
     for (let at = 0; at < words.length;) {
-      let length = Math.min(LIMITS.phraseWordsMax, words.length - at);
-      while (length > 1 && this.get(textOf(words.slice(at, at + length))) === undefined) length -= 1;
+      let [length, candidate] = [1, words[at]?.text ?? ''];
+      for (const [extra, word] of words.slice(at + 1, at + LIMITS.phraseWordsMax).entries()) {
+        candidate += ` ${word.text}`;
+        if (this.get(candidate) !== undefined) length = extra + 2;
+      }
       const phrase = words.slice(at, at + length);
       const text = textOf(phrase);
       const tag = /^\d+(\.\d+)?$/.test(text) ? ({ kind: 'number', value: Number(text) } as const) : (this.get(text) ?? { kind: 'unknown' });
@@ -133,7 +138,7 @@ export class Lexicon {
 
   /** "Rebooted", "stopping", "wiped". */
   #changeOf(word: string): Tag | undefined {
-    const stem = /^([a-z-]{3,}?)(?:ed|ing)$/.exec(word)?.[1];
+    const stem = word.includes(' ') ? undefined : /^([a-z-]{3,}?)(?:ed|ing)$/.exec(word)?.[1];
     if (stem === undefined) return undefined;
     return [stem, `${stem}e`, stem.slice(0, -1)].map((base) => this.#base.get(base)).find((tag) => tag?.kind === 'change');
   }

@@ -9,7 +9,7 @@ import type { Selection } from './parse-selection.ts';
 import { parseTarget } from './parse-target.ts';
 import { ask, ParseError, spanOf } from './reading.ts';
 import { resemblesName } from './spelling.ts';
-import { type Captures, firstWordsOf, literalsOf, type Matcher, matchTemplate, parseTemplate } from './template.ts';
+import { type Captures, firstWordsOf, literalsOf, type Matcher, matchTemplate, mayMatch, parseTemplate } from './template.ts';
 import { textOf, type Word } from './tokenize.ts';
 
 export type Act = Extract<Step, { readonly kind: 'act' }>;
@@ -120,7 +120,8 @@ export function parseOrder(words: readonly Word[], lexicon: Lexicon): OrderClaus
   let failure: ParseError | undefined;
   // "The nas shut down" is a report.
   if (/^(the|my|our) .* (shut ?down|shut off)$/.test(textOf(words))) return undefined;
-  for (const { action, template } of TEMPLATES)
+  const said = new Set(words.map(({ text }) => text));
+  for (const { action, template } of TEMPLATES.filter((one) => mayMatch(one.template, said)))
     for (const captures of matchTemplate(template, words, matcher)) {
       try {
         return orderOf(action, captures, lexicon);

@@ -1,6 +1,7 @@
 /** From a sentence to a plan, a question back, or a refusal (docs/internals/sentences.md). Pure, and the same on every node. */
 import { type Graph, graphId, stepOf } from '#agent/features/plans/graph.ts';
 import { planFault } from '#agent/features/plans/type-check.ts';
+import type { Verbs } from '#agent/features/plans/verbs.ts';
 import { COURTESY_WORDS, POLITE_WORDS, removeCourtesy, type Utterance } from './courtesy.ts';
 import { type LoadedIntent, matchIntent } from './intents.ts';
 import type { Lexicon } from './lexicon.ts';
@@ -10,11 +11,11 @@ import { ORDER_WORDS } from './parse-order.ts';
 import { parseSentence, SCHEDULE_WORDS } from './parse-schedule.ts';
 import { TIME_WORDS } from './parse-time.ts';
 import { applyEdits, ask, type Edit, ParseError, type PlanReading, type Reading, type Rejection } from './reading.ts';
-import { suggest, type Suggestion } from './spelling.ts';
+import { type Dictionary, suggest, type Suggestion } from './spelling.ts';
 import { literalsOf } from './template.ts';
 import { NUMBER_WORDS, tokenize, type Word } from './tokenize.ts';
 
-const dictionaries = new WeakMap<Lexicon, ReadonlySet<string>>();
+const dictionaries = new WeakMap<Verbs, ReadonlySet<string>>();
 
 interface Typo extends Suggestion {
   readonly word: Word;
@@ -117,10 +118,11 @@ function checked(graph: Graph, lexicon: Lexicon): Graph {
 }
 
 function typosIn(sentence: string, lexicon: Lexicon, intents: readonly LoadedIntent[]): readonly Typo[] {
-  const builtIn = dictionaries.get(lexicon) ?? dictionaryOf(lexicon);
-  dictionaries.set(lexicon, builtIn);
+  const builtIn = dictionaries.get(lexicon.verbs) ?? dictionaryOf(lexicon);
+  dictionaries.set(lexicon.verbs, builtIn);
   const declared = intents.flatMap(({ templates, lists }) => [...templates.flatMap(literalsOf), ...Object.values(lists).flat()]);
-  const dictionary = declared.length === 0 ? builtIn : new Set([...builtIn, ...declared]);
+  const own = new Set([...lexicon.words('mesh'), ...declared].filter((word) => !builtIn.has(word)));
+  const dictionary: Dictionary = { has: (word) => builtIn.has(word) || own.has(word), words: () => [...builtIn, ...own] };
   const unknown = (utteranceOf(sentence, lexicon)?.words ?? []).filter(({ text }) => !dictionary.has(text) && lexicon.get(text) === undefined);
   return (unknown.length > LIMITS.typosMax ? [] : unknown).flatMap((word) => {
     const suggestion = suggest(word.text, dictionary, lexicon);
@@ -129,7 +131,7 @@ function typosIn(sentence: string, lexicon: Lexicon, intents: readonly LoadedInt
 }
 
 function dictionaryOf(lexicon: Lexicon): ReadonlySet<string> {
-  const words = lexicon.words();
+  const words = lexicon.words('built-in');
   const plurals = words.filter((word) => word.length > 2 && !word.endsWith('s') && lexicon.get(word)?.kind === 'topic').map((word) => `${word}s`);
   return new Set([...words, ...plurals, ...POLITE_WORDS, ...ORDER_WORDS, ...TIME_WORDS, ...SCHEDULE_WORDS, ...NUMBER_WORDS, 'unless', 'rebooted', 'restarted']);
 }

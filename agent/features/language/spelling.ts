@@ -2,6 +2,11 @@
 import { editDistance } from '#core/terminal/suggest.ts';
 import type { Lexicon } from './lexicon.ts';
 
+export interface Dictionary {
+  has(word: string): boolean;
+  words(): readonly string[];
+}
+
 export interface Suggestion {
   /** The nearest words, best first. */
   readonly words: readonly string[];
@@ -14,13 +19,13 @@ export function resemblesName(word: string, { names }: Lexicon): boolean {
   return names.some((name) => name.length >= 4 && editDistance(word, name.toLowerCase()) <= (name.length >= 7 ? 2 : 1));
 }
 
-export function suggest(typed: string, dictionary: ReadonlySet<string>, lexicon: Lexicon): Suggestion | undefined {
+export function suggest(typed: string, dictionary: Dictionary, lexicon: Lexicon): Suggestion | undefined {
   if (typed.length < 3 || typed.length > 40 || !/^[a-z][a-z\d-]*$/.test(typed)) return undefined;
   const parts = typed.split('-');
   if (parts.length > 1 && parts.every((part) => dictionary.has(part) && !/\d/.test(part))) return { words: [parts.join(' ')], likely: [parts.join(' ')] };
   const limit = typed.length >= 7 ? 2 : 1;
   const near: { readonly word: string; readonly cost: number }[] = [];
-  for (const word of dictionary) {
+  for (const word of dictionary.words()) {
     if (
       Math.abs(word.length - typed.length) > limit ||
       word.length < 3 ||
@@ -54,7 +59,7 @@ function isLikelySlip(typed: string, word: string, lexicon: Lexicon): boolean {
 }
 
 /** "Mounted" and "hosting" are other words, not typos of "mounts" and "host". */
-function isDerived(typed: string, dictionary: ReadonlySet<string>): boolean {
+function isDerived(typed: string, dictionary: Dictionary): boolean {
   const stem = /^(.{4,})(?:ed|ing|er|ly)$/.exec(typed)?.[1];
   return stem !== undefined && dictionary.has(stem);
 }

@@ -51,6 +51,11 @@ export function* matchTemplate(template: Template, words: readonly Word[], match
   }
 }
 
+/** A quick test that rules out most templates: are the words that it requires there at all? */
+export function mayMatch(template: Template, words: ReadonlySet<string>): boolean {
+  return template.every((part) => ('choices' in part ? part.choices.some((choice) => mayMatch(choice, words)) : 'slot' in part || words.has(part.word)));
+}
+
 export function literalsOf(template: Template): readonly string[] {
   return template.flatMap((part) => ('choices' in part ? part.choices.flatMap(literalsOf) : 'word' in part ? [part.word] : []));
 }
