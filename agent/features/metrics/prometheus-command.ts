@@ -39,7 +39,8 @@ function print(endpoint: Endpoint, output: Output): undefined {
     return undefined;
   }
   const hasTls = endpoint.certificate !== null;
-  const client = [`authorization: {credentials: ${JSON.stringify(endpoint.token)}}`, ...(hasTls ? ['tls_config: {ca_file: robonet.pem}'] : [])];
+  // Service discovery in Prometheus 2.42 has no default type.
+  const client = [`authorization: {type: Bearer, credentials: ${JSON.stringify(endpoint.token)}}`, ...(hasTls ? ['tls_config: {ca_file: robonet.pem}'] : [])];
   output.note(`Serving ${url}/metrics. Add this to prometheus.yml:`);
   output.line(
     'scrape_configs:',
