@@ -1,18 +1,15 @@
-/** `inside.ts TEMPORAL SDK ROUNDS`, in a network namespace of its own. Both systems keep their state in dist/, which is on the disk. */
+/** `inside.ts TEMPORAL SDK ROUNDS [brief]`, in a network namespace of its own. Both systems keep their state in dist/, which is on the disk. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Mesh } from '#bench/pools/mesh.ts';
 import { Temporal } from './temporal.ts';
 
-/** Each run is a chain of empty steps. */
-const LOADS = [
-  { runs: 50, steps: 20 },
-  { runs: 1, steps: 50 },
-];
 /** The default of Temporal's worker. */
 const CONCURRENCY = 100;
 
-const [, , program = '', sdk = '', rounds = '1'] = process.argv;
+const [, , program = '', sdk = '', rounds = '1', size] = process.argv;
+/** Each run is a chain of empty steps. */
+const LOADS = [size === 'brief' ? { runs: 20, steps: 10 } : { runs: 50, steps: 20 }, { runs: 1, steps: size === 'brief' ? 10 : 50 }];
 const folder = mkdtempSync(resolve('dist/bench-workflows-'));
 const [mesh, temporal] = [new Mesh(folder), new Temporal()];
 
@@ -43,7 +40,7 @@ try {
   mesh.startWorker(1, 'empty', CONCURRENCY, 0);
   const systems = { robonet: executeOnRobonet, temporal: temporal.execute.bind(temporal) };
   // Warm-up.
-  for (const execute of Object.values(systems)) await execute(25, 20);
+  for (const execute of Object.values(systems)) await (size === 'brief' ? execute(10, 5) : execute(25, 20));
   const figures = LOADS.map((load) => ({ ...load, robonet: [] as number[], temporal: [] as number[] }));
   for (let round = 0; round < Number(rounds); round += 1)
     for (const row of figures) for (const name of ['robonet', 'temporal'] as const) row[name].push(await rate(systems[name], row.runs, row.steps));

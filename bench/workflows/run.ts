@@ -15,7 +15,7 @@ type Figures = readonly { readonly runs: number; readonly steps: number; readonl
 
 export async function run({ brief, rounds }: SuiteOptions): Promise<SuiteResult> {
   const server = condaProgram('temporalio-cli=1.7.0', 'temporal');
-  const figures = (await measuredInLab('bench/workflows/inside.ts', server, installSdk(), String(brief ? 1 : rounds))) as Figures;
+  const figures = (await measuredInLab('bench/workflows/inside.ts', server, installSdk(), ...(brief ? ['1', 'brief'] : [String(rounds)]))) as Figures;
   const lines = figures.map(({ runs, steps, robonet, temporal }) => {
     const [ours, theirs] = [median(robonet), median(temporal)];
     const what = `${String(runs)} × ${String(steps)} steps, median of ${String(robonet.length)}`;

@@ -53,6 +53,6 @@ export class Temporal {
 
   async #reply(): Promise<void> {
     const [, worker] = this.#children;
-    if (worker !== undefined) await once(worker, 'message', { signal: AbortSignal.timeout(120_000) });
+    if (worker !== undefined) await once(worker, 'message', { signal: AbortSignal.timeout(600_000) });
   }
 }
