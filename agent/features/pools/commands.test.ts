@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { eventually, startAgents, type TestAgent, type TestAgents } from '#test/kit/agents.ts';
+import { panels } from './panels.ts';
 
 let mesh: TestAgents;
 let attic: TestAgent;
@@ -54,6 +55,9 @@ test('a long-lived worker survives a poison job, which is parked while the jobs 
   expect(results).toMatchObject([{ output: { twice: 2 } }, { state: 'parked', failures: { length: 3 } }, { output: { twice: 4 } }]);
   expect((await attic.robonet(['pool', 'jobs', 'twice', 'j-2'])).out).toContain('exited with code 9: out of cheese');
   await eventually(() => expect(shed.platform('pools').problems()).toContainEqual(expect.objectContaining({ code: 'POOL_PARKED' })));
+  expect((await attic.robonet(['do', 'pool status'])).out).toContain('Pool twice has 1 worker and 0 unfinished jobs.');
+  const [, workers, stuck] = await panels[0]!.load({ api: attic.client, item: 'twice' });
+  expect([workers, stuck]).toMatchObject([{ rows: { length: 1 } }, { rows: [{ cells: ['j-2', { text: 'parked' }, expect.anything(), expect.stringContaining('cheese')] }] }]);
   expect((await attic.robonet(['pool', 'cancel', 'twice', 'j-2'])).out).toBe('cancelled 1 job\n');
   expect((await attic.robonet(['pool', 'drain', 'twice', 'shed'])).out).toMatch(/^drained shed\//);
   expect(await worker.ended).toMatchObject({ code: 0, err: expect.stringContaining('ignored a line') });
@@ -68,6 +72,7 @@ test('mistakes are refused before anything runs', async () => {
   expect(await refusal('worker', 'start', 'p', '--json-lines', '--', 'false')).toMatch(/^65 [^]*the program exited with code 1/);
   expect(await refusal('worker', 'start', 'a/b', '--', 'true')).toMatch(/invalid pool/);
   expect(await refusal('map', '--', 'bash', '-ec', 'echo {}')).toMatch(/^65 .*shell text[^]*"\$1"/);
+  expect(await refusal('worker', 'start', 'p', '--all', '--', 'fator')).toMatch(/^69 .*shed: it has no program 'fator'/);
   expect(await refusal('pool', 'cancel', 'p')).toMatch(/^64 .*--all/);
   pipeIn('{"a":1}\n{a:2}\n');
   expect(await refusal('pool', 'submit', 'p', '--json-input')).toMatch(/^65 .*input 2 is not JSON/);

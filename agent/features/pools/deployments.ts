@@ -1,7 +1,10 @@
 /** Workers that the agents run in their sandbox: on every node that matches a stored deployment. */
+import { existsSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
+import { isAbsolute, join } from 'node:path';
 import type { Platform } from '#agent/platform/feature.ts';
 import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
+import { PATH } from '#agent/platform/sandbox/sandbox.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -21,6 +24,12 @@ import { type Connect, Worker } from './worker.ts';
 /** A node's capabilities and drain state change without an event. */
 const CHECK_MS = 2_000;
 const REASONS_MAX = 8;
+
+interface Program {
+  readonly name: string;
+  /** Where it is looked for. */
+  readonly path: string;
+}
 
 interface Deployed {
   readonly revision: number;
@@ -46,10 +55,9 @@ export class Deployments {
     this.#reconcile();
   }
 
-  /** Why this node runs no sandboxed workers, or null. */
-  async refusal(): Promise<string | null> {
-    if (!this.#platform.settings.tasks) return 'it runs nothing for others (`tasks: false`)';
-    return (await this.#platform.use('tasks')).sandbox().then(() => null, messageOf);
+  /** Why this node would not run a program as a worker, or null. */
+  async refusal(program: Program): Promise<string | null> {
+    return this.#localObstacle(program) ?? (await this.#platform.use('tasks')).sandbox().then(() => null, messageOf);
   }
 
   /** Checks a deployment. Returns it with nodes named by identity, and the nodes that would run it now. */
@@ -63,7 +71,7 @@ export class Deployments {
     const deployment = { ...wanted, on: wanted.on.map((node) => members.find(node).aid) };
     const selected = members.list().filter(({ aid, liveness }) => liveness !== 'left' && (deployment.on.length === 0 || deployment.on.includes(aid)));
     const reasons = await Promise.all(
-      selected.map(async (node) => obstaclesOf(node, deployment).join(', ') || rpc.call(node.aid, 'pools.refusal', {}).catch(messageOf)),
+      selected.map(async (node) => obstaclesOf(node, deployment).join(', ') || rpc.call(node.aid, 'pools.refusal', programOf(deployment)).catch(messageOf)),
     );
     const nodes = selected.filter((_, index) => reasons[index] === null).map(({ name }) => name);
     if (nodes.length > 0) return { deployment, nodes: nodes.sort() };
@@ -71,11 +79,18 @@ export class Deployments {
     throw new Fault(errors['RN-POOL-005'], `no node can run the workers. ${told.join('; ')}`);
   }
 
+  /** A node without the program takes no jobs, instead of failing them. */
+  #localObstacle({ name, path }: Program): string | null {
+    if (!this.#platform.settings.tasks) return 'it runs nothing for others (`tasks: false`)';
+    const isInstalled = name.includes('/') ? !isAbsolute(name) || existsSync(name) : path.split(':').some((folder) => existsSync(join(folder, name)));
+    return isInstalled ? null : `it has no program '${name}'`;
+  }
+
   #reconcile(): void {
-    const { store, members, settings, log } = this.#platform;
+    const { store, members, log } = this.#platform;
     const wanted = deploymentsIn(store)
       .local.list('')
-      .entries.filter(({ value }) => settings.tasks && obstaclesOf(members.self(), value).length === 0);
+      .entries.filter(({ value }) => obstaclesOf(members.self(), value).length === 0 && this.#localObstacle(programOf(value)) === null);
     for (const [pool, { revision, draining, stopping }] of this.#deployed) {
       if (wanted.some((entry) => entry.key === pool && entry.revision === revision)) continue;
       this.#deployed.delete(pool);
@@ -105,6 +120,10 @@ export class Deployments {
     draining.signal.addEventListener('abort', () => worker.drain());
     await worker.run(AbortSignal.any([signal, stopping.signal]));
   }
+}
+
+function programOf({ command, env }: Deployment): Program {
+  return { name: command[0] ?? '', path: env['PATH'] ?? PATH };
 }
 
 function obstaclesOf(node: NodeView, { on, needs }: Deployment): readonly string[] {

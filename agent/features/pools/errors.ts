@@ -36,9 +36,9 @@ export const errors = defineErrors({
   },
   'RN-POOL-005': {
     title: 'no node can run the workers',
-    why: 'Each selected node is offline, lacks what is needed, or does not run tasks.',
+    why: 'Each selected node is offline, lacks the program or what is needed, or does not run tasks.',
     effect: 'Nothing was started.',
-    next: 'Change --on or --needs, or see `robonet status`.',
+    next: 'Install the program, change --on or --needs, or see `robonet status`. Give each argument as a separate word.',
     retry: 'later',
     exit: EXIT.unavailable,
   },

@@ -9,6 +9,7 @@ export const pools: Feature = {
   commands: () => commands,
   documents: () => import('./documents.ts'),
   vocabulary: () => import('./vocabulary.ts'),
+  panels: () => import('./panels.ts'),
   contract: () => import('./contract.ts'),
   service: () => import('./service.ts'),
   // Once pools are in use, every node stands by as coordinator and runs the workers that are deployed to it.

@@ -86,7 +86,7 @@ export function start(platform: Platform): Service<'pools'> {
       'pools.barriers': () => listBarriers(platform),
       'pools.barrier': (request, { signal }) => passBarrier(platform, request, signal),
     },
-    rpc: { ...server.rpc, 'pools.refusal': () => deployments.refusal() },
+    rpc: { ...server.rpc, 'pools.refusal': (program) => deployments.refusal(program) },
     streams: server.streams,
     provides: inProcess(platform, client, connect),
     problems: () => problemsIn(store).local.list('').entries[0]?.value ?? [],
