@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { type AgentClient, createClient } from '#agent/api/client.ts';
-import type { JobView } from '#agent/features/pools/contract.ts';
+import type { JobRequest, JobView } from '#agent/features/pools/contract.ts';
 import { jsonLines } from '#agent/features/pools/lines.ts';
 import { signalGroup } from '#agent/platform/sandbox/become.ts';
 import { runChecked } from '#test/lan/lab/command.ts';
@@ -61,11 +61,7 @@ export class Mesh {
 
   /** Submits jobs as fast as the pool takes them, and yields their results. */
   run(node: number, pool: string, prefix: string, count: number): AsyncIterable<readonly JobView[]> {
-    function* body(): Generator<Uint8Array> {
-      for (let at = 0; at < count; at += BULK)
-        yield jsonLines(Array.from({ length: Math.min(BULK, count - at) }, (_, index) => ({ id: `${prefix}-${String(at + index)}`, input: {} })));
-    }
-    return this.client(node).stream('pools.run', { pool }, { body: Readable.from(body()) });
+    return this.client(node).stream('pools.run', { pool }, { body: Readable.from(emptyJobs(prefix, count)).map(jsonLines) });
   }
 
   async stop(): Promise<void> {
@@ -82,6 +78,10 @@ export class Mesh {
   async #robonet(node: number, words: readonly string[], stdin = ''): Promise<string> {
     return (await runChecked([robonetProgram(), '--socket', this.client(node).path, ...words], { stdin })).stdout;
   }
+}
+
+export function* emptyJobs(prefix: string, count: number): Generator<JobRequest[]> {
+  for (let at = 0; at < count; at += BULK) yield Array.from({ length: Math.min(BULK, count - at) }, (_, index) => ({ id: `${prefix}-${String(at + index)}`, input: {} }));
 }
 
 function kill(child: ChildProcess | undefined): void {

@@ -83,10 +83,12 @@ export class PoolClient {
     const results = new Channel<JobStatus>(weightOf);
     const pending = new Map<string, JobRequest>();
     let left = 1;
+    let resume: (() => void) | undefined;
     const fail = (error: unknown): void => results.close(error);
     const countDown = (): void => {
       left -= 1;
       if (left === 0) results.close();
+      if (left <= LIMITS.runWindow) resume?.();
     };
     const submit = async (jobs: readonly JobRequest[]): Promise<void> => {
       await this.#submitWhenPossible(pool, jobs, options, ['RN-POOL-004']);
@@ -106,6 +108,7 @@ export class PoolClient {
       for await (const jobs of requests) {
         left += jobs.length;
         await submit(jobs);
+        if (left > LIMITS.runWindow) await new Promise<void>((resolve) => (resume = resolve));
       }
     };
     signal.addEventListener('abort', () => fail(signal.reason));

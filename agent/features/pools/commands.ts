@@ -109,7 +109,7 @@ const pool: VerbSpec = {
       summary: 'add jobs to a pool',
       arguments: [poolArgument, { form: '[input...]', text: 'one job each, at most 16 KiB; if omitted, one for each line of standard input' }],
       options: [
-        { flags: '--wait', text: 'print the results, in input order' },
+        { flags: '--wait', text: 'print the results in input order; it submits a few thousand jobs ahead' },
         { flags: '--id <id>', text: 'makes it safe to repeat: the id of a single argument, or else the prefix of ID-1, ID-2, …' },
         { flags: '--json-input', text: 'read each input as JSON instead of text' },
         { flags: '--priority <level>', text: 'which jobs go first (default: normal)', choices: PRIORITIES },

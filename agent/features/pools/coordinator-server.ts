@@ -80,11 +80,8 @@ export function serveCoordinator(platform: Platform): CoordinatorServer {
       },
       // eslint-disable-next-line @typescript-eslint/require-await -- a stream handler is an async generator
       async *'pools.list-jobs'({ pool, ids, state }) {
-        const statuses = current()
-          .jobs(pool, ids)
-          .map(({ status }) => status)
-          .filter((status) => state === undefined || status.state === state);
-        yield* batchesOf(statuses, weightOf);
+        const jobs = current().jobs(pool, ids).filter((job) => state === undefined || job.state === state);
+        for (const batch of batchesOf(jobs, ({ bytes }) => bytes)) yield batch.map(({ status }) => status);
       },
     },
   };

@@ -109,7 +109,7 @@ export class Coordinator {
     jobs,
   }: Readonly<Omit<Submission, 'jobs'>> & { readonly jobs: readonly (readonly [string, string])[] }): Promise<null> {
     const pool = this.#open(name);
-    this.#requireRoom(jobs.reduce((sum, [id, input]) => sum + (pool.jobs.has(id) ? 0 : bytesOf({ id, input })), 0));
+    this.#requireRoom(jobs.flatMap(([id, input]) => (pool.jobs.has(id) ? [] : bytesOf({ id, input }))));
     for (const [id, input] of jobs) pool.add({ id, input, owner, options });
     await this.#journal.committed();
     return null;
@@ -124,7 +124,7 @@ export class Coordinator {
 
   async retry(selection: Selection): Promise<{ readonly count: number }> {
     const jobs = this.#select(selection, ['failed', 'parked']);
-    this.#requireRoom(jobs.reduce((sum, { bytes }) => sum + bytes, 0));
+    this.#requireRoom(jobs.map(({ bytes }) => bytes));
     if (!selection.dryRun) for (const job of jobs) this.#find(selection.pool).retry(job);
     await this.#journal.committed();
     return { count: jobs.length };
@@ -182,9 +182,10 @@ export class Coordinator {
     return this.jobs(pool, ids).filter((job) => states.includes(job.record.outcome ?? job.state));
   }
 
-  #requireRoom(bytes: number): void {
-    if (bytes > 0 && !this.#retention.hasRoomFor(bytes))
-      throw new Fault(errors['RN-POOL-004'], `unfinished jobs would take more than ${formatBytes(LIMITS.unfinishedBytesMax)}`);
+  #requireRoom(sizes: readonly number[]): void {
+    const bytes = sizes.reduce((sum, size) => sum + size, 0);
+    if (bytes > 0 && !this.#retention.hasRoomFor(sizes.length, bytes))
+      throw new Fault(errors['RN-POOL-004'], `the pools hold at most ${String(LIMITS.unfinishedMax)} unfinished jobs, of ${formatBytes(LIMITS.unfinishedBytesMax)} together`);
   }
 
   #find(name: string): Pool {

@@ -36,6 +36,8 @@ export class Job {
   bytes: number;
   /** False from a change until its commit. Until then the job is not leased and its result is not shown. */
   isCommitted = false;
+  /** The journal segment with its latest record: null before its first commit, undefined once the job is deleted. */
+  segment: { live: number; jobs: readonly Job[] } | null | undefined = null;
 
   constructor(record: JobRecord) {
     this.record = record;

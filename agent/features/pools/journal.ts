@@ -14,9 +14,8 @@ import { STORE_LIMITS } from '#mesh/store/limits.ts';
 import type { Check, Write } from '#mesh/store/types.ts';
 import { batchesOf } from './channel.ts';
 import { errors } from './errors.ts';
-import { bytesOf, Job, jobKey, type JobRecord, jobRecord } from './job.ts';
+import { bytesOf, Job, type JobRecord, jobRecord } from './job.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
-import type { JobOptions } from './messages.ts';
 import { COORDINATOR_KEY } from './records.ts';
 
 const PREFIX = 'trusted/journal/';
@@ -34,8 +33,10 @@ interface Segment {
   readonly storedBytes: number;
   /** Of all its records, as the limits count them. */
   readonly jobBytes: number;
-  /** The jobs whose latest record it holds. */
-  readonly jobs: Set<Job>;
+  /** Released when none of them is live. */
+  jobs: readonly Job[];
+  /** Jobs whose latest record it holds. */
+  live: number;
 }
 
 interface Listener {
@@ -50,8 +51,6 @@ export class Journal {
   readonly #fence: readonly Check[];
   readonly #listener: Listener;
   readonly #segments: Segment[] = [];
-  /** Null until a job's first commit. Deleted jobs are absent. */
-  readonly #segmentOf = new Map<Job, Segment | null>();
   readonly #changed = new Set<Job>();
   readonly #waiters: { readonly changes: number; readonly settled: PromiseWithResolvers<void> }[] = [];
   readonly #total = { storedBytes: 0, jobBytes: 0 };
@@ -78,36 +77,38 @@ export class Journal {
   /** Reads the newest segment first, so that replaced records are skipped. It yields often, because the lease must be renewed meanwhile. */
   async load(): Promise<readonly Job[]> {
     const { entries } = await this.#store.at(PREFIX, z.instanceof(Uint8Array)).list('');
-    const seen = new Set<string>();
+    const seen = new Map<string, Set<string>>();
+    const isLatest = ({ pool, id }: JobRecord): boolean => {
+      const ids = seen.get(pool) ?? new Set<string>();
+      seen.set(pool, ids);
+      return ids.size < ids.add(id).size;
+    };
     const segments: Segment[] = [];
     for (const { key, value } of entries.toReversed()) {
       const records = unpack(inflateRawSync(value, { maxOutputLength: INFLATED_BYTES_MAX })) as readonly JobRecord[];
-      const jobs = records.filter(({ pool, id }) => seen.size < seen.add(jobKey(pool, id)).size).map((record) => new Job(validate(jobRecord, record)));
+      const jobs = records.filter(isLatest).map((record) => new Job(validate(jobRecord, record)));
       for (const [index, job] of jobs.entries()) {
-        const shared = jobs[index - 1]?.record.options;
-        if (shared !== undefined && isSameOptions(shared, job.record.options)) job.record.options = shared;
+        share(job.record, jobs[index - 1]?.record ?? job.record);
         job.isCommitted = true;
-        this.#segmentOf.set(job, null);
       }
       segments.push({ ...segmentOf(key, value, jobs), jobBytes: records.reduce((sum, record) => sum + bytesOf(record), SEGMENT_OVERHEAD_BYTES) });
       await nextTurn();
     }
     for (const segment of segments.toReversed()) this.#append(segment);
     this.#sequence = Number.parseInt(entries.at(-1)?.key ?? '0', 36);
-    return this.#segments.flatMap(({ jobs }) => [...jobs]);
+    return this.#segments.flatMap(({ jobs }) => jobs);
   }
 
   save(job: Job): void {
     job.isCommitted = false;
-    if (!this.#segmentOf.has(job)) this.#segmentOf.set(job, null);
     if (!this.#changed.has(job)) this.#changes += 1;
     this.#changed.add(job);
     this.flush();
   }
 
   forget(job: Job): void {
-    this.#segmentOf.get(job)?.jobs.delete(job);
-    this.#segmentOf.delete(job);
+    leaveSegment(job);
+    job.segment = undefined;
   }
 
   /** Resolves when every change made so far is durable. */
@@ -134,7 +135,7 @@ export class Journal {
   }
 
   #hasWork(): boolean {
-    return this.#failure === undefined && (this.#changed.size > 0 || this.#segments[0]?.jobs.size === 0);
+    return this.#failure === undefined && (this.#changed.size > 0 || this.#segments[0]?.live === 0);
   }
 
   async #writeAll(): Promise<void> {
@@ -168,7 +169,7 @@ export class Journal {
   }
 
   #takeUnused(): readonly Segment[] {
-    const used = this.#segments.findIndex(({ jobs }) => jobs.size > 0);
+    const used = this.#segments.findIndex(({ live }) => live > 0);
     const unused = this.#segments.splice(0, Math.min(DELETIONS_MAX, used === -1 ? Infinity : used));
     for (const segment of unused) this.#count(segment, -1);
     return unused;
@@ -182,7 +183,7 @@ export class Journal {
     let bytes = 0;
     for (const segment of this.#segments.slice(0, DELETIONS_MAX)) {
       if (bytes >= bytesMax) break;
-      jobs.push(...segment.jobs);
+      jobs.push(...segment.jobs.filter((job) => job.segment === segment));
       bytes += segment.jobBytes;
     }
     return jobs;
@@ -200,10 +201,10 @@ export class Journal {
 
   #append(segment: Segment): void {
     for (const job of segment.jobs) {
-      const earlier = this.#segmentOf.get(job);
-      earlier?.jobs.delete(job);
-      if (earlier === undefined) segment.jobs.delete(job);
-      else this.#segmentOf.set(job, segment);
+      if (job.segment === undefined) continue;
+      leaveSegment(job);
+      job.segment = segment;
+      segment.live += 1;
     }
     this.#segments.push(segment);
     this.#count(segment, 1);
@@ -217,9 +218,21 @@ export class Journal {
 
 function segmentOf(key: string, value: Uint8Array, jobs: readonly Job[]): Segment {
   const jobBytes = jobs.reduce((sum, { bytes }) => sum + bytes, SEGMENT_OVERHEAD_BYTES);
-  return { key, storedBytes: value.length + SEGMENT_OVERHEAD_BYTES, jobBytes, jobs: new Set(jobs) };
+  return { key, storedBytes: value.length + SEGMENT_OVERHEAD_BYTES, jobBytes, jobs, live: 0 };
 }
 
-function isSameOptions(a: JobOptions, b: JobOptions): boolean {
-  return a.priority === b.priority && a.retries === b.retries && a.timeoutMs === b.timeoutMs;
+/** Without this, a deleted job would stay in memory until its segment is deleted. */
+function leaveSegment({ segment }: Job): void {
+  if (segment == null) return;
+  segment.live -= 1;
+  if (segment.live === 0) segment.jobs = [];
+}
+
+/** Keeps one copy of equal values. */
+function share(record: JobRecord, { pool, owner, worker, options }: JobRecord): void {
+  if (record.pool === pool) record.pool = pool;
+  if (record.owner === owner) record.owner = owner;
+  if (worker !== undefined && record.worker === worker) record.worker = worker;
+  const { priority, retries, timeoutMs } = record.options;
+  if (priority === options.priority && retries === options.retries && timeoutMs === options.timeoutMs) record.options = options;
 }

@@ -18,10 +18,12 @@ export const POOL_LIMITS = {
   jobOverheadBytes: 16,
   /** Unfinished jobs of all pools; further ones are refused. */
   unfinishedBytesMax: 4 * MIB,
+  /** Their number, which the coordinator's heap limits; further ones are refused. */
+  unfinishedMax: 100_000,
   /** Unfinished jobs and results of all pools; beyond it the oldest results are deleted. */
   retainedBytesMax: 5 * MIB,
   /** Finished jobs of all pools, which bounds memory and failover time; beyond it the oldest are deleted. */
-  resultsMax: 50_000,
+  resultsMax: 20_000,
   /** How long a result is kept at most, and a failed or parked job. */
   resultMsMax: DAY,
   failedMsMax: 7 * DAY,
@@ -56,6 +58,8 @@ export const POOL_LIMITS = {
   probationPauseMs: 5 * SECOND,
   /** Files that are sent with a command, together. */
   filesBytesMax: 32 * KIB,
+  /** A client that waits for results submits no more while it has this many unfinished jobs. */
+  runWindow: 4_096,
   /** Items that `map` reads ahead of its output. */
   mapWindow: 1_024,
   /** Lease of a semaphore slot or a place at a barrier. */

@@ -14,19 +14,21 @@ export class Retention {
   /** Failed and parked jobs. A flood of successes does not push them out. */
   readonly #failed: Group = { jobs: new Set(), keptMs: LIMITS.failedMsMax, bytes: 0 };
   #unfinishedBytes = 0;
+  #unfinished = 0;
 
   get bytes(): number {
     return this.#unfinishedBytes + this.#results.bytes + this.#failed.bytes;
   }
 
-  hasRoomFor(bytes: number): boolean {
-    return this.#unfinishedBytes + bytes <= LIMITS.unfinishedBytesMax;
+  hasRoomFor(count: number, bytes: number): boolean {
+    return this.#unfinished + count <= LIMITS.unfinishedMax && this.#unfinishedBytes + bytes <= LIMITS.unfinishedBytesMax;
   }
 
   add(job: Job): void {
     const { outcome } = job.record;
     job.bytes = bytesOf(job.record);
-    if (outcome === undefined) this.#unfinishedBytes += job.bytes;
+    if (outcome === undefined) {
+ this.#unfinished += 1; this.#unfinishedBytes += job.bytes; }
     else {
       const group = outcome === 'failed' || outcome === 'parked' ? this.#failed : this.#results;
       group.jobs.add(job);
@@ -37,7 +39,8 @@ export class Retention {
   remove(job: Job): void {
     if (this.#results.jobs.delete(job)) this.#results.bytes -= job.bytes;
     else if (this.#failed.jobs.delete(job)) this.#failed.bytes -= job.bytes;
-    else this.#unfinishedBytes -= job.bytes;
+    else {
+ this.#unfinished -= 1; this.#unfinishedBytes -= job.bytes; }
   }
 
   #isFull(): boolean {
