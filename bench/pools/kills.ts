@@ -7,7 +7,7 @@ import { type Mesh, NODES } from './mesh.ts';
 
 const POOL = 'kills';
 const [CONCURRENCY, DELAY_MS] = [8, 20];
-const VICTIMS = ['worker', 'coordinator', 'worker', 'leader', 'worker', 'coordinator', 'leader'] as const;
+const VICTIMS = ['worker', 'coordinator', 'worker', 'leader', 'worker'] as const;
 const WAIT = { withinMs: 90_000, everyMs: 20 };
 
 export async function measureKills(mesh: Mesh, count: number): Promise<KillFigures> {

@@ -81,7 +81,8 @@ export class Mesh {
 }
 
 export function* emptyJobs(prefix: string, count: number): Generator<JobRequest[]> {
-  for (let at = 0; at < count; at += BULK) yield Array.from({ length: Math.min(BULK, count - at) }, (_, index) => ({ id: `${prefix}-${String(at + index)}`, input: {} }));
+  for (let at = 0; at < count; at += BULK)
+    yield Array.from({ length: Math.min(BULK, count - at) }, (_, index) => ({ id: `${prefix}-${String(at + index)}`, input: {} }));
 }
 
 function kill(child: ChildProcess | undefined): void {

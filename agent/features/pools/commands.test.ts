@@ -57,7 +57,10 @@ test('a long-lived worker survives a poison job, which is parked while the jobs 
   await eventually(() => expect(shed.platform('pools').problems()).toContainEqual(expect.objectContaining({ code: 'POOL_PARKED' })));
   expect((await attic.robonet(['do', 'pool status'])).out).toContain('Pool twice has 1 worker and 0 unfinished jobs.');
   const [, workers, stuck] = await panels[0]!.load({ api: attic.client, item: 'twice' });
-  expect([workers, stuck]).toMatchObject([{ rows: { length: 1 } }, { rows: [{ cells: ['j-2', { text: 'parked' }, expect.anything(), expect.stringContaining('cheese')] }] }]);
+  expect([workers, stuck]).toMatchObject([
+    { rows: { length: 1 } },
+    { rows: [{ cells: ['j-2', { text: 'parked' }, expect.anything(), expect.stringContaining('cheese')] }] },
+  ]);
   expect((await attic.robonet(['pool', 'cancel', 'twice', 'j-2'])).out).toBe('cancelled 1 job\n');
   expect((await attic.robonet(['pool', 'drain', 'twice', 'shed'])).out).toMatch(/^drained shed\//);
   expect(await worker.ended).toMatchObject({ code: 0, err: expect.stringContaining('ignored a line') });

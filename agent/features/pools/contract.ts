@@ -190,7 +190,12 @@ export const contract = {
     'pools.retry-jobs': { summary: 'Queue jobs again at the coordinator.', access: 'work', input: selection, output: changed },
     'pools.drain-workers': { summary: 'Drain workers at the coordinator.', access: 'work', input: drain, output: drained },
     'pools.list': { summary: "The coordinator's pools.", access: 'read', input: poolQuery, output: z.array(poolView) },
-    'pools.refusal': { summary: 'Why this node would not run a program as a worker, or null.', access: 'work', input: z.object({ name: word, path: word }), output: z.string().nullable() },
+    'pools.refusal': {
+      summary: 'Why this node would not run a program as a worker, or null.',
+      access: 'work',
+      input: z.object({ name: word, path: word }),
+      output: z.string().nullable(),
+    },
   },
   streams: {
     'pools.worker': { summary: 'Leases for a worker, and its reports.', access: 'read', input: hello, upload: workerMessage, output: coordinatorMessage },

@@ -80,7 +80,9 @@ export function serveCoordinator(platform: Platform): CoordinatorServer {
       },
       // eslint-disable-next-line @typescript-eslint/require-await -- a stream handler is an async generator
       async *'pools.list-jobs'({ pool, ids, state }) {
-        const jobs = current().jobs(pool, ids).filter((job) => state === undefined || job.state === state);
+        const jobs = current()
+          .jobs(pool, ids)
+          .filter((job) => state === undefined || job.state === state);
         for (const batch of batchesOf(jobs, ({ bytes }) => bytes)) yield batch.map(({ status }) => status);
       },
     },

@@ -185,7 +185,10 @@ export class Coordinator {
   #requireRoom(sizes: readonly number[]): void {
     const bytes = sizes.reduce((sum, size) => sum + size, 0);
     if (bytes > 0 && !this.#retention.hasRoomFor(sizes.length, bytes))
-      throw new Fault(errors['RN-POOL-004'], `the pools hold at most ${String(LIMITS.unfinishedMax)} unfinished jobs, of ${formatBytes(LIMITS.unfinishedBytesMax)} together`);
+      throw new Fault(
+        errors['RN-POOL-004'],
+        `the pools hold at most ${String(LIMITS.unfinishedMax)} unfinished jobs, of ${formatBytes(LIMITS.unfinishedBytesMax)} together`,
+      );
   }
 
   #find(name: string): Pool {

@@ -14,7 +14,7 @@ import { STORE_LIMITS } from '#mesh/store/limits.ts';
 import type { Check, Write } from '#mesh/store/types.ts';
 import { batchesOf } from './channel.ts';
 import { errors } from './errors.ts';
-import { bytesOf, Job, type JobRecord, jobRecord } from './job.ts';
+import { bytesOf, Job, jobKey, type JobRecord, jobRecord } from './job.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
 import { COORDINATOR_KEY } from './records.ts';
 
@@ -37,6 +37,11 @@ interface Segment {
   jobs: readonly Job[];
   /** Jobs whose latest record it holds. */
   live: number;
+}
+
+interface Version {
+  readonly job: Job;
+  readonly record: JobRecord;
 }
 
 interface Listener {
@@ -85,13 +90,13 @@ export class Journal {
     };
     const segments: Segment[] = [];
     for (const { key, value } of entries.toReversed()) {
-      const records = unpack(inflateRawSync(value, { maxOutputLength: INFLATED_BYTES_MAX })) as readonly JobRecord[];
+      const records = decode(value);
       const jobs = records.filter(isLatest).map((record) => new Job(validate(jobRecord, record)));
       for (const [index, job] of jobs.entries()) {
         share(job.record, jobs[index - 1]?.record ?? job.record);
         job.isCommitted = true;
       }
-      segments.push({ ...segmentOf(key, value, jobs), jobBytes: records.reduce((sum, record) => sum + bytesOf(record), SEGMENT_OVERHEAD_BYTES) });
+      segments.push(segmentOf(key, value, records, jobs));
       await nextTurn();
     }
     for (const segment of segments.toReversed()) this.#append(segment);
@@ -153,8 +158,8 @@ export class Journal {
       bytes += job.bytes;
     }
     const deletions = this.#takeUnused().map(({ key }): Write<Uint8Array> => ({ kind: 'delete', key: PREFIX + key }));
-    const jobs = new Set([...changed, ...this.#toCompact(2 * bytes + GARBAGE_BYTES_MIN)]);
-    const written = [...batchesOf(jobs, (job) => job.bytes)].flatMap((batch) => this.#encode(batch));
+    const versions = [...changed.map((job) => ({ job, record: job.record })), ...this.#toCompact(2 * bytes + GARBAGE_BYTES_MIN, new Set(changed))];
+    const written = [...batchesOf(versions, ({ record }) => bytesOf(record))].flatMap((batch) => this.#encode(batch));
     const puts = written.map(({ segment, value }): Write<Uint8Array> => ({ kind: 'put', key: PREFIX + segment.key, value }));
     const transactions = [[...deletions, ...puts.slice(0, 1)], ...puts.slice(1).map((put) => [put])];
     for (const { succeeded, revision } of await Promise.all(transactions.map((writes) => this.#store.transact({ checks: this.#fence, writes })))) {
@@ -175,28 +180,37 @@ export class Journal {
     return unused;
   }
 
-  /** The live jobs of the oldest segments, if the log is mostly garbage. */
-  #toCompact(bytesMax: number): readonly Job[] {
+  /**
+   * The live records of the oldest segments, if the log is mostly garbage. They are copied as stored: a job that waits for a later
+   * commit can be far larger in memory.
+   */
+  #toCompact(bytesMax: number, changed: ReadonlySet<Job>): readonly Version[] {
     const { storedBytes, jobBytes } = this.#total;
     if (storedBytes <= LIMITS.journalBytesMax && jobBytes <= 2 * this.#listener.liveBytes() + GARBAGE_BYTES_MIN) return [];
-    const jobs: Job[] = [];
+    const versions: Version[] = [];
     let bytes = 0;
     for (const segment of this.#segments.slice(0, DELETIONS_MAX)) {
       if (bytes >= bytesMax) break;
-      jobs.push(...segment.jobs.filter((job) => job.segment === segment));
       bytes += segment.jobBytes;
+      const live = new Map(segment.jobs.filter((job) => job.segment === segment && !changed.has(job)).map((job) => [jobKey(job.record.pool, job.id), job]));
+      for (const record of live.size === 0 ? [] : decode(this.#store.local.get(PREFIX + segment.key)?.value as Uint8Array)) {
+        const job = live.get(jobKey(record.pool, record.id));
+        if (job !== undefined) versions.push({ job, record });
+      }
     }
-    return jobs;
+    return versions;
   }
 
-  #encode(jobs: readonly Job[]): readonly { readonly segment: Segment; readonly value: Uint8Array }[] {
-    const value = deflateRawSync(pack(jobs.map(({ record }) => record)), { level: 1 });
-    if (value.length > SEGMENT_BYTES && jobs.length > 1) {
-      const half = jobs.length >> 1;
-      return [...this.#encode(jobs.slice(0, half)), ...this.#encode(jobs.slice(half))];
+  #encode(versions: readonly Version[]): readonly { readonly segment: Segment; readonly value: Uint8Array }[] {
+    const records = versions.map(({ record }) => record);
+    const value = deflateRawSync(pack(records), { level: 1 });
+    if (value.length > SEGMENT_BYTES && versions.length > 1) {
+      const half = versions.length >> 1;
+      return [...this.#encode(versions.slice(0, half)), ...this.#encode(versions.slice(half))];
     }
     this.#sequence += 1;
-    return [{ segment: segmentOf(this.#sequence.toString(36).padStart(8, '0'), value, jobs), value }];
+    const jobs = versions.map(({ job }) => job);
+    return [{ segment: segmentOf(this.#sequence.toString(36).padStart(8, '0'), value, records, jobs), value }];
   }
 
   #append(segment: Segment): void {
@@ -216,8 +230,12 @@ export class Journal {
   }
 }
 
-function segmentOf(key: string, value: Uint8Array, jobs: readonly Job[]): Segment {
-  const jobBytes = jobs.reduce((sum, { bytes }) => sum + bytes, SEGMENT_OVERHEAD_BYTES);
+function decode(value: Uint8Array): readonly JobRecord[] {
+  return unpack(inflateRawSync(value, { maxOutputLength: INFLATED_BYTES_MAX })) as readonly JobRecord[];
+}
+
+function segmentOf(key: string, value: Uint8Array, records: readonly JobRecord[], jobs: readonly Job[]): Segment {
+  const jobBytes = records.reduce((sum, record) => sum + bytesOf(record), SEGMENT_OVERHEAD_BYTES);
   return { key, storedBytes: value.length + SEGMENT_OVERHEAD_BYTES, jobBytes, jobs, live: 0 };
 }
 

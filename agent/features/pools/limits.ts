@@ -28,7 +28,7 @@ export const POOL_LIMITS = {
   resultMsMax: DAY,
   failedMsMax: 7 * DAY,
   /** Size of the journal in the store above which it is always compacted. */
-  journalBytesMax: 6 * MIB,
+  journalBytesMax: 5 * MIB,
   /** Further attempts after a job reports an error, by default and at most. */
   retriesDefault: 2,
   retriesMax: 100,

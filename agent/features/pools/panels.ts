@@ -26,7 +26,9 @@ function poolTable(pools: readonly PoolView[]): Table {
     kind: 'table',
     title: 'Pools',
     columns: ['Pool', 'Workers', ...JOB_STATES.map(capitalized)],
-    rows: pools.map(({ name, workers, jobs }) => ({ cells: [{ text: name, link: { panel: 'pools', item: name } }, workers.length, ...JOB_STATES.map((state) => jobs[state])] })),
+    rows: pools.map(({ name, workers, jobs }) => ({
+      cells: [{ text: name, link: { panel: 'pools', item: name } }, workers.length, ...JOB_STATES.map((state) => jobs[state])],
+    })),
     empty: 'No pools. Start one with `robonet worker start POOL --all -- COMMAND`.',
   };
 }

@@ -28,8 +28,9 @@ export class Retention {
     const { outcome } = job.record;
     job.bytes = bytesOf(job.record);
     if (outcome === undefined) {
- this.#unfinished += 1; this.#unfinishedBytes += job.bytes; }
-    else {
+      this.#unfinished += 1;
+      this.#unfinishedBytes += job.bytes;
+    } else {
       const group = outcome === 'failed' || outcome === 'parked' ? this.#failed : this.#results;
       group.jobs.add(job);
       group.bytes += job.bytes;
@@ -40,7 +41,9 @@ export class Retention {
     if (this.#results.jobs.delete(job)) this.#results.bytes -= job.bytes;
     else if (this.#failed.jobs.delete(job)) this.#failed.bytes -= job.bytes;
     else {
- this.#unfinished -= 1; this.#unfinishedBytes -= job.bytes; }
+      this.#unfinished -= 1;
+      this.#unfinishedBytes -= job.bytes;
+    }
   }
 
   #isFull(): boolean {
