@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { condaProgram } from '#scripts/toolchain/conda.ts';
 import { waitFor } from '../lab/wait-for.ts';
 import { useLan } from '../stage/lan.ts';
 import { adopt, found, waitForMembers } from '../stage/mesh.ts';
@@ -18,7 +17,7 @@ const until = (script) => waitFor(script, { withinMs: 90_000, everyMs: 200, evid
 
 const lan = useLan(
   () => {
-    const clients = { rclone: condaProgram('rclone=1.73.3', 'rclone'), restic: '/usr/bin/restic' };
+    const clients = { rclone: '/usr/bin/rclone', restic: '/usr/bin/restic' };
     return NODES.map((name) => ({ name, programs: { robonet: robonetProgram(), ...(name === 'attic' && clients) } }));
   },
   async () => {
