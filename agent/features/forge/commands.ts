@@ -141,7 +141,7 @@ const verbs: readonly VerbSpec[] = [
       { form: '<bytes>', text: 'its size' },
     ],
     examples: [['robonet forge fetch-model VERSION BYTES', 'as shown by `robonet service list`']],
-    run: async ({ arguments: [version = '', bytes] }) => void (await (await import('./model-files.ts')).fetchModelFile(version, Number(bytes))),
+    run: async ({ arguments: [version = '', bytes] }) => (await import('./model-files.ts')).fetchModelFile(version, Number(bytes)),
   },
 ];
 

@@ -223,10 +223,11 @@ export class Router {
 }
 
 /** llama.cpp continues a final assistant message, and streams only the rest. */
-function continuation({ max_completion_tokens: _, max_tokens: __, ...request }: ChatRequest, model: string, text: string, tokensLeft: number): ChatRequest {
+function continuation(request: ChatRequest, model: string, text: string, tokensLeft: number): ChatRequest {
   const last = request.messages.at(-1);
   const prefix = last?.role === 'assistant' && typeof last.content === 'string' ? last.content : undefined;
   const earlier = prefix === undefined ? request.messages : request.messages.slice(0, -1);
   const messages = text === '' ? request.messages : [...earlier, { role: 'assistant', content: (prefix ?? '') + text }];
-  return { ...request, model, messages, ...(Number.isFinite(tokensLeft) && { max_tokens: Math.max(1, tokensLeft) }) };
+  const rest = Object.fromEntries(Object.entries(request).filter(([field]) => !/^max_(?:completion_)?tokens$/.test(field)));
+  return { ...rest, model, messages, ...(Number.isFinite(tokensLeft) && { max_tokens: Math.max(1, tokensLeft) }) };
 }

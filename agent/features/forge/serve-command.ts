@@ -66,7 +66,7 @@ export async function serve(invocation: Invocation, context: VerbContext): Promi
 async function inspect(path: string, isInStore: boolean): Promise<{ readonly size: number; readonly mtime: string } | undefined> {
   try {
     const file = await open(path);
-    const [{ buffer }, { size, mtimeMs }] = await Promise.all([file.read(Buffer.alloc(4)), file.stat()]).finally(() => file.close());
+    const [{ buffer }, { size, mtimeMs }] = await Promise.all([file.read(Buffer.alloc(4)), file.stat()]).finally(() => void file.close());
     if (buffer.toString() !== 'GGUF') throw new Error('it is not in GGUF format');
     return { size, mtime: String(Math.floor(mtimeMs)) };
   } catch (error) {

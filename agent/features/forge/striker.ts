@@ -107,7 +107,8 @@ export class Striker {
       const deadline = AbortSignal.any([signal, AbortSignal.timeout(LIMITS.firstTokenMsMax)]);
       const { data: response } = embeddingResponse.safeParse(await fetchJson(this.config, 'embeddings', work.embed, deadline));
       if (response === undefined) throw new Fault(errors['RN-FORGE-006'], `${this.config.url} returned no embeddings`);
-      return yield { kind: 'embeddings', response };
+      yield { kind: 'embeddings', response };
+      return;
     }
     const meter = new SpeedMeter();
     for await (const part of streamChat(this.config, work.chat, signal)) {

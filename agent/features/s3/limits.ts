@@ -16,4 +16,5 @@ export const S3_LIMITS = {
   deleteKeysMax: 1_000,
 } as const;
 
+/** Default TCP port of the S3 endpoint. */
 export const S3_PORT = 9000;

@@ -1,6 +1,7 @@
 /** Limits of the web page's server. */
 import { SECOND } from '#core/time/time.ts';
 
+/** Default TCP port of the web page. */
 export const UI_PORT = 7480;
 
 export const UI_LIMITS = {

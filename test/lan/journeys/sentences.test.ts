@@ -18,7 +18,7 @@ const examples = (heading) =>
       .matchAll(/^robonet do "(.*)"$/gm),
   ].map(([, sentence]) => sentence);
 const laptop = () => lan.host('laptop');
-const say = (sentence, ...options) => robonetOk<any>(laptop(), ['do', sentence, ...options]);
+const say = (sentence, ...options) => robonetOk(laptop(), ['do', sentence, ...options]);
 const confirmed = async (sentence) => ['robonet', 'do', sentence, '--confirm', (await say(sentence, '--plan')).id];
 
 // Only `nas` has systemd, and only `pi-attic` has a temperature sensor.
@@ -56,7 +56,7 @@ test('TASK-06 a sentence has the same plan on every node, and its answer cites v
   expect(steps.map(({ kind }) => kind)).toEqual(['query', 'scatter', 'gather', 'filter', 'synthesize']);
   expect(nodes).toMatchObject([{ name: 'pi-attic', values: ['temperature 83.2 °C'] }]);
   expect(unknown.map(({ name }) => name)).toEqual(['laptop', 'nas']);
-  expect((await robonetOk<any>(lan.host('nas'), ['do', '--plan', sentence])).id).toBe(id);
+  expect((await robonetOk(lan.host('nas'), ['do', '--plan', sentence])).id).toBe(id);
   const { result } = await robonet(laptop(), ['do', 'Run a security scan on all nodes with AI capability and report anomalies']);
   expect([result.code, result.stdout]).toEqual([69, expect.stringContaining('ai-inference')]);
 });

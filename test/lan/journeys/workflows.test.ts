@@ -51,7 +51,7 @@ test('WFL-01 a graph branches, fans out and joins, live in the terminal; mistake
 
 test('the disk report asks every node and warns', async () => {
   const steps = stepsOf(await robonetOk(attic(), ['workflow', 'run', '/srv/disk-report.yaml', '--input', 'limit=0']));
-  expect([0, 1, 2].map((index) => steps[`measure[${index}]`].attempts[0].node).sort()).toEqual(['attic', 'cellar', 'shed']);
+  expect([0, 1, 2].map((index) => steps[`measure[${index}]`].attempts[0].node).sort((a, b) => a.localeCompare(b))).toEqual(['attic', 'cellar', 'shed']);
   expect(steps.warn.output).toMatch(/^The disk of \w+ is \d+ % full/);
   expect(JSON.parse(await sh('robonet kv get reports/fullest-disk'))).toMatchObject({ percent: expect.any(Number) });
 });
