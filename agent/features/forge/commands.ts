@@ -127,7 +127,7 @@ const verbs: readonly VerbSpec[] = [
     ],
     examples: [
       ['robonet forge api', 'for programs on this node'],
-      ['robonet forge api --listen :7480 --user editor', 'for the LAN, with TLS'],
+      ['robonet forge api --listen :7490 --user editor', 'for the LAN, with TLS'],
     ],
     exits: [agentSilent],
     run: async (invocation, context) => (await import('./api-command.ts')).api(invocation, context),

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 /** Announced by every node that has a model server, whatever its state. */
 export const STRIKER_SKILL = 'striker';
 export const ENDPOINT_NAME = 'openai';
-export const ENDPOINT_PORT = 7480;
+export const ENDPOINT_PORT = 7490;
 
 export function strikersFile(directory: string): string {
   return join(directory, 'strikers.json');

@@ -10,7 +10,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { isPending } from '#mesh/approvals/state.ts';
 import { UI_LIMITS } from './limits.ts';
-import type { Outcome } from './protocol.ts';
+import type { Outcome } from './panels/protocol.ts';
 import type { Session } from './session.ts';
 
 const POLL_MS = 200;

@@ -13,6 +13,4 @@ export const UI_LIMITS = {
   statusMsMax: 5 * SECOND,
   /** Wait for a high-risk request to finish before the page refers to Approvals. */
   requestMsMax: 4 * SECOND,
-  /** The end of a task's output that the page shows. */
-  outputBytesMax: 64 * 1024,
 } as const;

@@ -15,7 +15,7 @@ import { overviewPanel } from './panels/overview.ts';
 import { type CorePanel, failureBlock, type Snapshot } from './panels/shared.ts';
 import { tasksPanel } from './panels/tasks.ts';
 import { trustPanel } from './panels/trust.ts';
-import type { Button, Page, PageBlock, Route } from './protocol.ts';
+import type { Button, Page, PageBlock, Route } from './panels/protocol.ts';
 import { recent } from './recent.ts';
 import type { Session } from './session.ts';
 

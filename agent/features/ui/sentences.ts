@@ -4,7 +4,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { signAndWait } from './actions.ts';
 import { errors } from './errors.ts';
-import type { Outcome, Plan } from './protocol.ts';
+import type { Outcome, Plan } from './panels/protocol.ts';
 import type { Session } from './session.ts';
 
 export async function planSentence({ client }: Session, sentence: string): Promise<Plan> {

@@ -1,7 +1,7 @@
 /** Buttons, their confirmation dialog and the message with their result. */
 import { type ComponentChildren, createContext, type JSX } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
-import type { Button, Notice, Outcome, Route } from '../protocol.ts';
+import type { Button, Notice, Outcome, Route } from '../panels/protocol.ts';
 import { post, type RequestError } from './api.ts';
 import { NoticeView } from './notice.tsx';
 

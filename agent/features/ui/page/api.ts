@@ -1,5 +1,5 @@
 /** Calls to the server, and the token that they carry. */
-import type { Failure } from '../protocol.ts';
+import type { Failure } from '../panels/protocol.ts';
 
 const TOKEN_KEY = 'robonet-token';
 

@@ -1,6 +1,6 @@
 /** Draws the blocks of a panel. */
 import type { JSX } from 'preact';
-import type { Notice, PageBlock } from '../protocol.ts';
+import type { Notice, PageBlock } from '../panels/protocol.ts';
 import { Buttons } from './actions.tsx';
 import { CellView } from './cell.tsx';
 import { ChartView } from './chart.tsx';

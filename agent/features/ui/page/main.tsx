@@ -1,7 +1,7 @@
 /** The entry of the browser code, and the frame around every page. */
 import { type JSX, render } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { Page, Route } from '../protocol.ts';
+import type { Page, Route } from '../panels/protocol.ts';
 import { Actions } from './actions.tsx';
 import { saveToken } from './api.ts';
 import { Blocks } from './blocks.tsx';

@@ -1,6 +1,6 @@
 /** The mesh as the answering node sees it. A large mesh becomes a field of dots; the table below it serves keyboards and screen readers. */
 import type { JSX } from 'preact';
-import type { MapNode } from '../protocol.ts';
+import type { MapNode } from '../panels/protocol.ts';
 import { formatValue } from './format.ts';
 import { pointOf } from './layout.ts';
 import { hrefOf } from './route.ts';

@@ -1,5 +1,5 @@
 import type { ComponentChildren, JSX } from 'preact';
-import type { Notice } from '../protocol.ts';
+import type { Notice } from '../panels/protocol.ts';
 import { Prose } from './cell.tsx';
 
 export function NoticeView({ tone, text, next, children }: Notice & { children?: ComponentChildren }): JSX.Element {

@@ -1,5 +1,5 @@
 /** The address of a page: `#/PANEL/ITEM?since=MS&q=TEXT`. */
-import type { Route } from '../protocol.ts';
+import type { Route } from '../panels/protocol.ts';
 
 export function parseRoute(hash: string): Route {
   const [, panel, item, search] = /^#\/([^/?]*)(?:\/([^?]+))?(?:\?(.*))?$/.exec(hash) ?? [];

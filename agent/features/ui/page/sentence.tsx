@@ -1,7 +1,7 @@
 /** The sentence box. Nothing runs until its plan has been shown. */
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { Outcome, Plan } from '../protocol.ts';
+import type { Outcome, Plan } from '../panels/protocol.ts';
 import { post, type RequestError } from './api.ts';
 import { Prose } from './cell.tsx';
 import { GraphView } from './graph.tsx';

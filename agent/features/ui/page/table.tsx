@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Cell, Table } from '#agent/platform/panel.ts';
-import type { Button } from '../protocol.ts';
+import type { Button } from '../panels/protocol.ts';
 import { Buttons } from './actions.tsx';
 import { CellView, Prose } from './cell.tsx';
 import { capitalized, textOf } from './format.ts';

@@ -1,6 +1,6 @@
 /** Follows the address bar and keeps the page's data current. */
 import { useEffect, useState } from 'preact/hooks';
-import type { Page, Route } from '../protocol.ts';
+import type { Page, Route } from '../panels/protocol.ts';
 import { post, type RequestError, takeTokenFromAddress } from './api.ts';
 import { parseRoute } from './route.ts';
 

@@ -5,7 +5,7 @@ import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import type { Action, Cell, Panel, PanelRequest, Tone } from '#agent/platform/panel.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import type { Notices, PageBlock } from '../protocol.ts';
+import type { Notices, PageBlock } from './protocol.ts';
 
 /** Read once for each page. */
 export interface Snapshot {

@@ -3,10 +3,12 @@ import { stripVTControlCharacters } from 'node:util';
 import type { TaskView } from '#agent/features/tasks/task.ts';
 import { TranscriptReader } from '#agent/features/tasks/transcript.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
-import { UI_LIMITS } from '../limits.ts';
+
+/** The end of a task's output that the page shows. */
+const OUTPUT_BYTES_MAX = 64 * 1024;
 
 class Tail {
-  readonly #reader = new TranscriptReader((_stream, data) => (this.bytes = Buffer.concat([this.bytes, data]).subarray(-UI_LIMITS.outputBytesMax)));
+  readonly #reader = new TranscriptReader((_stream, data) => (this.bytes = Buffer.concat([this.bytes, data]).subarray(-OUTPUT_BYTES_MAX)));
   bytes = Buffer.alloc(0);
   offset = 0;
 
@@ -36,6 +38,6 @@ export async function readOutput(api: ApiCaller, id: string): Promise<{ readonly
     tails.set(id, { attempt: task.attempt, tail });
     tail.push(offset, Buffer.from(output, 'base64'));
     if (output === '' || tail.offset >= task.outputBytes)
-      return { task, text: stripVTControlCharacters(tail.bytes.toString()), isCut: tail.bytes.length === UI_LIMITS.outputBytesMax };
+      return { task, text: stripVTControlCharacters(tail.bytes.toString()), isCut: tail.bytes.length === OUTPUT_BYTES_MAX };
   }
 }
