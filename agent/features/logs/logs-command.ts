@@ -13,7 +13,8 @@ import type { Line } from './contract.ts';
 import { formatLocal } from './moment.ts';
 
 const AROUND_MS = 5 * MINUTE;
-/** The same event on several nodes within this time is shown once. */
+/** Events that all nodes observe. The same one on several nodes within `SAME_EVENT_MS` is shown once. */
+const SHARED_EVENT = /^(MEMBER_|VOTERS_|LEADER_CHANGED|COMMAND_(?!TURN))/;
 const SAME_EVENT_MS = 5 * SECOND;
 const TRUNCATED = 'Older lines also match; narrow the time or raise --limit.';
 
@@ -62,7 +63,7 @@ export async function showTimeline(invocation: Invocation, { output, signal }: V
   const events: { line: Line; nodes: string[] }[] = [];
   for (const line of timeline.lines) {
     const same = events.findLast((event) => event.line.text === line.text && line.at - event.line.at < SAME_EVENT_MS && !event.nodes.includes(line.node));
-    if (same === undefined) events.push({ line, nodes: [line.node] });
+    if (same === undefined || !SHARED_EVENT.test(line.code ?? '')) events.push({ line, nodes: [line.node] });
     else same.nodes.push(line.node);
   }
   const rows = [
