@@ -28,7 +28,7 @@ const DESCRIBERS: Readonly<Record<string, Describer>> = {
   },
   memory: ([row], value) => `has ${value(row, 'free')} of ${value(row, 'size')} memory free (${value(row, 'used')} used)`,
   load: ([row], value) =>
-    `has been up for ${value(row, 'uptime')}, with a load of ${value(row, 'busy')}${row?.['cpu'] == null ? '' : ` and CPU use of ${value(row, 'cpu')}`}`,
+    `has been up for ${value(row, 'uptime')}, with ${row?.['busy'] == null ? 'an unknown load' : `a load of ${value(row, 'busy')}`}${row?.['cpu'] == null ? '' : ` and CPU use of ${value(row, 'cpu')}`}`,
   processes: (rows, value) => `gives the most memory to ${listOf(rows.slice(0, 3).map((row) => `${value(row, 'program')} (${value(row, 'memory')})`))}`,
   ping: (rows, value) =>
     `reaches ${

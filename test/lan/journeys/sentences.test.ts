@@ -41,7 +41,7 @@ test("the guide's questions each get one plain sentence", async () => {
     expect.stringMatching(/healthy|problem/),
     expect.stringMatching(/^pi-attic has been up for /),
     expect.stringMatching(/^nas has been up .* CPU use of \d+ %; nas has .* memory free/),
-    expect.stringContaining('pi-attic (83.2 °C'),
+    expect.stringMatching(/^pi-attic is hot or .*\(83\.2 °C\); it is unknown for laptop and nas/),
     expect.stringMatching(/^(nas|pi-attic) .* and (nas|pi-attic) .* have the highest free memory\.$/),
     'nas is running ssh.',
     expect.stringMatching(/^nas has failed services \(.*broken.*; it is unknown for laptop and pi-attic/),
@@ -80,7 +80,7 @@ test('two steps run in order after one confirmation', async () => {
 
 test("the guide's schedules are kept", async () => {
   for (const sentence of examples('Later')) await laptop().check(await confirmed(sentence));
-  expect(await laptop().check(['robonet', 'schedule'])).toMatch(/^(?=[^]*every hour)(?=[^]*once, on \S+ at 06:00)/);
+  expect(await laptop().check(['robonet', 'schedule'])).toMatch(/^(?=[^]*:00 +- +every hour tell me)(?=[^]* 06:00 +- +reboot pi-attic)/);
 });
 
 test('Sentinel quarantined nobody', () => expectNobodyQuarantined(lan));
