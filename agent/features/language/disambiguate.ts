@@ -26,6 +26,7 @@ export function disambiguate(tokens: readonly Token[], lexicon: Lexicon, context
     resources,
     genericNouns,
     tense,
+    upAsOnline,
   ];
   return rules.reduce((result, rule) => rule(result, lexicon, context), tokens);
 }
@@ -139,6 +140,13 @@ const comparedNodes: Rule = (tokens) => {
     if (token.kind !== 'compare' || token.question === undefined) return [token];
     return [retag(token, { kind: 'superlative', order: token.is === '>' ? 'top' : 'bottom', sense: 'level', question: token.question })];
   });
+};
+
+/** "Which nodes are up?" asks who is online, unless something else in the sentence is about time. */
+const upAsOnline: Rule = (tokens) => {
+  const [up, ...others] = tokens.filter((token) => has([token], 'topic', 'condition', 'implied', 'superlative', 'compare', 'number', 'since', 'when', 'past', 'recent'));
+  const isAboutTime = tokens.some(({ before }) => before.includes('been'));
+  return up?.text === 'up' && others.length === 0 && !isAboutTime ? tokens.map((token) => (token === up ? retag(token, { kind: 'online' }) : token)) : tokens;
 };
 
 const systemAsNode: Rule = (tokens) => {
