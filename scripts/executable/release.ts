@@ -39,7 +39,7 @@ export interface ReleaseOptions {
 }
 
 /** A JavaScript heap beyond this, in MiB, is a fault of the agent on a small board, not a need (it idles at about 12). */
-const agentHeapMebibytesMax = 96;
+const agentHeapMebibytesMax = 192;
 
 /** Build what is asked for; returns every output, made now or before. */
 export async function buildRelease(options: ReleaseOptions): Promise<readonly Made[]> {

@@ -144,7 +144,9 @@ const comparedNodes: Rule = (tokens) => {
 
 /** "Which nodes are up?" asks who is online, unless something else in the sentence is about time. */
 const upAsOnline: Rule = (tokens) => {
-  const [up, ...others] = tokens.filter((token) => has([token], 'topic', 'condition', 'implied', 'superlative', 'compare', 'number', 'since', 'when', 'past', 'recent'));
+  const [up, ...others] = tokens.filter((token) =>
+    has([token], 'topic', 'condition', 'implied', 'superlative', 'compare', 'number', 'since', 'when', 'past', 'recent'),
+  );
   const isAboutTime = tokens.some(({ before }) => before.includes('been'));
   return up?.text === 'up' && others.length === 0 && !isAboutTime ? tokens.map((token) => (token === up ? retag(token, { kind: 'online' }) : token)) : tokens;
 };

@@ -28,7 +28,7 @@ test('100,000 waiting jobs fit, survive a restart in order, and more are refused
   await (await pools()).submit('many', jobs.slice(0, 1));
   const before = heapBytes();
   await (await pools()).submit('many', jobs);
-  // The built agent has a heap of 96 MiB.
+  // The built agent has a heap of 192 MiB.
   expect(heapBytes() - before).toBeLessThan(40 * 1024 * 1024);
   await expect((await pools()).submit('many', [{ id: 'one more' }])).rejects.toMatchObject({ code: 'RN-POOL-004' });
   await restart();
