@@ -52,6 +52,16 @@ function blocksIn(text: string): readonly string[] {
   return blocks.flatMap((line) => /^(?:[\w-]+\$ +)?((?:sudo )?(?:robonet|provision) .*)/.exec(line)?.[1] ?? []);
 }
 
+test('no option of a command shadows a global one', () => {
+  const flagsOf = ({ options = [] }: VerbSpec): readonly string[] => options.flatMap(({ flags }) => flags.match(/--[\w-]+/g) ?? []);
+  const global = flagsOf(robonetProgram);
+  const shadowing = (verb: VerbSpec): readonly string[] => [
+    ...flagsOf(verb).flatMap((flag) => (global.includes(flag) ? `${verb.name} ${flag}` : [])),
+    ...(verb.verbs ?? []).flatMap(shadowing),
+  ];
+  expect(robonetProgram.verbs?.flatMap(shadowing)).toEqual([]);
+});
+
 test('every command in a document, an example or an advice is understood', () => {
   const tree = [...readTree(resolve(import.meta.dirname, '..'))].filter(([path]) => !isTest(path) && !path.startsWith('docs/adr/'));
   const lines = new Set([

@@ -14,7 +14,7 @@ export async function measureHistoryWrites({ parent = tmpdir(), written = writte
   const directory = mkdtempSync(join(parent, 'history-'));
   const time = { wall: 0, mono: 0 };
   let database: ReturnType<typeof openDatabase> | undefined;
-  const open = async (migrations) => (database = openDatabase(join(directory, 'data.sqlite'), migrations));
+  const open = async (migrations: readonly string[]) => (database = openDatabase(join(directory, 'data.sqlite'), migrations));
   const store = new HistoryStore({ directory, database: open, clock: { now: () => time }, log: () => undefined } as never);
   const counts: number[] = [];
   try {

@@ -31,7 +31,7 @@ async function startLlama(node, alias, port, ...options) {
   const model = lan.host('laptop').path(`/root/${alias === 'embed' ? 'tiny' : alias}.gguf`);
   const words = ['-m', model, '--alias', alias, '--host', '127.0.0.1', '--port', port, '-t', '1', '--offline', '-c', '16384', '-np', '2', ...options];
   lan.host(node).startOnNetwork([llama, ...words], { timeoutMs: 900_000 });
-  await eventually(`robonet forge add localhost:${port} --on ${node} --name ${alias} --context 32768 --speed 1000000`);
+  await eventually(`robonet forge add localhost:${port} --on ${node} --name ${alias} --context-size 32768 --speed 1000000`);
   await eventually(`robonet forge list | grep -E '${node} +${alias} +ready'`);
 }
 

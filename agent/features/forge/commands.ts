@@ -4,17 +4,19 @@ import type { CommandGroup } from '#agent/platform/feature.ts';
 import { listenOptions } from '#agent/platform/http/options.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
+import { parsePort } from '#core/terminal/address.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
 import { ENDPOINT_PORT } from './names.ts';
 
 const parseAmount = (text: string): Parsed<number> => (/^\d+(?:\.\d+)?$/.test(text) ? parsed(Number(text)) : problem(`'${text}' is not a number`));
+const parseTokens = (text: string): Parsed<number> => (/^[1-9]\d{0,8}$/.test(text) ? parsed(Number(text)) : problem(`'${text}' is not a number of tokens`));
 const on = (text: string): OptionSpec => ({ flags: '--on <node>', text, complete: nodeNames });
 
 const strikerOptions: readonly OptionSpec[] = [
   on('the node (default: this one)'),
   { flags: '--name <name>', text: "the striker's name on that node" },
-  { flags: '--context <tokens>', text: 'context size of one request (default: 4096, unless the server states it)', parse: parseCount },
+  { flags: '--context-size <tokens>', text: 'context of one request (default: 4096, unless the server states it)', parse: parseTokens },
   { flags: '--slots <number>', text: 'requests at one time (default: 1, unless the server states it)', parse: parseCount },
   { flags: '--watts <number>', text: 'power while it answers, for energy limits and usage', parse: parseAmount },
   dryRunOption,
@@ -24,7 +26,7 @@ const questionOptions: readonly OptionSpec[] = [
   on('only the strikers of this node'),
   { flags: '--system <text>', text: 'instructions for the model' },
   { flags: '--temperature <number>', text: 'from 0 (repeatable) to 2', parse: parseAmount },
-  { flags: '--max-tokens <number>', text: 'stop an answer after so many tokens', parse: parseCount },
+  { flags: '--max-tokens <number>', text: 'stop an answer after so many tokens', parse: parseTokens },
   { flags: '--max-time <duration>', text: 'stop an answer after this time', parse: parseDuration },
   { flags: '--max-energy <watt-hours>', text: 'stop an answer after this much energy', parse: parseAmount },
 ];
@@ -56,7 +58,7 @@ const verbs: readonly VerbSpec[] = [
       { form: '<file>', text: 'a model in GGUF format' },
       { form: '[arguments...]', text: 'after --, further arguments for llama-server', isForeign: true },
     ],
-    options: [{ flags: '--port <number>', text: 'loopback port of llama-server (default: derived from the name)', parse: parseCount }, ...strikerOptions],
+    options: [{ flags: '--port <number>', text: 'loopback port of llama-server (default: derived from the name)', parse: parsePort }, ...strikerOptions],
     examples: [['robonet forge serve qwen3-4b.gguf --on nas', 'wait until it answers']],
     exits: [[EXIT.unavailable, 'llama-server does not start'], [EXIT.badInput, 'not a GGUF file'], agentSilent],
     run: async (invocation, context) => (await import('./serve-command.ts')).serve(invocation, context),

@@ -24,7 +24,7 @@ export const errors = defineErrors({
     title: 'the prompt is too long',
     why: 'It does not fit the context of any suitable striker. Prompts are never truncated.',
     effect,
-    next: 'Shorten it, or serve a model with a larger --context.',
+    next: 'Shorten it, or serve a model with a larger --context-size.',
     retry: 'never',
     exit: EXIT.badInput,
   },

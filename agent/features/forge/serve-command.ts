@@ -49,7 +49,7 @@ export async function serve(invocation: Invocation, context: VerbContext): Promi
 
   const { version, size } = isStored ? stored : await upload(client, { path, name: objectName, size: local?.size ?? 0, mtime: local?.mtime ?? '' }, context);
   const slots = invocation.number('slots') ?? 1;
-  const contextTokens = slots * (invocation.number('context') ?? LIMITS.contextTokensDefault);
+  const contextTokens = slots * (invocation.number('contextSize') ?? LIMITS.contextTokensDefault);
   const options = ['--alias', model, '--host', '127.0.0.1', '--port', port, '--offline', '--ctx-size', String(contextTokens), '--parallel', String(slots)];
   const command = ['sh', '-c', LAUNCH, 'sh', version, String(size), ...options, ...extra];
   await client.call('forge.add', { node: node.aid, config: { ...config, file: { name: objectName, version, size } } }, { signal });

@@ -19,7 +19,7 @@ export async function add(invocation: Invocation, context: VerbContext): Promise
     name: invocation.text('name') ?? nameFrom(new URL(url).host),
     url,
     key: keyFile === undefined ? undefined : readText(keyFile, 4_096).trim(),
-    contextTokens: invocation.number('context'),
+    contextTokens: invocation.number('contextSize'),
     tokensPerSecond: invocation.number('speed'),
     slots: invocation.number('slots'),
     watts: invocation.number('watts'),

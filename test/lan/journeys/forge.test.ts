@@ -42,11 +42,13 @@ test('FORGE-04 100 items spread over the strikers, the slow one gets few, and th
 test('FORGE-05 a private prompt goes only to a node that may receive it', async () => {
   expect(await sh('! USER=private robonet forge ask secret --private 2>&1')).toMatch(/may not receive private prompts[^]*robonet node allow/);
   await sh('robonet node allow shed private-prompts');
+  await waitFor('shed may receive them', { withinMs: 60_000 }, async () => (await strikers()).some(({ receivesPrivate }) => receivesPrivate));
   expect(await sh('USER=private robonet forge ask secret --private 2>&1')).toContain('on shed');
   expect(JSON.parse(await sh('robonet forge usage --json')).rows.filter(({ user }) => user === 'private')).toMatchObject([{ node: 'shed', requests: 1 }]);
 });
 
 test('FORGE-07 token, time and energy limits keep the partial answer, and usage adds up', async () => {
+  await sh('robonet node verify nas');
   const answers = [];
   for (const limit of ['--max-tokens 4', '--max-time 3s', '--max-energy 2'])
     answers.push(JSON.parse(await sh(`USER=kim robonet forge ask ${LONG} --on shed ${limit} --json || [ $? = 2 ]`, answers.length === 0 ? 'nas' : 'laptop')));
