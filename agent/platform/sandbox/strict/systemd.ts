@@ -12,13 +12,15 @@ import { ENVIRONMENT, groupsOf, ownerDigest, SCRATCH, type StrictCommand, type S
 const RETRY_MS = 200;
 /** The shell turns a signal into an exit code, and counts as one task. */
 const SHELL = ['/bin/sh', '-c', '"$@"; exit $?', 'sh'];
+/** Only a bind mount takes precedence over the sysfs that MountAPIVFS adds. ProtectControlGroups needs its folder to exist. */
+const EMPTY_FOLDERS = ['root', 'sys', 'sys/fs', 'sys/fs/cgroup'];
 const STRICT = [
   'PrivateNetwork=yes',
   'PrivateIPC=yes',
   'ProtectHostname=yes',
   'MountAPIVFS=yes',
   'ProcSubset=pid',
-  'TemporaryFileSystem=/sys:ro /run:ro',
+  'TemporaryFileSystem=/run:ro',
   'InaccessiblePaths=-+/tmp -+/var/tmp -+/dev/shm -+/dev/mqueue -+/dev/hugepages',
   'SystemCallFilter=~@privileged @resources @mount @debug @obsolete @keyring socket io_uring_setup userfaultfd process_vm_readv process_vm_writev',
   'MemorySwapMax=0',
@@ -35,13 +37,16 @@ export async function openSystemd(hasMemoryController: boolean, directory: strin
   await (leftoversStopped ??= run('systemctl', 'stop', `${UNIT_PREFIX}-*.service`));
   return (order) => {
     const unit = `${UNIT_PREFIX}-${randomBytes(8).toString('hex')}.service`;
-    const root = join(directory, unit);
-    mkdirSync(root);
-    chmodSync(root, 0o755);
+    const folder = join(directory, unit);
+    for (const name of EMPTY_FOLDERS) {
+      mkdirSync(join(folder, name), { recursive: true });
+      chmodSync(join(folder, name), 0o755);
+    }
     const properties = [
       ...ISOLATION,
       ...STRICT,
-      `RootDirectory=${root}`,
+      `RootDirectory=${folder}/root`,
+      `BindReadOnlyPaths="${folder}/sys":/sys`,
       ...accessOf(order),
       ...limitsOf(order),
       ...(hasMemoryController || order.limitsOwnData ? [] : [`LimitDATA=${String(order.memoryBytes)}`]),
@@ -64,7 +69,7 @@ export async function openSystemd(hasMemoryController: boolean, directory: strin
       stop,
       cleanUp: () => {
         hasEnded = true;
-        refusalOf(() => rmSync(root, { recursive: true, force: true }));
+        refusalOf(() => rmSync(folder, { recursive: true, force: true }));
       },
     };
   };
