@@ -10,8 +10,10 @@ import { ISOLATION } from '../systemd-unit.ts';
 import { ENVIRONMENT, groupsOf, ownerDigest, SCRATCH, type StrictCommand, type StrictSandbox, SYSTEM_PATHS, UNIT_PREFIX } from './strict-sandbox.ts';
 
 const RETRY_MS = 200;
-/** The shell turns a signal into an exit code, and counts as one task. */
-const SHELL = ['/bin/sh', '-c', '"$@"; exit $?', 'sh'];
+/** The shell outlives SIGTERM, turns a signal into an exit code, and counts as one task. */
+const SHELL = ['/bin/sh', '-c', 'trap : TERM; "$@"; exit $?', 'sh'];
+/** systemd reports a failure if killed processes take longer than the stop timeout to exit. */
+const STOP_MS_MIN = 1_000;
 /** Only a bind mount takes precedence over the sysfs that MountAPIVFS adds. ProtectControlGroups needs its folder to exist. */
 const EMPTY_FOLDERS = ['root', 'sys', 'sys/fs', 'sys/fs/cgroup'];
 const STRICT = [
@@ -26,6 +28,8 @@ const STRICT = [
   'MemorySwapMax=0',
   'LimitCORE=0',
   'OOMPolicy=continue',
+  // Kills what the command leaves running as soon as it exits.
+  'KillMode=mixed',
 ];
 
 const run = (...words: readonly string[]): Promise<void> => new Promise((resolve) => carryOut(words, resolve));
@@ -59,7 +63,10 @@ export async function openSystemd(hasMemoryController: boolean, directory: strin
     let hasEnded = false;
     // A unit that is about to start cannot be stopped yet.
     const stop = (): void => {
-      if (!hasEnded) carryOut(['systemctl', 'stop', unit], () => setTimeout(stop, RETRY_MS));
+      if (hasEnded) return;
+      void run('systemctl', 'kill', `--signal=${order.graceMs === 0 ? 'KILL' : 'TERM'}`, unit)
+        .then(() => run('systemctl', 'stop', unit))
+        .then(() => setTimeout(stop, RETRY_MS));
     };
     return {
       argv: ['systemd-run', ...options, '--', ...literalWords([...SHELL, ...order.command])],
@@ -95,7 +102,6 @@ function limitsOf({ memoryBytes, fileBytes, tasks, cpuPercent, graceMs }: Strict
     `LimitFSIZE=${String(fileBytes)}`,
     `TasksMax=${String(tasks + 1)}`,
     ...(cpuPercent === null ? [] : [`CPUQuota=${String(cpuPercent)}%`]),
-    // 0 would mean no timeout.
-    `TimeoutStopSec=${String(Math.max(1, graceMs))}ms`,
+    `TimeoutStopSec=${String(Math.max(STOP_MS_MIN, graceMs))}ms`,
   ];
 }
