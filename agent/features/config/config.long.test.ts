@@ -97,7 +97,6 @@ test('CONF-04 an unhealthy canary stops the rollout and reverts, and the others 
   ]);
   expect(await latest()).toMatchObject({ state: 'reverted' });
   for (const stop of stops) stop();
-  // Agents on one machine share their task users, so only one runs a check at a time.
   await ok('config set folders.clips /srv/clips --node d --soak 1s --check true');
   const { change } = await json('config set tasks_per_user 9 --soak 1s');
   expect([change.stages.map(({ length }) => length), everywhere('tasks_per_user')]).toEqual([

@@ -1,13 +1,6 @@
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { eventually, startAgents, type TestAgents } from '#test/kit/agents.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
-
-// The machine's own sandbox ends the tasks of every other agent when it opens, so each agent gets accounts of its own.
-vi.mock('#agent/platform/sandbox/this-machine.ts', async (original) => {
-  const { userSandbox } = await import('#agent/platform/sandbox/user-sandbox.ts');
-  let first = 63_200;
-  return { ...(await original()), openSandbox: async () => userSandbox((first += 50)) };
-});
 
 let mesh: TestAgents;
 beforeAll(async () => {

@@ -2,17 +2,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { eventually, startAgents, type TestAgents } from '#test/kit/agents.ts';
 import { panels } from './panels.ts';
 import { readWorkflowFile } from './workflow-file.ts';
-
-// The machine's own sandbox ends the tasks of every other agent when it opens, so each agent gets accounts of its own.
-vi.mock('#agent/platform/sandbox/this-machine.ts', async (original) => {
-  const { userSandbox } = await import('#agent/platform/sandbox/user-sandbox.ts');
-  let first = 63_000;
-  return { ...(await original()), openSandbox: async () => userSandbox((first += 50)) };
-});
 
 let mesh: TestAgents;
 beforeAll(async () => {

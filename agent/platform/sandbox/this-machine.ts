@@ -7,6 +7,9 @@ import { PATH, type Sandbox } from './sandbox.ts';
 
 const CAP_SETUID = 1n << 7n;
 
+/** One for each process, because opening it ends what it finds running. */
+let ownUserSandbox: Promise<Sandbox> | undefined;
+
 /** What commands can be confined with here. */
 export type Confinement =
   | { readonly kind: 'systemd'; readonly hasMemoryController: boolean }
@@ -28,8 +31,12 @@ export async function openSandbox(): Promise<Sandbox> {
   const here = confinementHere();
   if (here.kind === 'none') throw new Fault('RN-TASK-004', `this node cannot confine commands: ${here.why}`);
   if (here.kind === 'systemd') return (await import('./systemd-sandbox.ts')).openSystemdSandbox(here.hasMemoryController);
+  return (ownUserSandbox ??= openOwnUserSandbox(here.places));
+}
+
+async function openOwnUserSandbox(places: readonly GroupPlace[]): Promise<Sandbox> {
   const [{ cgroupSandbox }, { openUserSandbox }] = await Promise.all([import('./cgroup-sandbox.ts'), import('./user-sandbox.ts')]);
-  return cgroupSandbox(openUserSandbox(), here.places);
+  return cgroupSandbox(await openUserSandbox(), places);
 }
 
 export function hasProgram(name: string): boolean {

@@ -1,5 +1,6 @@
 /** The sandbox where there is no systemd: each command at one time has a user of its own, with limits on its processes. What that user runs is what the command has started. */
 import { chownSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, unlinkSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { accountSandbox } from './account-sandbox.ts';
@@ -9,16 +10,28 @@ import { refusalOf } from './group-places.ts';
 import { SANDBOX_LIMITS as LIMITS } from './limits.ts';
 import { carryOut, memoryOf, PATH, type Sandbox, wordsOf } from './sandbox.ts';
 
-const USER_FIRST: number = DYNAMIC_UIDS.first;
-const USERS = 1_024;
+/** Each agent process on a machine takes one range of users, so that none ends the commands of another. */
+const RANGES = 8;
+const USERS = 256;
 const RETRY_MS = 50;
 /** In the folder's own name: a command may have shut it even to itself, and may have put links into it that root must not follow. */
 const CLEAR = 'chmod -R u+rwx "$1"; rm -rf -- "$1"';
 
 /** Ready when nothing runs any more that an agent before this one has left behind. */
-export function openUserSandbox(): Sandbox {
-  endProcesses((user) => user >= USER_FIRST && user < USER_FIRST + USERS);
-  return userSandbox();
+export async function openUserSandbox(): Promise<Sandbox> {
+  let range = 0;
+  while (range < RANGES - 1 && !(await claim(range))) range += 1;
+  const first = DYNAMIC_UIDS.first + range * USERS;
+  endProcesses((user) => user >= first && user < first + USERS);
+  return userSandbox(first);
+}
+
+/** The kernel frees an abstract socket when its process ends, however it ends. */
+function claim(range: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const lock = createServer((socket) => socket.destroy()).on('error', () => resolve(false));
+    lock.listen(`\0robonet-task-users-${String(range)}`, () => resolve(true)).unref();
+  });
 }
 
 /** Ends what runs as certain users; whether there was anything. */
@@ -40,7 +53,7 @@ function endProcesses(isMeant: (user: number) => boolean): boolean {
 }
 
 /** Exported for its test, which ends nobody's commands with a `first` user of its own. */
-export function userSandbox(first = USER_FIRST): Sandbox {
+export function userSandbox(first: number): Sandbox {
   const taken = new Set<number>();
   return (order) => {
     if (order.grant?.user !== undefined) return accountSandbox(order, findAccount(order.grant.user));
