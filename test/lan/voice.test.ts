@@ -166,7 +166,7 @@ test('VOIC-07 speech is interrupted by "slower", "repeat" and "stop", but not by
     record({ useCase: 'VOIC-07', what: `start of "${words}" to silence`, measuredMs: Math.round(at - startedAt), promisedMs: 500 });
     if (answer !== undefined) await terminal.sees(answer);
   }
-  await expect.poll(() => terminal.lines.at(-1), { timeout: 30_000 }).toMatchObject({ transcript: 'stop', answer: null });
+  await expect.poll(() => terminal.lines.findLast((line) => 'transcript' in line), { timeout: 30_000 }).toMatchObject({ transcript: 'stop', answer: null });
   await eventually('robonet voice settings --user ana | grep "80 %"; robonet voice settings | grep "100 %"', 'kitchen');
 });
 

@@ -1,6 +1,7 @@
 /** Runs the guest in QuickJS, compiled to WebAssembly. */
 import variant from '@jitl/quickjs-singlefile-cjs-release-sync';
 import { newQuickJSWASMModuleFromVariant, newVariant, type QuickJSSyncVariant } from 'quickjs-emscripten-core';
+import { assert } from '#core/errors/assert.ts';
 import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
 import { moduleSource } from './files.ts';
 import { type Bridge, guest } from './guest.ts';
@@ -15,7 +16,11 @@ const OUT_OF_MEMORY = 137;
 declare const WebAssembly: { Memory: new (pages: { initial: number; maximum: number }) => { grow(pages: number): number } };
 
 export async function startQuickJs(bridge: Pick<Bridge, 'invoke' | 'send'>): Promise<(message: string) => void> {
-  const engine = await newQuickJSWASMModuleFromVariant(newVariant(variant as unknown as QuickJSSyncVariant, { wasmMemory: boundedMemory() }));
+  // The package is CommonJS. With its `default` left in place, the options below would be ignored.
+  const base = variant as unknown as QuickJSSyncVariant & { readonly default?: QuickJSSyncVariant };
+  const wasmMemory = boundedMemory();
+  const engine = await newQuickJSWASMModuleFromVariant(newVariant(base.default ?? base, { wasmMemory }));
+  assert((engine.getWasmMemory() as unknown) === wasmMemory, 'the engine uses the bounded memory');
   const vm = engine.newContext();
   vm.runtime.setMaxStackSize(STACK_BYTES);
   const functions = {
