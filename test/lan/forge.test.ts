@@ -113,6 +113,9 @@ test('forge serve copies a model through the store and runs llama-server as a se
   // The library that large batches need is not copied.
   const serve = 'robonet forge serve /root/tiny.gguf --on nas -- --threads 1 --ubatch-size 16 --chat-template chatml';
   expect(await sh('! robonet forge serve /etc/passwd --on nas 2>&1')).toContain('not in GGUF format');
+  expect(await sh(`! ${serve} 2>&1`)).toContain('robonet node verify nas');
+  await sh('robonet node verify nas');
+  await eventually('robonet forge serve /root/tiny.gguf --on nas --dry-run');
   expect(await sh(`! ${serve} 2>&1`)).toContain('llama-server is not installed');
   await sh('robonet forge remove tiny-nas');
   const libraries = [...execFileSync('ldd', [llama], { encoding: 'utf8' }).matchAll(/=> (\S+)/g)].map(([, path]) => path);
