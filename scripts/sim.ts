@@ -19,7 +19,7 @@ import { count, isWrong, readFlags, unknownWord } from '#scripts/words.ts';
 const HELP = `npm run sim -- [options]
 
 Runs whole nodes on a virtual clock, network and disk, hurts them, and checks that nobody honest is blamed, that copies
-are noticed and that contradictions are proven. docs/SIMULATION.md says what is modelled.
+are noticed and that contradictions are proven. docs/internals/simulation.md says what is modelled.
 
   --seed N          first seed (default 1); alone, it runs this one trace
   --traces N        how many traces, with seeds from --seed on (default 500)
@@ -33,7 +33,7 @@ are noticed and that contradictions are proven. docs/SIMULATION.md says what is 
   --checkpoint FILE keep the counts there every 100 traces, and go on from there when started again
   --sum FILES       run nothing: the report over these checkpoints together, with commas between them
   --story FILE      play one story and tell it step by step, with --seed and --verbose; test/sim/stories has some
-  --world NAME      another world, measured (docs/SCALE.md): membership, with --seed and --nodes to ${MEMBERSHIP_NODES_MAX},
+  --world NAME      another world, measured (docs/internals/scale.md): membership, with --seed and --nodes to ${MEMBERSHIP_NODES_MAX},
                     federation, where --nodes are whole meshes, to ${FEDERATION_MESHES_MAX},
                     or consensus and approvals, whose options are their own: npm run sim -- --world consensus --help
   --verbose         tell what happened in each trace; of a single one also what the machines say

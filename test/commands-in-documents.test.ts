@@ -63,7 +63,7 @@ test('no option of a command shadows a global one', () => {
 });
 
 test('every command in a document, an example or an advice is understood', () => {
-  const tree = [...readTree(resolve(import.meta.dirname, '..'))].filter(([path]) => !isTest(path) && !path.startsWith('docs/adr/'));
+  const tree = [...readTree(resolve(import.meta.dirname, '..'))].filter(([path]) => !isTest(path) && !path.startsWith('docs/internals/decisions/'));
   const lines = new Set([
     ...tree.flatMap(([path, text]) => [...quotedIn(text), ...(path.endsWith('.md') ? blocksIn(text) : [])]),
     ...Object.values(programs).flatMap((program) => [...examplesOf(program), ...(program.everyday ?? []).map(([command]) => command)]),

@@ -2,7 +2,7 @@
  * The generated documents are the ones that the sources give: `node scripts/documents.ts` writes them.
  */
 import { readFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { limitsOf } from '#scripts/documents/limits-table.ts';
 import { generatedPages } from '#scripts/documents/pages.ts';
@@ -21,9 +21,12 @@ test('every limit says what it bounds', () => {
   expect(limits.filter(({ meaning }) => meaning === '').map(({ folder, name }) => `${folder}: ${name}`)).toEqual([]);
 });
 
-test('docs/adr/README.md lists every decision under its number and title', () => {
-  const pages = [...tree].filter(([path]) => /^docs\/adr\/\d/.test(path)).sort(([a], [b]) => a.localeCompare(b));
-  const rows = pages.map(([path, text]) => `- [${path.slice(9, 13)}](${path.slice(9)}) · ${/^# \d{4} · (.+)/.exec(text)?.[1] ?? 'a title is missing'}`);
-  expect((tree.get('docs/adr/README.md') ?? '').split('\n').filter((line) => line.startsWith('- '))).toEqual(rows);
+test('docs/internals/decisions/README.md lists every decision under its number and title', () => {
+  const pages = [...tree]
+    .filter(([path]) => /^docs\/internals\/decisions\/\d/.test(path))
+    .map(([path, text]) => [basename(path), text])
+    .sort(([a], [b]) => a.localeCompare(b));
+  const rows = pages.map(([name, text]) => `- [${name.slice(0, 4)}](${name}) · ${/^# \d{4} · (.+)/.exec(text)?.[1] ?? 'a title is missing'}`);
+  expect((tree.get('docs/internals/decisions/README.md') ?? '').split('\n').filter((line) => line.startsWith('- '))).toEqual(rows);
   expect(new Set(rows.map((row) => row.slice(0, 8))).size).toBe(rows.length);
 });

@@ -1,5 +1,5 @@
 /**
- * Serves the local API on a UNIX socket that only root and the socket's group may use (docs/adr/0002). Checks every body,
+ * Serves the local API on a UNIX socket that only root and the socket's group may use (docs/internals/decisions/0002). Checks every body,
  * answers faults with their code, streams events with bounded backlog. Decides nothing itself.
  */
 import { once } from 'node:events';

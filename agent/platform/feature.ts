@@ -171,7 +171,7 @@ export interface Platform extends AgentEnvironment {
   /** Requests a declared operation. Commands use `runOperation` of the approvals feature instead. */
   readonly approvals: Operations;
   readonly rpc: RpcClient;
-  /** The feature's keys in the replicated store (docs/protocols/store.md). */
+  /** The feature's keys in the replicated store (docs/internals/protocols/store.md). */
   readonly store: FeatureStore;
   readonly leader: Leader;
   readonly streams: StreamClient;

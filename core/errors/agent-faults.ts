@@ -21,7 +21,7 @@ export const agentFaults = {
   },
   'RN-AGENT-003': {
     title: "the agent's socket is not for this user",
-    why: 'The socket belongs to root and the group robonet; only they may control the node (docs/adr/0002).',
+    why: 'The socket belongs to root and the group robonet; only they may control the node (docs/internals/decisions/0002).',
     effect: 'Nothing was changed.',
     next: 'Use sudo, or run `sudo robonet agent install` once, which adds you to the group robonet.',
     retry: 'never',

@@ -53,7 +53,7 @@ export type CertificateVerdict = { readonly kind: 'approved' } | { readonly kind
 
 /** One check: why not, or undefined. */
 export interface CertificateCheck {
-  /** Of docs/protocols/approvals.md. */
+  /** Of docs/internals/protocols/approvals.md. */
   readonly rule: string;
   readonly code: CertificateRefusal;
   readonly fault: (evidence: CertificateEvidence) => string | undefined;

@@ -1,4 +1,4 @@
-/** Two meshes and more at their borders (docs/protocols/federation.md): who may come in, what crosses, and what never does. */
+/** Two meshes and more at their borders (docs/internals/protocols/federation.md): who may come in, what crosses, and what never does. */
 import { describe, expect, test } from 'vitest';
 import { hex } from '#core/bytes/bytes.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';

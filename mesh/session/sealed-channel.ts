@@ -1,7 +1,7 @@
 /**
  * The two directions of encryption of one session, with their re-keying: each direction re-keys itself
  * after a fixed number of records, and after every fifteenth frame that is a checkpoint, which is a quarter of an hour.
- * Both ends count the same frames, so no message is needed and no record is lost (docs/adr/0010).
+ * Both ends count the same frames, so no message is needed and no record is lost (docs/internals/decisions/0010).
  */
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { TransportStates } from '#mesh/channel/handshake.ts';

@@ -1,6 +1,6 @@
 /**
  * One connection, from its first byte to its last, as a machine: bytes and the present go in; bytes to write, a request to
- * close and calls to the host come out. Order of the checks on a frame is that of docs/protocols/wire.md: what stands left of
+ * close and calls to the host come out. Order of the checks on a frame is that of docs/internals/protocols/wire.md: what stands left of
  * the AEAD is anybody's doing on the path and never a penalty; what stands right of it is the peer's own.
  *
  * Invariants: nothing is delivered to the host before both sides accepted; after the end nothing is delivered at all.

@@ -1,5 +1,5 @@
 /**
- * All streams of one node, as a pure state machine (docs/protocols/streams.md). The host sends what `poll` returns, reports
+ * All streams of one node, as a pure state machine (docs/internals/protocols/streams.md). The host sends what `poll` returns, reports
  * one outcome for each transmission, and wakes the readers and writers of the streams that `takeChanged` returns.
  */
 import { type Millis, NEVER } from '#core/time/time.ts';

@@ -1,7 +1,7 @@
 /**
  * The three functions that the score needs, computed so that every machine gets the same bits: only + − × ÷ on doubles,
  * which ECMAScript defines exactly, and an integer square root. `Math.exp` and friends are left to the implementation by
- * the language and must not decide who may do what (docs/adr/0006).
+ * the language and must not decide who may do what (docs/internals/decisions/0006).
  */
 import { assert } from '#core/errors/assert.ts';
 

@@ -1,6 +1,6 @@
 /**
  * Every number the wire format is bounded by. Reaching one closes the connection with a code of
- * `refusal.ts`; nothing is buffered, decoded or allocated beyond it. docs/protocols/wire.md repeats the table.
+ * `refusal.ts`; nothing is buffered, decoded or allocated beyond it. docs/internals/protocols/wire.md repeats the table.
  */
 
 /** Bytes in front of every payload. */

@@ -1,4 +1,4 @@
-/** Members of this group may use the agent's socket (docs/adr/0002). */
+/** Members of this group may use the agent's socket (docs/internals/decisions/0002). */
 export const SOCKET_GROUP = 'robonet';
 
 /**

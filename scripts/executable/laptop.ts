@@ -1,5 +1,5 @@
 /**
- * `provision` and the `robonet` client for laptops that run another system, made by pkg in its SEA mode (docs/adr/0001). pkg would download Node from a site of its own; here its
+ * `provision` and the `robonet` client for laptops that run another system, made by pkg in its SEA mode (docs/internals/decisions/0001). pkg would download Node from a site of its own; here its
  * cache is filled beforehand with bases from npm whose hashes are pinned in laptop-bases.json. They carry no agents inside: `agents.json` and the two
  * `.gz` files have to lie beside them.
  */

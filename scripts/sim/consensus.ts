@@ -11,7 +11,7 @@ import { count, isWrong, readFlags, unknownWord } from '#scripts/words.ts';
 const HELP = `npm run sim -- --world consensus [options]
 
 Runs the consensus machines of 3 to 7 voters and their learners on a virtual clock, network and disks, hurts them, and checks
-after every event that nothing decided is lost; then that all is well again. docs/SIMULATION.md says what is modelled.
+after every event that nothing decided is lost; then that all is well again. docs/internals/simulation.md says what is modelled.
 
   --seeds N         how many traces (default 200)
   --seed N          first seed (default 1); alone, it runs this one trace

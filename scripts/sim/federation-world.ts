@@ -1,6 +1,6 @@
 /**
  * `npm run sim -- --world federation`: many meshes that federate, with lines cut, gateways replaced and voters away while they
- * ask each other for work; docs/SCALE.md explains the figures.
+ * ask each other for work; docs/internals/scale.md explains the figures.
  */
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { KeyRegistry } from '#test/sim/crypto/sim-crypto.ts';

@@ -1,5 +1,5 @@
 /**
- * `npm run sim -- --world membership`: one mesh of membership machines in virtual time, measured; docs/SCALE.md explains
+ * `npm run sim -- --world membership`: one mesh of membership machines in virtual time, measured; docs/internals/scale.md explains
  * the figures. The heap is exact only where the garbage collector can be called (`node --expose-gc scripts/sim.ts …`).
  */
 import { EXIT } from '#core/errors/exit-codes.ts';

@@ -33,18 +33,18 @@ describe('protocol rules', () => {
   });
 
   test('a rule that no test names is reported', () => {
-    const files = tree({ 'docs/protocols/wire.md': page, 'mesh/wire/frame.test.ts': "test('a header is 24 bytes (W-1, W-2)')" });
-    expect(checkRules(files).problems).toEqual(['docs/protocols/wire.md: no test names the rule W-3; put it in the name of the test that proves it']);
+    const files = tree({ 'docs/internals/protocols/wire.md': page, 'mesh/wire/frame.test.ts': "test('a header is 24 bytes (W-1, W-2)')" });
+    expect(checkRules(files).problems).toEqual(['docs/internals/protocols/wire.md: no test names the rule W-3; put it in the name of the test that proves it']);
   });
 
   test('a vector names a rule only where a test reads it', () => {
-    const vectors = { 'docs/protocols/wire.md': page, 'test/vectors/wire/frames.json': '[{ "rule": "W-1" }, { "rule": "W-2" }, { "rule": "W-3" }]' };
+    const vectors = { 'docs/internals/protocols/wire.md': page, 'test/vectors/wire/frames.json': '[{ "rule": "W-1" }, { "rule": "W-2" }, { "rule": "W-3" }]' };
     expect(checkRules(tree({ ...vectors, 'mesh/wire/frame.test.ts': "import frames from '#test/vectors/wire/frames.json'" })).problems).toEqual([]);
     expect(checkRules(tree({ ...vectors, 'mesh/wire/frame.test.ts': '' })).problems).toHaveLength(3);
   });
 
   test('a longer number does not stand for a shorter one, and a mention outside a title for nothing', () => {
-    const about = (text: string): number => checkRules(tree({ 'docs/protocols/wire.md': '- W-1 x\n- W-12 y', 'a/b.test.ts': text })).problems.length;
+    const about = (text: string): number => checkRules(tree({ 'docs/internals/protocols/wire.md': '- W-1 x\n- W-12 y', 'a/b.test.ts': text })).problems.length;
     expect(about("test('W-1: x')\ndescribe('W-12: y')")).toBe(0);
     expect(about("test('W-12: y')")).toBe(1);
     expect(about("// W-1 W-12\nconst rule = 'W-1';")).toBe(2);
@@ -57,15 +57,21 @@ describe('protocol rules', () => {
   });
 
   test('a number that one page gives twice is reported', () => {
-    const files = tree({ 'docs/protocols/wire.md': '- W-1 x\n- W-1 y', 'a/b.test.ts': "test('W-1: x')" });
-    expect(checkRules(files).problems).toEqual(['docs/protocols/wire.md: W-1 is a rule of docs/protocols/wire.md already; give it a number of its own']);
+    const files = tree({ 'docs/internals/protocols/wire.md': '- W-1 x\n- W-1 y', 'a/b.test.ts': "test('W-1: x')" });
+    expect(checkRules(files).problems).toEqual([
+      'docs/internals/protocols/wire.md: W-1 is a rule of docs/internals/protocols/wire.md already; give it a number of its own',
+    ]);
   });
 
   test('a rule of no page, and one of two pages, are reported', () => {
-    const files = { 'docs/protocols/wire.md': '- W-1 x', 'docs/protocols/more.md': '- W-1 again', 'a/b.test.ts': "test('W-1: x')\ntest('W-2, B-1: y')" };
+    const files = {
+      'docs/internals/protocols/wire.md': '- W-1 x',
+      'docs/internals/protocols/more.md': '- W-1 again',
+      'a/b.test.ts': "test('W-1: x')\ntest('W-2, B-1: y')",
+    };
     expect(checkRules(tree(files)).problems).toEqual([
-      'docs/protocols/more.md: W-1 is a rule of docs/protocols/wire.md already; give it a number of its own',
-      'a/b.test.ts: it names the rule W-2, which no page in docs/protocols has',
+      'docs/internals/protocols/more.md: W-1 is a rule of docs/internals/protocols/wire.md already; give it a number of its own',
+      'a/b.test.ts: it names the rule W-2, which no page in docs/internals/protocols has',
     ]);
   });
 });

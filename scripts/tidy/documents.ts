@@ -23,7 +23,7 @@ export function checkLinks(tree: SourceTree, exists: (path: string) => boolean):
 }
 
 /**
- * Every rule, such as `E-7`, that a page in docs/protocols numbers and neither the title of a test nor a vector that a test reads names; every rule
+ * Every rule, such as `E-7`, that a page in docs/internals/protocols numbers and neither the title of a test nor a vector that a test reads names; every rule
  * that is numbered twice; and every rule that a title names and no page numbers. A mention in a comment proves nothing.
  */
 export function checkRules(tree: SourceTree): Finding {
@@ -33,7 +33,7 @@ export function checkRules(tree: SourceTree): Finding {
     .flatMap(([path, text]) => [...text.matchAll(/"rule":\s*"([^"]+)"/g)].map((match) => [path, match[1] ?? ''] as const));
   const titles = [...written.flatMap(([path, text]) => titlesOf(text).map((title) => [path, title] as const)), ...vectors];
   const named = titles.map(([, title]) => title).join('\n');
-  const pages = new Map([...tree].filter(([path]) => path.startsWith('docs/protocols/') && path.endsWith('.md')));
+  const pages = new Map([...tree].filter(([path]) => path.startsWith('docs/internals/protocols/') && path.endsWith('.md')));
   const home = new Map<string, string>();
   const finding = look(pages, (path, text) =>
     rulesOf(text).flatMap((rule) => {
@@ -49,7 +49,7 @@ export function checkRules(tree: SourceTree): Finding {
   const dangling = titles.flatMap(([path, title]) =>
     [...title.matchAll(/\b([A-Z]{1,4})-\d+[a-z]?\b(?!\.)/g)]
       .filter(([rule, letter]) => letters.has(letter ?? '') && !home.has(rule))
-      .map(([rule]) => `${path}: it names the rule ${rule}, which no page in docs/protocols has`),
+      .map(([rule]) => `${path}: it names the rule ${rule}, which no page in docs/internals/protocols has`),
   );
   return { looked: finding.looked, problems: [...finding.problems, ...new Set(dangling)] };
 }

@@ -1,5 +1,5 @@
 /**
- * Folders are floors: imports only go down. This table and the one in docs/ARCHITECTURE.md are the same table; change both in one commit.
+ * Folders are floors: imports only go down. This table and the one in docs/internals/architecture.md are the same table; change both in one commit.
  */
 import { importsOf } from '#scripts/tidy/imports.ts';
 import { type Finding, type SourceTree, isTest, look, typescriptOf } from '#scripts/tidy/source-tree.ts';
@@ -67,7 +67,7 @@ export function checkFloors(tree: SourceTree, table: readonly Floor[] = floors):
   const sources = new Map([...typescriptOf(tree)].filter(([path]) => !isTest(path) && path.includes('/')));
   return look(sources, (path, text) => {
     const floor = floorOf(path, table);
-    if (floor === undefined) return [`${path}: this folder is on no floor; add it to the table in scripts/tidy/floors.ts and docs/ARCHITECTURE.md`];
+    if (floor === undefined) return [`${path}: this folder is on no floor; add it to the table in scripts/tidy/floors.ts and docs/internals/architecture.md`];
     return importsOf(path, text).flatMap(({ target }) => {
       if (target === undefined || isInside(target, floor.folder) || floor.below.some((folder) => isInside(target, folder))) return [];
       return [`${path} → ${target}: ${floor.folder} may import only ${floor.below.join(', ')}`];

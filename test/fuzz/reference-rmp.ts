@@ -1,5 +1,5 @@
 /**
- * RMP a second time, written from the MessagePack specification and docs/protocols/wire.md alone, slowly and plainly: a lenient
+ * RMP a second time, written from the MessagePack specification and docs/internals/protocols/wire.md alone, slowly and plainly: a lenient
  * decoder, then every restriction on its result, then an encoder of one's own to see whether the spelling was the shortest.
  * The fuzzer holds the scanner, msgpackr and our encoder against it. Must never import any of them.
  */

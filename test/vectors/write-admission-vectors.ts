@@ -1,7 +1,7 @@
 /**
  * Writes the frozen vectors of admission: genesis, membership records, ledger entries, and one whole ledger with what it
  * folds into. Run once per protocol version and review the difference: a changed vector is a changed protocol and needs a
- * decision record. The tokens (tokens.json) were written byte by byte from docs/protocols/admission.md and are not touched here.
+ * decision record. The tokens (tokens.json) were written byte by byte from docs/internals/protocols/admission.md and are not touched here.
  *
  *   node test/vectors/write-admission-vectors.ts
  */

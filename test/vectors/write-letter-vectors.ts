@@ -1,5 +1,5 @@
 /**
- * Writes the frozen vectors of what crosses the border of a mesh (docs/protocols/federation.md §3): letters with their meaning,
+ * Writes the frozen vectors of what crosses the border of a mesh (docs/internals/protocols/federation.md §3): letters with their meaning,
  * letters that are refused, and a site whose voters change. Run once per protocol version and review the difference.
  *
  *   node test/vectors/write-letter-vectors.ts

@@ -1,5 +1,5 @@
 /**
- * Writes the frozen vectors of what members say about who is there (docs/protocols/membership.md §3): bodies of GOSSIP on
+ * Writes the frozen vectors of what members say about who is there (docs/internals/protocols/membership.md §3): bodies of GOSSIP on
  * the topic PRESENCE with their meaning, and bodies that are refused. Run once per protocol version and review the
  * difference: a changed vector is a changed protocol.
  *

@@ -1,4 +1,4 @@
-/** Length-prefixed messages on a connection: first the handshake, then an encrypted byte stream (docs/protocols/operators.md). */
+/** Length-prefixed messages on a connection: first the handshake, then an encrypted byte stream (docs/internals/protocols/operators.md). */
 import { Duplex } from 'node:stream';
 import { concat } from '#core/bytes/bytes.ts';
 import type { TransportStates } from '#mesh/channel/handshake.ts';

@@ -1,4 +1,4 @@
-/** What both ends of an operator's connection agree on (docs/protocols/operators.md). */
+/** What both ends of an operator's connection agree on (docs/internals/protocols/operators.md). */
 import { bytesEqual, concat, utf8 } from '#core/bytes/bytes.ts';
 import { labelled } from '#mesh/hcth/labels.ts';
 

@@ -1,5 +1,5 @@
 /**
- * The bytes of what members say to each other about who is there (docs/protocols/membership.md §3): bodies of GOSSIP on the
+ * The bytes of what members say to each other about who is there (docs/internals/protocols/membership.md §3): bodies of GOSSIP on the
  * topic PRESENCE, one RMP array by position each, in one spelling. Every count is checked before anything is made of it.
  */
 import { RmpReader } from '#core/msgpack/reader.ts';

@@ -1,4 +1,4 @@
-/** Runs the failure detector (docs/protocols/membership.md). It uses real time even when a test speeds up the node's clock. */
+/** Runs the failure detector (docs/internals/protocols/membership.md). It uses real time even when a test speeds up the node's clock. */
 import { type Millis, NEVER } from '#core/time/time.ts';
 import type { AidText } from '#mesh/hcth/identity-text.ts';
 import { decodeSwimMessage, encodeSwimMessage } from '#mesh/membership/swim/codec.ts';

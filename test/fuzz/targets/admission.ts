@@ -163,7 +163,7 @@ const change: FuzzTarget = {
   },
 };
 
-/** Readers skip the optional fields of newer agents (docs/protocols/versions.md). */
+/** Readers skip the optional fields of newer agents (docs/internals/protocols/versions.md). */
 function withFieldsOf(known: Uint8Array, body: Uint8Array): Uint8Array {
   const [ours, theirs] = [known, body]
     .map((bytes) => decodeRmp(bytes))

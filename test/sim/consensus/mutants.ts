@@ -10,7 +10,7 @@ import type { ConsensusResult } from './run.ts';
 /** One rule, broken. */
 export interface Mutant {
   readonly name: string;
-  /** The rule of docs/protocols/consensus.md. */
+  /** The rule of docs/internals/protocols/consensus.md. */
   readonly rule: string;
   /** Below mesh/consensus. */
   readonly file: string;

@@ -1,5 +1,5 @@
 /**
- * What membership costs and how long news takes, measured over one world: the figures of docs/SCALE.md.
+ * What membership costs and how long news takes, measured over one world: the figures of docs/internals/scale.md.
  */
 import type { Millis } from '#core/time/time.ts';
 import { SwimWorld } from './swim-world.ts';
@@ -11,7 +11,7 @@ export interface Spread {
   readonly allMs: Millis | null;
 }
 
-/** See docs/SCALE.md for what each figure means. */
+/** See docs/internals/scale.md for what each figure means. */
 export interface Measured {
   readonly nodes: number;
   readonly seed: string;
