@@ -1,6 +1,6 @@
 /**
  * The vectors are complete: every label under which something is signed, every kind of message and every document that
- * travels has frozen examples, good and bad, that a test reads; and the signed objects have some written by hand.
+ * travels has frozen examples, good and bad, that a test reads; and the signed objects have some written byte by byte from the specification.
  */
 import { resolve } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -170,7 +170,7 @@ describe('vectors', () => {
   });
 });
 
-// --- the objects written by hand -------------------------------------------------------------------------------------
+// --- the objects written from the specification ----------------------------------------------------------------------
 
 const keys = Object.fromEntries(Object.entries(byHand.keys).map(([name, { seed }]) => [name, crypto.signKey(bytes(seed))]));
 const [seven, eight] = [keys['7']!, keys['8']!];
@@ -291,7 +291,7 @@ function made(label: string): SignedObject {
       return { body: sealed.bytes, sig: sealed.signature };
     }
     default:
-      throw new Error(`nothing is written by hand for ${label}`);
+      throw new Error(`no vector is written for ${label}`);
   }
 }
 
@@ -340,11 +340,11 @@ function taken(label: string, object: SignedObject): boolean {
       return sealed !== undefined && verifyEntry(crypto, established.signKey, sealed);
     }
     default:
-      throw new Error(`nothing is written by hand for ${label}`);
+      throw new Error(`no vector is written for ${label}`);
   }
 }
 
-describe('objects written by hand from the protocol pages', () => {
+describe('objects written byte by byte from the protocol pages', () => {
   test('there is one for each label under which something travels', () => {
     const labels = Object.keys(SIGNED).filter((label) => !STAYS.has(label)); // that one has a second implementation: scripts/check-trust.mjs
     expect(byHand.objects.map(({ label }) => label).toSorted()).toEqual(labels.toSorted());

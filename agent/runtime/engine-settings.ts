@@ -1,6 +1,6 @@
 /**
  * How the JavaScript engine is set for the long run. Made once the start is over: with these settings nothing that was compiled ahead counts any more,
- * Node's own modules included, which would cost every start 15 to 35 ms (docs/internals/decisions/0019-wire-goals-and-the-floor.md).
+ * Node's own modules included, which would cost every start 15 to 35 ms (docs/internals/decisions/0019-wire-performance.md).
  */
 import { setFlagsFromString } from 'node:v8';
 import { BUFFER_COLLECTION_FLAG } from '#core/node/buffer-collection.ts';

@@ -1,4 +1,4 @@
-/** What no decision of three voters can do without, measured alone (docs/internals/decisions/0048-decisions-joins-and-their-floor.md). */
+/** What no decision of three voters can do without, measured alone (docs/internals/decisions/0048-consensus-performance.md). */
 import { closeSync, fdatasyncSync, mkdtempSync, openSync, rmSync, writeSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';

@@ -17,7 +17,7 @@ function signedBy(body: Uint8Array, names: readonly string[]): Uint8Array {
 }
 
 describe('the genesis', () => {
-  test('A-1: the mesh id is SHA-256("HCTH1:mesh" 00 ‖ body), its tag the first eight bytes (§2.14)', () => {
+  test('A-1: the mesh id is SHA-256("HCTH1:mesh" 00 ‖ body), its tag the first eight bytes', () => {
     const body = readBody(mesh.bytes);
     expect(mesh.id).toEqual(crypto.sha256(utf8('HCTH1:mesh\0'), body));
     expect(mesh.tag).toEqual(mesh.id.slice(0, 8));
@@ -75,7 +75,7 @@ describe('the genesis', () => {
     });
   });
 
-  test('A-2: a quorum is more than half of the founders and at most all (§3.1)', () => {
+  test('A-2: a quorum is more than half of the founders and at most all', () => {
     expect([1, 2, 3, 4, 5, 7].map(quorumMin)).toEqual([1, 2, 2, 3, 3, 4]);
     for (const [quorum, kind] of [
       [1, 'bad'],

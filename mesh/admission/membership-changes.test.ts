@@ -43,7 +43,7 @@ describe('promotion out of quarantine', () => {
     expect(decidePromotion(home.registry, candidates, home.wall)).toEqual({ kind: 'none', retryAfterMs: null });
   });
 
-  test('A-20: quarantine never counts as more than T0, an observer never as more than T1 (§2.13)', () => {
+  test('A-20: quarantine never counts as more than T0, an observer never as more than T1', () => {
     expect(ROLES.map(roleLevelMax)).toEqual([0, 1, 4, 4]);
   });
 });

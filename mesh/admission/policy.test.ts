@@ -123,7 +123,7 @@ describe('admission by token', () => {
   });
 });
 
-describe('the four modes (§2.14)', () => {
+describe('the four modes', () => {
   test('A-14: a closed mesh admits nobody, not even by a token from before', () => {
     const home = new TestMesh();
     const { token } = home.invite();

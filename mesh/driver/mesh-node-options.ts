@@ -36,7 +36,7 @@ export interface MeshNodeOptions {
   readonly transport?: Transport;
   /** The disk under the state folder; tests record what goes through it, or let it fail. */
   readonly disk?: DiskCalls;
-  /** What members may send per second by level T0 … T4 (§2.13 by default). */
+  /** What members may send per second by level T0 … T4 (default: `LEVEL_RATES`). */
   readonly rates?: readonly LevelRate[];
   /** Treat every member as having at least this level: laboratories and benchmarks only. */
   readonly levelFloor?: TrustLevel;

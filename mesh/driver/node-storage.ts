@@ -180,7 +180,7 @@ export class NodeStorage {
     return isSelf;
   }
 
-  /** §2.14: wrong hardware at boot. The old membership is not ours; ask to be let in again as who we are now. */
+  /** Wrong hardware at boot. The old membership is not ours; ask to be let in again as who we are now. */
   #onOtherHardware(state: NodeState, aid: Uint8Array, changed: readonly string[]): readonly Persist[] {
     const old = aidText(aid);
     const what = changed.length === 0 ? 'its hardware' : changed.join(', ');

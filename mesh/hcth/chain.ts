@@ -1,5 +1,5 @@
 /**
- * The hashes of the link chain (known answers in §7). Two per frame: the separate leaf lets one frame be
+ * The hashes of the link chain (known answers in test/vectors/hcth/link-chain.json). Two per frame: the separate leaf lets one frame be
  * disclosed as evidence while its neighbours stay digests. Nothing but hashing happens here.
  */
 import { u32, u64 } from '#core/bytes/bytes.ts';

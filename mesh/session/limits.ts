@@ -71,7 +71,7 @@ export interface LevelRate {
 }
 
 /**
- * The table of §2.13. Buckets hold `RATE_BURST_SECONDS` of it, so that the heartbeats, checkpoint and gossip of a
+ * Inbound rates by trust level (docs/internals/protocols/trust.md §4). Buckets hold `RATE_BURST_SECONDS` of it, so that the heartbeats, checkpoint and gossip of a
  * newcomer's first seconds fit into a few frames per second.
  */
 export const LEVEL_RATES: readonly LevelRate[] = LEVEL_PERMISSIONS.map((level) => ({

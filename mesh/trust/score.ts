@@ -37,7 +37,7 @@ export function scoreOf(state: Scored, profile: TrustProfile): Score {
   return state.standing === 'contested' ? Math.min(SCORE_CONTESTED_MAX, score) : score;
 }
 
-/** The score of a peer that has been perfectly continuous for so long: S* of §2.13, and the curve of the table in §2.12. */
+/** The score of a peer that has been perfectly continuous for so long: the curve of T-4, used by T-16. */
 export function perfectScore(ageMs: Millis, profile: TrustProfile): Score {
   const slots = Math.floor(Math.max(0, ageMs) / LIMITS.slotMs);
   const length = Math.min(LIMITS.capScales, (slots * LIMITS.slotFramesMax) / profile.lengthScale);

@@ -79,7 +79,7 @@ export function encodeFrame(checksum: Checksum, fields: FrameFields, payload: Ui
 }
 
 /**
- * The checks behind authentication, in the order of §2.5: type, flags, reserved bits, channel, sequence. Undefined means
+ * The checks behind authentication, in the order of W-8 and W-9: type, flags, reserved bits, channel, sequence. Undefined means
  * all is well; a refusal is a protocol violation by the authenticated peer.
  */
 export function checkHeader(frame: Frame, sequenceExpected: number): Refused | undefined {

@@ -143,7 +143,7 @@ export interface Void {
 /** Which label a piece of evidence was signed under. */
 export type EvidenceKind = 'icp' | 'rot' | 'boot' | 'stm' | 'ck';
 
-/** The receiver's own signatures, shown to it (§2.9 self-report rule), or a proof of equivocation. */
+/** The receiver's own signatures, shown to it (H-10), or a proof of equivocation. */
 export interface Evidence {
   readonly kind: 'evidence';
   readonly items: readonly { readonly of: EvidenceKind; readonly object: SignedBytes }[];

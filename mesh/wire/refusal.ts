@@ -51,7 +51,7 @@ const farewells: Readonly<Record<FarewellCode, string>> = {
   RENEW: 'the session has reached its age limit and is opened again',
 };
 
-/** All codes of §2.16, in its order. */
+/** All refusal codes (W-17). */
 export const refusalCodes: readonly RefusalCode[] = Object.keys(texts).filter(isRefusalCode);
 
 /** One plain sentence, without particulars. */

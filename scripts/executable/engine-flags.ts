@@ -3,6 +3,6 @@
  */
 export const ENGINE_FLAGS: readonly string[] = [
   // Freed buffers are given back between two turns, not by another thread meanwhile. Each sealed or opened frame makes several
-  // small ones, and waiting for that thread's lock cost more than the cipher (docs/internals/decisions/0019-wire-goals-and-the-floor.md).
+  // small ones, and waiting for that thread's lock cost more than the cipher (docs/internals/decisions/0019-wire-performance.md).
   '--no-concurrent-array-buffer-sweeping',
 ];

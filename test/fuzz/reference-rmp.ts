@@ -150,7 +150,7 @@ function decodeMap(data: Buffer, start: number, count: number, depth: number): [
   return [{ is: 'map', entries }, at];
 }
 
-/** The rule of §2.1 that the value breaks, if any; `depth` counts containers, the value's own included. */
+/** The part of W-1 that the value breaks, if any; `depth` counts containers, the value's own included. */
 function restriction(value: ReferenceValue, depth: number, floats: boolean, nodes: { count: number }): string | undefined {
   nodes.count += 1;
   switch (value.is) {

@@ -1,7 +1,7 @@
 /**
  * Writes the frozen vectors of signed objects and of trust scores. Run once per protocol version and review the difference:
  * a changed vector is a changed protocol and needs a decision record. Values that the specification gives (link-chain.json)
- * are written by hand and are not touched here.
+ * are written byte by byte from the specification and are not touched here.
  *
  *   node test/vectors/write-history-vectors.ts
  */

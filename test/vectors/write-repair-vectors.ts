@@ -1,5 +1,5 @@
 /**
- * Writes the frozen vectors of the repair of a quorum: standings, spelt by hand, and bodies of the entry `raft-repair`. Run once
+ * Writes the frozen vectors of the repair of a quorum: standings, spelt byte by byte, and bodies of the entry `raft-repair`. Run once
  * per protocol version and review the difference: a changed vector is a changed protocol.
  *
  *   node test/vectors/write-repair-vectors.ts

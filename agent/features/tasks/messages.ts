@@ -1,5 +1,5 @@
 /**
- * What nodes say to each other about tasks: see protocols/tasks.md §3. A method that only
+ * What nodes say to each other about tasks: see docs/internals/protocols/tasks.md §3. A method that only
  * reads ends with `?`, so that newcomers may ask it, too.
  */
 import * as z from 'zod';

@@ -1,7 +1,7 @@
 /**
  * What the disk does: which writes it has confirmed, since when the oldest is waiting, how full it is. A leader whose
  * disk hangs goes on sending heartbeats and does no good; so it writes something now and then, and steps down when that
- * does not come back (§3.10 no. 3).
+ * does not come back.
  */
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { LEASE_LIMITS as LIMITS } from './limits.ts';

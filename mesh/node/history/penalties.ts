@@ -28,7 +28,7 @@ export class Penalties {
     this.#node.storePeer(peer, true);
   }
 
-  /** A peer that broke the protocol is turned away for a while, longer each time within a day (§2.11 PV). */
+  /** A peer that broke the protocol is turned away for a while, longer each time within a day (H-47). */
   #pause(peer: Peer): void {
     const { mono } = this.#node.now;
     const { since, count } = peer.violations;

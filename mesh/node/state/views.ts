@@ -276,7 +276,7 @@ export interface ClosedView {
 export interface EventRecord {
   /** Wall clock, milliseconds. */
   readonly at: Millis;
-  /** A refusal code of §2.16 or an event code of docs/OPERATING.md, in capitals with underscores. */
+  /** A refusal code (mesh/wire/refusal.ts) or an event code, in capitals with underscores. */
   readonly code: string;
   readonly severity: 'info' | 'notice' | 'warning' | 'critical';
   readonly text: string;

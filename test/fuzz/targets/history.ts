@@ -323,7 +323,7 @@ const proof: FuzzTarget = {
   },
 };
 
-/** The slot key of §2.9, read anew. */
+/** The slot key of H-38, read anew. */
 function placeOf(kind: 'statement' | 'checkpoint', body: Uint8Array): string {
   if (kind === 'checkpoint') {
     const read = decodeCheckpoint(body);

@@ -24,7 +24,7 @@ async function meshWith(changes: readonly SourceChange[]) {
 
 const drill = { kind: 'drill', targets: ['node-3'], reason: '' } as const;
 
-test('§3.6: a leader that keeps approvals out of the log is not followed any more; the next one brings them', async () => {
+test('a leader that keeps approvals out of the log is not followed any more; the next one brings them', async () => {
   const { world, nodes, phase, valueOf } = await meshWith([
     {
       file: 'mesh/node/approvals/approver.ts',
@@ -42,7 +42,7 @@ test('§3.6: a leader that keeps approvals out of the log is not followed any mo
   expect(one!.swarm!.status().mesh!.leader).not.toBe('node-1');
 });
 
-test('§3.6: nor one that keeps requests out of it', async () => {
+test('nor one that keeps requests out of it', async () => {
   const from = '  #enter(entry: RequestEntry, mesh: MeshState, done: (failed: Refusal | undefined) => void): void {\n';
   const { world, nodes, phase } = await meshWith([
     { file: 'mesh/node/approvals/approval-requests.ts', from, to: `${from}    if (${LIAR} && entry.order.operation === 'drill') return;\n` },
