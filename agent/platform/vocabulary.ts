@@ -1,4 +1,4 @@
-/** What a feature adds to the sentences of `robonet do`, voice and the web console (docs/guides/adding-a-feature.md). */
+/** What a feature adds to the sentences of `robonet do`, voice and the web console (docs/internals/adding-a-feature.md). */
 import type { Api, ApiCaller, InputOf, OutputOf, UnaryMethod } from './contract.ts';
 
 export type Cell = string | number | null;
