@@ -4,7 +4,7 @@
  */
 import { concat, utf8 } from '#core/bytes/bytes.ts';
 
-/** Labels of signed objects. `gen`, `adm`, `exp`, `seal`, `rec`, `req`, `out`, `seat`, `back`, `scores` and `report` are ours (docs/internals/protocols/hcth.md, divergences). */
+/** Labels of signed objects (docs/internals/protocols/hcth.md §3). */
 export const LABELS = {
   inception: 'HCTH1:icp',
   rotation: 'HCTH1:rot',

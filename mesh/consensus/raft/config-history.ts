@@ -1,6 +1,6 @@
 /**
  * Which configuration holds: the newest in the log, committed or not (Ongaro §4.1), so it goes back when entries are
- * taken back. Why not the newest applied one: docs/internals/protocols/consensus.md, divergences.
+ * taken back. Why not the newest applied one: docs/internals/protocols/consensus.md, "Configuration changes".
  */
 import { assert } from '#core/errors/assert.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';

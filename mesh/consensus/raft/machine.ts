@@ -1,7 +1,7 @@
 /**
  * The consensus machine (Ongaro's dissertation): a function of its state and one input. No clock, no
  * timer, no randomness, no disk inside: the present and one random number come with every input, writes go out and come
- * back as `persisted`. docs/internals/protocols/consensus.md has the rules (C-…) and the divergences.
+ * back as `persisted`. docs/internals/protocols/consensus.md has the rules (C-…).
  */
 import type { Instant, Millis } from '#core/time/time.ts';
 import { type Configuration, type ServerId } from '../config/configuration.ts';
