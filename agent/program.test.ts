@@ -199,7 +199,7 @@ const handlers: Partial<ApiHandlers> = {
   'repair-quorum': (request) =>
     note('repair-quorum', request, {
       id: '0a0b0c0d',
-      why: '1 of 3 voters can be reached, need 2',
+      why: '1 of 3 voters are reachable, need 2',
       heir: 'attic',
       lost: ['shed', 'barn'],
       survivors: [
@@ -255,7 +255,7 @@ const handlers: Partial<ApiHandlers> = {
   'federation-remove': (request) => note('federation-remove', request, { request: command.id, value: null }),
   'federation-run': (request) => note('federation-run', request, { id: errand.id }),
   'federation-result': () => errand,
-  blink: (request) => note('blink', request, { name: request.node, signs: 'its light ACT flickers' }),
+  blink: (request) => note('blink', request, { name: request.node, signs: 'its LED ACT is blinking' }),
   trust: () => ({
     peer: cellar,
     beginning: 'it began',
@@ -497,7 +497,7 @@ describe('boards', () => {
   });
 
   it('show themselves', async () => {
-    expect((await robonet('blink', 'cellar')).out).toBe('cellar, for half a minute: its light ACT flickers.\n');
+    expect((await robonet('blink', 'cellar')).out).toBe('cellar, for 30 seconds: its LED ACT is blinking.\n');
     expect(calls).toEqual([['blink', { node: 'cellar' }]]);
   });
 
@@ -560,7 +560,7 @@ describe('identity', () => {
 
   it('rotate asks the agent; --dry-run asks it whether it could, and changes nothing', async () => {
     const dry = await robonet('identity', 'rotate', '--dry-run');
-    expect([dry.code, dry.out]).toEqual([0, expect.stringContaining('would replace the key of this node')]);
+    expect([dry.code, dry.out]).toEqual([0, expect.stringContaining("would replace this node's key")]);
     expect(calls.at(-1)).toEqual(['rotate', { nextKey: null, recovery: false, document: null, dryRun: true }]);
     const done = await robonet('identity', 'rotate', '--next-key', file('# note\nrnk1.AAAA\n'));
     expect(done.out).toContain('a new key (rotation 2)');
@@ -571,7 +571,7 @@ describe('identity', () => {
     const before = calls.length;
     for (const verb of ['rotate', 'recover']) {
       const refused = await robonet('identity', verb, '--next-key', 'rnk1.AAAA-BBBB');
-      expect([refused.code, refused.err]).toEqual([64, expect.stringContaining('could be read by every user')]);
+      expect([refused.code, refused.err]).toEqual([64, expect.stringContaining('would be visible to every user')]);
       expect(refused.err).not.toContain('BBBB');
     }
     expect(calls.length).toBe(before);
@@ -597,7 +597,7 @@ describe('identity', () => {
     const path = join(folder, 'attic.key');
     const exported = await robonet('identity', 'export-next', path);
     expect(exported.code).toBe(0);
-    expect(readFileSync(path, 'utf8')).toMatch(/^# roboNet: next key of attic .*\n# Whoever.*\nrnk1\.SECR-ET\n$/);
+    expect(readFileSync(path, 'utf8')).toMatch(/^# roboNet: next key of attic .*\n# Anyone.*\nrnk1\.SECR-ET\n$/);
     expect(statSync(path).mode & 0o777).toBe(0o600);
     expect(calls.at(-1)).toEqual(['forget-next-key', { digest: 'd'.repeat(64), how: 'exported', place: path }]);
     const before = calls.filter(([method]) => method === 'forget-next-key').length;
@@ -626,7 +626,7 @@ describe('closed identities', () => {
     view = { ...member, closed: [closed] };
     try {
       const nodes = await robonet('nodes');
-      expect(nodes.out).toContain('old-cellar (DDDD-DDDD-DDDD-DDDD), closed 1970-01-01 00:00:00Z; cellar (BBBB-BBBB-BBBB-BBBB) has taken its place');
+      expect(nodes.out).toContain('old-cellar (DDDD-DDDD-DDDD-DDDD), closed 1970-01-01 00:00:00Z; replaced by cellar (BBBB-BBBB-BBBB-BBBB)');
       expect((await robonet('node', 'OLD-cellar')).out).toContain('closed 1970-01-01');
       expect((await robonet('node', 'BBBB-BBBB-BBBB-BBBB')).out).toMatch(/replaces +old-cellar/);
       expect(JSON.parse((await robonet('nodes', '--json')).out)).toMatchObject({ closed: [{ name: 'old-cellar' }] });
@@ -637,7 +637,7 @@ describe('closed identities', () => {
 
   it('node close and approve --replaces say what they would do, and do it', async () => {
     const dry = await robonet('node', 'close', 'BBBB-BBBB-BBBB-BBBB', '--dry-run');
-    expect(dry.out).toContain('Would close the identity of');
+    expect(dry.out).toContain('Would permanently close the identity of');
     await robonet('node', 'close', 'BBBB-BBBB-BBBB-BBBB', '--replaced-by', 'attic');
     expect(calls.at(-1)).toEqual(['close', { node: 'rn1bbbb', replacedBy: 'rn1aaaa' }]);
     await robonet('approve', 'CCCC-CCCC-CCCC-CCCC', '--replaces', 'attic');
@@ -676,7 +676,7 @@ describe('node drain', () => {
     expect({ code, out }).toEqual({ code: 0, out: 'cellar is safe to unplug.\n' });
     expect(calls).toEqual([['drain', { node: 'rn1bbbb', isOver: false }]]);
     expect(err).toContain('do not unplug cellar yet:');
-    expect(err).toContain('task 3fa9c2d10b6e77a4 runs there, asked for at attic: make -j4');
+    expect(err).toContain('task 3fa9c2d10b6e77a4 is running, submitted on attic: make -j4');
   });
 
   it('lists what was put at risk where it went off too early, with exit 1', async () => {
@@ -684,10 +684,10 @@ describe('node drain', () => {
     const { code, out } = await robonet('node', 'drain', 'cellar');
     expect(code).toBe(1);
     expect(out.split('\n')).toEqual([
-      'cellar went off before it was safe to unplug. Put at risk:',
-      '  task 3fa9c2d10b6e77a4 ran there, asked for at attic: make -j4',
-      '  the result of task 0123456789abcdef is nowhere else, asked for at cellar: date',
-      '  it has a vote',
+      'cellar went offline before it was safe to unplug. Affected:',
+      '  task 3fa9c2d10b6e77a4 was running, submitted on attic: make -j4',
+      '  the result of task 0123456789abcdef has no other copy, submitted on cellar: date',
+      '  it is a voter',
       '',
     ]);
     expect(calls).toEqual([]);
@@ -779,7 +779,7 @@ describe('other verbs', () => {
 
   it('trust --verify recomputes an export without any agent, and says what it verified', async () => {
     const good = await robonet('--socket', '/nonexistent', 'trust', '--verify', frozenExport);
-    expect(good).toMatchObject({ code: 0, out: expect.stringContaining('Holds: rn1') });
+    expect(good).toMatchObject({ code: 0, out: expect.stringContaining('Valid: rn1') });
     expect(good.out).toContain('1 rotation, 2 boot events, 2 statements and 4 checkpoints of both, 0 proofs against the peer');
     const document = JSON.parse((await robonet('trust', '--verify', frozenExport, '--json')).out) as { valid: boolean; score: number };
     expect(document).toMatchObject({ valid: true, level: 2, verified: { checkpoints: 4 } });
@@ -792,7 +792,7 @@ describe('other verbs', () => {
     writeFileSync(file, lines.with(at, lines[at]!.replace('n 60000', 'n 60001')).join('\n'));
     expect(await robonet('trust', '--verify', file)).toMatchObject({
       code: 65,
-      err: expect.stringContaining(`edited.json:${String(at + 1)}: the history does not hold: events[3]: "n 60001"`),
+      err: expect.stringContaining(`edited.json:${String(at + 1)}: the history is invalid: events[3]: "n 60001"`),
     });
   });
 
@@ -810,12 +810,12 @@ describe('other verbs', () => {
 
   it('node bar and unbar say what they do, with the reason', async () => {
     const { out } = await robonet('node', 'bar', 'BBBB-BBBB-BBBB-BBBB', '--reason', 'stolen');
-    expect(out).toContain('(BBBB-BBBB-BBBB-BBBB) is barred: stolen');
+    expect(out).toContain('(BBBB-BBBB-BBBB-BBBB) is banned: stolen');
     await robonet('node', 'bar', 'rn1zzzz');
     await robonet('node', 'unbar', 'cellar', '--json');
     expect(calls).toEqual([
       ['bar', { node: 'rn1bbbb', reason: 'stolen' }],
-      ['bar', { node: 'rn1zzzz', reason: 'barred by the owner' }],
+      ['bar', { node: 'rn1zzzz', reason: 'banned by the owner' }],
       ['unbar', { node: 'cellar' }],
     ]);
   });
@@ -823,11 +823,11 @@ describe('other verbs', () => {
   it('voters says how many may fail; add and remove pass the node on and say what comes of it', async () => {
     const shown = await robonet('voters');
     expect(shown.out).toContain('1 voter (attic). The mesh is read-only while it is offline.');
-    expect(shown.out + shown.err).toContain('a laptop will do');
+    expect(shown.out + shown.err).toContain('even a laptop');
     const { out, err } = await robonet('voters', 'add', 'BBBB-BBBB-BBBB-BBBB');
-    expect(out).toContain('votes as soon as it has kept up');
-    expect(out + err).toContain('with two voters both are needed');
-    expect((await robonet('voters', 'remove', 'BBBB-BBBB-BBBB-BBBB')).out).toContain('has no vote any more');
+    expect(out).toContain('becomes a voter once it has kept up');
+    expect(out + err).toContain('With two voters, both must be online');
+    expect((await robonet('voters', 'remove', 'BBBB-BBBB-BBBB-BBBB')).out).toContain('is no longer a voter');
     expect(calls).toEqual([
       ['add-voter', { node: 'rn1bbbb', witness: false }],
       ['remove-voter', { node: 'rn1bbbb' }],
@@ -836,16 +836,16 @@ describe('other verbs', () => {
 
   it('heal-report says what each side did, what was refused and what was dropped', async () => {
     const { out } = await robonet('heal-report');
-    expect(out).toMatch(/split for 61 s/);
-    expect(out).toMatch(/one, two, three \(one led, term 5\)\n {2}decided:\n.*#7 an invitation was made/);
-    expect(out).toMatch(/four, five \(read-only: 2 of 5, need 3\)\n {2}decided: nothing\n {2}refused:\n.*invite, asked for at four/);
-    expect(out).toMatch(/#7 a machine was admitted, which no quorum agreed to/);
-    expect(out).toContain('nothing was heard of it from six');
+    expect(out).toMatch(/partitioned for 61 s/);
+    expect(out).toMatch(/one, two, three \(leader one, term 5\)\n {2}decided:\n.*#7 an invitation was created/);
+    expect(out).toMatch(/four, five \(read-only: 2 of 5, need 3\)\n {2}decided: nothing\n {2}refused:\n.*invite, requested on four/);
+    expect(out).toMatch(/#7 a machine was admitted \(never committed\)/);
+    expect(out).toContain('no report from six');
   });
 
   it.each([
     [['repair'], 'cellar, NOT this node'],
-    [['follow', 'BBBB-BBBB-BBBB-BBBB'], 'follow only what you have done yourself'],
+    [['follow', 'BBBB-BBBB-BBBB-BBBB'], 'follow only a repair that you made yourself'],
   ])('voters %j shows its plan, and does nothing until that is confirmed', async (words, warning) => {
     expect((await robonet('voters', ...words, '--dry-run')).out).toContain(warning);
     expect((await robonet('voters', ...words)).err).toContain('--confirm 0a0b0c0d');
@@ -860,7 +860,7 @@ describe('other verbs', () => {
   });
 
   it('voters add --witness says what comes of it', async () => {
-    expect((await robonet('voters', 'add', 'BBBB-BBBB-BBBB-BBBB', '--witness')).out).toContain('does not lead while another one can');
+    expect((await robonet('voters', 'add', 'BBBB-BBBB-BBBB-BBBB', '--witness')).out).toContain('leads only if no other voter can');
     expect(calls).toEqual([['add-voter', { node: 'rn1bbbb', witness: true }]]);
   });
 
@@ -894,7 +894,7 @@ describe('other verbs', () => {
       ...member,
       barred: [{ aid: 'rn1cccc', fingerprint: 'CCCC-CCCC-CCCC-CCCC', name: 'old', cause: 'owner', reason: 'stolen', evidence: null, hardware: 'tpm', at: 0 }],
     };
-    expect((await robonet('nodes')).out).toContain('old (CCCC-CCCC-CCCC-CCCC): stolen; its machine too (tpm)');
+    expect((await robonet('nodes')).out).toContain('old (CCCC-CCCC-CCCC-CCCC): stolen; hardware also banned (tpm)');
     expect((await robonet('nodes', '--json')).out).toContain('"hardware":"tpm"');
     view = member;
   });
@@ -905,7 +905,7 @@ describe('other verbs', () => {
     const { code, out } = await robonet('status');
     expect([code, out.split('\n')[1]]).toEqual([1, expect.stringContaining('critical cellar holds another history')]);
     expect(out).toContain('settle it');
-    const effect = 'drop the other history of the mesh, which cellar holds, everywhere: 2 entries from entry 9 on (by it eve is a member)';
+    const effect = 'discard the other mesh log, held by cellar, on all nodes: 2 entries starting at entry 9 (in that log, eve is a member)';
     expect((await robonet('identity', 'settle', self.fingerprint, '--restored', '--dry-run')).out).toContain(effect);
     expect((await robonet('identity', 'settle', cellar.fingerprint, '--restored', '--dry-run')).out).not.toContain(effect);
     view = member;

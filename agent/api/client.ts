@@ -91,7 +91,7 @@ async function* exchange(
     sent.destroy();
   };
   const interrupt = (): void => fail(new Fault('RN-CLI-003', 'interrupted'));
-  const expire = (): void => fail(new Fault('RN-AGENT-002', `the agent has not answered within ${formatDuration(timeoutMs)}`));
+  const expire = (): void => fail(new Fault('RN-AGENT-002', `the agent did not respond within ${formatDuration(timeoutMs)}`));
   const timer = timeoutMs > 0 ? setTimeout(expire, timeoutMs) : undefined;
   signal?.addEventListener('abort', interrupt, { once: true });
   if (body === undefined) sent.end(JSON.stringify(input));
@@ -101,8 +101,8 @@ async function* exchange(
   } catch (error) {
     if (failure !== undefined || isFault(error)) throw failure ?? error;
     if (remote !== undefined) throw connectionLost(error, remote);
-    throw new Fault('RN-AGENT-001', `the agent went away while answering: ${messageOf(error)}`, {
-      effect: 'Unknown: the agent may have stopped half way; its state on disk is consistent.',
+    throw new Fault('RN-AGENT-001', `the connection to the agent was lost: ${messageOf(error)}`, {
+      effect: "The request may have been partly applied. The agent's stored state is consistent.",
     });
   } finally {
     clearTimeout(timer);
@@ -160,7 +160,7 @@ function connectionFault(error: NodeJS.ErrnoException, path: string): Fault {
     case 'ENOENT':
       return notRunning(path, `there is no socket at ${path}`, error);
     case 'ECONNREFUSED':
-      return notRunning(path, `nobody answers on ${path} (left behind by one that was killed)`, error);
+      return notRunning(path, `nothing is listening on ${path} (left behind by a killed agent)`, error);
     case 'EACCES':
     case 'EPERM':
       return new Fault('RN-AGENT-003', `user ${String(process.getuid?.() ?? 'unknown')} may not use ${path}`, { cause: error });
@@ -187,11 +187,12 @@ function parse(text: string): Readonly<Record<string, unknown>> {
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
   }
-  throw new Fault('RN-AGENT-009', `the agent answered something that is not a JSON document (${String(text.length)} characters)`);
+  throw new Fault('RN-AGENT-009', `the agent's response is not JSON (${String(text.length)} characters)`);
 }
 
 function eventOf(line: Readonly<Record<string, unknown>>): EventRecord {
   const { v, type, ...event } = line;
-  if (v !== 1 || type !== 'event') throw new Fault('RN-AGENT-009', `the event stream holds a document of type ${String(type)} and version ${String(v)}`);
+  if (v !== 1 || type !== 'event')
+    throw new Fault('RN-AGENT-009', `the event stream contains an unsupported document (type ${String(type)}, version ${String(v)})`);
   return event as unknown as EventRecord; // written by our own agent from the same type
 }

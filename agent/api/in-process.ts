@@ -9,7 +9,7 @@ export function inProcessCaller(router: ApiRouter, stopping: AbortSignal): ApiCa
   const call = async (method: string, input: unknown, { caller, signal = stopping, body = Readable.from([]) }: CallOptions = {}): Promise<unknown> => {
     const route = await router(method);
     if (route === undefined) throw new Fault('RN-AGENT-008', `no method ${method.slice(0, 80)}`);
-    authorize(caller, method, route.spec);
+    authorize(caller, route.spec);
     return route.invoke(validate(route.spec.input, input), { caller, signal, body });
   };
   async function* stream(method: string, input: unknown, options?: CallOptions): AsyncIterable<unknown> {

@@ -23,7 +23,7 @@ describe('what ended the agent', () => {
     const asked = createClient(join(run, 'agent.sock')).call('status', {});
     await expect(asked).rejects.toMatchObject({
       code: 'RN-AGENT-001',
-      message: 'the agent is not running: it ended at 1970-01-01 00:00:01Z with RN-MESH-106: /var/lib/robonet/membership cannot be written: ENOSPC',
+      message: 'the agent is not running: it exited at 1970-01-01 00:00:01Z with RN-MESH-106: /var/lib/robonet/membership cannot be written: ENOSPC',
       next: full.next,
     });
     forgetEnd(run);

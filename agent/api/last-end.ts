@@ -45,7 +45,7 @@ export function lastEnd(runDirectory: string): LastEnd | undefined {
 
 /** "it ended at … with RN-…: what happened", for the middle of a sentence. */
 export function endWords({ at, code, message }: LastEnd): string {
-  return `it ended at ${formatTimestamp(at)} with ${code}: ${message}`;
+  return `it exited at ${formatTimestamp(at)} with ${code}: ${message}`;
 }
 
 function pathIn(runDirectory: string): string {

@@ -46,7 +46,7 @@ export interface ApiServer {
 /** Listen. Faults when another agent holds the socket or its folder cannot be written. */
 export async function serveApi(options: ApiServerOptions): Promise<ApiServer> {
   const { path } = options;
-  if (await somebodyListens(path)) throw new Fault('RN-AGENT-004', `another agent answers on ${path}`);
+  if (await somebodyListens(path)) throw new Fault('RN-AGENT-004', `another agent is listening on ${path}`);
   try {
     mkdirSync(dirname(path), { recursive: true, mode: DIRECTORY_MODE });
     rmSync(path, { force: true }); // left behind by an agent that was killed
@@ -103,7 +103,7 @@ async function serve(request: IncomingMessage, response: ServerResponse, options
   const route = method === undefined ? undefined : await options.route(method);
   if (route === undefined) throw new Fault('RN-AGENT-008', `no method ${request.method ?? ''} ${url.pathname.slice(0, 80)}`);
   const caller = callers.get(request.socket);
-  authorize(caller, method ?? '', route.spec);
+  authorize(caller, route.spec);
   const header = request.headers[INPUT_HEADER];
   const input = validate(route.spec.input, typeof header === 'string' ? parseInput(Buffer.from(header, 'base64url')) : await readBody(request));
   // A handler that stops reading early must still be able to answer.
@@ -142,7 +142,7 @@ function parseInput(bytes: Buffer): unknown {
 }
 
 function stream(url: URL, response: ServerResponse, events: EventSource, streams: Set<ServerResponse>): void {
-  if (streams.size >= STREAMS_MAX) throw new Fault('RN-AGENT-002', `${String(STREAMS_MAX)} event streams are open already`);
+  if (streams.size >= STREAMS_MAX) throw new Fault('RN-AGENT-002', `${String(STREAMS_MAX)} event streams are already open`);
   const limit = Math.min(EVENTS_MAX, Math.max(0, Number(url.searchParams.get('limit') ?? '0') || 0));
   response.writeHead(200, { 'content-type': 'application/x-ndjson' });
   const write = (event: EventRecord): void => {

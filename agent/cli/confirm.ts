@@ -8,12 +8,12 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 export async function confirmed(action: string, id: string, invocation: Invocation, { signal }: Pick<VerbContext, 'signal'>): Promise<void> {
   const given = invocation.text('confirm');
   if (given === id) return;
-  if (given !== undefined) throw new Fault('RN-ACT-005', `this is plan ${id}, not ${given}`);
-  if (!process.stdin.isTTY || !process.stderr.isTTY) throw new Fault('RN-ACT-005', `nobody is there to confirm it; to do it, add --confirm ${id}`);
+  if (given !== undefined) throw new Fault('RN-ACT-005', `the plan ID is ${id}, not ${given}`);
+  if (!process.stdin.isTTY || !process.stderr.isTTY) throw new Fault('RN-ACT-005', `there is no terminal to confirm on; add --confirm ${id}`);
   const lines = createInterface({ input: process.stdin, output: process.stderr });
   try {
-    const typed = await lines.question(`Type "${action}" to do it, anything else to leave it: `, { signal });
-    if (typed.trim() !== action) throw new Fault('RN-ACT-005', 'it was left');
+    const typed = await lines.question(`Type "${action}" to continue, or anything else to cancel: `, { signal });
+    if (typed.trim() !== action) throw new Fault('RN-ACT-005', 'cancelled at the prompt');
   } finally {
     lines.close();
   }

@@ -55,9 +55,9 @@ export async function answering(client: AgentClient, signal: AbortSignal): Promi
     } catch (error) {
       if (!isFault(error, 'RN-AGENT-001')) throw error;
       const end = lastEnd(dirname(client.path));
-      if (end?.retry === 'never') throw new Fault('RN-AGENT-017', `the agent did not come up: ${endWords(end)}`, { cause: error, next: end.next });
+      if (end?.retry === 'never') throw new Fault('RN-AGENT-017', `the agent did not start: ${endWords(end)}`, { cause: error, next: end.next });
       if (performance.now() > deadline) {
-        const silence = `the agent has not answered on ${client.path} within ${String(START_MS_MAX / 1_000)} s`;
+        const silence = `the agent did not respond on ${client.path} within ${String(START_MS_MAX / 1_000)} s`;
         if (end === undefined) throw new Fault('RN-AGENT-017', silence, { cause: error });
         throw new Fault('RN-AGENT-017', `${silence}: ${endWords(end)}`, { cause: error, next: end.next });
       }

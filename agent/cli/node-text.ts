@@ -17,7 +17,7 @@ export function onlineWords(node: NodeView, now: Millis, palette: Palette): stri
       if (node.unstable) return palette.warn('unstable');
       return node.link === 'failing' ? palette.warn('online, not reachable from here') : palette.good('online');
     case 'suspect':
-      return palette.warn(`silent, ${seen}`);
+      return palette.warn(`not responding, ${seen}`);
     case 'down':
       return palette.bad(`offline, ${seen}`);
     case 'stopped':
@@ -60,9 +60,9 @@ export function machineWords(node: NodeView): string {
   return `${printable(capabilities.model ?? capabilities.profile)}, ${printable(capabilities.arch)}, ${String(capabilities.cpu.cores)} core${capabilities.cpu.cores === 1 ? '' : 's'}, ${formatBytes(capabilities.memoryBytes)}`;
 }
 
-/** "attic (ABCD-…), closed 2026-01-01 10:00:00Z; new-attic (EFGH-…) has taken its place". */
+/** "attic (ABCD-…), closed 2026-01-01 10:00:00Z; replaced by new-attic (EFGH-…)". */
 export function closedWords({ name, fingerprint, closedAt, successor }: ClosedView): string {
-  const after = successor === null ? '' : `; ${printable(successor.name ?? 'another identity')} (${successor.fingerprint}) has taken its place`;
+  const after = successor === null ? '' : `; replaced by ${printable(successor.name ?? 'another identity')} (${successor.fingerprint})`;
   return `${printable(name)} (${fingerprint}), closed ${formatTimestamp(closedAt)}${after}`;
 }
 

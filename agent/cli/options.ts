@@ -15,24 +15,24 @@ export const noStartOption: OptionSpec = { flags: '--no-start', text: 'do not st
 export const agentSilent = [EXIT.unavailable, 'the agent is not running'] as const;
 
 /** Why what changes the mesh may end with 77. */
-export const refused = [EXIT.notPermitted, 'the mesh or a person refuses'] as const;
+export const refused = [EXIT.notPermitted, 'the mesh or an operator refused it'] as const;
 
 /** Why a command that takes approval may end with 77. */
 export const notApproved = [EXIT.notPermitted, 'denied, or not approved in time: nothing was done'] as const;
 
 /** Why what machines do in turn may end with 1. */
-export const machineFailed = [EXIT.failed, 'a machine failed: those after it did not begin'] as const;
+export const machineFailed = [EXIT.failed, 'a node failed, and the remaining nodes were skipped'] as const;
 
 /** Why somebody asks for what others approve, or answers so. */
-export const reasonOption: OptionSpec = { flags: '--reason <text>', text: 'recorded for everybody to read' };
+export const reasonOption: OptionSpec = { flags: '--reason <text>', text: 'recorded in the audit log' };
 
 /** The options of a command that calls `runOperation`. */
 export const operationOptions: readonly OptionSpec[] = [{ flags: '--yes', text: 'do not ask for confirmation' }, reasonOption, dryRunOption];
 
 /** Which machines are to do something, and why: of every verb that changes them. */
 export const machineOptions: readonly OptionSpec[] = [
-  { flags: '--on <node>', text: 'this node (repeatable)', repeatable: true, complete: nodeNames },
-  { flags: '--needs <list>', text: 'all nodes that have this, as with `run` (repeatable)', repeatable: true },
+  { flags: '--on <node>', text: 'select this node (repeatable)', repeatable: true, complete: nodeNames },
+  { flags: '--needs <list>', text: 'select all nodes that meet these requirements, as in `run` (repeatable)', repeatable: true },
   { flags: '--all', text: 'all nodes', conflicts: ['on'] },
   reasonOption,
   dryRunOption,
@@ -49,4 +49,4 @@ function addressText(text: string): Parsed<string> {
   return place.kind === 'value' ? parsed(text) : place;
 }
 
-export const noSuitableNode = [EXIT.unavailable, 'no node has what is needed, or the agent is not running'] as const;
+export const noSuitableNode = [EXIT.unavailable, 'no node meets the requirements, or the agent is not running'] as const;

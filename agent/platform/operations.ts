@@ -65,7 +65,7 @@ export class Operations {
 
   async #perform(approvedAs: Risk, bytes: Uint8Array, from: string): Promise<Uint8Array> {
     const args = decodeFeatureArgs(bytes);
-    if (args === undefined) throw new Fault('RN-MESH-070', "the operation's arguments do not decode");
+    if (args === undefined) throw new Fault('RN-MESH-070', "the operation's arguments cannot be decoded");
     const route = await this.#declared(args.name);
     // The requester chose the class, and with it how much approval was needed.
     if (route.spec.risk !== approvedAs) throw new Fault('RN-MESH-070', `${args.name} has the risk class ${route.spec.risk}, but was approved as ${approvedAs}`);

@@ -83,7 +83,7 @@ async function runUntilStopped(features: readonly Feature[], invocation: Invocat
   } catch (error) {
     // What a failed disk says at the end is no news: the first fault is the cause.
     if (fatal === undefined) throw error;
-    log('warning', `not everything could be closed: ${messageOf(error)}`);
+    log('warning', `shutdown was incomplete: ${messageOf(error)}`);
   }
   if (fatal !== undefined) throw fatal;
   return EXIT.ok;

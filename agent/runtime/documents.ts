@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { count, documentOf, flag, text } from '#agent/platform/documents/shared.ts';
 
 export const documents = {
-  'dry-run': documentOf('dry-run', { would: z.array(text) }).describe('every verb with `--dry-run`'),
+  'dry-run': documentOf('dry-run', { would: z.array(text) }).describe('any command with `--dry-run`'),
   codes: documentOf('codes', { codes: z.array(z.strictObject({ code: text, title: text })) }).describe('`explain`'),
   explanation: documentOf('explanation', {
     code: text,
@@ -29,9 +29,9 @@ export const documents = {
       code: text.describe('ERRORS.md'),
       message: text,
       effect: text.describe('what was left unchanged, or done'),
-      next: text.describe('what to do'),
+      next: text.describe('suggested next step'),
       retry: z.enum(['never', 'later', 'now']),
       exit: count.describe('exit code of the program'),
     }),
-  }).describe('every verb that fails'),
+  }).describe('any command that fails'),
 } as const;

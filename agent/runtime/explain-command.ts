@@ -33,7 +33,7 @@ export async function explain(features: readonly Feature[], invocation: Invocati
           ['why', entry.why],
           ['effect', entry.effect],
           ['next', entry.next],
-          ['again', { never: 'trying again does not help', later: 'may work later', now: 'try again at once' }[entry.retry]],
+          ['again', { never: 'retrying will not help', later: 'may work later', now: 'retry immediately' }[entry.retry]],
           ['exit', String(entry.exit)],
         ],
         '  ',
@@ -44,7 +44,7 @@ export async function explain(features: readonly Feature[], invocation: Invocati
   const text = isRefusalCode(code) ? refusalText(code) : eventCodes.get(code);
   if (text === undefined) {
     const suggestion = nearest(code, [...Object.keys(faults), ...refusalCodes, ...eventCodes.keys()]);
-    throw new Fault('RN-AGENT-013', `no code is called '${printable(code)}'${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`);
+    throw new Fault('RN-AGENT-013', `unknown code '${printable(code)}'${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`);
   }
   output.document('explanation', { code, kind: isRefusalCode(code) ? 'refusal' : 'event', title: text });
   output.line(`${code}: ${text}`);

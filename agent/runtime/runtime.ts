@@ -42,7 +42,7 @@ export async function startAgent(options: AgentOptions): Promise<Agent> {
     return { ...(await startParts(options, stops)), stop };
   } catch (error) {
     await stop().catch((reason: unknown) => {
-      options.log('warning', `not everything could be closed: ${messageOf(reason)}`);
+      options.log('warning', `shutdown was incomplete: ${messageOf(reason)}`);
     });
     throw error;
   }

@@ -20,7 +20,8 @@ import { replaceFile } from '#core/node/disk.ts';
 const STOP_MS_MAX = 25_000;
 const POLL_MS = 50;
 
-export const NO_SYSTEMD_NOTE = 'there is no systemd here: the agent runs supervised until the next boot; start it at boot with `robonet agent start`';
+export const NO_SYSTEMD_NOTE =
+  'systemd is not available: the agent runs under a supervisor until the next reboot; add `robonet agent start` to your boot scripts';
 
 /** Steps of `agent install`. The program and the unit of a Debian package stay as they are. */
 export async function installPlan(start: boolean): Promise<readonly ServiceStep[]> {
@@ -155,7 +156,7 @@ async function performStep(step: ServiceStep): Promise<void> {
     case 'systemctl': {
       const { status, stderr } = systemctl(step.arguments);
       if (status !== 0 && !step.optional)
-        throw new Fault('RN-AGENT-011', `systemctl ${step.arguments.join(' ')} ended with code ${String(status)}: ${stderr.trim().split('\n')[0] ?? ''}`);
+        throw new Fault('RN-AGENT-011', `systemctl ${step.arguments.join(' ')} exited with code ${String(status)}: ${stderr.trim().split('\n')[0] ?? ''}`);
       return;
     }
     case 'start-supervised': {

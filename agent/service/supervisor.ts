@@ -53,11 +53,11 @@ export async function supervise({ command, gate, pidPath, logDirectory, signal }
       const code = await runOnce(command, signal, log);
       if (signal.aborted) break;
       if (code === EXIT.badConfiguration) {
-        log(`{"level":"error","text":"the agent ended because its configuration is wrong; not started again"}\n`);
+        log(`{"level":"error","text":"the agent exited because its configuration is invalid; not restarting"}\n`);
         return EXIT.badConfiguration;
       }
       delayMs = performance.now() - began > STABLE_MS ? RESTART_MS_MIN : Math.min(RESTART_MS_MAX, delayMs * 2);
-      log(`{"level":"warning","text":"the agent ended with code ${String(code)}; starting it again in ${String(delayMs)} ms"}\n`);
+      log(`{"level":"warning","text":"the agent exited with code ${String(code)}; restarting in ${String(delayMs)} ms"}\n`);
       await sleep(delayMs, signal);
     }
     return EXIT.ok;

@@ -41,7 +41,7 @@ test.each([
   [agent, ['identity'], ['rotate', 'recover', 'export-next', 'forget-next', 'document']],
   [agent, ['identity', 'rotate'], ['--next-key', 'provision escrow show']],
   [agent, ['identity', 'recover'], ['--identity', '--alone', 'robonet identity document']],
-  [agent, ['node', 'close'], ['--replaced-by', 'date and successor']],
+  [agent, ['node', 'close'], ['--replaced-by', 'date and its replacement']],
   [agent, ['approve'], ['--replaces']],
   [provision, ['escrow'], ['list', 'show', 'pull', 'XDG_DATA_HOME']],
 ])('%s %j --help says what it needs', async (program, verb, words) => {

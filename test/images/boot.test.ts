@@ -101,7 +101,7 @@ describe.each([
       const row = (await scan(lan.host('laptop'))).hosts.find(({ mac: seen }) => seen === mac);
       expect(row).toMatchObject({ standing: 'member', ...(isUpdated ? {} : { os: null }) });
       expect((await statusOf(lan.host('neighbour'))).nodes).toHaveLength(1);
-      expect((await robonetOk<{ readonly signs: string }>(lan.host('laptop'), ['blink', name])).signs).toContain('its screen says so');
+      expect((await robonetOk<{ readonly signs: string }>(lan.host('laptop'), ['blink', name])).signs).toContain('its screen shows a message');
       await machine.shows(/note {5}the clock is not synchronised/, STARTED_WITHIN_MS, cut);
       await waitFor('the mesh knows of its clock', { withinMs: STARTED_WITHIN_MS }, async () =>
         (await nodesOf(lan.host('laptop'))).some((each) => each.name === name && each.conditions.some((one) => one.kind === 'clock-unsynchronised')),

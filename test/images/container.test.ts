@@ -86,7 +86,7 @@ test.each(CONTAINER_ARCHITECTURES)(
     ]);
     await waitForMembers(laptop, ['laptop', name], lan.evidence);
     expect(JSON.parse(await podman('exec', 'robonet', 'robonet', 'version', '--json'))).toMatchObject({ arch });
-    await expect(podman('exec', 'robonet', 'robonet', 'run', '--on', name, '--', 'id')).rejects.toThrow('cannot confine commands');
+    await expect(podman('exec', 'robonet', 'robonet', 'run', '--on', name, '--', 'id')).rejects.toThrow('cannot sandbox commands');
     await podman('healthcheck', 'run', 'robonet');
 
     await podman('stop', 'robonet');

@@ -97,7 +97,7 @@ describe('a command that takes approval', () => {
     await robonetOk(lan.host('three'), ['deny', command.id.slice(0, 8), '--reason', 'not now']);
     const { document, result } = await ended;
     expect([result.code, document.error?.code]).toEqual([77, 'RN-MESH-072']);
-    expect(document.error?.message).toContain('denied by three (not now): nothing ran anywhere');
+    expect(document.error?.message).toContain('denied by three (not now): nothing ran');
     for (const name of NAMES) expect(await turnsOf(lan.host(name), command)).toEqual([]);
     expect((await robonetRefused(lan.host('two'), ['approve', command.id.slice(0, 8)])).code).toBe('RN-MESH-074');
   });

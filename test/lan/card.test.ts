@@ -131,7 +131,9 @@ test('the mesh speaks for a silent card, until its board says without an agent t
     (await robonetOk<{ readonly pending: readonly PendingBoard[] }>(laptop, ['requests'])).pending.at(0),
   );
   expect(value).toMatchObject({ name: 'attic', reason: 'its card is damaged', address: board.address, mac: board.card.mac });
-  await waitFor('its screen says so', patiently, async () => (await board.readFile('/srv/screen')).includes('roboNet  attic\nPENDING  its card is damaged'));
+  await waitFor('its screen shows a message', patiently, async () =>
+    (await board.readFile('/srv/screen')).includes('roboNet  attic\nPENDING  its card is damaged'),
+  );
   for (const level of ['1', '0'])
     await waitFor('its light flashes', { ...patiently, everyMs: 50 }, async () => (await board.readFile('/srv/lights/ACT/brightness')) === level);
   await waitFor('it is silent no more', patiently, async () => !(await isSilent()));

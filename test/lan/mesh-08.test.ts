@@ -36,7 +36,7 @@ test('MESH-08 of two voters the survivor says what is missing, reads on, and ref
   const task = (await one.check([...here, '--detach', '--', 'sleep', '240'])).trim();
   await waitFor('it says what it can lose, and what would help', { withinMs: 20_000, evidence: lan.evidence }, async () => {
     const { stdout, stderr } = await one.run(['robonet', 'voters']);
-    expect(stdout + stderr).toMatch(/2 voters, can lose none.*a laptop will do/s);
+    expect(stdout + stderr).toMatch(/2 voters, can lose none.*even a laptop/s);
     expect((await one.run(['robonet', 'status'])).stdout).toContain('2 voters, can lose none');
     return true;
   });
@@ -45,7 +45,7 @@ test('MESH-08 of two voters the survivor says what is missing, reads on, and ref
     const { problems } = await statusOf(one);
     const found = problems.find(({ code }) => code === 'QUORUM_UNREACHABLE');
     if (found === undefined) throw new Error(JSON.stringify(problems));
-    expect(found.text).toContain('only 1 of 2 voters can be reached, 2 are needed');
+    expect(found.text).toContain('only 1 of 2 voters are reachable and 2 are needed');
     return true;
   });
   expect((await nodesOf(one)).map(({ name }) => name).toSorted()).toEqual(['one', 'two']);

@@ -85,7 +85,7 @@ test('PHYS-01 a board joins by itself, the mesh of its invitation and no other, 
   expect(await board.check(['grep', '-rlF', token.slice(5, 40), '/var/lib/robonet', '/etc', '/run/robonet'], {}).catch(() => '')).toBe('');
   expect(await board.check(['hostname'])).toBe('attic-pi\n');
   expect(await board.readFile('/root/.ssh/authorized_keys')).toBe(`${ssh_key[0] ?? ''}\n`);
-  expect((await robonetOk<{ readonly signs: string }>(lan.host('laptop'), ['blink', 'attic-pi'])).signs).toContain('its screen says so');
+  expect((await robonetOk<{ readonly signs: string }>(lan.host('laptop'), ['blink', 'attic-pi'])).signs).toContain('its screen shows a message');
   expect(await board.readFile('/run/robonet/issue')).toContain('HERE I AM');
   expect((await statusOf(lan.host('neighbour'))).nodes).toHaveLength(1);
   // The other card starts nowhere, as in a machine of another kind: the mesh says so for it.
@@ -105,13 +105,13 @@ test('PHYS-01 a board whose invitation came too late is pending within 60 s: why
   record({ useCase: 'PHYS-01', what: 'from power-on to pending', measuredMs: Math.round(performance.now() - startedAt), promisedMs: WITHIN_MS });
   const console = await board.readFile('/run/robonet/issue');
   expect(console).toContain(`roboNet  shed-pi  ${row.value.fingerprint}`);
-  expect(console).toContain('PENDING  its invitation is of no use');
+  expect(console).toContain('PENDING  its invitation is unusable');
   const { value: seen } = await waitFor('it says that it waits', { withinMs: WITHIN_MS, evidence: lan.evidence }, async () =>
     (await scan(lan.host('laptop'))).hosts.find(({ name, because }) => name === 'shed-pi' && because.startsWith('waits for approval')),
   );
   expect(seen).toMatchObject({ standing: 'pending', mac: board.card.mac });
   expect(seen.because).toContain(row.value.fingerprint);
-  expect(seen.because).toContain('its invitation is of no use');
+  expect(seen.because).toContain('its invitation is unusable');
   const refusals = (await eventsOf(lan.host('laptop'))).filter(({ text }) => text.includes(`invitation ${tokenId} has been revoked`));
   expect(refusals).not.toEqual([]);
   expect(seen.because).toMatch(/Raspberry Pi 4.*, [\d.]+ GiB, ([0-9a-f]{2}:){5}/);
@@ -151,7 +151,7 @@ test('PHYS-01 a board with a full card, and one that gets no address from the ne
   await full.powerOn();
   for (const [board, name, complaint] of [
     [full, 'full-pi', 'its agent cannot run: the disk is full'],
-    [alone, 'alone-pi', 'the network gave it no address (DHCP), only machines without one reach it'],
+    [alone, 'alone-pi', 'it got no DHCP address, so only link-local machines can reach it'],
   ] as const) {
     const told = await waitFor(`the laptop tells about ${name}`, { withinMs: WITHIN_MS, evidence: lan.evidence }, async () =>
       (await pendingOn('laptop')).find((row) => row.name === name && row.reason?.startsWith(complaint) === true),
@@ -173,7 +173,7 @@ test('PHYS-07 a card copied before its first start makes a second machine, not a
   );
   const attic = (await statusOf(lan.host('laptop'))).nodes.find(({ name }) => name === 'attic-pi');
   expect(told.value.fingerprint).not.toBe(attic?.fingerprint);
-  expect(await twin.readFile('/run/robonet/issue')).toContain('PENDING  its invitation is of no use');
+  expect(await twin.readFile('/run/robonet/issue')).toContain('PENDING  its invitation is unusable');
   const reused = (await eventsOf(lan.host('laptop'))).find(({ code }) => code === 'TOKEN_REUSED');
   expect(reused?.text).toContain(told.value.fingerprint);
 });
@@ -183,7 +183,7 @@ test('PHYS-01 a foreign mesh answers first, at the address in the invitation: th
   const seed = seedText({ name: 'late-pi', invitation: await invite(own), ssh_key });
   await giveAddressAway(own, foreign, '10.77.0.241');
   const board = await plugIn('late', seed);
-  await waitFor('its screen says so', { withinMs: WITHIN_MS, evidence: lan.evidence }, async () =>
+  await waitFor('its screen shows a message', { withinMs: WITHIN_MS, evidence: lan.evidence }, async () =>
     FOREIGN_ANSWERED.test(await board.readFile('/run/robonet/issue')),
   );
   await own.replug();

@@ -67,7 +67,7 @@ test('PHYS-10 unplugged too early: every node lists exactly the tasks that were 
   const task = await begin(laptop!, '/srv/never');
   await robonetOk(laptop!, ['node', 'drain', 'pi', '--no-wait']);
   for (const observer of [laptop!, shed!]) expect((await stageSeenBy(observer, 'tasks')).account?.running.map(({ id }) => id)).toEqual([task]);
-  expect((await robonetRefused(shed!, ['run', '--on', 'pi', 'true'])).message).toContain('is taken out of service');
+  expect((await robonetRefused(shed!, ['run', '--on', 'pi', 'true'])).message).toContain('is drained');
   await pi!.powerCut();
   for (const observer of [laptop!, shed!]) {
     const { account } = await stageSeenBy(observer, 'cut-short');
@@ -94,7 +94,7 @@ test('PHYS-10 tasks come to their end, the vote goes, and only then it is safe t
   await pi!.writeFile('/srv/go', '');
   const { code, stdout, stderr } = await draining.ended;
   expect([code, stdout], stderr).toEqual([0, 'pi is safe to unplug.\n']);
-  expect(stderr).toContain(`task ${task} runs there`);
+  expect(stderr).toContain(`task ${task} is running`);
   record({
     useCase: 'PHYS-10',
     what: 'from the end of its last task to "safe to unplug", its vote handed on',

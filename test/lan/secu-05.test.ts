@@ -243,7 +243,7 @@ test('SECU-05 a node that lost all keys re-enters as new with trust 0, and its o
     expect(status.nodes.map((node) => node.aid)).not.toContain(old.aid);
     const shown = await lan.host(name).check(['robonet', 'nodes', '--no-color']);
     expect(shown).toContain(`cellar (${old.fingerprint}), closed `);
-    expect(shown).toContain(`cellar (${fresh.fingerprint}) has taken its place`);
+    expect(shown).toContain(`replaced by cellar (${fresh.fingerprint})`);
     if (name !== 'cellar') {
       const view = await viewOf(name, 'cellar');
       expect(view).toMatchObject({ aid: fresh.aid, trust: { level: 0 } });

@@ -134,7 +134,7 @@ test('P-8 a folder or a link in the place of a state file: not started, exit 78,
   const refused = await robonetRefused(box, ['agent', 'start']);
   expect(refused).toMatchObject({ code: 'RN-AGENT-017', exit: 69 });
   expect(refused.message).toContain('RN-MESH-101');
-  expect(refused.message, 'it does not wait for the timeout').toContain('did not come up');
+  expect(refused.message, 'it does not wait for the timeout').toContain('did not start');
   record({ useCase: 'STATE-DISK', what: 'a failed start is reported', measuredMs: Math.round(performance.now() - startedAt), promisedMs: 12_000 });
   await expectTold('RN-MESH-101', /ledger\.journal is not a file/, null);
   await place('ledger.journal', `rmdir "$1"; mv "${KEPT}/$1" .`);

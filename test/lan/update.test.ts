@@ -126,7 +126,7 @@ test('CONF-08 neighbours pass a release on, and an interrupted copy goes on wher
     promisedMs: null,
   });
   expect(result.code, result.stderr).toBe(0);
-  expect(result.stderr).toMatch(/from server\n.* are here already\n/);
+  expect(result.stderr).toMatch(/from server\n.* already downloaded\n/);
   expect(await buildOf(laptop)).toBe(NEXT);
 });
 
@@ -174,7 +174,7 @@ test('CONF-08 a release that does not find its mesh again is taken back by itsel
   });
   expect(result.code).toBe(1);
   expect(document.error).toMatchObject({ code: 'RN-AGENT-025' });
-  expect(document.error.message).toContain('no member of its mesh answers it');
+  expect(document.error.message).toContain('no member of its mesh responds to it');
   expect(await buildOf()).toBe(NEXT);
   await expectHealthy([laptop, server]);
   // The one that was taken back has used up what there was to go back to.

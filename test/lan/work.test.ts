@@ -226,9 +226,9 @@ table inet wall {\n chain in {\n type filter hook input priority 0\n tcp dport 2
     expect((await robonetRefused(attic, ['do', sentence])).code).toBe('RN-ACT-005');
     expect(await serviceOf('ssh')).toBe(before);
     const { id } = await robonetOk<SentenceDocument>(attic, ['do', '--plan', sentence]);
-    expect(await act(['do', sentence, '--confirm', id])).toEqual(['cellar: ssh.service runs again']);
+    expect(await act(['do', sentence, '--confirm', id])).toEqual(['cellar: ssh.service restarted']);
     expect(await serviceOf('ssh')).not.toBe(before);
-    expect((await robonetRefused(attic, ['restart-service', 'nginx', '--on', 'cellar'])).message).toBe('cellar: it has no nginx.service');
+    expect((await robonetRefused(attic, ['restart-service', 'nginx', '--on', 'cellar'])).message).toBe('cellar: nginx.service is not installed');
     await offerUpdate(cellar);
     expect(await act(['update-packages', 'lamp', '--on', 'cellar'])).toEqual(['cellar: 1 package updated']);
     expect(await cellar.check(['dpkg-query', '-W', 'lamp'])).toBe('lamp\t2\n');
@@ -246,7 +246,7 @@ table inet wall {\n chain in {\n type filter hook input priority 0\n tcp dport 2
       measuredMs: Math.round(performance.now() - askedAt),
       promisedMs: 60_000,
     });
-    expect([how, rebooted]).toEqual(['reboot', ['cellar: back with a new boot']]);
+    expect([how, rebooted]).toEqual(['reboot', ['cellar: rebooted']]);
   });
 
   test('TASK-01 runs without rights where it fits; every node has the result, also when the one that ran it is gone', async () => {

@@ -41,8 +41,8 @@ export async function allow(invocation: Invocation, context: VerbContext): Promi
   const { aid, name, fingerprint } = findNode(status, invocation.argument(0) ?? '');
   if (grants.length > 0 && (await client.call('policy', {}, { signal })).rights === 'strict')
     throw new Fault('RN-MESH-030', 'the strict policy ties all rights to trust', { next: 'First run `robonet policy rights admission`.' });
-  const outcome = `${printable(name)} ${grants.length === 0 ? 'receives sensitive data only by earned trust' : `may receive ${grants.join(', ')} whatever its trust`}`;
-  if (invocation.flag('dryRun')) return sayWould(context, `ask for approval that ${outcome}`);
+  const outcome = `${printable(name)} ${grants.length === 0 ? 'receives sensitive data only by earned trust' : `may receive ${grants.join(', ')} regardless of its trust`}`;
+  if (invocation.flag('dryRun')) return sayWould(context, `request approval that ${outcome}`);
   await approved(client, await client.call('access.allow', { node: aid, grants }, { signal }), context);
   output.document('node-allowed', { node: { aid, name, fingerprint }, grants });
   output.line(`${outcome}.`);
@@ -56,7 +56,7 @@ export async function setPolicy(invocation: Invocation, context: VerbContext): P
   const client = clientFor(invocation);
   requireRightsEntries(await client.call('status', {}, { signal }));
   const outcome = rights === 'strict' ? 'all rights follow the trust level' : 'verified and invited members have their rights at once';
-  if (invocation.flag('dryRun')) return sayWould(context, `ask for approval that ${outcome}`);
+  if (invocation.flag('dryRun')) return sayWould(context, `request approval that ${outcome}`);
   await approved(client, await client.call('access.policy', { rights }, { signal }), context);
   output.document('rights-policy', { rights });
   output.line(`From now on ${outcome}.`);

@@ -10,9 +10,9 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 'verify',
-        summary: 'vouch for a member, so that it may start work on the others',
+        summary: 'verify a member, so that it may start work on other nodes',
         description:
-          'A token can be stolen, and a machine chooses its own name. To be sure, give the fingerprint that `robonet status` shows on that machine. Run this on a verified member or a voter. `provision` and `approve` verify by themselves.',
+          'A token can be stolen, and a machine chooses its own name, so prefer the fingerprint that `robonet status` shows on that machine. Run this on a verified member or a voter. `provision` and `approve` verify automatically.',
         arguments: [nodeArgument],
         options: [dryRunOption],
         examples: [
@@ -29,7 +29,7 @@ export const commands: readonly CommandGroup[] = [
         arguments: [nodeArgument, { form: '<data>', text: `comma-separated: ${GRANTS.join(', ')}; or "nothing"` }],
         options: [dryRunOption],
         examples: [
-          ['robonet node allow attic-pi audio,secrets', 'at once, whatever its trust'],
+          ['robonet node allow attic-pi audio,secrets', 'effective immediately, regardless of its trust'],
           ['robonet node allow attic-pi nothing', 'earned trust decides again'],
         ],
         exits: [agentSilent, notApproved, [EXIT.badInput, 'no such node']],
@@ -42,7 +42,7 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 'rights',
-        summary: 'whether members get rights from admission, or only from earned trust',
+        summary: 'set whether members get rights on admission or only from earned trust',
         arguments: [{ form: '<policy>', text: 'where rights come from', choices: RIGHTS_POLICIES }],
         options: [dryRunOption],
         examples: [

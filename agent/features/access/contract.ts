@@ -29,7 +29,7 @@ export const contract = {
       output: z.custom<Ordered<null>>(),
     },
   },
-  events: { MEMBER_VERIFIED: 'the owner vouched for a member; it may start work on others' },
+  events: { MEMBER_VERIFIED: 'the owner verified a member; it may start work on other nodes' },
 } as const satisfies Contract;
 
 declare module '#agent/platform/contract.ts' {

@@ -21,7 +21,7 @@ const plan = (request: ActRequest): ActAnswer => ({
   person: false,
   request: request.dryRun ? null : commandOf().id,
 });
-const done = commandOf({ phase: 'done', outcomes: targets.map((one) => ({ ...one, result: 'done', why: 'back with a new boot' })) });
+const done = commandOf({ phase: 'done', outcomes: targets.map((one) => ({ ...one, result: 'done', why: 'rebooted' })) });
 
 let agent: FakeAgent;
 afterEach(() => agent.stop());
@@ -56,13 +56,13 @@ describe('a verb that changes machines', () => {
     expect(await robonet('reboot')).toMatchObject({ code: 64, err: expect.stringContaining('--on NODE, --needs LIST or --all') });
     const dry = await agent.robonet(['reboot', '--needs', 'camera', '--dry-run']);
     expect(dry.out).toBe('Would reboot attic, cellar, shed. No further approval is needed.\n  attic: up for 3 d\n  cellar: up for 3 d\n  shed: up for 3 d\n');
-    expect(dry.err).toContain('left out garage: offline');
+    expect(dry.err).toContain('skipped garage: offline');
     expect(asked()).toEqual([]);
   });
 
   it('asks the mesh for exactly what was shown, and tells what each machine said (Q-26)', async () => {
     const { code, out, err } = await robonet('reboot', '--all', '--reason', 'new kernel');
-    expect([code, out]).toEqual([0, 'attic: back with a new boot\ncellar: back with a new boot\nshed: back with a new boot\n']);
+    expect([code, out]).toEqual([0, 'attic: rebooted\ncellar: rebooted\nshed: rebooted\n']);
     expect(err).toMatch(/1 +attic +voter +up for 3 d/);
     expect(asked()).toEqual([{ action: 'reboot', words: [], needs: '', on: targets.map(({ aid }) => aid), reason: 'new kernel', dryRun: false }]);
   });

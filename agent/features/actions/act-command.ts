@@ -28,7 +28,7 @@ export async function actOnNodes(action: ActionName, invocation: Invocation, con
   const on = invocation.texts('on');
   const needs = invocation.texts('needs').join(',');
   if (on.length === 0 && needs === '' && !invocation.flag('all'))
-    throw new Fault('RN-CLI-001', `${action} changes machines: say which, with --on NODE, --needs LIST or --all`);
+    throw new Fault('RN-CLI-001', `${action} needs a target: add --on NODE, --needs LIST or --all`);
   const client = clientFor(invocation);
   const request = { action, words: invocation.arguments, needs, on, reason: invocation.text('reason') ?? '' };
   const plan = await preview(client, request, context);
@@ -40,7 +40,7 @@ export async function actOnNodes(action: ActionName, invocation: Invocation, con
 /** `--dry-run`: what would be asked for, and what each node says of it. */
 export function sayPlan(plan: Plan, { output }: Pick<VerbContext, 'output'>): ExitCode {
   output.line(printable(`Would ${plan.summary}. ${plan.outlook}`), ...plan.targets.map(({ name, text }) => printable(`  ${name}: ${text}`)));
-  output.document('dry-run', { would: [plan.summary, ...plan.targets.map(({ name, text }) => `do it on ${name}: ${text}`)] });
+  output.document('dry-run', { would: [plan.summary, ...plan.targets.map(({ name, text }) => `run on ${name}: ${text}`)] });
   return EXIT.ok;
 }
 
@@ -48,7 +48,7 @@ export function sayPlan(plan: Plan, { output }: Pick<VerbContext, 'output'>): Ex
 export async function preview(client: AgentClient, request: Omit<ActRequest, 'dryRun'>, context: VerbContext): Promise<Plan> {
   const { output, signal } = context;
   const plan = await client.call('act', { ...request, dryRun: true }, { signal, timeoutMs: 2 * LIMITS.lookMsMax });
-  for (const { name, why } of plan.left) output.note(`${output.notePalette.warn('left out')} ${printable(`${name}: ${why}`)}`);
+  for (const { name, why } of plan.left) output.note(`${output.notePalette.warn('skipped')} ${printable(`${name}: ${why}`)}`);
   const operation = actionOf(plan.action)?.operation;
   assert(operation !== undefined, 'the agent plans only known actions');
   const verb = operation === 'reboot' ? 'reboot' : operation === 'shutdown' ? 'shut down' : `${plan.what} on`;
@@ -87,14 +87,16 @@ export async function carryOut(client: AgentClient, request: Omit<ActRequest, 'd
   } catch (error) {
     // This very machine goes last, and takes the agent with it.
     if (!isFault(error, 'RN-AGENT-001') || plan.targets.at(-1)?.aid !== self.aid) throw error;
-    output.note(`${printable((await client.remote())?.member ?? 'this node')} has its turn now; what came of it: \`robonet audit ${shortId({ id: number })}\``);
+    output.note(
+      `Running on ${printable((await client.remote())?.member ?? 'this node')} now. See the result with \`robonet audit ${shortId({ id: number })}\`.`,
+    );
     return EXIT.ok;
   }
   const command = await client.call('request', { request: number });
   const stays = plan.action === 'shutdown' && !(plan.wholeMesh === true && on.includes(self.aid)) ? await stillThere(client, on, context) : [];
   output.document('action', { action: plan.action, command, stays });
   output.line(...command.outcomes.map(({ name, why }) => printable(`${name}: ${why === '' ? 'done' : why}`)));
-  for (const name of stays) output.note(`${output.notePalette.bad('still there')} ${printable(name)}`);
+  for (const name of stays) output.note(`${output.notePalette.bad('still online')} ${printable(name)}`);
   return stays.length > 0 ? EXIT.partlyFailed : EXIT.ok;
 }
 

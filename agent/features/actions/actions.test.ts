@@ -65,8 +65,8 @@ describe('the registry', () => {
     for (const word of ['--now', '/etc/x', 'a b', 'a;reboot', '$(id)', '', 'ä'])
       for (const operation of ['service-restart', 'package-update']) await expect(act(actions, operation, [word])).rejects.toThrow(/is not/);
     await expect(act(actions, 'service-restart')).rejects.toThrow('takes <service>');
-    await expect(act(actions, 'service-restart', ['nginx', 'ssh'])).rejects.toThrow('takes one <service>, not 2 words');
-    await expect(act(actions, 'reboot', ['now'])).rejects.toThrow('takes nothing but nodes');
+    await expect(act(actions, 'service-restart', ['nginx', 'ssh'])).rejects.toThrow('takes one <service>, not 2 arguments');
+    await expect(act(actions, 'reboot', ['now'])).rejects.toThrow('takes no arguments');
     await expect(act(actions, 'wipe')).rejects.toThrow('nobody knows wipe here');
     expect(ran).toEqual([]);
   });
@@ -75,7 +75,7 @@ describe('the registry', () => {
 describe('Q-25: a voter goes only while enough others are there', () => {
   it.each([
     [[voter('a', 'up', true), voter('b'), voter('c')], undefined],
-    [[voter('a', 'up', true), voter('b'), voter('c', 'down')], 'without this node 1 of 3 voters would be there, and 2 must be'],
+    [[voter('a', 'up', true), voter('b'), voter('c', 'down')], 'without this node only 1 of 3 voters would be online, and quorum needs 2'],
     [[voter('a', 'up', true), voter('b', 'stopped'), voter('c'), voter('d'), voter('e')], undefined],
     [[voter('a', 'up', true), voter('b', 'down')], undefined],
     [[{ ...voter('a', 'up', true), voter: false }, voter('b'), voter('c', 'down'), voter('d', 'down')], undefined],
@@ -87,10 +87,10 @@ describe('Q-25: a voter goes only while enough others are there', () => {
 describe('Q-24: a reboot', () => {
   it('is done when the machine is back with a new boot, and not when only the agent is', async () => {
     writeFileSync(join(folder, 'reboot'), 'boot-0');
-    expect(await act(machineOf(() => ({ code: 0, text: '' })).actions, 'reboot', [], true)).toBe('back with a new boot');
+    expect(await act(machineOf(() => ({ code: 0, text: '' })).actions, 'reboot', [], true)).toBe('rebooted');
     writeFileSync(join(folder, 'reboot'), 'boot-1');
     await expect(act(machineOf(() => ({ code: 0, text: '' })).actions, 'reboot', [], true)).rejects.toThrow('the machine did not');
-    await expect(act(machineOf(() => ({ code: 0, text: '' })).actions, 'reboot', [], true)).rejects.toThrow('before the machine was told');
+    await expect(act(machineOf(() => ({ code: 0, text: '' })).actions, 'reboot', [], true)).rejects.toThrow('before it could request the reboot');
   });
 
   it('that the machine refuses has failed, with its words', async () => {
@@ -122,10 +122,10 @@ describe('Q-24: restarting a service', () => {
       unit === 'nginx.service' ? state('loaded', 'active') : unit === 'none.service' ? state('not-found', 'inactive') : state('loaded', 'inactive'),
     );
     expect(await actions.look('restart-service', ['nginx'])).toEqual({ can: true, text: 'nginx.service is active (running)' });
-    expect(await actions.look('restart-service', ['none'])).toEqual({ can: false, text: 'it has no none.service' });
+    expect(await actions.look('restart-service', ['none'])).toEqual({ can: false, text: 'none.service is not installed' });
     expect(await actions.look('restart-service', ['systemd-poweroff'])).toMatchObject({ can: false });
     expect(await actions.look('restart-service', ['robonet.service'])).toMatchObject({ can: false });
-    await expect(act(actions, 'service-restart', ['systemd-poweroff'])).rejects.toThrow('does not run');
+    await expect(act(actions, 'service-restart', ['systemd-poweroff'])).rejects.toThrow('is not running');
     expect(ran.filter((words) => words.startsWith('systemctl restart'))).toEqual([]);
   });
 
@@ -134,7 +134,7 @@ describe('Q-24: restarting a service', () => {
     const { actions } = machineOf(([, verb]) =>
       verb === 'restart' ? { code: 0, text: '' } : state('loaded', (looks += 1) > 2 ? 'activating' : 'active', 'exit-code'),
     );
-    await expect(act(actions, 'service-restart', ['nginx'])).rejects.toThrow('nginx.service began and ended again: running, exit-code');
+    await expect(act(actions, 'service-restart', ['nginx'])).rejects.toThrow('nginx.service started and then stopped: running, exit-code');
   });
 });
 
@@ -165,11 +165,11 @@ describe('installing updates', () => {
 
   it('fails with the words of the package manager, or when it was ended', async () => {
     await expect(act(withApt('echo "E: Unable to locate package x"; echo more; exit 100'), 'package-update', ['x'])).rejects.toThrow(
-      'apt ended with 100: E: Unable to locate package x',
+      'apt exited with code 100: E: Unable to locate package x',
     );
     rmSync(join(folder, 'packages'), { recursive: true });
     mkdirSync(join(folder, 'packages'));
     writeFileSync(join(folder, 'packages', 'pid'), '4194300');
-    await expect(act(withApt(''), 'package-update', [], true)).rejects.toThrow('ended before it was done');
+    await expect(act(withApt(''), 'package-update', [], true)).rejects.toThrow('the package update was interrupted');
   });
 });

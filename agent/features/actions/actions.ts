@@ -58,7 +58,8 @@ export class Actions {
     const action = ACTIONS.find((one) => one.operation === operation);
     if (operation === 'shutdown' && stopsMesh({ operation, args })) return utf8(this.#shutDownWithMesh());
     const words = readWords(args);
-    const fault = action === undefined ? `nobody knows ${operation} here` : words === undefined ? 'its words do not decode' : wordsFault(action, words);
+    const fault =
+      action === undefined ? `this agent does not support ${operation}` : words === undefined ? 'its arguments cannot be decoded' : wordsFault(action, words);
     if (action === undefined || words === undefined || fault !== undefined) throw new Fault('RN-ACT-003', fault ?? '');
     const performer = this.#performers[action.name];
     return utf8(isAfter && performer.after !== undefined ? await performer.after() : await performer.act(words, from));
@@ -67,7 +68,7 @@ export class Actions {
   /** What it would mean here, before anybody is asked for approval. */
   async look(name: string, words: readonly string[]): Promise<Ready> {
     const action = actionOf(name);
-    const fault = action === undefined ? `it does not know ${name}` : wordsFault(action, words);
+    const fault = action === undefined ? `its agent does not support ${name}` : wordsFault(action, words);
     if (action === undefined || fault !== undefined) return { can: false, text: fault ?? '' };
     return this.#performers[action.name].look(words);
   }

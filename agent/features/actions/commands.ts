@@ -8,13 +8,13 @@ import { type Action, type ActionName, ACTIONS } from './registry.ts';
 
 const EXAMPLES: Readonly<Partial<Record<ActionName, NonNullable<VerbSpec['examples']>>>> = {
   reboot: [
-    ['robonet reboot --on attic-pi', 'done when it is back'],
-    ['robonet reboot --all --dry-run', 'who would be rebooted, in which order, and how many must approve'],
+    ['robonet reboot --on attic-pi', 'returns when the node is back'],
+    ['robonet reboot --all --dry-run', 'show the nodes, their order and the approvals needed'],
   ],
-  shutdown: [['robonet shutdown --on shed-pi --reason "moves to the garage"', 'takes the word of a person at another voter, too']],
-  'restart-service': [['robonet restart-service nginx --needs room=kitchen', 'on all with this label that run it']],
+  shutdown: [['robonet shutdown --on shed-pi --reason "moves to the garage"', 'an admin, or a person on another voter, must approve it']],
+  'restart-service': [['on every node with this label that runs nginx', 'on all with this label that run it']],
   'update-packages': [
-    ['robonet update-packages --all', 'everywhere, one after the other; a node that fails stops the rest'],
+    ['one node at a time; stops at the first failure', 'everywhere, one after the other; a node that fails stops the rest'],
     ['robonet update-packages openssl --on attic-pi', 'one package'],
   ],
 };
@@ -22,16 +22,16 @@ const EXAMPLES: Readonly<Partial<Record<ActionName, NonNullable<VerbSpec['exampl
 const actionVerbs: readonly VerbSpec[] = ACTIONS.filter((action: Action) => action.isPart !== true).map(({ name, summary, input, needs, done }) => ({
   name,
   summary,
-  description: `It takes the approval of the mesh (\`robonet policy\`), and each node checks that itself. A node must have: ${needs}. Done means: ${done}. A voter goes only while enough others are there; the first node that fails ends it.`,
+  description: `Needs approval (see \`robonet policy\`), which each node verifies. A node needs ${needs}. It succeeds when ${done}. A voter is taken down only while the others keep quorum. The rollout stops at the first failure.`,
   ...(input === null ? {} : { arguments: [{ form: input.form, text: input.text }] }),
   options: machineOptions,
   examples: EXAMPLES[name] ?? [],
   exits: [
     machineFailed,
     notApproved,
-    ...(name === 'shutdown' ? [[EXIT.partlyFailed, 'a node said that it goes, and is still there'] as const] : []),
-    [EXIT.unavailable, 'a node that was named cannot do it, or the agent is not running'],
-    [EXIT.tryAgain, 'too few voters can be reached, or a node has not come back'],
+    ...(name === 'shutdown' ? [[EXIT.partlyFailed, 'a node accepted the shutdown but is still online'] as const] : []),
+    [EXIT.unavailable, 'a named node cannot run it, or the agent is not running'],
+    [EXIT.tryAgain, 'too few voters are reachable, or a node has not come back'],
   ],
   run: async (invocation, context) => (await import('./act-command.ts')).actOnNodes(name, invocation, context),
 }));

@@ -23,8 +23,8 @@ export const contract = {
     },
   },
   events: {
-    SHUTDOWN_FAILED: 'the mesh has approved that this machine goes off, and its own programs did not do it',
-    FILES_COPIED: 'files of another node were copied into a folder here; the event names them, and those that failed',
+    SHUTDOWN_FAILED: 'an approved shutdown failed: this machine is still running',
+    FILES_COPIED: 'files were copied from another node into a folder here; the event lists them and any failures',
   },
 } as const satisfies Contract;
 

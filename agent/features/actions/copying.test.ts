@@ -66,14 +66,14 @@ it('Q-29 copies what is new, and leaves what is there', async () => {
   symlinkSync('/etc/passwd', join(from, 'link'));
   writeFileSync(join(to, 'one.mp4'), 'mine');
   expect(await copying.look(['clips', 'shed'])).toEqual({ can: true, text: `2 of 3 files are new (9.8 KiB), for ${to}` });
-  expect(await copying.act(['clips', 'shed'], 'rn1attic')).toBe('2 of 2 new files copied, 1 there already');
+  expect(await copying.act(['clips', 'shed'], 'rn1attic')).toBe('2 of 2 new files copied, 1 already present');
   expect([readdirSync(to).sort(), readFileSync(join(to, 'one.mp4'), 'utf8'), readFileSync(join(to, 'two.mp4')).length]).toEqual([
     ['empty', 'one.mp4', 'two.mp4'],
     'mine',
     10_000,
   ]);
-  expect(events).toEqual([`FILES_COPIED from shed into ${to}: 2 of 2 new files copied, 1 there already (empty, two.mp4)`]);
-  expect(await copying.act(['clips', 'shed'], 'rn1attic')).toBe('nothing new, 3 there already');
+  expect(events).toEqual([`FILES_COPIED from shed into ${to}: 2 of 2 new files copied, 1 already present (empty, two.mp4)`]);
+  expect(await copying.act(['clips', 'shed'], 'rn1attic')).toBe('nothing new, 3 already present');
 });
 
 it('lists folders of many files', async () => {
@@ -84,9 +84,7 @@ it('lists folders of many files', async () => {
 it('goes on with the others where one fails, and says which', async () => {
   for (const name of ['a', 'b', 'c']) put(name, name);
   chmodSync(join(from, 'b'), 0o600);
-  await expect(copying.act(['clips', 'shed'], 'rn1attic')).rejects.toThrow(
-    /^2 of 3 new files copied, 0 there already; b: shed: not everybody on that machine may read/,
-  );
+  await expect(copying.act(['clips', 'shed'], 'rn1attic')).rejects.toThrow(/^2 of 3 new files copied, 0 already present; b: shed: \S+ is not world-readable/);
   expect(readdirSync(to).sort()).toEqual(['a', 'c']);
 });
 
@@ -106,9 +104,9 @@ it('takes no file that is another by then, and replaces none that came meanwhile
 it('touches only folders that both have named', async () => {
   expect(await copying.look(['photos', 'shed'])).toMatchObject({
     can: false,
-    text: expect.stringContaining('it has named no folder photos: write `folders: { photos: /WHOLE/PATH }`'),
+    text: expect.stringContaining('it has no folder named photos: add `folders: { photos: /ABSOLUTE/PATH }`'),
   });
-  await expect(copying.act(['photos', 'shed'], 'rn1attic')).rejects.toThrow('it has named no folder photos');
+  await expect(copying.act(['photos', 'shed'], 'rn1attic')).rejects.toThrow('it has no folder named photos');
   rmSync(from, { recursive: true });
   expect(await copying.look(['clips', 'shed'])).toMatchObject({ can: false, text: expect.stringMatching(/^shed: there is no folder/) });
 });
@@ -118,7 +116,9 @@ it('does not call a file copied that was still being written when it was taken',
   await copying.act(['clips', 'shed'], 'rn1attic');
   put('a', 'half, and the rest');
   put('b', 'b');
-  await expect(copying.act(['clips', 'shed'], 'rn1attic')).rejects.toThrow(/^1 of 1 new files copied, 1 there already; a: it is shorter here than on shed/);
+  await expect(copying.act(['clips', 'shed'], 'rn1attic')).rejects.toThrow(
+    /^1 of 1 new files copied, 1 already present; a: the local file is shorter than on shed/,
+  );
   rmSync(join(to, 'a'));
   await copying.act(['clips', 'shed'], 'rn1attic');
   expect(readFileSync(join(to, 'a'), 'utf8')).toBe('half, and the rest');

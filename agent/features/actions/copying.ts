@@ -31,7 +31,7 @@ export function copyFolder({ mesh, folders, transfers, staging, placer }: Copyin
   const placeOf = (folder: string): string => {
     const path = folders[folder];
     if (path === undefined)
-      throw new Fault('RN-ACT-003', `it has named no folder ${folder}: write \`folders: { ${folder}: /WHOLE/PATH }\` into its configuration`);
+      throw new Fault('RN-ACT-003', `it has no folder named ${folder}: add \`folders: { ${folder}: /ABSOLUTE/PATH }\` to its configuration`);
     return path;
   };
   const compare = async ([folder = '', from = '']: readonly string[]) => {
@@ -44,16 +44,16 @@ export function copyFolder({ mesh, folders, transfers, staging, placer }: Copyin
   };
   const copyOne = async (from: string, path: string, to: string, { size }: Listed, deadline: number): Promise<void> => {
     const { bavail, blocks, bsize } = statfsSync(dirname(to));
-    if ((bavail - blocks * LIMITS.freeShareMin) * bsize < size) throw new Fault('RN-FILE-002', `there is no room for ${formatBytes(size)} on that disk`);
+    if ((bavail - blocks * LIMITS.freeShareMin) * bsize < size) throw new Fault('RN-FILE-002', `not enough disk space for ${formatBytes(size)}`);
     const self = mesh.status().self.aid;
     const { digest, version } = await transfers.digest(from, path);
     // What an interrupted copy has brought is still there.
     let offset = staging.take({ digest, size, offset: 0, data: new Uint8Array(0) }, self);
     for await (const data of transfers.download(from, { path, offset, version })) {
-      if (performance.now() > deadline) throw new Fault('RN-FILE-003', `time is up after ${formatBytes(offset)}; the next copy goes on there`);
+      if (performance.now() > deadline) throw new Fault('RN-FILE-003', `timed out after ${formatBytes(offset)}; the next copy resumes there`);
       offset = staging.take({ digest, size, offset, data }, self);
     }
-    if (offset < size) throw new Fault('RN-FILE-003', 'it became shorter while it was copied');
+    if (offset < size) throw new Fault('RN-FILE-003', 'it was truncated during the copy');
     try {
       await placer.act([to, digest, '0644', 'new'], self);
     } finally {
@@ -88,8 +88,8 @@ export function copyFolder({ mesh, folders, transfers, staging, placer }: Copyin
         }
       }
       const left = fresh.length - copied.length - failed.length;
-      for (const { name } of short) failed.push(`${name}: it is shorter here than on ${from}; take it away here to have it copied again`);
-      const already = `${String(all - fresh.length)} there already`;
+      for (const { name } of short) failed.push(`${name}: the local file is shorter than on ${from}; delete it to copy it again`);
+      const already = `${String(all - fresh.length)} already present`;
       const counts = fresh.length === 0 ? `nothing new, ${already}` : `${String(copied.length)} of ${String(fresh.length)} new files copied, ${already}`;
       const isWell = failed.length === 0 && left === 0;
       if (fresh.length > 0)
@@ -99,7 +99,7 @@ export function copyFolder({ mesh, folders, transfers, staging, placer }: Copyin
           text: `from ${from} into ${to}: ${[`${counts}${copied.length === 0 ? '' : ` (${named(copied)})`}`, ...failed.slice(0, LIMITS.copiesNamedMax)].join('; ')}`,
         });
       if (isWell) return counts;
-      throw new Fault('RN-ACT-003', [counts, ...(left > 0 ? [`no time for ${String(left)}`] : []), ...failed].join('; '));
+      throw new Fault('RN-ACT-003', [counts, ...(left > 0 ? [`${String(left)} not copied before the timeout`] : []), ...failed].join('; '));
     },
   };
 }

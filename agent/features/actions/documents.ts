@@ -7,6 +7,6 @@ export const documents = {
   action: documentOf('action', {
     action: text.describe('`reboot`, `shutdown`, `restart-service`, `update-packages`, `put-file`'),
     command,
-    stays: z.array(text).describe('`shutdown`: nodes that said that they go, and are still there'),
-  }).describe('`reboot`, `shutdown`, `restart-service`, `update-packages`, `file put`, and `do` where the sentence orders something'),
+    stays: z.array(text).describe('`shutdown`: nodes that accepted the shutdown but are still online'),
+  }).describe('`reboot`, `shutdown`, `restart-service`, `update-packages`, `file put`, and `do` when it runs an action'),
 } as const;

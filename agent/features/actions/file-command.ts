@@ -20,11 +20,11 @@ const BUFFER_BYTES = 1024 * 1024;
 
 export async function putFile(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const { node, path } = placeOf(invocation.arguments.at(-1));
-  if (node !== null && invocation.flag('all')) throw new Fault('RN-CLI-001', `on ${node}, or on all nodes? Leave out the one or the other`);
+  if (node !== null && invocation.flag('all')) throw new Fault('RN-CLI-001', `both a node (${node}) and a selection of nodes were given; use one or the other`);
   const on = [...(node === null ? [] : [node]), ...invocation.texts('on')];
   const needs = invocation.texts('needs').join(',');
   if (on.length === 0 && needs === '' && !invocation.flag('all'))
-    throw new Fault('RN-CLI-001', 'on which nodes? Say NODE:/WHOLE/PATH, --on NODE, --needs LIST or --all');
+    throw new Fault('RN-CLI-001', 'no target node: use NODE:/ABSOLUTE/PATH, --on NODE, --needs LIST or --all');
   const push = { needs, on, reason: invocation.text('reason') ?? '', dryRun: invocation.flag('dryRun') };
   const client = clientFor(invocation);
   const paths = invocation.arguments.slice(0, -1);
@@ -64,8 +64,8 @@ export async function pushFile(client: AgentClient, { from, path, needs, on, rea
   const file = await open(from, 'r').catch(unusable);
   try {
     const { size, mode, isFile } = await statsOf(file);
-    if (!isFile) throw new Fault('RN-FILE-004', `${from} is no file`);
-    if (size > LIMITS.fileBytesMax) throw new Fault('RN-FILE-004', `${from} has ${formatBytes(size)}; ${formatBytes(LIMITS.fileBytesMax)} are the most`);
+    if (!isFile) throw new Fault('RN-FILE-004', `${from} is not a regular file`);
+    if (size > LIMITS.fileBytesMax) throw new Fault('RN-FILE-004', `${from} is ${formatBytes(size)}; the limit is ${formatBytes(LIMITS.fileBytesMax)}`);
     const digest = await digestOf(file.createReadStream({ start: 0, autoClose: false }));
     const requestFor = (target: string): Omit<ActRequest, 'dryRun'> => ({ action: 'put-file', words: [target, digest, unpack ?? mode], needs, on, reason });
     const inside = posix.join(path, basename(from));
@@ -101,7 +101,7 @@ async function bring(
   async function* chunksFrom(start: number): AsyncGenerator<Uint8Array> {
     for (let offset = start; offset < size;) {
       const { buffer, bytesRead } = await file.read({ buffer: Buffer.allocUnsafe(Math.min(BUFFER_BYTES, size - offset)), position: offset });
-      if (bytesRead === 0) throw new Fault('RN-FILE-003', 'the file here became shorter while it was sent');
+      if (bytesRead === 0) throw new Fault('RN-FILE-003', 'the local file was truncated during the upload');
       yield buffer.subarray(0, bytesRead);
       offset += bytesRead;
       retry.progressed();

@@ -66,8 +66,8 @@ export async function order(mesh: Mesh, actions: Actions, { action: typed, words
   // Who was named is meant; of all that fit, those that can.
   if (left.length > 0 && (on.length > 0 || able.length === 0)) throw new Fault('RN-ACT-001', left.map(({ name, why }) => `${name}: ${why}`).join('; '));
   if (able.length > APPROVAL_LIMITS.targetsMax)
-    throw new Fault('RN-ACT-001', `these are ${String(able.length)} nodes; one request takes ${String(APPROVAL_LIMITS.targetsMax)}`, {
-      next: 'Ask for some of them at a time, for example by a label: --needs room=attic.',
+    throw new Fault('RN-ACT-001', `${String(able.length)} nodes are selected; the limit for one request is ${String(APPROVAL_LIMITS.targetsMax)}`, {
+      next: 'Select fewer nodes at a time, for example by label: --needs room=attic.',
     });
   const targets = able.toSorted((a, b) => turnOf(a.node) - turnOf(b.node) || (a.node.name < b.node.name ? -1 : 1));
   const { needed = null, person = false } = policy.commands.find(({ name }) => name === action.operation) ?? {};
@@ -116,12 +116,12 @@ async function lookAt(
   } catch (error) {
     if (!isFault(error)) throw error;
     // One that does not know this node well yet keeps silent, and can do it all the same: it believes the mesh.
-    return { can: true, text: `does not say (${error.message})` };
+    return { can: true, text: `did not respond (${error.message})` };
   }
 }
 
 function unknownAction(typed: string): Action & { readonly name: ActionName } {
   const names = ACTIONS.map(({ name }) => name);
   const near = nearest(typed, names);
-  throw new Fault('RN-TASK-003', `there is no action '${typed}'${near === undefined ? `; there are ${names.join(', ')}` : ` (did you mean ${near}?)`}`);
+  throw new Fault('RN-TASK-003', `unknown action '${typed}'${near === undefined ? `; the actions are ${names.join(', ')}` : ` (did you mean ${near}?)`}`);
 }

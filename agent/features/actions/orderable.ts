@@ -37,9 +37,9 @@ export function termsFor({ term }: Orderable, [first = '']: readonly string[]): 
 
 /** What is wrong with the words of an action; checked where it is asked for, and again by every machine that is to act. */
 export function wordsFault({ name, input }: Orderable, words: readonly string[]): string | undefined {
-  if (input === null) return words.length === 0 ? undefined : `${name} takes nothing but nodes`;
+  if (input === null) return words.length === 0 ? undefined : `${name} takes no arguments`;
   if (words.length < input.wordsMin) return `${name} takes ${input.form}`;
-  if (words.length > input.wordsMax) return `${name} takes ${input.wordsMax === 1 ? 'one ' : ''}${input.form}, not ${String(words.length)} words`;
+  if (words.length > input.wordsMax) return `${name} takes ${input.wordsMax === 1 ? 'one ' : ''}${input.form}, not ${String(words.length)} arguments`;
   const odd = words.find((word, at) => (input.patterns[at] ?? input.patterns.at(-1))?.test(word) !== true);
   return odd === undefined ? undefined : `'${odd}' is not ${input.text}`;
 }

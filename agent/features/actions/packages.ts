@@ -33,12 +33,13 @@ export function updatePackages({ run, hasSystemd }: Machine, folder: string): Pe
       const code = read('code');
       const log = read('log') ?? '';
       if (code === '0') return outcomeOf(log);
-      if (code !== null) throw new Fault('RN-ACT-003', `apt ended with ${code}: ${log.split('\n').find((line) => line.startsWith('E:')) ?? lastLine(log)}`);
+      if (code !== null)
+        throw new Fault('RN-ACT-003', `apt exited with code ${code}: ${log.split('\n').find((line) => line.startsWith('E:')) ?? lastLine(log)}`);
       const pid = read('pid');
       const ageMs = performance.now() - beganAt;
       // Looked at once more: it may have ended between the two looks.
       if ((pid === null ? ageMs > START_MS_MAX : !existsSync(`/proc/${pid}`)) && read('code') === null)
-        throw new Fault('RN-ACT-003', 'installing the updates was ended before it was done');
+        throw new Fault('RN-ACT-003', 'the package update was interrupted');
       if (ageMs > LIMITS.packagesMsMax) throw new Fault('RN-ACT-003', 'the updates are still being installed');
       await pause(POLL_MS);
     }
@@ -46,10 +47,10 @@ export function updatePackages({ run, hasSystemd }: Machine, folder: string): Pe
   return {
     look: async (packages) => {
       const { code, text } = await run(['apt-get', '-s', '-o', 'Debug::NoLocking=1', ...commandOf(packages)], LIMITS.lookMsMax);
-      if (code === null) return { can: false, text: 'it has no apt' };
+      if (code === null) return { can: false, text: 'apt is not installed' };
       if (code !== 0) return { can: false, text: lastLine(text) };
       const count = text.split('\n').filter((line) => line.startsWith('Inst ')).length;
-      return { can: true, text: `${String(count)} update${count === 1 ? '' : 's'} known there` };
+      return { can: true, text: `${String(count)} update${count === 1 ? '' : 's'} available` };
     },
     act: async (packages) => {
       rmSync(folder, { recursive: true, force: true });
@@ -80,5 +81,5 @@ function outcomeOf(log: string): string {
   const keptBack = /^The following packages have been kept back:\n((?: .*\n)+)/m.exec(log)?.[1]?.trim().split(/\s+/) ?? [];
   let words = count + keptBack.length === 0 ? 'nothing to update' : `${String(count)} package${count === 1 ? '' : 's'} updated`;
   if (keptBack.length > 0) words += `; ${keptBack.length} kept back: ${keptBack.slice(0, NAMES_SHOWN).join(', ')}${keptBack.length > NAMES_SHOWN ? ', …' : ''}`;
-  return existsSync('/run/reboot-required') ? `${words}; it wants a reboot` : words;
+  return existsSync('/run/reboot-required') ? `${words}; a reboot is required` : words;
 }

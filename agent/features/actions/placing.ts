@@ -89,7 +89,7 @@ export function placeFile({ run, hasSystemd }: Machine, staging: StagingArea): P
   };
   const faultOf = ([path = '', digest = '', mode = '']: readonly string[]): string | undefined =>
     !PATH.test(path) || path.split('/').some((name) => name === '.' || name === '..')
-      ? `'${path}' is not a whole path`
+      ? `'${path}' is not an absolute path`
       : /^[0-9a-f]{64}$/.test(digest) && (/^0[0-7]{3}$/.test(mode) || BUNDLE_MODE.test(mode))
         ? undefined
         : 'checksum or rights are of another form';
@@ -107,7 +107,7 @@ export function placeFile({ run, hasSystemd }: Machine, staging: StagingArea): P
       const { code, text } = await withRights([path, mode, staging.pathOf(digest, from), digest, how], PLACE_MS_MAX);
       if (code !== 0) throw new Fault('RN-ACT-003', lastLine(text));
       staging.remove(digest, from);
-      return `${path} is there`;
+      return `${path} already exists`;
     },
   };
 }

@@ -29,7 +29,7 @@ export function quorumFault({ mesh, nodes }: Pick<StatusView, 'mesh' | 'nodes'>)
   const others = voters.filter(({ self, liveness }) => !self && liveness === 'up').length;
   return others >= mesh.quorum
     ? undefined
-    : `without this node ${String(others)} of ${String(voters.length)} voters would be there, and ${String(mesh.quorum)} must be`;
+    : `without this node only ${String(others)} of ${String(voters.length)} voters would be online, and quorum needs ${String(mesh.quorum)}`;
 }
 
 /** One after the other: the voter before this one may still be on its way back. */
@@ -45,11 +45,11 @@ async function quorumStays(mesh: Mesh): Promise<void> {
 
 async function look({ run, hasSystemd }: Machine, program: 'reboot' | 'poweroff', mesh: Mesh): Promise<Ready> {
   const { code } = await run(['sh', '-c', `command -v "$1"`, 'sh', hasSystemd ? 'systemctl' : program], COMMAND_MS_MAX);
-  if (code !== 0) return { can: false, text: `there is no ${hasSystemd ? 'systemctl' : program} on it` };
+  if (code !== 0) return { can: false, text: `${hasSystemd ? 'systemctl' : program} is not installed` };
   const up = formatDuration(Number(readFileSync('/proc/uptime', 'latin1').split(' ')[0]) * SECOND);
   const { nodes } = mesh.status();
   const isOnlyVoter = nodes.some(({ self, voter }) => self && voter) && nodes.filter(({ voter }) => voter).length === 1;
-  return { can: true, text: `up for ${up}${isOnlyVoter ? '; the only voter: nothing is decided while it is away' : ''}` };
+  return { can: true, text: `up for ${up}${isOnlyVoter ? '; the only voter: the mesh is read-only while it is offline' : ''}` };
 }
 
 /** `note`: a file that outlives the reboot. */
@@ -64,14 +64,14 @@ export function reboot(machine: Machine, mesh: Mesh, note: string): Performer {
       const isTold = code === 0 || code === null;
       if (isTold) await pause(LIMITS.downMsMax);
       rmSync(note, { force: true });
-      throw new Fault('RN-ACT-003', isTold ? `it still runs ${formatDuration(LIMITS.downMsMax)} after it was told to reboot` : lastLine(text));
+      throw new Fault('RN-ACT-003', isTold ? `it is still running ${formatDuration(LIMITS.downMsMax)} after the reboot was requested` : lastLine(text));
     },
     after: () => {
       const before = existsSync(note) ? readFileSync(note, 'utf8') : null;
       rmSync(note, { force: true });
-      if (before === null) return Promise.reject(new Fault('RN-ACT-003', 'the agent ended before the machine was told to reboot'));
-      if (before === machine.boot) return Promise.reject(new Fault('RN-ACT-003', 'the agent started again, the machine did not'));
-      return Promise.resolve('back with a new boot');
+      if (before === null) return Promise.reject(new Fault('RN-ACT-003', 'the agent stopped before it could request the reboot'));
+      if (before === machine.boot) return Promise.reject(new Fault('RN-ACT-003', 'the agent restarted, but the machine did not reboot'));
+      return Promise.resolve('rebooted');
     },
   };
 }
@@ -119,7 +119,7 @@ function powerOffAfter(machine: Machine, mesh: Mesh, wait: () => Promise<void>):
     if (code !== 0 && code !== null) throw new Fault('RN-ACT-003', lastLine(text));
   };
   powerOff().catch((error: unknown) => {
-    mesh.record({ code: 'SHUTDOWN_FAILED', severity: 'warning', text: `this machine was to go off and did not: ${messageOf(error)}` });
+    mesh.record({ code: 'SHUTDOWN_FAILED', severity: 'warning', text: `this machine failed to shut down: ${messageOf(error)}` });
   });
-  return 'going off';
+  return 'shutting down';
 }

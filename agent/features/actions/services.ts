@@ -27,10 +27,10 @@ function bySystemd({ run }: Machine): Performer {
   const look = async (unit: string): Promise<Ready> => {
     const state = await stateOf(unit);
     const active = state.get('ActiveState') ?? 'unknown';
-    if (unit === OWN) return { can: false, text: 'the agent is restarted with `robonet agent stop` and `start`' };
-    if (state.get('LoadState') !== 'loaded') return { can: false, text: `it has no ${unit}` };
+    if (unit === OWN) return { can: false, text: 'restart the agent with `robonet agent stop` and `robonet agent start` instead' };
+    if (state.get('LoadState') !== 'loaded') return { can: false, text: `${unit} is not installed` };
     // Starting what does not run is another command: some services are there to switch the machine off.
-    if (active === 'inactive') return { can: false, text: `${unit} does not run on it` };
+    if (active === 'inactive') return { can: false, text: `${unit} is not running` };
     return { can: true, text: `${unit} is ${active} (${state.get('SubState') ?? '-'})` };
   };
   return {
@@ -40,15 +40,15 @@ function bySystemd({ run }: Machine): Performer {
       const { can, text: why } = await look(unit);
       if (!can) throw new Fault('RN-ACT-003', why);
       const { code, text } = await run(['systemctl', 'restart', '--', unit], LIMITS.serviceMsMax);
-      if (code !== 0) throw new Fault('RN-ACT-003', text.split('\n')[0] ?? `systemctl ended with ${String(code)}`);
+      if (code !== 0) throw new Fault('RN-ACT-003', text.split('\n')[0] ?? `systemctl exited with code ${String(code)}`);
       const restarts = (await stateOf(unit)).get('NRestarts');
       const until = performance.now() + LIMITS.steadyMs;
       for (;;) {
         const state = await stateOf(unit);
         const isWell = state.get('ActiveState') === 'active' || (state.get('ActiveState') === 'inactive' && state.get('Result') === 'success');
         if (!isWell || state.get('NRestarts') !== restarts)
-          throw new Fault('RN-ACT-003', `${unit} began and ended again: ${state.get('SubState') ?? '-'}, ${state.get('Result') ?? '-'}`);
-        if (performance.now() > until) return `${unit} runs again`;
+          throw new Fault('RN-ACT-003', `${unit} started and then stopped: ${state.get('SubState') ?? '-'}, ${state.get('Result') ?? '-'}`);
+        if (performance.now() > until) return `${unit} restarted`;
         await pause(POLL_MS);
       }
     },
@@ -59,9 +59,9 @@ function bySystemd({ run }: Machine): Performer {
 function byScript({ run }: Machine): Performer {
   const scriptOf = (name = ''): string => `/etc/init.d/${name.replace(/\.service$/, '')}`;
   const look = async (script: string): Promise<Ready> => {
-    if (!existsSync(script)) return { can: false, text: `it has no ${script}` };
+    if (!existsSync(script)) return { can: false, text: `${script} is not installed` };
     const { code, text } = await run([script, 'status'], LOOK_MS_MAX);
-    return { can: code === 0, text: code === 0 ? `${script}: it runs` : `${script} does not run: ${lastLine(text)}` };
+    return { can: code === 0, text: code === 0 ? `${script} is running` : `${script} is not running: ${lastLine(text)}` };
   };
   return {
     look: ([name]) => look(scriptOf(name)),
@@ -74,7 +74,7 @@ function byScript({ run }: Machine): Performer {
       await pause(LIMITS.steadyMs);
       const now = await look(script);
       if (!now.can) throw new Fault('RN-ACT-003', now.text);
-      return 'it runs again';
+      return 'restarted';
     },
   };
 }

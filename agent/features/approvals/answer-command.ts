@@ -28,14 +28,14 @@ export async function answerRequest(invocation: Invocation, context: VerbContext
         ? admin === null
           ? 'can be answered only by an admin'
           : 'has your signature; another admin must approve it'
-        : 'does not wait for approval';
+        : 'is not waiting for approval';
     throw new Fault('RN-MESH-074', `request ${shortId(before)} ${why}`);
   }
   const answer = { request: before.id, approves, reason: invocation.text('reason') ?? '' };
   if (invocation.flag('dryRun')) {
-    if (before.phase !== 'open') throw new Fault('RN-MESH-074', `request ${shortId(before)} does not wait for approval`);
-    if (!signs && !(await client.call('status', {}, { signal })).self.voter) throw new Fault('RN-MESH-074', 'this node has no vote; answer on a voter');
-    return sayWould(context, `${approves ? 'approve' : 'deny'} what ${before.by.name} asks for: ${before.what}`);
+    if (before.phase !== 'open') throw new Fault('RN-MESH-074', `request ${shortId(before)} is not waiting for approval`);
+    if (!signs && !(await client.call('status', {}, { signal })).self.voter) throw new Fault('RN-MESH-074', 'this node is not a voter; run this on a voter');
+    return sayWould(context, `${approves ? 'approve' : 'deny'} the request from ${before.by.name}: ${before.what}`);
   }
   if (signs)
     await sign(client, admin, 'confirm', before.id, (order) => {
@@ -44,7 +44,7 @@ export async function answerRequest(invocation: Invocation, context: VerbContext
     });
   const view = await (signs ? client.call('request', { request: before.id }) : client.call('answer', answer, { signal }));
   output.document('answered', { approves, command: view });
-  output.line(printable(`${approves ? 'approved' : 'denied'}: ${view.what} (${shortId(view)}, asked by ${view.by.name}).`));
+  output.line(printable(`${approves ? 'approved' : 'denied'}: ${view.what} (${shortId(view)}, requested by ${view.by.name}).`));
   if (approves && !signs && view.phase === 'open') output.note(`${String(view.given)} of ${String(view.needed)} approvals so far`);
   return undefined;
 }

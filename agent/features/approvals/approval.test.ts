@@ -46,18 +46,13 @@ describe('what takes approval', () => {
   it('tells how to get it, then what became of it', async () => {
     course = [...Array.from({ length: 10 }, () => commandOf({ expiresAt: noon })), commandOf({ phase: 'done' })];
     const { code, out, err } = await agent.robonet(['policy', 'admission', 'closed']);
-    expect([code, out]).toEqual([0, 'admission is closed from now on, on every node.\n']);
+    expect([code, out]).toEqual([0, 'Admission is now closed.\n']);
     expect(err).toContain('Waiting for approval (1 of 2 voters). Run `robonet approve 3fa9c2d1`');
   });
 
   it.each([
-    [
-      'vetoed',
-      77,
-      { decisions: [{ aid: 'x', name: 'cellar', approves: false, person: true, why: 'not now' }] },
-      'denied by cellar (not now): nothing ran anywhere',
-    ],
-    ['expired', 77, {}, '1 of 2 approvals came in time: nothing ran anywhere'],
+    ['vetoed', 77, { decisions: [{ aid: 'x', name: 'cellar', approves: false, person: true, why: 'not now' }] }, 'denied by cellar (not now): nothing ran'],
+    ['expired', 77, {}, 'timed out with 1 of 2 approvals: nothing ran'],
     ['stopped', 1, { outcomes: [{ aid: 'x', name: 'cellar', result: 'failed', why: 'no power' }] }, 'stopped, cellar failed: no power; done on none'],
   ] as const)('that is %s ends with %i and says why', async (phase, exit, more, words) => {
     course = [commandOf({ phase, ...more })];
@@ -73,7 +68,7 @@ describe('what takes approval', () => {
     const { code, err } = await running;
     expect(code).toBe(130);
     expect(err).toContain('is not in the log yet');
-    expect(agent.calls).toContainEqual(['answer', { request: commandOf().id, approves: false, reason: 'taken back' }]);
+    expect(agent.calls).toContainEqual(['answer', { request: commandOf().id, approves: false, reason: 'cancelled' }]);
   });
 });
 
@@ -94,7 +89,7 @@ describe('requests', () => {
     ]);
     expect((await agent.robonet(['approve', '77777777'])).code).toBe(65);
     agent.calls.length = 0;
-    expect((await agent.robonet(['approve', '3fa9'])).err).toContain('is neither a complete fingerprint of 16 characters');
+    expect((await agent.robonet(['approve', '3fa9'])).err).toContain('is neither a 16-character fingerprint');
     expect(agent.calls).toEqual([]);
   });
 });
@@ -120,9 +115,7 @@ describe('audit', () => {
     agent.calls.length = 0;
     const offline = await agent.robonet(['audit', id.slice(0, 8), '--verify', file]);
     expect(agent.calls).toEqual([]);
-    expect(offline.out).toMatch(
-      /asked by +ada, .*entry 2 of the log\n +approved by +bob: a person there\n +approved by +ada: .*\n +ended +done, decided by entry 3/,
-    );
+    expect(offline.out).toMatch(/requested by +ada, .*log entry 2\n +approved by +bob: manually\n +approved by +ada: .*\n +ended +done, decided by entry 3/);
   });
 
   it('has what an only voter decided by itself, too', async () => {
@@ -142,9 +135,9 @@ describe('audit', () => {
     const edited = Buffer.from(entries[1]!);
     edited[200] = edited[200]! ^ 1;
     for (const [changed, words] of [
-      [[entries[0]!, edited, entries[2]!], 'entry 2 does not hold'],
-      [[entries[0]!, entries[2]!], 'entry 2 does not hold: it does not continue the entry before: something was cut out or put in'],
-      [entries.slice(1), 'entry 1 does not hold: a log begins with its genesis'],
+      [[entries[0]!, edited, entries[2]!], 'entry 2 is invalid'],
+      [[entries[0]!, entries[2]!], 'entry 2 is invalid: it does not continue the entry before: something was cut out or put in'],
+      [entries.slice(1), 'entry 1 is invalid: a log begins with its genesis'],
     ] as const) {
       write(changed);
       const { code, err } = await agent.robonet(['audit', '--verify', file]);

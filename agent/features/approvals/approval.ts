@@ -104,7 +104,7 @@ export async function cancel(client: AgentClient, request: string, admin: Admin 
     await (admin === null ? client.call('approvals.cancel', { request }) : sign(client, admin, 'cancel', request, () => true));
   } catch (error) {
     if (!predatesOperators(error)) throw error;
-    await client.call('answer', { request, approves: false, reason: 'taken back' });
+    await client.call('answer', { request, approves: false, reason: 'cancelled' });
   }
   const id = shortId({ id: request });
   for (const deadline = performance.now() + waitMs; performance.now() < deadline; await setTimeout(POLL_MS)) {
@@ -135,7 +135,7 @@ export function commandTable(commands: readonly CommandView[], dim: (text: strin
     printable(`${view.by.name}${view.reason === '' ? '' : `: ${view.reason}`}`),
     view.targets.length === 0 ? '-' : `${String(view.targets.length)} of ${String(view.members)}`,
     `${String(view.given)} of ${String(view.needed)}`,
-    view.phase === 'open' ? formatRelative(view.expiresAt, Date.now()) : printable(view.waitingFor == null ? 'runs' : `waits for ${view.waitingFor}`),
+    view.phase === 'open' ? formatRelative(view.expiresAt, Date.now()) : printable(view.waitingFor == null ? 'runs' : `waiting for ${view.waitingFor}`),
   ]);
   return renderTable(
     ['REQUEST', 'COMMAND', 'ASKED BY', 'NODES', 'APPROVALS', 'EXPIRES'].map((heading) => ({ heading })),

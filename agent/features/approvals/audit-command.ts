@@ -24,22 +24,22 @@ const exportedLog = z.looseObject({ type: z.literal('robonet-log'), v: z.literal
 /** `robonet audit [REQUEST]`. */
 export async function showAudit(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const [from, to] = [invocation.text('verify'), invocation.text('export')];
-  if (from !== undefined && to !== undefined) throw new Fault('RN-CLI-001', '--verify and --export exclude each other');
+  if (from !== undefined && to !== undefined) throw new Fault('RN-CLI-001', '--verify and --export cannot be used together');
   const entries = from === undefined ? await clientFor(invocation).call('log', {}, { signal }) : readLog(from);
   if (from === undefined && entries.length === 0) throw new Fault('RN-MESH-005', 'this node belongs to no mesh');
   const audit = verified(entries, from ?? "this node's log");
   if (to !== undefined) writeLog(to, { v: 1, type: 'robonet-log', mesh: audit.mesh.genesis.name, entries });
   const typed = invocation.argument(0)?.toLowerCase();
   const commands = typed === undefined ? audit.commands : audit.commands.filter(({ id }) => id.startsWith(typed));
-  if (typed !== undefined && commands.length === 0) throw new Fault('RN-MESH-073', `no command of this log begins with "${printable(typed)}"`);
+  if (typed !== undefined && commands.length === 0) throw new Fault('RN-MESH-073', `no request ID in this log starts with "${printable(typed)}"`);
   const { mesh, entries: count, head } = audit;
   output.document('audit', { mesh: { id: Buffer.from(mesh.id).toString('hex'), name: mesh.genesis.name }, entries: count, head, commands });
   if (typed === undefined) output.line(...overview(commands, output.palette.dim));
   else for (const command of commands) output.line(...closeUp(command));
   output.note(
-    `verified: ${String(count)} entries of the mesh ${printable(mesh.genesis.name)}, each signed and in its place; they end with ${head.slice(0, 16)}, as on every node that has the same log`,
+    `verified: ${String(count)} entries of the mesh ${printable(mesh.genesis.name)}, all signed and in order; the head is ${head.slice(0, 16)}, as on every node with the same log`,
   );
-  if (to !== undefined) output.note(`exported to ${to}; check it anywhere with \`robonet audit --verify ${to}\``);
+  if (to !== undefined) output.note(`Exported to ${to}. Verify it on any machine with \`robonet audit --verify ${to}\`.`);
   return undefined;
 }
 
@@ -49,7 +49,7 @@ function verified(entries: readonly string[], what: string): Extract<AuditVerdic
     entries.map((entry) => new Uint8Array(Buffer.from(entry, 'base64url'))),
   );
   if (verdict.kind === 'holds') return verdict;
-  throw new Fault('RN-AGENT-021', `${what}: entry ${String(verdict.index)} does not hold: ${verdict.why}`);
+  throw new Fault('RN-AGENT-021', `${what}: entry ${String(verdict.index)} is invalid: ${verdict.why}`);
 }
 
 function readLog(file: string): readonly string[] {
@@ -76,7 +76,7 @@ function writeLog(file: string, log: object): void {
 }
 
 function overview(commands: readonly CommandView[], dim: (text: string) => string): readonly string[] {
-  if (commands.length === 0) return ['nothing that takes approval was ever asked for here.'];
+  if (commands.length === 0) return ['No command has needed approval yet.'];
   const rows = commands.map((view) => [
     shortId(view),
     formatTimestamp(view.since),
@@ -96,12 +96,12 @@ function closeUp(view: CommandView): readonly string[] {
   const { by, reason, decisions, outcomes, entries, phase } = view;
   const said = decisions.map(({ name, approves, person, why }) => [
     approves ? 'approved by' : 'denied by',
-    `${name}: ${person && !view.operators.some((operator) => why === `signed by ${operator}`) ? 'a person there' : "the node's own check"}${why === '' ? '' : ` (${why})`}`,
+    `${name}: ${person && !view.operators.some((operator) => why === `signed by ${operator}`) ? 'manually' : 'automatically'}${why === '' ? '' : ` (${why})`}`,
   ]);
   const done = outcomes.map(({ name, result, why }) => [`on ${name}`, `${result}${why === '' ? '' : ` (${why})`}`]);
   const isGood = phase === 'done' || phase === 'open' || phase === 'certified';
   const lines = [
-    ['asked by', `${by.name}, ${formatTimestamp(view.since)}, entry ${String(entries.request)} of the log${reason === '' ? '' : `: ${reason}`}`],
+    ['requested by', `${by.name}, ${formatTimestamp(view.since)}, log entry ${String(entries.request)}${reason === '' ? '' : `: ${reason}`}`],
     ...view.operators.map((name) => ['signed by', `the operator ${name}`]),
     ...said,
     ...done,

@@ -14,12 +14,12 @@ export function failureWords(view: CommandView): string {
     return printable(`cancelled by ${view.cancelledBy}${done}; ${view.phase === 'vetoed' ? 'nothing ran' : 'no further step starts'}`);
   }
   const noes = view.decisions.filter(({ approves }) => !approves).map(({ name, why }) => `${name}${why === '' ? '' : ` (${why})`}`);
-  if (view.phase === 'vetoed') return printable(`denied by ${noes.join(', ')}: nothing ran anywhere`);
-  if (view.phase === 'expired') return `${String(view.given)} of ${String(view.needed)} approvals came in time: nothing ran anywhere`;
+  if (view.phase === 'vetoed') return printable(`denied by ${noes.join(', ')}: nothing ran`);
+  if (view.phase === 'expired') return `timed out with ${String(view.given)} of ${String(view.needed)} approvals: nothing ran`;
   const bad = view.outcomes.filter(({ result }) => result !== 'done').map(({ name, result, why }) => `${name} ${result}${why === '' ? '' : `: ${why}`}`);
   const good = view.outcomes.filter(({ result }) => result === 'done').map(({ name }) => name);
   const next = bad.length === 0 && view.outcomes.length > 0 ? nextOf(view) : undefined;
-  if (next !== undefined) return printable(`stopped, ${next} has not told what became of its turn; done on ${good.join(', ')}`);
-  if (view.outcomes.length === 0) return 'it was approved, but changed nothing any more: look with `robonet nodes`';
-  return printable(`stopped, ${bad.join('; ') || 'not everybody had its turn in time'}; done on ${good.join(', ') || 'none'}`);
+  if (next !== undefined) return printable(`stopped, ${next} has not reported its result; done on ${good.join(', ')}`);
+  if (view.outcomes.length === 0) return 'it was approved, but no longer had any effect; check `robonet nodes`';
+  return printable(`stopped, ${bad.join('; ') || 'the rollout timed out'}; done on ${good.join(', ') || 'none'}`);
 }

@@ -9,7 +9,7 @@ import { ADMISSION_MODES } from '#mesh/admission/roles.ts';
 import { contextCommand } from './context-commands.ts';
 import { operatorCommand } from './operator-commands.ts';
 
-const tooFew = [EXIT.tryAgain, 'too few voters can be reached'] as const;
+const tooFew = [EXIT.tryAgain, 'too few voters are reachable'] as const;
 
 /** A number of approvals, or `default`. */
 function parseQuorum(text: string): Parsed<number | null> {
@@ -23,9 +23,9 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 'cancel',
-        summary: 'cancel a command that waits or is rolling out',
+        summary: 'cancel a command that is waiting or rolling out',
         description: 'Works on the node that issued the command, or anywhere as an admin. A step that has already started finishes.',
-        arguments: [{ form: '<request>', text: 'its 8 digits, from `robonet requests`' }],
+        arguments: [{ form: '<request>', text: 'its 8-digit ID from `robonet requests`' }],
         options: [dryRunOption],
         examples: [['robonet requests cancel 3fa9c2d1', 'no further node starts it']],
         exits: [agentSilent, [EXIT.notPermitted, 'it has ended, or is not yours'], [EXIT.badInput, 'no such request']],
@@ -40,9 +40,9 @@ export const commands: readonly CommandGroup[] = [
       contextCommand,
       {
         name: 'drill',
-        summary: 'try out a command that takes approval: it changes nothing',
-        description: 'Voters see the request; when enough have approved it, the nodes take their turns one after the other. One no, and nothing runs anywhere.',
-        arguments: [{ form: '[nodes...]', text: 'in the order of their turns; default: every node that is online', complete: nodeNames }],
+        summary: 'test the approval process with a command that changes nothing',
+        description: 'Voters see the request. Once enough approve it, it runs on one node at a time. One denial stops it on all nodes.',
+        arguments: [{ form: '[nodes...]', text: 'the nodes, in rollout order (default: all online nodes)', complete: nodeNames }],
         options: [reasonOption, dryRunOption],
         examples: [
           ['robonet drill', 'then `robonet approve …` on another voter'],
@@ -53,34 +53,34 @@ export const commands: readonly CommandGroup[] = [
       },
       {
         name: 'policy',
-        summary: 'who may join, and how many must approve which command',
-        examples: [['robonet policy', 'every command that takes approval, with its class and its quorum']],
+        summary: 'show who may join and how many approvals each command needs',
+        examples: [['robonet policy', 'every command that needs approval, with its class and quorum']],
         exits: [agentSilent],
         verbs: [
           {
             name: 'quorum',
-            summary: 'how many voters must approve a command, or all of a class, or agree to any decision',
-            description: 'From a majority to all. The change takes as many approvals as the command took before, and as many as it will take.',
+            summary: 'set the quorum for a command, a class of commands or all decisions',
+            description: 'The quorum ranges from a majority to all voters. The change itself must meet both the old and the new quorum.',
             arguments: [
               { form: '<command>', text: 'a command or a class, as `robonet policy` lists them, `decisions`, or `admins` (signatures that confirm a command)' },
-              { form: '<count>', text: 'how many; "default" for as many as the mesh asks for by itself' },
+              { form: '<count>', text: 'a number, or "default"' },
             ],
             options: [dryRunOption],
             examples: [
-              ['robonet policy quorum membership 4', 'of five voters four must agree before anybody is removed or barred'],
-              ['robonet policy quorum admins 2', 'two different admins must sign whatever needs a person'],
-              ['robonet policy quorum reboot default', 'as before'],
-              ['robonet policy quorum decisions 4', 'of five voters four must have what is decided, or it is not'],
+              ['robonet policy quorum membership 4', 'removing or banning a member needs four voters'],
+              ['robonet policy quorum admins 2', 'two different admins must sign each command that needs manual approval'],
+              ['robonet policy quorum reboot default', 'restore the default'],
+              ['robonet policy quorum decisions 4', 'four voters must store each log entry before it commits'],
             ],
             exits: [agentSilent, notApproved, tooFew, [EXIT.usage, 'no such command']],
             run: async (invocation, context) => (await import('./policy-command.ts')).setQuorum(invocation, context, parseQuorum),
           },
           {
             name: 'admission',
-            summary: 'who may join from now on',
-            arguments: [{ form: '<mode>', text: 'how new machines get in', choices: ADMISSION_MODES }],
+            summary: 'set who may join',
+            arguments: [{ form: '<mode>', text: 'the admission mode', choices: ADMISSION_MODES }],
             options: [dryRunOption],
-            examples: [['robonet policy admission closed', 'nobody, until it is set otherwise']],
+            examples: [['robonet policy admission closed', 'no machine can join']],
             exits: [agentSilent, notApproved, tooFew],
             run: async (invocation, context) => (await import('./policy-command.ts')).setAdmission(invocation, context),
           },
@@ -89,20 +89,20 @@ export const commands: readonly CommandGroup[] = [
       },
       {
         name: 'audit',
-        summary: 'who did what: every command with its approvals and effects, verified from the signatures',
+        summary: 'show every approved or denied command, verified from the signed log',
         description:
-          "Reads the mesh's log from its first entry and believes nothing that is not signed. Any node has all of it, also about nodes that are gone. An exported log is verified without a node.",
-        arguments: [{ form: '[request]', text: 'one command from close by' }],
+          'Reads the mesh log from the first entry and checks every signature. Every node has the whole log, including entries about removed nodes. An exported log can be verified without a node.',
+        arguments: [{ form: '[request]', text: 'show one request in detail' }],
         options: [
-          { flags: '--export <file>', text: 'write the signed log for the offline check' },
-          { flags: '--verify <file>', text: 'read an exported log; needs no agent and no network' },
+          { flags: '--export <file>', text: 'export the signed log for offline verification' },
+          { flags: '--verify <file>', text: 'verify an exported log; needs no agent or network' },
         ],
         examples: [
-          ['robonet audit', 'the newest last'],
-          ['robonet audit 3fa9c2d1', 'who asked, who approved, what became of it on each node'],
-          ['robonet audit --export log.json && robonet audit --verify log.json', 'the same, anywhere'],
+          ['robonet audit', 'oldest first'],
+          ['robonet audit 3fa9c2d1', 'who requested and approved it, and the result on each node'],
+          ['robonet audit --export log.json && robonet audit --verify log.json', 'verify the log offline'],
         ],
-        exits: [agentSilent, [EXIT.badInput, 'no such request or file; --verify: the log does not hold']],
+        exits: [agentSilent, [EXIT.badInput, 'no such request or file; --verify: the log is invalid']],
         run: async (invocation, context) => (await import('./audit-command.ts')).showAudit(invocation, context),
       },
     ],

@@ -19,7 +19,7 @@ export async function drill(invocation: Invocation, context: VerbContext): Promi
   await approved(client, ordered, context);
   const command = await client.call('request', { request: ordered.request ?? '' });
   context.output.document('drill', { command });
-  context.output.line(`the drill is done: ${names} had their turns, in this order.`);
-  context.output.note(`who asked, approved and did what: \`robonet audit ${shortId(command)}\``);
+  context.output.line(`The drill finished on ${names}, in this order.`);
+  context.output.note(`For details, run \`robonet audit ${shortId(command)}\`.`);
   return undefined;
 }

@@ -78,7 +78,7 @@ test('an added operator is named in the audit; a revoked one waits, and Ctrl-C c
   expect(await a.robonet(['operator', 'revoke', 'guest', '--json'])).toMatchObject({ code: 0 });
   const interrupt = new AbortController();
   const waiting = as('guest', a, ['drill'], interrupt.signal);
-  await eventually(async () => expect((await a.robonet(['status'])).out).toContain('waits for approval (1 of 2 voters)'));
+  await eventually(async () => expect((await a.robonet(['status'])).out).toContain('is waiting for approval (1 of 2 voters)'));
   interrupt.abort('SIGINT');
   expect(await waiting).toMatchObject({ code: 130 });
   await eventually(async () => expect(await lastCommand()).toMatchObject({ phase: 'vetoed', cancelledBy: 'a', operators: [] }));

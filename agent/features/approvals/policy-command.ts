@@ -17,18 +17,18 @@ export async function showPolicy(invocation: Invocation, { output, signal }: Ver
   const { admission, voters, decisions, commands } = policy;
   output.line(
     `admission: ${admission}; ${String(voters)} voter${voters === 1 ? '' : 's'}, ${String(decisions)} must agree to a decision; rights: ${policy.rights}`,
-    ...((policy.admins ?? 1) > 1 ? [`${String(policy.admins)} different admins must sign a command that needs a person`] : []),
+    ...((policy.admins ?? 1) > 1 ? [`${String(policy.admins)} different admins must sign a command that needs manual approval`] : []),
     '',
   );
   const rows = commands.map(({ name, risk, what, needed, set, person }) => [
     name,
     risk,
-    needed === null ? 'two voters at least' : `${String(needed)} of ${String(voters)}${set ? ' (set)' : ''}${person ? ', a person among them' : ''}`,
+    needed === null ? 'at least two voters' : `${String(needed)} of ${String(voters)}${set ? ' (set)' : ''}${person ? ', one of them manual' : ''}`,
     what,
   ]);
   output.line(
     ...renderTable(
-      ['COMMAND', 'CLASS', 'APPROVALS', 'IN ORDER TO'].map((heading) => ({ heading })),
+      ['COMMAND', 'CLASS', 'APPROVALS', 'PURPOSE'].map((heading) => ({ heading })),
       rows,
       output.palette.dim,
     ),
@@ -44,19 +44,16 @@ export async function setQuorum(invocation: Invocation, context: VerbContext, pa
   const command = commandNameOf(typed);
   if (command === undefined) {
     const suggestion = nearest(typed, [LOG_QUORUM, ADMIN_QUORUM, ...new Set(OPERATIONS.flatMap(({ name, risk }) => [name, risk]))]);
-    throw new Fault(
-      'RN-MESH-075',
-      `no command and no class is called '${printable(typed)}'${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`,
-    );
+    throw new Fault('RN-MESH-075', `unknown command or class '${printable(typed)}'${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`);
   }
   const quorum = count.value;
-  const words = quorum === null ? 'as many as the mesh asks for by itself' : `${String(quorum)} voters`;
+  const words = quorum === null ? 'the default number of voters' : `${String(quorum)} voters`;
   const what =
     command === ADMIN_QUORUM
-      ? `a command that needs a person takes the signatures of ${String(quorum ?? 1)} of the admins`
+      ? `manual approval needs the signatures of ${String(quorum ?? 1)} of the admins`
       : command === LOG_QUORUM
-        ? `every decision takes the agreement of ${words}`
-        : `${command} takes the approval of ${words}`;
+        ? `every decision needs the agreement of ${words}`
+        : `${command} needs the approval of ${words}`;
   if (invocation.flag('dryRun')) return dryRun(clientFor(invocation), { kind: 'set-quorum', command, quorum }, context, `change the policy: ${what}`);
   const client = clientFor(invocation);
   await approved(client, await client.call('set-quorum', { command, quorum }), context);
@@ -73,6 +70,6 @@ export async function setAdmission(invocation: Invocation, context: VerbContext)
   const client = clientFor(invocation);
   await approved(client, await client.call('set-admission', { admission }), context);
   context.output.document('policy-set', { what: 'admission', admission });
-  context.output.line(`admission is ${admission} from now on, on every node.`);
+  context.output.line(`Admission is now ${admission}.`);
   return undefined;
 }

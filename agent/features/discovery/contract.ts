@@ -28,7 +28,7 @@ export interface DiscoveryInterface {
 export const contract = {
   events: {
     INTERFACE_CHANGED: 'the network interfaces in use have changed',
-    NO_INTERFACE: 'no network interface that faces a LAN is left; `robonet doctor` says why each was passed over',
+    NO_INTERFACE: 'no usable LAN interface; `robonet doctor` shows why each interface was skipped',
   },
 } as const satisfies Contract;
 

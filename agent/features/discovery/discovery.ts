@@ -68,7 +68,7 @@ export class Discovery {
         this.#onSeen(service);
       },
       onGone: (service) => {
-        options.log('debug', 'a neighbour has gone from multicast DNS', { instance: service.instance });
+        options.log('debug', 'a neighbour disappeared from multicast DNS', { instance: service.instance });
       },
       onRecords: (_records, from, interfaceName) => {
         this.#note(from, interfaceName);

@@ -101,7 +101,7 @@ export class Presence {
 
   #onInterfaces(verdicts: readonly InterfaceVerdict[]): void {
     const used = verdicts.filter((verdict) => verdict.used).map((verdict) => `${verdict.name} (${verdict.ipv4.map(({ address }) => address).join(', ')})`);
-    const text = used.length === 0 ? 'no usable network interface is left' : `network interfaces in use: ${used.join(', ')}`;
+    const text = used.length === 0 ? 'no usable network interface' : `network interfaces in use: ${used.join(', ')}`;
     const changed = this.#interfacesText !== null && text !== this.#interfacesText;
     if (changed) {
       this.#options.onEvent({ code: used.length === 0 ? 'NO_INTERFACE' : 'INTERFACE_CHANGED', severity: used.length === 0 ? 'critical' : 'notice', text });

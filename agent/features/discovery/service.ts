@@ -21,7 +21,7 @@ export async function start({ node, settings, liveSettings, log }: Platform): Pr
   liveSettings.onChange(/^(?:name|port|interfaces|discovery|peers)$/, () => {
     presence.discovery
       .reconfigure({ chosen: settings.interfaces, multicast: settings.discovery })
-      .catch((error: unknown) => log('warning', `discovery did not take the new settings: ${String(error)}`));
+      .catch((error: unknown) => log('warning', `discovery could not apply the new settings: ${String(error)}`));
   });
   return {
     provides: {

@@ -24,5 +24,5 @@ test('an agent that nothing would restart is not killed', async () => {
 });
 
 test('the approval drill still takes node names', async () => {
-  expect((await robonet('drill', 'b', 'a', '--reason', 'try')).out).toContain('b, a had their turns');
+  expect((await robonet('drill', 'b', 'a', '--reason', 'try')).out).toContain('The drill finished on b, a, in this order');
 });

@@ -14,11 +14,11 @@ const RIGHTS = ['capability', 'command', 'drill', 'transit'] as const;
 const BORDER_PORT_DEFAULT = 7_412;
 
 const unknown = [EXIT.badInput, 'no such mesh'] as const;
-const meshArgument: ArgumentSpec = { form: '<mesh>', text: 'its name here, as `robonet federation` lists it', complete: meshNames };
+const meshArgument: ArgumentSpec = { form: '<mesh>', text: 'its local name, from `robonet federation`', complete: meshNames };
 
 const doorOption: OptionSpec = {
   flags: '--door <host[:port]>',
-  text: `where the border of this mesh can be reached from the other one; the port is ${String(BORDER_PORT_DEFAULT)} unless another is named`,
+  text: `the address at which the other mesh can reach this one (default port: ${String(BORDER_PORT_DEFAULT)})`,
   repeatable: true,
   parse: parseDoor,
 };
@@ -30,47 +30,47 @@ function parseDoor(text: string): Parsed<string> {
 
 const federationVerb: VerbSpec = {
   name: 'federation',
-  summary: 'other meshes: each is one peer, whatever is behind it',
+  summary: 'list and manage federated meshes',
   description:
-    'Two meshes that add each other exchange requests and nothing else. Neither sees the machines, names or addresses of the other, and neither can order anything: each allows what it allows.',
+    "Two meshes that add each other can exchange requests. Neither sees the other's nodes, names or addresses, and each controls what the other may use.",
   examples: [
-    ['robonet federation', 'which meshes are known, whether they can be reached, what they can do'],
+    ['robonet federation', 'known meshes, their link state and their capacity'],
     ['robonet federation card --door home.example.net', 'give this card to the owner of the other mesh'],
-    ['robonet federation add rnsite1-… --allow capability,drill', 'the card of the other mesh; both sides do this'],
-    ['robonet federation run workshop drill', 'ask the mesh "workshop" for a job'],
+    ['robonet federation add rnsite1-… --allow capability,drill', "add the other mesh's card; do this on both sides"],
+    ['robonet federation run workshop drill', 'run a job on the mesh "workshop"'],
   ],
   exits: [agentSilent],
   verbs: [
     {
       name: 'card',
-      summary: 'the card of this mesh, for the owner of another one',
+      summary: "print this mesh's card for the owner of another mesh",
       description:
-        'No secret is on it. One of the two meshes needs a door that the other can reach; forward that port to any node. From the first card on every node listens there.',
+        'The card contains no secret. One of the two meshes needs an endpoint (--door) that the other can reach; forward that port to any node. Every node listens on it once a card has been created.',
       options: [doorOption],
       examples: [
-        ['robonet federation card', 'this mesh will call the other one'],
-        ['robonet federation card --door home.example.net', 'the other one may call, too'],
+        ['robonet federation card', 'this mesh connects to the other one'],
+        ['robonet federation card --door home.example.net', 'the other mesh can also connect to this one'],
       ],
-      exits: [agentSilent, [EXIT.tryAgain, 'not all voters are there to speak for the mesh']],
+      exits: [agentSilent, [EXIT.tryAgain, 'not all voters are online to sign for the mesh']],
       run: async (invocation, context) => (await import('./federation-command.ts')).showCard(invocation, context),
     },
     {
       name: 'add',
-      summary: 'federate with another mesh; takes the approval of the voters',
-      arguments: [{ form: '<card>', text: 'its card, or the fingerprint under which it has asked' }],
+      summary: 'federate with another mesh; needs approval',
+      arguments: [{ form: '<card>', text: 'its card, or the fingerprint of its pending request' }],
       options: [
-        { flags: '--name <name>', text: 'what it is called here; default: what it calls itself' },
-        { flags: '--allow <rights>', text: `what it may use here, with commas: ${RIGHTS.join(', ')}; default: nothing` },
+        { flags: '--name <name>', text: 'a local name for it (default: its own name)' },
+        { flags: '--allow <rights>', text: `what it may use here, comma-separated: ${RIGHTS.join(', ')} (default: nothing)` },
         dryRunOption,
       ],
-      examples: [['robonet federation add rnsite1-… --name workshop --allow capability', 'it sees what this mesh can do in all']],
+      examples: [['robonet federation add rnsite1-… --name workshop --allow capability', "let it see this mesh's total capacity"]],
       exits: [agentSilent, notApproved, [EXIT.badInput, 'the card cannot be read, or the name is taken']],
       run: async (invocation, context) => (await import('./federation-command.ts')).addMesh(invocation, context, RIGHTS),
     },
     {
       name: 'allow',
-      summary: 'change what another mesh may use here; takes the approval of the voters',
-      arguments: [meshArgument, { form: '<rights>', text: `with commas: ${RIGHTS.join(', ')}; "nothing" for none` }],
+      summary: 'change what another mesh may use here; needs approval',
+      arguments: [meshArgument, { form: '<rights>', text: `comma-separated: ${RIGHTS.join(', ')}; or "nothing"` }],
       options: [dryRunOption],
       examples: [['robonet federation allow workshop drill,capability', 'these two, and no others']],
       exits: [agentSilent, notApproved, unknown],
@@ -78,38 +78,38 @@ const federationVerb: VerbSpec = {
     },
     {
       name: 'remove',
-      summary: 'end a federation; takes the approval of the voters',
+      summary: 'end a federation; needs approval',
       arguments: [meshArgument],
       options: [dryRunOption],
-      examples: [['robonet federation remove workshop', 'the line is closed, and what waits for it is dropped']],
+      examples: [['robonet federation remove workshop', 'closes the link and drops queued messages']],
       exits: [agentSilent, notApproved, unknown],
       run: async (invocation, context) => (await import('./federation-command.ts')).removeMesh(invocation, context),
     },
     {
       name: 'run',
-      summary: 'ask another mesh for a job',
-      description: 'The request is kept by this mesh until the other one has it, and is done there once. Ctrl-C leaves it on its way.',
+      summary: 'run a job on another mesh',
+      description: 'This mesh queues the request until it is delivered, and the other mesh runs it once. Ctrl-C stops waiting but does not cancel it.',
       arguments: [
         meshArgument,
         {
           form: '<job>',
-          text: '`command`: run the words that follow, without rights, on one of its machines; `drill`: one of them answers, and nothing is changed',
+          text: '`command`: run the following command, sandboxed, on one of its nodes; `drill`: one node responds and nothing changes',
         },
-        { form: '[words...]', text: 'the command, after --; its output up to 2 000 bytes comes back, and its exit code', isForeign: true },
+        { form: '[words...]', text: 'the command, after --; returns its exit code and up to 2,000 bytes of output', isForeign: true },
       ],
-      options: [{ flags: '--detach', text: 'print the number of the request and leave it on its way' }, dryRunOption],
+      options: [{ flags: '--detach', text: 'print the request ID without waiting' }, dryRunOption],
       examples: [
-        ['robonet federation run workshop command -- uname -a', 'wherever it fits there'],
-        ['robonet federation run workshop drill', 'also while the line is down: it is done when it is back'],
+        ['robonet federation run workshop command -- uname -a', 'the other mesh chooses the node'],
+        ['robonet federation run workshop drill', 'if the link is down, it runs after the link returns'],
       ],
-      exits: [[EXIT.ok, 'the exit code of the command, whatever it is'], agentSilent, unknown, [EXIT.notPermitted, 'the other mesh does not allow it']],
+      exits: [[EXIT.ok, "the command's own exit code"], agentSilent, unknown, [EXIT.notPermitted, 'the other mesh does not allow it']],
       run: async (invocation, context) => (await import('./federation-command.ts')).runJob(invocation, context),
     },
     {
       name: 'result',
-      summary: 'what became of a request to another mesh, from any node',
-      arguments: [{ form: '<request>', text: 'the 8 digits that `run` has printed' }],
-      examples: [['robonet federation result 3fa9c2d1', 'its answer, or that it still waits']],
+      summary: 'show the result of a request to another mesh, from any node',
+      arguments: [{ form: '<request>', text: 'the 8-digit request ID printed by `run`' }],
+      examples: [['robonet federation result 3fa9c2d1', 'its result, or that it is still queued']],
       exits: [agentSilent, [EXIT.badInput, 'no such request']],
       run: async (invocation, context) => (await import('./federation-command.ts')).showResult(invocation, context),
     },

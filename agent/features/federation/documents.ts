@@ -5,44 +5,44 @@ import { aid, count, documentOf, fingerprint, flag, level, millis, text, wall } 
 const siteCapability = z
   .strictObject({ cores: count, memoryBytes: count, storageBytes: count, gpus: count, skills: z.array(text) })
   .nullable()
-  .describe('what all its machines have together; null where it does not say');
+  .describe('total capacity of its nodes; null if it does not share this');
 
 const askedSite = z.strictObject({
   id: text,
   to: z.strictObject({ aid, name: text }),
   job: text,
-  by: text.describe('the node that asked; never told outside'),
+  by: text.describe('the requesting node; not disclosed to other meshes'),
   at: wall,
   state: z.enum(['waiting', 'done', 'refused']),
   why: text.nullable(),
   answeredAt: wall.nullable(),
-  result: text.nullable().describe('of a command its output'),
+  result: text.nullable().describe('for a command, its output'),
   command: z
-    .strictObject({ exitCode: count, stderr: text, moreBytes: count.describe('that it wrote and that did not cross') })
+    .strictObject({ exitCode: count, stderr: text, moreBytes: count.describe('output bytes that were not returned') })
     .nullable()
-    .describe('of a command that has ended'),
+    .describe('set once a command has ended'),
 });
 
 export const documents = {
   federation: documentOf('federation', {
     self: z
-      .strictObject({ aid, fingerprint, seats: z.int().describe('how many voters have a key that speaks for it') })
+      .strictObject({ aid, fingerprint, seats: z.int().describe('number of voters with a site signing key') })
       .nullable()
-      .describe('this mesh, as others see it; null before it has an identity outside'),
-    gateway: text.nullable().describe('the node that is at the border now; never told outside'),
+      .describe('this mesh as other meshes see it; null until it has a federation identity'),
+    gateway: text.nullable().describe('the current gateway node; not disclosed to other meshes'),
     sites: z.array(
       z.strictObject({
         aid,
         fingerprint,
-        name: text.describe('what it is called here'),
-        doors: z.array(text).describe('where it can be reached'),
+        name: text.describe('its local name'),
+        doors: z.array(text).describe('its endpoints'),
         exports: z.array(text).describe('what it may use here'),
-        waiting: count.describe('requests and answers on their way to it'),
+        waiting: count.describe('messages queued for it'),
         live: z
           .strictObject({
             up: flag,
-            why: text.nullable().describe('why there is no line'),
-            sinceMs: millis.describe('up or down for so long'),
+            why: text.nullable().describe('why the link is down'),
+            sinceMs: millis.describe('time in the current link state'),
             rttMs: millis.nullable(),
             score: z.number().describe('trust, 0 … 1'),
             level,
@@ -50,11 +50,13 @@ export const documents = {
             behind: z.array(z.strictObject({ aid, name: text, hops: count, capability: siteCapability })).describe('meshes that can be reached through it'),
           })
           .nullable()
-          .describe('null while the gateway cannot be asked'),
+          .describe('null while the gateway is unreachable'),
       }),
     ),
-    applicants: z.array(z.strictObject({ aid, fingerprint, name: text, address: text, at: wall })).describe('meshes that have asked and were not added'),
-    asked: z.array(askedSite).describe('requests of this mesh to others, the newest first'),
+    applicants: z
+      .array(z.strictObject({ aid, fingerprint, name: text, address: text, at: wall }))
+      .describe('meshes that asked to federate and have not been added'),
+    asked: z.array(askedSite).describe("this mesh's requests to others, newest first"),
   }).describe('`federation`'),
   'federation-card': documentOf('federation-card', { card: text, fingerprint }).describe('`federation card`'),
   'federation-set': documentOf('federation-set', {

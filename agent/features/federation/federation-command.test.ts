@@ -73,7 +73,7 @@ describe('federation', () => {
   it('prints a card, and says when nobody can call with it', async () => {
     const { out, err } = await agent.robonet(['federation', 'card']);
     expect(out).toBe('rnsite1-abc\n');
-    expect(err).toContain('no address is on it');
+    expect(err).toContain('The card has no address');
     await agent.robonet(['federation', 'card', '--door', 'home.example.net', '--door', '198.51.100.7:9000']);
     expect(agent.calls.at(-1)).toEqual(['federation-card', { doors: ['home.example.net:7412', '198.51.100.7:9000'] }]);
     expect((await agent.robonet(['federation', 'card', '--door', 'not a place'])).code).toBe(64);
@@ -82,7 +82,7 @@ describe('federation', () => {
   it('adds a mesh with exactly the rights that are named', async () => {
     const { out } = await agent.robonet(['federation', 'add', 'rnsite1-abc', '--allow', 'drill,capability']);
     expect(agent.calls.at(-1)).toEqual(['federation-add', { aid: workshop.aid, name: 'workshop', doors: [], exports: ['capability', 'drill'] }]);
-    expect(out).toBe(`the mesh "workshop" (${fingerprint}) may use here: capability, drill.\n`);
+    expect(out).toBe(`The mesh "workshop" (${fingerprint}) may use here: capability, drill.\n`);
     const dry = await agent.robonet(['federation', 'add', 'rnsite1-abc', '--dry-run']);
     expect(dry.out).toBe(`Would let the mesh "workshop" (${fingerprint}) use nothing here. No further approval is needed.\n`);
   });
@@ -97,14 +97,14 @@ describe('federation', () => {
 
   it('says what is dropped when a federation ends', async () => {
     const { out } = await agent.robonet(['federation', 'remove', 'workshop']);
-    expect(out).toBe('the federation with "workshop" has ended; 2 letters that wait for it are dropped.\n');
+    expect(out).toBe('The federation with "workshop" has ended; 2 queued messages are dropped.\n');
   });
 
   it('waits for the answer of another mesh, or prints where to look for it', async () => {
     course = [asked, asked, { ...asked, state: 'done', answeredAt: 1, result: 'a drill, 3 ms' }];
-    expect(await agent.robonet(['federation', 'run', 'workshop', 'drill'])).toMatchObject({ code: 0, out: 'workshop has done it: a drill, 3 ms\n' });
+    expect(await agent.robonet(['federation', 'run', 'workshop', 'drill'])).toMatchObject({ code: 0, out: 'Done on workshop: a drill, 3 ms\n' });
     course = [asked];
-    expect((await agent.robonet(['federation', 'run', 'workshop', 'drill', '--detach'])).out).toBe('3fa9c2d1 waits for workshop.\n');
+    expect((await agent.robonet(['federation', 'run', 'workshop', 'drill', '--detach'])).out).toBe('3fa9c2d1 is waiting for workshop.\n');
     const ended = await agent.robonet(['federation', 'run', 'workshop', 'drill'], AbortSignal.timeout(300));
     expect([ended.code, ended.err]).toEqual([130, expect.stringContaining('robonet federation result 3fa9c2d1')]);
   });
@@ -113,13 +113,13 @@ describe('federation', () => {
     course = [{ ...asked, job: 'command', state: 'done', answeredAt: 1, result: 'Linux\n', command: { exitCode: 3, stderr: 'oh\n', moreBytes: 12 } }];
     const { code, out, err } = await agent.robonet(['federation', 'run', 'workshop', 'command', '--', 'uname', '-s']);
     expect(agent.calls[0]).toEqual(['federation-run', { site: 'workshop', job: 'command', command: ['uname', '-s'] }]);
-    expect([code, out, err]).toEqual([3, 'Linux\n', 'oh\n12 further bytes of its output stayed there\n']);
+    expect([code, out, err]).toEqual([3, 'Linux\n', 'oh\noutput truncated: 12 more bytes were not returned\n']);
     for (const words of [['command'], ['drill', 'now']]) expect((await agent.robonet(['federation', 'run', 'workshop', ...words])).code).toBe(64);
   });
 
   it('passes on why the other mesh has not done it', async () => {
     course = [{ ...asked, state: 'refused', why: 'not-exported', answeredAt: 1 }];
     const { code, err } = await agent.robonet(['federation', 'result', '3fa9c2d1']);
-    expect([code, err]).toEqual([77, expect.stringContaining('workshop, drill: it does not allow that')]);
+    expect([code, err]).toEqual([77, expect.stringContaining('workshop, drill: it does not allow this job')]);
   });
 });

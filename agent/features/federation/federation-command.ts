@@ -21,9 +21,11 @@ type Site = FederationAnswer['sites'][number];
 export async function showFederation(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const view = await clientFor(invocation).call('federation', {}, { signal });
   output.document('federation', view);
-  output.line(view.self === null ? 'this mesh has no identity outside yet: `robonet federation card` gives it one' : `this mesh is ${view.self.fingerprint}`);
+  output.line(
+    view.self === null ? 'this mesh has no federation identity yet; create one with `robonet federation card`' : `this mesh is ${view.self.fingerprint}`,
+  );
   for (const { name, fingerprint, address } of view.applicants)
-    output.line(printable(`the mesh "${name}" (${fingerprint}) at ${address} has asked: \`robonet federation add ${fingerprint}\``));
+    output.line(printable(`the mesh "${name}" (${fingerprint}) at ${address} asked to federate; to accept, run \`robonet federation add ${fingerprint}\``));
   if (view.sites.length === 0) return undefined;
   const rows = view.sites.flatMap((site) => [
     siteRow(site),
@@ -36,7 +38,7 @@ export async function showFederation(invocation: Invocation, { output, signal }:
       '',
     ]),
   ]);
-  const headings = ['MESH', 'LINE', 'TRUST', 'CAN DO', 'MAY USE HERE', 'WAITING'].map((heading) => ({ heading }));
+  const headings = ['MESH', 'LINE', 'TRUST', 'CAPACITY', 'MAY USE HERE', 'WAITING'].map((heading) => ({ heading }));
   output.line('', ...renderTable(headings, rows, output.palette.dim));
   return undefined;
 }
@@ -47,13 +49,13 @@ function siteRow({ name, live, exports, waiting }: Site): readonly string[] {
 }
 
 function lineWords(live: Site['live']): string {
-  if (live === null) return 'the gateway cannot be asked';
+  if (live === null) return 'the gateway is unreachable';
   if (live.up) return `up${live.rttMs === null ? '' : `, ${live.rttMs.toFixed(0)} ms`}`;
   return `down for ${formatDuration(live.sinceMs)}: ${printable(live.why ?? 'unknown')}`;
 }
 
 function capabilityWords(capability: NonNullable<Site['live']>['capability']): string {
-  if (capability === null) return 'does not say';
+  if (capability === null) return 'not shared';
   const { cores, memoryBytes, gpus } = capability;
   return `${String(cores)} cores, ${formatBytes(memoryBytes)}${gpus === 0 ? '' : `, ${String(gpus)} GPU`}`;
 }
@@ -64,8 +66,8 @@ export async function showCard(invocation: Invocation, { output, signal }: VerbC
   const answer = await clientFor(invocation).call('federation-card', { doors }, { signal });
   output.document('federation-card', answer);
   output.line(answer.card);
-  output.note(`fingerprint ${answer.fingerprint}; on the other side: \`robonet federation add\` with this card`);
-  if (doors.length === 0) output.note('no address is on it: this mesh has to reach the other one (or name a --door)');
+  output.note(`fingerprint ${answer.fingerprint}; on the other mesh, run \`robonet federation add\` with this card`);
+  if (doors.length === 0) output.note('The card has no address, so this mesh must connect to the other one. To include an address, add --door.');
   return undefined;
 }
 
@@ -109,7 +111,7 @@ async function change(
     );
   await approved(client, await client.call('federation-add', site), context);
   context.output.document('federation-set', { name: site.name, fingerprint, exports: site.exports });
-  context.output.line(printable(`the mesh "${site.name}" (${fingerprint}) may ${may}.`));
+  context.output.line(printable(`The mesh "${site.name}" (${fingerprint}) may ${may}.`));
   return undefined;
 }
 
@@ -125,7 +127,7 @@ async function knownSite(client: AgentClient, name: string, signal: AbortSignal)
 export async function removeMesh(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
   const { name, fingerprint, waiting } = await knownSite(client, invocation.argument(0) ?? '', context.signal);
-  const dropped = waiting === 0 ? '' : `; ${String(waiting)} letters that wait for it are dropped`;
+  const dropped = waiting === 0 ? '' : `; ${String(waiting)} queued messages are dropped`;
   if (invocation.flag('dryRun'))
     return dryRun(
       client,
@@ -135,7 +137,7 @@ export async function removeMesh(invocation: Invocation, context: VerbContext): 
     );
   await approved(client, await client.call('federation-remove', { site: name }), context);
   context.output.document('federation-set', { name, fingerprint, exports: null });
-  context.output.line(printable(`the federation with "${name}" has ended${dropped}.`));
+  context.output.line(printable(`The federation with "${name}" has ended${dropped}.`));
   return undefined;
 }
 
@@ -143,7 +145,7 @@ export async function removeMesh(invocation: Invocation, context: VerbContext): 
 export async function runJob(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const [site = '', job = '', ...command] = invocation.arguments;
   if ((job === 'command') !== command.length > 0)
-    throw new Fault('RN-CLI-001', job === 'command' ? 'which command? Write it after --' : `${printable(job)} takes no words`);
+    throw new Fault('RN-CLI-001', job === 'command' ? 'no command given: put it after --' : `${printable(job)} takes no arguments`);
   const { output, signal } = context;
   if (invocation.flag('dryRun')) return sayWould(context, printable(`ask the mesh "${site}" for ${[job, ...command].join(' ')}`));
   const client = clientFor(invocation);
@@ -153,13 +155,13 @@ export async function runJob(invocation: Invocation, context: VerbContext): Prom
   let isTold = false;
   while (asked.state === 'waiting' && !invocation.flag('detach')) {
     if (signal.aborted) {
-      const left = `the request goes on; \`robonet federation result ${short(asked)}\` shows its answer`;
+      const left = `the request continues; see its result with \`robonet federation result ${short(asked)}\``;
       output.note(left);
       throw new Fault('RN-CLI-003', 'interrupted', { effect: `${left}.` });
     }
     if (!isTold && performance.now() - beganAt > QUIET_MS) {
       isTold = true;
-      output.note(printable(`waits for ${asked.to.name}; it is done when the line is up (request ${short(asked)})`));
+      output.note(printable(`waiting for ${asked.to.name}; it runs when the link is up (request ${short(asked)})`));
     }
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     asked = await client.call('federation-result', { request: id });
@@ -177,10 +179,10 @@ function short({ id }: Pick<AskedAnswer, 'id'>): string {
 }
 
 const REFUSALS: Readonly<Record<string, string>> = {
-  'not-exported': 'it does not allow that',
-  'no-way': 'a mesh on the way does not let it through',
-  failed: 'none of its machines could do it',
-  'unknown-outcome': 'it was begun, and what became of it is not known; it is not begun again',
+  'not-exported': 'it does not allow this job',
+  'no-way': 'an intermediate mesh refused to forward it',
+  failed: 'none of its nodes could run it',
+  'unknown-outcome': 'it started, but the outcome is unknown; it will not be retried',
 };
 
 function say(asked: AskedAnswer, { output }: VerbContext): number | undefined {
@@ -189,10 +191,10 @@ function say(asked: AskedAnswer, { output }: VerbContext): number | undefined {
   if (asked.command !== null) {
     output.passOn('stdout', Buffer.from(asked.result ?? ''));
     output.passOn('stderr', Buffer.from(asked.command.stderr));
-    if (asked.command.moreBytes > 0) output.note(`${String(asked.command.moreBytes)} further bytes of its output stayed there`);
+    if (asked.command.moreBytes > 0) output.note(`output truncated: ${String(asked.command.moreBytes)} more bytes were not returned`);
     return asked.command.exitCode;
   }
-  if (asked.state === 'waiting') output.line(printable(`${short(asked)} waits for ${asked.to.name}.`));
-  else output.line(printable(`${asked.to.name} has done it: ${asked.result ?? ''}`));
+  if (asked.state === 'waiting') output.line(printable(`${short(asked)} is waiting for ${asked.to.name}.`));
+  else output.line(printable(`Done on ${asked.to.name}: ${asked.result ?? ''}`));
   return undefined;
 }

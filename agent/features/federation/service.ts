@@ -38,7 +38,7 @@ function apiHandlers(federation: Federation): Service<'federation'>['api'] {
     },
     'federation-add': async ({ aid, ...site }) => {
       const identity = parseAid(aid);
-      if (identity === undefined) throw new Fault('RN-MESH-083', `${aid} is no identity`);
+      if (identity === undefined) throw new Fault('RN-MESH-083', `${aid} is not a valid identity`);
       return federation.add({ aid: identity, ...site });
     },
     'federation-remove': ({ site }) => federation.remove(site),
@@ -51,7 +51,7 @@ function argumentsOf(job: string, command: readonly string[]): Uint8Array {
   if (job !== COMMAND) return new Uint8Array(0);
   const body = encodeSiteCommand(command);
   if (body.length <= FEDERATION_LIMITS.messageBodyBytesMax) return body;
-  throw new Fault('RN-MESH-025', `the command has ${String(body.length)} bytes; ${String(FEDERATION_LIMITS.messageBodyBytesMax)} go to another mesh`);
+  throw new Fault('RN-MESH-025', `the command is ${String(body.length)} bytes; the limit for another mesh is ${String(FEDERATION_LIMITS.messageBodyBytesMax)}`);
 }
 
 function answerOf({ result, ...asked }: AskedView): AskedAnswer {

@@ -12,7 +12,7 @@ export function placeOf(text = ''): { readonly node: string | null; readonly pat
   const [, node, path] = /^([^/:]+):(\/.*)$/.exec(text) ?? [];
   if (node !== undefined && path !== undefined) return { node, path: normalize(path) };
   if (text.startsWith('/')) return { node: null, path: normalize(text) };
-  throw new Fault('RN-CLI-001', `'${text}' is not NODE:/WHOLE/PATH`, {
+  throw new Fault('RN-CLI-001', `'${text}' is not NODE:/ABSOLUTE/PATH`, {
     next: 'There is no login user on the node, so give an absolute path, such as attic:/home/pi/notes.txt.',
   });
 }

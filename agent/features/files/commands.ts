@@ -8,7 +8,7 @@ const get: VerbSpec = {
   summary: 'copy world-readable files or a folder from a node',
   arguments: [
     { form: '<node:path>', text: 'an absolute path; its last part may contain * and ?' },
-    { form: '[to]', text: 'a file or a folder here; - for standard output (default: this folder)' },
+    { form: '[to]', text: 'a local file or folder; - for standard output (default: this folder)' },
   ],
   options: [{ flags: '-r, --recursive', text: 'copy folders' }, dryRunOption],
   examples: [
@@ -19,8 +19,8 @@ const get: VerbSpec = {
   exits: [
     agentSilent,
     [EXIT.partlyFailed, 'some files were skipped'],
-    [EXIT.badInput, 'no such file, or not for everybody'],
-    [EXIT.tryAgain, 'it changed meanwhile, or its node is gone'],
+    [EXIT.badInput, 'no such file, or it is not world-readable'],
+    [EXIT.tryAgain, 'the file changed during the copy, or its node went offline'],
   ],
   run: async (invocation, context) => (await import('./get-command.ts')).getFile(invocation, context),
 };

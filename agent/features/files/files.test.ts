@@ -34,15 +34,15 @@ describe('a file is handed out (Q-27)', () => {
     symlinkSync(folder, join(folder, 'way'));
     expect(await text(open!)).toBe('text');
     for (const [path, why] of [
-      [shut!, 'not everybody on that machine may read'],
-      [join(folder, 'closed', 'open'), 'not everybody on that machine may look into'],
-      [link!, 'is a link'],
-      [join(folder, 'way', 'open'), 'is a link'],
-      [folder, 'is no file'],
-      [join(folder, 'none'), 'there is no'],
-      [`${folder}/../etc/passwd`, 'is not the whole path'],
-      ['/proc/self/environ', 'is not the whole path'],
-      ['/etc/shadow', 'not everybody'],
+      [shut!, 'is not world-readable'],
+      [join(folder, 'closed', 'open'), 'is not world-accessible'],
+      [link!, 'is a symbolic link'],
+      [join(folder, 'way', 'open'), 'is a symbolic link'],
+      [folder, 'is not a regular file'],
+      [join(folder, 'none'), 'does not exist'],
+      [`${folder}/../etc/passwd`, 'is not an absolute path'],
+      ['/proc/self/environ', 'is not an absolute path'],
+      ['/etc/shadow', 'is not world-readable'],
     ] as const)
       await expect(text(path), path).rejects.toThrow(why);
   });
@@ -58,8 +58,8 @@ describe('a file that is brought (Q-28)', () => {
     expect([take(0, 0), take(500, 1_000), take(0, 600), take(0, 600), take(500, 1_000), take(600, 1_000)]).toEqual([0, 0, 600, 600, 600, 1_000]);
     expect(readFileSync(staging.pathOf(digest, 'rn1shed')).equals(data)).toBe(true);
     expect(statSync(staging.pathOf(digest, 'rn1shed')).mode & 0o777).toBe(0o600);
-    expect(() => staging.take({ digest: 'f'.repeat(64), size: 10, offset: 0, data }, 'rn1shed')).toThrow('more came than');
-    expect(() => staging.take({ digest: 'f'.repeat(64), size: FILE_LIMITS.fileBytesMax + 1, offset: 0, data }, 'rn1shed')).toThrow('too much');
+    expect(() => staging.take({ digest: 'f'.repeat(64), size: 10, offset: 0, data }, 'rn1shed')).toThrow('received more than');
+    expect(() => staging.take({ digest: 'f'.repeat(64), size: FILE_LIMITS.fileBytesMax + 1, offset: 0, data }, 'rn1shed')).toThrow('exceeds the upload limit');
   });
 
   it('is safe from every other member, whatever is said of its size', () => {
@@ -75,11 +75,11 @@ describe('a file that is brought (Q-28)', () => {
     expect([begin('a'), begin('b')]).toEqual([1, 1]);
     // Holes: as long as they say, and nothing on the disk.
     truncateSync(staging.pathOf('b'.repeat(64), 'rn1liar'), FILE_LIMITS.waitingBytesMax - 500);
-    expect(() => begin('a', 1)).toThrow('too much');
+    expect(() => begin('a', 1)).toThrow('exceeds the upload limit');
     rmSync(staging.pathOf('b'.repeat(64), 'rn1liar'));
     expect(begin('a', 1)).toBe(2);
     for (let count = 1; count < FILE_LIMITS.waitingFilesMax; count += 1) writeFileSync(join(folder, 'many', String(count)), '');
-    expect(() => begin('b')).toThrow('others wait there');
+    expect(() => begin('b')).toThrow('other uploads are awaiting approval');
     expect(begin('a', 2)).toBe(3);
   });
 
@@ -130,7 +130,7 @@ describe('a file that is brought (Q-28)', () => {
     writeFileSync(staging.pathOf('f'.repeat(64), 'rn1shed'), 'forged');
     await expect(performer.act([other, 'f'.repeat(64), '0755'], 'rn1shed')).rejects.toThrow('the checksum is another one');
     expect(readFileSync(other, 'utf8')).toBe('old');
-    expect(await performer.act([place, digest, '0755'], 'rn1shed')).toBe(`${place} is there`);
+    expect(await performer.act([place, digest, '0755'], 'rn1shed')).toBe(`${place} already exists`);
     expect([readFileSync(place).equals(data), statSync(place).mode & 0o777, existsSync(staging.pathOf(digest, 'rn1shed'))]).toEqual([true, 0o755, false]);
     staging.take({ digest, size: 1_000, offset: 0, data }, 'rn1shed');
     await performer.act([other, digest, '0755'], 'rn1shed');
@@ -167,7 +167,7 @@ describe('pieces', () => {
     // What is refused there is said here under its own code, and not asked again.
     await expect(transfers.read('shed', { path: '/etc/shadow', offset: 0 })).rejects.toMatchObject({
       code: 'RN-FILE-001',
-      message: expect.stringMatching(/^shed: not everybody/),
+      message: expect.stringMatching(/^shed: \S+ is not world-readable/),
     });
     expect(asked).toHaveLength(6);
   });

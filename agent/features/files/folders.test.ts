@@ -75,7 +75,7 @@ test('get -r names what it skips, and copies the rest', async () => {
   symlinkSync('.', at('site/loop'));
   const { code, err } = await file('get', '-r', `shed:${at('site')}`, at('partial'));
   expect(code).not.toBe(0);
-  expect(err).toMatch(/contains it[^]*may read/);
+  expect(err).toMatch(/contains it[^]*is not world-readable/);
   expectCopy('partial');
   expect(existsSync(at('partial/private'))).toBe(false);
 });

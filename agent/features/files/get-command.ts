@@ -37,7 +37,7 @@ interface Saved {
 
 export async function getFile(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const { node, path } = placeOf(invocation.argument(0));
-  if (node === null) throw new Fault('RN-CLI-001', 'from which node? Say NODE:/WHOLE/PATH');
+  if (node === null) throw new Fault('RN-CLI-001', 'no source node: use NODE:/ABSOLUTE/PATH');
   const { output, signal } = context;
   const client = clientFor(invocation);
   const typed = invocation.argument(1) ?? '.';

@@ -44,7 +44,7 @@ async function inspect(
   const path = await resolve(parent, name);
   const stats = await at(path, (real) => lstat(real));
   const entry = { detail: path, mode: stats.mode & 0o777 };
-  if ((stats.mode & EVERYBODY_READS) === 0) throw new Fault('RN-FILE-001', `not everybody on that machine may read ${path}`);
+  if ((stats.mode & EVERYBODY_READS) === 0) throw new Fault('RN-FILE-001', `${path} is not world-readable`);
   if (stats.isFile()) return { ...entry, kind: 'file', children: [] };
   if (!stats.isDirectory()) throw new Fault('RN-FILE-001', `${path} is not a regular file`);
   if (!recursive) throw new Fault('RN-FILE-001', `${path} is a folder; add -r to copy it`);
@@ -59,9 +59,9 @@ async function resolve(start: string, relative: string): Promise<string> {
   for (let links = 0; pending.length > 0;) {
     await requireMode(path, EVERYBODY_ENTERS);
     const next = join(path, pending.shift() ?? '');
-    if (KERNEL.has(next.slice(1))) throw new Fault('RN-FILE-001', `${next} holds no stored files`);
+    if (KERNEL.has(next.slice(1))) throw new Fault('RN-FILE-001', `${next} is a virtual file system`);
     if ((await at(next, (real) => lstat(real))).isSymbolicLink()) {
-      if ((links += 1) > LINKS_MAX) throw new Fault('RN-FILE-001', `${next} is a loop of links`);
+      if ((links += 1) > LINKS_MAX) throw new Fault('RN-FILE-001', `${next} is a symbolic link loop`);
       const target = await at(next, (real) => readlink(real));
       pending.unshift(...target.split('/'));
       if (target.startsWith('/')) path = '/';
@@ -77,7 +77,7 @@ async function namesIn(folder: string): Promise<readonly string[]> {
 
 async function requireMode(folder: string, bits: number): Promise<void> {
   const { mode } = await at(folder, (real) => lstat(real));
-  if ((mode & bits) !== bits) throw new Fault('RN-FILE-001', `not everybody on that machine may look into ${folder}`);
+  if ((mode & bits) !== bits) throw new Fault('RN-FILE-001', `the folder ${folder} is not world-accessible`);
 }
 
 function at<Value>(path: string, read: (real: string) => Promise<Value>): Promise<Value> {

@@ -75,7 +75,7 @@ function openPublic(path: string): number {
   const names = path.split('/').slice(1);
   const last = names.pop() ?? '';
   if (!path.startsWith('/') || [...names, last].some((name) => name === '' || name === '.' || name === '..') || KERNEL.has(names[0] ?? ''))
-    throw new Fault('RN-FILE-001', `${path} is not the whole path of a stored file`);
+    throw new Fault('RN-FILE-001', `${path} is not an absolute path to a file on disk`);
   let folder = openSync('/', O_RDONLY | O_DIRECTORY);
   let way = '';
   const enter = (name: string, flags: number): number => {
@@ -90,12 +90,12 @@ function openPublic(path: string): number {
   };
   for (const name of names) {
     folder = enter(name, O_DIRECTORY);
-    if ((fstatSync(folder).mode & EVERYBODY_ENTERS) === 0) return refuse(folder, `not everybody on that machine may look into ${way}`);
+    if ((fstatSync(folder).mode & EVERYBODY_ENTERS) === 0) return refuse(folder, `the folder ${way} is not world-accessible`);
   }
   const file = enter(last, O_NONBLOCK);
   const stats = fstatSync(file);
-  if (!stats.isFile()) return refuse(file, `${path} is no file`);
-  return (stats.mode & EVERYBODY_READS) === 0 ? refuse(file, `not everybody on that machine may read ${path}`) : file;
+  if (!stats.isFile()) return refuse(file, `${path} is not a regular file`);
+  return (stats.mode & EVERYBODY_READS) === 0 ? refuse(file, `${path} is not world-readable`) : file;
 }
 
 function refuse(fd: number, why: string): never {
@@ -105,7 +105,7 @@ function refuse(fd: number, why: string): never {
 
 export function wordsFor(error: unknown, way: string): string {
   const code = error instanceof Error && 'code' in error ? String(error.code) : '';
-  if (code === 'ENOENT') return `there is no ${way}`;
+  if (code === 'ENOENT') return `${way} does not exist`;
   // A link where a folder was expected says "not a directory".
-  return code === 'ELOOP' || code === 'ENOTDIR' ? `${way} is a link, or no folder: name the place itself` : `${way} cannot be read: ${code}`;
+  return code === 'ELOOP' || code === 'ENOTDIR' ? `${way} is a symbolic link or not a folder; give the real path` : `${way} cannot be read: ${code}`;
 }

@@ -42,7 +42,7 @@ export class StagingArea {
     // One that is longer than it should be is none of ours any more.
     if (length > size) rmSync(path);
     if (length > size || offset !== length || data.length === 0) return length > size ? 0 : length;
-    if (offset + data.length > size) throw new Fault('RN-FILE-002', `more came than the ${formatBytes(size)} that were announced`);
+    if (offset + data.length > size) throw new Fault('RN-FILE-002', `received more than the announced ${formatBytes(size)}`);
     this.#makeRoom(size, length);
     appendFileSync(path, data, { mode: 0o600 });
     return length + data.length;
@@ -67,13 +67,13 @@ export class StagingArea {
   #makeRoom(size: number, length: number): void {
     mkdirSync(this.#folder, { recursive: true, mode: 0o700 });
     const files = this.#all();
-    if (length === 0 && files.length >= LIMITS.waitingFilesMax) throw new Fault('RN-FILE-002', `${String(files.length)} others wait there`);
+    if (length === 0 && files.length >= LIMITS.waitingFilesMax)
+      throw new Fault('RN-FILE-002', `${String(files.length)} other uploads are awaiting approval on that node`);
     const waiting = files.reduce((sum, { bytes }) => sum + bytes, 0) - length;
     if (size > LIMITS.fileBytesMax || waiting + size > LIMITS.waitingBytesMax)
-      throw new Fault('RN-FILE-002', `${formatBytes(size)} are too much beside the ${formatBytes(waiting)} that wait there`);
+      throw new Fault('RN-FILE-002', `${formatBytes(size)} exceeds the upload limit, with ${formatBytes(waiting)} already awaiting approval on that node`);
     const { bavail, blocks, bsize } = statfsSync(this.#folder);
-    if ((bavail - blocks * LIMITS.freeShareMin) * bsize < size - length)
-      throw new Fault('RN-FILE-002', `there is no room for ${formatBytes(size)} on its disk`);
+    if ((bavail - blocks * LIMITS.freeShareMin) * bsize < size - length) throw new Fault('RN-FILE-002', `not enough disk space for ${formatBytes(size)}`);
   }
 
   #tidyUp(): void {

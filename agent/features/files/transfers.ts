@@ -201,7 +201,7 @@ export class Transfers {
         }),
       'folder.list': async ({ folder, after, bytesMax }) => {
         const place = this.#folders[folder];
-        if (place === undefined) throw new Fault('RN-FILE-001', `it has named no folder ${folder}`);
+        if (place === undefined) throw new Fault('RN-FILE-001', `it has no folder named ${folder}`);
         return { path: place, ...listFolder(place, after, bytesMax) };
       },
       'file.bring': async (piece) => ({ there: this.#staging.take(piece, from) }),

@@ -12,8 +12,8 @@ export interface HardwareInterface {
 
 export const contract = {
   events: {
-    HARDWARE_CHANGED: 'the machine is not what it was before the last start; the event lists each difference, before and after',
-    CONDITION_WORSENED: 'something that was wrong already got worse',
+    HARDWARE_CHANGED: 'the hardware changed since the last start; the event lists each difference',
+    CONDITION_WORSENED: 'an existing health problem got worse',
   },
 } as const satisfies Contract;
 

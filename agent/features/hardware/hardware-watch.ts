@@ -157,7 +157,7 @@ function compareWithLast({ stateDirectory, log }: HardwareWatchOptions, record: 
   try {
     return compareHardware(JSON.parse(before) as HardwareRecord, record); // our own file, written above
   } catch (error) {
-    log('warning', `the hardware remembered in ${path} cannot be compared: ${messageOf(error)}`);
+    log('warning', `the hardware record in ${path} cannot be compared: ${messageOf(error)}`);
     return null;
   }
 }

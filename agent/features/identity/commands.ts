@@ -9,42 +9,42 @@ const nextKeyOption: OptionSpec = { flags: '--next-key <file>', text: 'file with
 
 const identityVerb: VerbSpec = {
   name: 'identity',
-  summary: "this node's own identity, its keys, and taking one back",
+  summary: "show, rotate or recover this node's identity",
   description:
-    'An identity has a key in use and a next key, which it has committed to and which alone may replace the one in use. Keep the next key away from the device: `provision` escrows it when it colonizes.',
+    'An identity has a current key and a pre-committed next key, and only the next key can replace the current one. Keep the next key off the device; `provision` escrows it automatically.',
   verbs: [
     {
       name: 'show',
-      summary: 'fingerprint, identity, what it is bound to, where the next key is',
-      examples: [['robonet identity show', 'what people compare before they approve this machine']],
+      summary: 'show the fingerprint, identity, hardware binding and location of the next key',
+      examples: [['robonet identity show', 'shows the fingerprint to compare before approving this machine']],
       exits: [agentSilent],
       run: async (invocation, context) => (await import('./identity-command.ts')).showIdentity(invocation, context),
     },
     {
       name: 'settle',
-      summary: 'end a dispute about an identity: which of two machines is the copy, or that there is only one',
+      summary: 'resolve an identity conflict by naming the copy or confirming a restore',
       description:
-        'Run it on a voter. The copy leaves the identity as soon as it is reached, keeps it aside, and asks to be let in as a new machine; the original goes on as before. Where a voter itself is on two machines, run it on the one that is to stay. Of the only voter it also says which history of the mesh counts, where its copy or an old backup has made a second one.',
+        'Run this on a voter. Once reachable, the copy archives the identity and requests to join as a new machine; the original is unaffected. If the duplicated node is a voter, run this on the machine you want to keep. If it is the only voter and a copy or old backup has forked the mesh log, this also selects the log to keep.',
       arguments: [nodeArgument],
       options: [
-        { flags: '--copy <machine>', text: 'the copy: its boot id as `robonet status` shows it, its address or its MAC' },
-        { flags: '--restored', text: 'there is no second machine: its disk was restored, its trust may grow again' },
+        { flags: '--copy <machine>', text: 'the copy: its boot ID from `robonet status`, its address or its MAC' },
+        { flags: '--restored', text: 'there is no second machine: the disk was restored; unfreeze its trust' },
         dryRunOption,
       ],
       examples: [
-        ['robonet identity settle attic-pi --copy 4-ab12cd34', 'of two machines this one is the copy'],
-        ['robonet identity settle attic-pi --copy 192.168.1.9', 'the same, by its address'],
+        ['robonet identity settle attic-pi --copy 4-ab12cd34', 'name the copy by its boot ID'],
+        ['robonet identity settle attic-pi --copy 192.168.1.9', 'name the copy by its address'],
         ['robonet identity settle attic-pi --restored', 'one machine, restored from a backup'],
       ],
-      exits: [agentSilent, refused, [EXIT.badInput, 'no such node or machine, or nothing in dispute']],
+      exits: [agentSilent, refused, [EXIT.badInput, 'no such node or machine, or there is no conflict']],
       run: async (invocation, context) => (await import('./settle-command.ts')).settleIdentity(invocation, context),
     },
     {
       name: 'rotate',
-      summary: 'replace the key in use by the next one',
+      summary: 'replace the current key with the next key',
       options: [nextKeyOption, dryRunOption],
       examples: [
-        ['robonet identity rotate', 'where the next key is still on this device'],
+        ['robonet identity rotate', 'if the next key is still on this device'],
         ['provision escrow show attic | ssh attic sudo robonet identity rotate --next-key -', 'with the key from escrow'],
       ],
       exits: [agentSilent, [EXIT.badInput, 'not the next key of this identity'], [EXIT.tryAgain, 'no member was reached yet']],
@@ -52,13 +52,13 @@ const identityVerb: VerbSpec = {
     },
     {
       name: 'recover',
-      summary: 'take an identity back with its next key alone',
+      summary: 'recover an identity using only its next key',
       description:
-        'For a device whose key may be in other hands, or is lost. On the device itself the next key is enough; on another device the identity comes from a document that a member writes now. Members refuse the former key from then on.',
+        "Use this when a device's key is lost or may be stolen. On the same device, the next key is enough. On another device you also need a fresh identity document from a member. Members then refuse the old key.",
       options: [
         nextKeyOption,
-        { flags: '--identity <file>', text: 'on another device: what a member knows of the identity, from `robonet identity document NAME`' },
-        { flags: '--alone', text: 'on another device, when no member is left to ask: trust the escrow file that this is all', conflicts: ['identity'] },
+        { flags: '--identity <file>', text: 'on another device: the output of `robonet identity document NAME` on a member' },
+        { flags: '--alone', text: 'on another device, when no member is left: assume that the escrow file is up to date', conflicts: ['identity'] },
         dryRunOption,
       ],
       examples: [
@@ -70,15 +70,15 @@ const identityVerb: VerbSpec = {
     },
     {
       name: 'export-next',
-      summary: 'write the next key to a file, and delete it here',
+      summary: 'write the next key to a file and delete it from this device',
       arguments: [{ form: '<file>', text: 'a new file; - for standard output' }],
       options: [
         { flags: '--keep', text: 'with a file: keep the copy on this device as well' },
-        { flags: '--delete', text: 'with -: delete the copy here although nobody can check where it went' },
+        { flags: '--delete', text: 'with -: delete the local copy even though the output cannot be verified' },
         dryRunOption,
       ],
       examples: [
-        ['robonet identity export-next /media/usb/attic.key', 'written, read back, then deleted here'],
+        ['robonet identity export-next /media/usb/attic.key', 'the file is verified before the local copy is deleted'],
         ['robonet identity export-next - | lp', 'on paper; then `robonet identity forget-next DIGEST`'],
       ],
       exits: [agentSilent, [EXIT.badInput, 'the next key is not here, or the file cannot be written']],
@@ -86,22 +86,22 @@ const identityVerb: VerbSpec = {
     },
     {
       name: 'forget-next',
-      summary: 'delete the next key here, once it is safe elsewhere',
-      arguments: [{ form: '<digest>', text: 'which key is meant, as `export-next -` says' }],
+      summary: 'delete the local copy of the next key once it is stored elsewhere',
+      arguments: [{ form: '<digest>', text: "the key's digest, as printed by `export-next -`" }],
       options: [
         { flags: '--escrowed', text: 'it is in escrow (default: exported)' },
         { flags: '--place <text>', text: 'where it is, for `identity show`' },
         dryRunOption,
       ],
-      examples: [['robonet identity forget-next 3fa9… --place "the safe"', 'a thief of this device does not get it']],
+      examples: [['robonet identity forget-next 3fa9… --place "the safe"', 'stealing this device no longer exposes the key']],
       exits: [agentSilent, [EXIT.badInput, 'not the next key of this device']],
       run: async (invocation, context) => (await import('./identity-command.ts')).forgetNextKey(invocation, context),
     },
     {
       name: 'document',
-      summary: 'what is public of an identity, for recovering it elsewhere',
+      summary: 'print the public part of an identity, for recovery on another device',
       arguments: [{ form: '[node]', text: 'name, fingerprint or identity of a member; default: this node', complete: nodeNames }],
-      examples: [['robonet identity document attic > attic.json', 'on any member; no secret']],
+      examples: [['robonet identity document attic > attic.json', 'works on any member; contains no secret']],
       exits: [agentSilent, [EXIT.badInput, 'no such node']],
       run: async (invocation, context) => (await import('./identity-command.ts')).printDocument(invocation, context),
     },
@@ -115,23 +115,23 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 'bar',
-        summary: 'refuse an identity everywhere, for example of a stolen machine',
+        summary: 'ban an identity from the mesh, for example that of a stolen machine',
         arguments: [nodeArgument],
         options: [{ flags: '--reason <text>', text: 'shown wherever it is refused' }, dryRunOption],
         examples: [
-          ['robonet node bar attic-pi --reason "stolen from the shed"', 'links are cut; with a TPM or a burnt-in key the machine is barred too'],
-          ['robonet node bar attic-pi --dry-run', 'says what would happen'],
+          ['robonet node bar attic-pi --reason "stolen from the shed"', 'closes its connections; with a TPM or OTP key, the hardware is banned too'],
+          ['robonet node bar attic-pi --dry-run', 'show what would happen'],
         ],
         exits: [agentSilent, refused, [EXIT.badInput, 'no such node']],
         run: async (invocation, context) => (await import('./settle-command.ts')).barNode(invocation, context),
       },
       {
         name: 'unbar',
-        summary: 'lift a bar; a conviction is never lifted',
+        summary: 'lift a ban; a ban for equivocation is permanent',
         arguments: [{ form: '<node>', text: 'name, fingerprint or identity, as `robonet nodes` shows it' }],
         options: [dryRunOption],
         examples: [['robonet node unbar attic-pi', 'it is a member again, at trust 0']],
-        exits: [agentSilent, refused, [EXIT.badInput, 'nobody of that name is barred']],
+        exits: [agentSilent, refused, [EXIT.badInput, 'no such node is banned']],
         run: async (invocation, context) => (await import('./settle-command.ts')).unbarNode(invocation, context),
       },
     ],

@@ -16,25 +16,25 @@ export const documents = {
     name: text,
     binding: z.strictObject({ kind: text.describe('`none`, `soft`, `otp`, `tpm`'), reason: text, facts: z.record(text, text) }),
     incarnation: count.nullable(),
-    rotation: count.describe('how often its key has been rotated'),
+    rotation: count.describe('number of key rotations'),
     nextKey: z
       .strictObject({
         where: z.enum(['device', 'away']),
         rotation: count.describe('the rotation that it is for'),
-        digest: text.describe('which key: SHA-256 of the public key, 64 hexadecimal digits'),
+        digest: text.describe('SHA-256 of the public key, 64 hexadecimal digits'),
         place: z
           .strictObject({ how: z.enum(['escrowed', 'exported']), place: text, at: wall })
           .nullable()
           .optional()
-          .describe('away: where it went, as far as known'),
+          .describe('where the key was moved, if known'),
       })
-      .describe('the key that alone may replace the one in use'),
-    replaces: z.array(closed).describe('closed identities whose place this node has taken'),
+      .describe('the only key that can replace the current one'),
+    replaces: z.array(closed).describe('closed identities that this node replaced'),
   }).describe('`identity show`'),
   rotation: documentOf('rotation', {
-    rotation: count.describe('its number'),
+    rotation: count.describe('rotation number'),
     aid,
-    recovered: z.literal(true).optional().describe('with the next key alone'),
+    recovered: z.literal(true).optional().describe('signed with the next key only'),
   }).describe('`identity rotate`, `identity recover`'),
   'robonet-identity': documentOf('robonet-identity', {
     aid,

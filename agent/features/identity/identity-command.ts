@@ -28,16 +28,14 @@ export async function showIdentity(invocation: Invocation, { output, signal }: V
       ['bound to', printable(`${identity.binding.kind}: ${identity.binding.reason}`)],
       ...Object.entries(identity.binding.facts).map(([name, value]) => [`  ${printable(name)}`, printable(value)] as const),
       ['incarnation', identity.incarnation === null ? '-' : String(identity.incarnation)],
-      ['key', identity.rotation === 0 ? 'the first one' : `rotation ${String(identity.rotation)}`],
+      ['key', identity.rotation === 0 ? 'original' : `rotation ${String(identity.rotation)}`],
       ['next key', nextKeyWords(identity, output)],
       ...identity.replaces.map((closed) => ['replaces', closedWords(closed)] as const),
     ]),
   );
   if (identity.nextKey.where === 'device')
-    output.note(
-      'whoever steals this device has the next key, too: collect it with `provision escrow pull HOST`, or export it with `robonet identity export-next FILE`',
-    );
-  output.note('the fingerprint is what people compare before they approve this machine');
+    output.note('Anyone who steals this device also gets the next key. Move it with `provision escrow pull HOST` or `robonet identity export-next FILE`.');
+  output.note('Compare this fingerprint before approving this machine.');
   return undefined;
 }
 
@@ -55,9 +53,9 @@ export async function rotateIdentity(invocation: Invocation, context: VerbContex
   const request = { nextKey: given?.text ?? null, recovery: false, document: null, dryRun };
   const done = await client.call('rotate', request, { signal: context.signal, timeoutMs: ROTATE_MS_MAX });
   if (dryRun)
-    return sayWould(context, `replace the key of this node by its next key (rotation ${String(done.rotation)}), signed by both, and tell every member`);
+    return sayWould(context, `replace this node's key with its next key (rotation ${String(done.rotation)}), signed by both, and notify every member`);
   context.output.document('rotation', done);
-  context.output.line(`this node has a new key (rotation ${String(done.rotation)}); its name, membership and the trust in it stay.`);
+  context.output.line(`This node has a new key (rotation ${String(done.rotation)}). Its name, membership and trust are unchanged.`);
   sayNextKey(context.output);
   return undefined;
 }
@@ -73,11 +71,9 @@ export async function recoverIdentity(invocation: Invocation, context: VerbConte
   const request = { nextKey: given.text, recovery: true, document, dryRun };
   const done = await client.call('rotate', request, { signal: context.signal, timeoutMs: ROTATE_MS_MAX });
   const who = done.aid === own.aid ? 'this node' : done.aid;
-  if (dryRun) return sayWould(context, `take the identity of ${who} back with its next key alone (rotation ${String(done.rotation)}), and tell every member`);
+  if (dryRun) return sayWould(context, `recover the identity of ${who} using only its next key (rotation ${String(done.rotation)}), and notify every member`);
   context.output.document('rotation', { ...done, recovered: true });
-  context.output.line(
-    `${who} is this device's identity, with a new key (rotation ${String(done.rotation)}); whoever holds the former key is refused from now on.`,
-  );
+  context.output.line(`Recovered the identity of ${who} on this device with a new key (rotation ${String(done.rotation)}). The old key is now refused.`);
   sayNextKey(context.output);
   return undefined;
 }
@@ -89,13 +85,13 @@ function documentFor(invocation: Invocation, given: GivenKey, ownAid: string): s
   if (given.document === null || given.document.aid === ownAid) return null;
   if (invocation.flag('alone')) return given.json;
   throw new Fault('RN-CLI-001', `the next key belongs to ${printable(String(given.document.fingerprint))}, which is not this device`, {
-    effect: 'Nothing was changed. A second rotation at one place would convict that identity for ever.',
-    next: 'On a member write what the mesh knows of it, `robonet identity document NAME > FILE`, and give it here as --identity FILE; or --alone when no member is left.',
+    effect: 'Nothing was changed. Two conflicting rotations would ban that identity permanently.',
+    next: 'Run `robonet identity document NAME > FILE` on a member and pass --identity FILE here. If no member is left, pass --alone.',
   });
 }
 
 function sayNextKey(output: Output): void {
-  output.note('its next key is on this device again: collect it with `provision escrow pull HOST`, or export it with `robonet identity export-next FILE`');
+  output.note('The new next key is on this device. Move it with `provision escrow pull HOST` or `robonet identity export-next FILE`.');
 }
 
 interface GivenKey {
@@ -110,8 +106,8 @@ function givenKey(invocation: Invocation): GivenKey | null {
   const file = invocation.text('nextKey');
   if (file === undefined) return null;
   if (file.toLowerCase().startsWith(NEXT_KEY_PREFIX)) {
-    throw new Fault('RN-CLI-001', 'a next key on the command line could be read by every user of this machine', {
-      next: 'Put it into a file and use --next-key FILE, or pipe it: `… | robonet identity rotate --next-key -`.',
+    throw new Fault('RN-CLI-001', 'a next key on the command line would be visible to every user of this machine', {
+      next: 'Save it to a file and use --next-key FILE, or pipe it: `… | robonet identity rotate --next-key -`.',
     });
   }
   const text = readSecretText(file, 'the next key');
@@ -123,7 +119,7 @@ function givenKey(invocation: Invocation): GivenKey | null {
     throw new Fault('RN-MESH-060', `${file} is neither a next key nor an escrow file`, { cause: error });
   }
   const document = value as Partial<IdentityDocument> | null;
-  if (typeof document?.nextKey !== 'string' || typeof document.aid !== 'string') throw new Fault('RN-MESH-060', `${file} holds no next key`);
+  if (typeof document?.nextKey !== 'string' || typeof document.aid !== 'string') throw new Fault('RN-MESH-060', `${file} contains no next key`);
   return { text: document.nextKey, document: document as IdentityDocument, json: text };
 }
 
@@ -133,9 +129,9 @@ export async function exportNextKey(invocation: Invocation, context: VerbContext
   const file = invocation.argument(0) ?? '';
   const toPipe = file === '-';
   const keep = toPipe ? !invocation.flag('delete') : invocation.flag('keep');
-  if (toPipe && invocation.flag('keep') && invocation.flag('delete')) throw new Fault('RN-CLI-001', '--keep and --delete exclude each other');
+  if (toPipe && invocation.flag('keep') && invocation.flag('delete')) throw new Fault('RN-CLI-001', '--keep and --delete cannot be used together');
   if (!toPipe && invocation.flag('delete'))
-    throw new Fault('RN-CLI-001', '--delete is for standard output; a file is read back, and the copy here goes by itself');
+    throw new Fault('RN-CLI-001', '--delete applies only to standard output; with a file, the local copy is deleted automatically');
   if (invocation.flag('dryRun'))
     return sayWould(context, `write the next key to ${toPipe ? 'standard output' : file}${keep ? '' : ', and delete the copy on this device'}`);
   const client = localClient(invocation);
@@ -147,19 +143,19 @@ export async function exportNextKey(invocation: Invocation, context: VerbContext
   } else {
     writeSecretFile(file, keyFile(document));
     output.document('next-key', { file, fingerprint: document.fingerprint, rotation: document.rotation + 1, kept: keep });
-    output.line(`the next key of ${printable(document.name)} (${document.fingerprint}) is in ${file}, for rotation ${String(document.rotation + 1)}.`);
+    output.line(`The next key of ${printable(document.name)} (${document.fingerprint}) is in ${file}, for rotation ${String(document.rotation + 1)}.`);
   }
   if (keep) {
     output.note(
       toPipe
-        ? `this device keeps its copy until you say that yours is safe: \`robonet identity forget-next ${where.digest}\``
-        : 'this device keeps its copy, as asked; a thief of it has the key, too',
+        ? `This device still has a copy. Once yours is safe, run \`robonet identity forget-next ${where.digest}\`.`
+        : 'This device keeps its copy, so anyone who steals it also gets the key.',
     );
     return undefined;
   }
   await client.call('forget-next-key', { digest: where.digest, how: 'exported', place: toPipe ? 'standard output' : file }, { signal });
   output.note(
-    'the copy on this device is deleted. Keep the file elsewhere: who has it can take the identity over, and without it a stolen key is never taken back',
+    'The local copy is deleted. Keep the file off this device: anyone who has it can take over the identity, and you need it to recover from a stolen key.',
   );
   return undefined;
 }
@@ -167,7 +163,7 @@ export async function exportNextKey(invocation: Invocation, context: VerbContext
 function keyFile(document: IdentityDocument): string {
   const mesh = document.mesh === null ? 'no mesh' : `the mesh ${printable(document.mesh.name)}`;
   return `# roboNet: next key of ${printable(document.name)} (${document.fingerprint}), ${mesh}, for rotation ${String(document.rotation + 1)}
-# Whoever has this can take the identity over. Keep it away from the device; paper will do.
+# Anyone with this key can take over the identity. Keep it off the device, for example on paper.
 ${document.nextKey ?? ''}
 `;
 }
@@ -176,11 +172,11 @@ ${document.nextKey ?? ''}
 export async function forgetNextKey(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const digest = invocation.argument(0) ?? '';
   const how = invocation.flag('escrowed') ? 'escrowed' : 'exported';
-  const place = invocation.text('place') ?? 'a place that a person knows';
+  const place = invocation.text('place') ?? 'location not recorded';
   if (invocation.flag('dryRun')) return sayWould(context, 'delete the copy of the next key on this device');
   await localClient(invocation).call('forget-next-key', { digest, how, place }, { signal: context.signal });
   context.output.document('next-key', { digest, how, place });
-  context.output.line(`the next key is no longer on this device: ${how} (${printable(place)}).`);
+  context.output.line(`The next key is no longer on this device: ${how} (${printable(place)}).`);
   return undefined;
 }
 
@@ -189,6 +185,6 @@ export async function printDocument(invocation: Invocation, { output, signal }: 
   const document = await localClient(invocation).call('identity-document', { node: invocation.argument(0) ?? null }, { signal });
   output.document('identity-document', document);
   output.line(JSON.stringify(document, undefined, 1));
-  output.note('no secret: with the next key of this identity it lets another device take it over (`robonet identity recover --identity FILE`)');
+  output.note('This document is not secret. With the next key, it recovers the identity on another device: `robonet identity recover --identity FILE`.');
   return undefined;
 }

@@ -15,7 +15,7 @@ export function readSecretText(file: string, what: string): string {
   } catch (error) {
     throw new Fault('RN-AGENT-012', `${what} cannot be read from ${place}: ${messageOf(error)}`, { cause: error });
   }
-  if (text.length > IDENTITY_DOCUMENT_CHARACTERS_MAX) throw new Fault('RN-AGENT-012', `${place} is larger than ${what} can be`);
+  if (text.length > IDENTITY_DOCUMENT_CHARACTERS_MAX) throw new Fault('RN-AGENT-012', `${place} is too large to be ${what}`);
   if (text.trim() === '') throw new Fault('RN-AGENT-012', `${place} is empty`);
   return text;
 }

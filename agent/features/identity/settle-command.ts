@@ -14,7 +14,7 @@ import type { ConflictView, NodeView, StatusView } from '#mesh/node/state/views.
 export async function barNode(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
   const typed = invocation.argument(0) ?? '';
-  const reason = invocation.text('reason') ?? 'barred by the owner';
+  const reason = invocation.text('reason') ?? 'banned by the owner';
   // An identity that is no member is named in full; whoever is one may be named as people do.
   const node = typed.startsWith('rn1') ? null : findNode(await client.call('status', {}, { signal: context.signal }), typed);
   const what = node === null ? typed : `${node.name} (${node.fingerprint})`;
@@ -24,13 +24,13 @@ export async function barNode(invocation: Invocation, context: VerbContext): Pro
       client,
       hasVote ? { kind: 'remove-voter', who: node.aid } : { kind: 'bar', who: node?.aid ?? typed, reason },
       context,
-      `bar ${what} from the mesh: ${reason}; its links are cut and every member refuses it until \`robonet node unbar\``,
+      `ban ${what} from the mesh: ${reason}; its connections are closed and every member refuses it until \`robonet node unbar\``,
     );
   if (hasVote) await removeVote(client, node, context);
   const barred = await approved(client, await client.call('bar', { node: node?.aid ?? typed, reason }), context);
   context.output.document('barred', { node: barred, reason });
-  context.output.line(`${printable(barred.name)} (${barred.fingerprint}) is barred: ${printable(reason)}. Every member refuses it from now on.`);
-  context.output.note(`to lift it: \`robonet node unbar ${printable(barred.name)}\`; it would begin at trust 0`);
+  context.output.line(`${printable(barred.name)} (${barred.fingerprint}) is banned: ${printable(reason)}. Every member refuses it from now on.`);
+  context.output.note(`To lift the ban, run \`robonet node unbar ${printable(barred.name)}\`. It restarts at trust 0.`);
   return undefined;
 }
 
@@ -39,10 +39,10 @@ export async function unbarNode(invocation: Invocation, context: VerbContext): P
   const client = clientFor(invocation);
   const typed = invocation.argument(0) ?? '';
   if (invocation.flag('dryRun'))
-    return dryRun(client, { kind: 'unbar', who: typed }, context, `lift the bar of ${typed}; it would be a member again, at trust 0`);
+    return dryRun(client, { kind: 'unbar', who: typed }, context, `lift the ban on ${typed}; it becomes a member again at trust 0`);
   const node = await approved(client, await client.call('unbar', { node: typed }), context);
   context.output.document('unbarred', { node });
-  context.output.line(`${printable(node.name)} (${node.fingerprint}) may come back; it begins at trust 0.`);
+  context.output.line(`${printable(node.name)} (${node.fingerprint}) may rejoin; it restarts at trust 0.`);
   return undefined;
 }
 
@@ -52,7 +52,7 @@ export async function settleIdentity(invocation: Invocation, context: VerbContex
   const copy = invocation.text('copy') ?? null;
   const restored = invocation.flag('restored');
   if ((copy === null) === !restored)
-    throw new Fault('RN-CLI-001', 'say either which machine is the copy (--copy) or that there is only one (--restored)', {
+    throw new Fault('RN-CLI-001', 'give either --copy to name the copy, or --restored if there is only one machine', {
       next: '`robonet status` names both machines; `robonet identity settle --help` has examples.',
     });
   const status = await client.call('status', {}, { signal: context.signal });
@@ -61,18 +61,18 @@ export async function settleIdentity(invocation: Invocation, context: VerbContex
   if (invocation.flag('dryRun')) {
     const effect =
       copy === null
-        ? `declare that ${node.name} is one machine: its trust grows again`
-        : `declare ${copy} the copy of ${node.name}: that machine gives the identity up and asks to be let in as a new one`;
+        ? `mark ${node.name} as restored and unfreeze its trust`
+        : `mark ${copy} as the copy of ${node.name}: that machine gives up the identity and requests to join as a new one`;
     return sayWould(context, effect, ...(node.contest === null ? [] : machinesOf(node.contest)), ...history);
   }
   await approved(client, await client.call('settle', { node: node.aid, copy }), context);
   context.output.document('settled', { node: { aid: node.aid, fingerprint: node.fingerprint, name: node.name }, copy });
-  if (copy === null) context.output.line(`${printable(node.name)} is one machine; its trust grows again.`);
+  if (copy === null) context.output.line(`${printable(node.name)} is marked as restored; its trust can grow again.`);
   else {
     context.output.line(
-      `${printable(copy)} is the copy of ${printable(node.name)}. As soon as it is reached it gives the identity up and asks to be let in as a new machine.`,
+      `${printable(copy)} is the copy of ${printable(node.name)}. Once reachable, it gives up the identity and requests to join as a new machine.`,
     );
-    context.output.note('`robonet requests` shows it then; approve it there if you want it');
+    context.output.note('It then appears in `robonet requests`, where you can approve it.');
   }
   for (const effect of history) context.output.note(effect);
   return undefined;
@@ -82,8 +82,8 @@ export async function settleIdentity(invocation: Invocation, context: VerbContex
 function historyEffect({ mesh }: StatusView, node: NodeView): readonly string[] {
   if (mesh === null || mesh.parting === null || mesh.voters !== 1 || !node.voter) return [];
   const { entry, theirs, differences, with: holder } = mesh.parting;
-  const lost = differences.length === 0 ? 'nobody will notice' : `by it ${differences.join(', ')}`;
-  return [`drop the other history of the mesh, which ${holder} holds, everywhere: ${String(theirs)} entries from entry ${String(entry)} on (${lost})`];
+  const lost = differences.length === 0 ? 'no visible change' : `in that log, ${differences.join(', ')}`;
+  return [`discard the other mesh log, held by ${holder}, on all nodes: ${String(theirs)} entries starting at entry ${String(entry)} (${lost})`];
 }
 
 function machinesOf(contest: ConflictView): readonly string[] {

@@ -31,7 +31,7 @@ export function reportTargets(run: StageRun, context: VerbContext): ExitCode {
     return exit;
   }
   const offline = actionTargets(stage, mesh, conclusion).offline.map((name) => ({ name, why: 'offline' }));
-  for (const { name, why } of [...conclusion.unknown, ...offline]) output.note(`${output.notePalette.warn('left out')} ${printable(`${name}: ${why}`)}`);
+  for (const { name, why } of [...conclusion.unknown, ...offline]) output.note(`${output.notePalette.warn('skipped')} ${printable(`${name}: ${why}`)}`);
   return exit;
 }
 

@@ -125,7 +125,7 @@ describe('robonet do', () => {
   });
 
   it('leaves a node with an unknown value out of an order, and says so', async () => {
-    expect((await said('--dry-run', 'reboot all nodes that are not busy')).err).toContain('left out cellar: no value for load');
+    expect((await said('--dry-run', 'reboot all nodes that are not busy')).err).toContain('skipped cellar: no value for load');
     expect(agent.calls.at(-2)).toMatchObject(['act', { on: ['rn1shed'] }]);
   });
 
@@ -157,7 +157,7 @@ describe('robonet verbs', () => {
   it('tells input, output, needs and risk of each (K-32)', async () => {
     agent = await startFakeAgent({});
     expect((await agent.robonet(['verbs'])).out).toMatch(
-      /^push-file: .*\n +takes +<from> <path>.*\n +gives .*checksum\n +needs +the folder\n +risk +service; the mesh approves it as file-put$/m,
+      /^push-file: .*\n +takes +<from> <path>.*\n +gives .*checksum\n +needs +the target folder\n +risk +service; the mesh approves it as file-put$/m,
     );
     expect(JSON.parse((await agent.robonet(['verbs', '--json'])).out).verbs).toContainEqual(
       expect.objectContaining({ name: 'load', input: null, output: 'busy (percent), uptime (seconds), cpu (percent)', needs: '/proc/loadavg', risk: 'none' }),
@@ -181,7 +181,7 @@ describe('an errand in a sentence (K-15)', () => {
   });
 
   it.each([
-    ['run the script gone.sh on attic', 'gone.sh cannot be given to a command'],
+    ['run the script gone.sh on attic', 'gone.sh cannot be sent with the command'],
     ['run the skill shed-wrok on all nodes', 'did you mean skill=shed-work?'],
     ['run the skill shed-work on attic and shed', 'attic: no skill=shed-work'],
   ])('that cannot be done says why: %s', async (sentence, why) => {
@@ -267,16 +267,16 @@ describe('a language model (K-33)', () => {
   });
 
   it.each<readonly [string, readonly object[]]>([
-    ['there is no action "wipe"', [all, act('wipe')]],
-    ['there is no question "mood"', [...asking('mood'), table]],
-    ['do not follow from each other', [all, act('reboot'), act('shutdown')]],
-    ['do not follow from each other', [all, over('disk', 'used'), act('reboot')]],
-    ['which nobody is asked', [...asking('load'), over('disk', 'used'), table]],
+    ['unknown action "wipe"', [all, act('wipe')]],
+    ['unknown query "mood"', [...asking('mood'), table]],
+    ['are in an invalid order', [all, act('reboot'), act('shutdown')]],
+    ['are in an invalid order', [all, over('disk', 'used'), act('reboot')]],
+    ['which no step queries', [...asking('load'), over('disk', 'used'), table]],
     ['no such column', [...asking('disk'), over('disk', 'sweat'), table]],
-    ['is no number', [...asking('disk'), over('disk', 'mount'), table]],
+    ['is not a number', [...asking('disk'), over('disk', 'mount'), table]],
     ['has no condition', [...asking('disk'), { kind: 'filter', conditions: [] }, act('reboot')]],
-    ['what strangers can bring about', [...asking('logs'), over('logs', 'count'), act('reboot')]],
-    ['is not as systemd calls it', [all, act('restart-service', '--force')]],
+    ['data that outsiders can influence', [...asking('logs'), over('logs', 'count'), act('reboot')]],
+    ['is not a systemd unit name', [all, act('restart-service', '--force')]],
     ['needs nodes with skill=sweating', [all, act('run-skill', 'sweating')]],
     ['which nobody has said', [all, act('push-file', '/etc/shadow', '/tmp/a')]],
     ['fails the type check', [all, { ...act('reboot'), risk: 'none' }]],

@@ -60,12 +60,12 @@ describe('the sentence API', () => {
   it("changes nothing without the plan's id, or beyond the caller's role", async () => {
     const sentence = 'restart xyzzy on shed';
     await expect(run(sentence)).rejects.toThrow('needs confirmation');
-    await expect(run(sentence, await idOf('restart xyzzy on attic'))).rejects.toThrow('this is plan');
+    await expect(run(sentence, await idOf('restart xyzzy on attic'))).rejects.toThrow('the plan ID is');
     const asViewer = attic()
       .platform('language')
       .api.call('language.run', { sentence, confirm: await idOf(sentence) }, { caller: { name: 'guest', role: 'viewer' } });
     await expect(asViewer).rejects.toThrow(/admin/);
-    await expect(run(sentence, await idOf(sentence))).rejects.toThrow(/shed: it has no .*xyzzy/);
+    await expect(run(sentence, await idOf(sentence))).rejects.toThrow(/shed: .*xyzzy\S* is not installed/);
   });
 
   it('schedules a single time under the id of the relative one', async () => {

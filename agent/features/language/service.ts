@@ -36,7 +36,7 @@ export function start(platform: Platform): Service<'language'> {
         const { mesh, reading } = await read(sentence, context);
         if (reading.kind !== 'graph') throw faultOf(reading);
         const { id, needsConfirmation } = planOf(reading, mesh);
-        if (confirm !== undefined && confirm !== id) throw new Fault('RN-ACT-005', `this is plan ${id}, not ${confirm}`);
+        if (confirm !== undefined && confirm !== id) throw new Fault('RN-ACT-005', `the plan ID is ${id}, not ${confirm}`);
         if (needsConfirmation && confirm === undefined) throw new Fault('RN-ACT-005', `plan ${id} changes something and needs confirmation`);
         return { id, ...(await runPlan({ sentence, reading, mesh, platform, context })) };
       },

@@ -22,12 +22,12 @@ export async function checkInvitation(client: AgentClient, typed: string, contex
   const prefix = typed.trim().toLowerCase();
   const matches = (await client.call('invitations', {}, { signal: context.signal })).filter(({ tokenId }) => tokenId.startsWith(prefix));
   if (prefix.length < INVITATION_PREFIX_MIN || matches.length !== 1)
-    throw new Fault('RN-MESH-033', `no invitation, or more than one, has an id that begins with "${printable(typed)}"`);
+    throw new Fault('RN-MESH-033', `"${printable(typed)}" matches no invitation, or more than one`);
 }
 
 /** `approve` also confirms a suspended member. */
 export function checkWaiting({ requests, nodes }: StatusView, typed: string, approves: boolean): void {
   const waiting = [...requests, ...nodes.filter(({ role }) => approves && role === 'quarantine')];
   if (!waiting.some(({ fingerprint }) => fingerprint === parseFingerprint(typed)))
-    throw new Fault('RN-MESH-018', `no machine with the fingerprint ${printable(typed)} waits for approval`);
+    throw new Fault('RN-MESH-018', `no machine with the fingerprint ${printable(typed)} is waiting for approval`);
 }

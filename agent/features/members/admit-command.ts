@@ -36,7 +36,7 @@ export async function invite(invocation: Invocation, context: VerbContext): Prom
     await checkWritable(clientFor(invocation), context);
     return sayWould(
       context,
-      `make an invitation for ${String(options.uses)} ${role}${options.uses === 1 ? '' : 's'}, valid until ${formatTimestamp(Date.now() + options.expiresInMs)}`,
+      `create an invitation for ${String(options.uses)} ${role}${options.uses === 1 ? '' : 's'}, valid until ${formatTimestamp(Date.now() + options.expiresInMs)}`,
     );
   }
   const client = clientFor(invocation);
@@ -46,7 +46,7 @@ export async function invite(invocation: Invocation, context: VerbContext): Prom
   output.line(invitation.token);
   output.note(
     `invitation ${invitation.tokenId} to ${printable(invitation.meshName)}: ${String(invitation.uses)} use${invitation.uses === 1 ? '' : 's'}, role ${invitation.role}, expires ${formatRelative(invitation.expiresAt, Date.now())} (${formatTimestamp(invitation.expiresAt)})`,
-    'it is a secret: on the new machine run `robonet join --token-file FILE` (or pipe it to `--token-file -`)',
+    'Keep it secret. On the new machine, run `robonet join --token-file FILE` (or pipe it to `--token-file -`).',
   );
   return undefined;
 }
@@ -70,7 +70,7 @@ export async function listInvitations(invocation: Invocation, { output, signal }
       output.palette.dim,
     ),
   );
-  if (rows.length === 0) output.note('no invitations; `robonet invite` makes one');
+  if (rows.length === 0) output.note('No invitations. Create one with `robonet invite`.');
   return undefined;
 }
 
@@ -83,7 +83,7 @@ export async function revokeInvitation(invocation: Invocation, context: VerbCont
   }
   await clientFor(invocation).call('revoke-invitation', { tokenId }, { signal: context.signal });
   context.output.document('revoked', { tokenId });
-  context.output.line(`invitation ${printable(tokenId)} is revoked: nobody can join with it any more.`);
+  context.output.line(`Revoked the invitation ${printable(tokenId)}.`);
   return undefined;
 }
 
@@ -96,7 +96,7 @@ export async function listRequests(invocation: Invocation, { output, signal }: V
   output.document('requests', { requests, approvals, pending, cards });
   if (approvals.length > 0) {
     output.line(...commandTable(approvals, output.palette.dim));
-    output.note('a voter answers with `robonet approve REQUEST` or `robonet deny REQUEST`');
+    output.note('To respond, run `robonet approve REQUEST` or `robonet deny REQUEST` on a voter.');
     if (requests.length + pending.length + cards.length === 0) return undefined;
     output.line('');
   }
@@ -116,11 +116,11 @@ export async function listRequests(invocation: Invocation, { output, signal }: V
       output.palette.dim,
     ),
   );
-  if (pending.length > 0) output.line('', 'in sight, and not asking:', ...pending.map(pendingLine));
+  if (pending.length > 0) output.line('', 'Discovered, but not requesting to join:', ...pending.map(pendingLine));
   if (cards.length > 0)
-    output.line('', 'cards that were made, and not heard of:', ...cards.map(({ tokenId, name, text }) => printable(`  ${tokenId}  ${name ?? '-'}  ${text}`)));
-  if (rows.length === 0) output.note('nobody and nothing waits for approval');
-  else output.note("compare each fingerprint with the machine's own screen (`robonet identity show` there), then `robonet approve FINGERPRINT`");
+    output.line('', 'Cards written, but not seen yet:', ...cards.map(({ tokenId, name, text }) => printable(`  ${tokenId}  ${name ?? '-'}  ${text}`)));
+  if (rows.length === 0) output.note('No pending requests.');
+  else output.note('Compare each fingerprint with `robonet identity show` on that machine, then run `robonet approve FINGERPRINT`.');
   return undefined;
 }
 
@@ -146,14 +146,14 @@ export async function approve(invocation: Invocation, context: VerbContext): Pro
     return sayWould(
       context,
       `approve the machine with fingerprint ${fingerprint}`,
-      ...(replaces === undefined ? [] : [`close the identity of ${printable(replaces)} for good, as replaced by it`]),
+      ...(replaces === undefined ? [] : [`permanently close the identity of ${printable(replaces)}, which it replaces`]),
     );
   }
   const isClosed = replaces !== undefined && (await closedByOthersToo(client, fingerprint, replaces, context));
   const request = await client.call('approve', { fingerprint, ...(replaces === undefined || isClosed ? {} : { replaces }) }, { signal: context.signal });
   context.output.document('approved', { request });
   context.output.line(`${printable(request.name)} (${request.fingerprint}) at ${printable(request.address)} is approved.`);
-  if (replaces !== undefined) context.output.line(`the former identity of ${printable(replaces)} is closed, on every node, for good.`);
+  if (replaces !== undefined) context.output.line(`The old identity of ${printable(replaces)} is permanently closed.`);
   return undefined;
 }
 
@@ -173,18 +173,18 @@ export async function deny(invocation: Invocation, context: VerbContext): Promis
   const client = clientFor(invocation);
   if (invocation.flag('dryRun')) {
     checkWaiting(await client.call('status', {}, { signal: context.signal }), fingerprint, false);
-    return sayWould(context, `turn away the machine with fingerprint ${fingerprint} and record it`);
+    return sayWould(context, `deny the machine with fingerprint ${fingerprint} and record the attempt`);
   }
-  const request = await client.call('deny', { fingerprint, reason: invocation.text('reason') ?? 'denied by a person' }, { signal: context.signal });
+  const request = await client.call('deny', { fingerprint, reason: invocation.text('reason') ?? 'denied by an operator' }, { signal: context.signal });
   context.output.document('denied', { request });
-  context.output.line(`${printable(request.name)} (${request.fingerprint}) at ${printable(request.address)} is turned away; the attempt is recorded.`);
+  context.output.line(`${printable(request.name)} (${request.fingerprint}) at ${printable(request.address)} is denied; the attempt is recorded.`);
   return undefined;
 }
 
 // Part of a fingerprint is never enough: comparing it is the whole point.
 function completeFingerprint(text: string): string {
   if (text.replace(/[^0-9A-Za-z]/g, '').length === 16) return text;
-  throw new Fault('RN-CLI-001', `'${printable(text)}' is neither a complete fingerprint of 16 characters, XXXX-XXXX-XXXX-XXXX, nor a request of 8 digits`, {
-    next: 'Copy a fingerprint from the screen of the machine that wants to join (`robonet identity show` there), a request from `robonet requests`.',
+  throw new Fault('RN-CLI-001', `'${printable(text)}' is neither a 16-character fingerprint (XXXX-XXXX-XXXX-XXXX) nor an 8-digit request ID`, {
+    next: 'Get the fingerprint from `robonet identity show` on the joining machine, or the request ID from `robonet requests`.',
   });
 }

@@ -26,11 +26,11 @@ export interface TrustCheck {
 
 const TITLES: Readonly<Record<ExportFault, string>> = {
   malformed: 'not a trust export',
-  identity: 'an identity does not hold',
-  history: 'the history does not hold',
-  evidence: 'the signed evidence does not hold',
-  signature: 'the signature does not hold',
-  result: 'the number does not follow',
+  identity: 'an identity is invalid',
+  history: 'the history is invalid',
+  evidence: 'the signed evidence is invalid',
+  signature: 'the signature is invalid',
+  result: 'the score does not match the history',
 };
 
 /** Check a file, `-` for standard input. Throws a fault that names the first item that does not hold. */
@@ -42,8 +42,8 @@ export function checkTrustFile(file: string): TrustCheck {
     throw new Fault('RN-AGENT-014', `${file}${lineOf(text, at)}: ${TITLES[fault]}: ${at.length === 0 ? '' : `${placeText(at)}: `}${why}`);
   }
   const { score, level, observer, peer, verified } = verdict;
-  const conclusion = `Holds: ${observer} trusts ${peer} with ${scoreNumber(score).toFixed(4)} (level T${String(level)}).`;
-  const counts = `Verified: the chain of ${counted(verdict.events, 'event')}, ${counted(verified.rotations, 'rotation')}, ${counted(verified.boots, 'boot event')}, ${counted(verified.statements, 'statement')} and ${counted(verified.checkpoints, 'checkpoint')} of both, ${counted(verified.proofs, 'proof')} against the peer, the observer's signature; the number was recomputed.`;
+  const conclusion = `Valid: ${observer} trusts ${peer} with ${scoreNumber(score).toFixed(4)} (level T${String(level)}).`;
+  const counts = `Verified: the chain of ${counted(verdict.events, 'event')}, ${counted(verified.rotations, 'rotation')}, ${counted(verified.boots, 'boot event')}, ${counted(verified.statements, 'statement')} and ${counted(verified.checkpoints, 'checkpoint')} of both, ${counted(verified.proofs, 'proof')} against the peer, the observer's signature; the score was recomputed.`;
   return { score: scoreNumber(score), level, observer, peer, verified, lines: [...verdict.lines, counts, conclusion] };
 }
 

@@ -13,10 +13,10 @@ const requestNumbers = completer(async (client) => {
 });
 const answerArgument: ArgumentSpec = {
   form: '<request>',
-  text: 'a machine by all 16 characters of its fingerprint, XXXX-XXXX-XXXX-XXXX; a command by its 8 digits',
+  text: "a machine's full fingerprint (XXXX-XXXX-XXXX-XXXX) or a command's 8-digit request ID",
   complete: requestNumbers,
 };
-const cannot = [EXIT.notPermitted, 'it does not wait, was answered here already, or this node has no say in it'] as const;
+const cannot = [EXIT.notPermitted, 'the request is not pending, was already answered here, or this node cannot vote on it'] as const;
 
 export const commands: readonly CommandGroup[] = [
   {
@@ -24,15 +24,15 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 'node',
-        summary: 'one node from close by; take one out of service, forget or bar one',
+        summary: 'show a node in detail, or drain, remove or ban it',
         arguments: [nodeArgument],
-        options: [{ flags: '--ping <count>', text: 'measure the round trip over the link so many times', parse: parseCount }],
+        options: [{ flags: '--ping <count>', text: 'measure the round-trip time this many times', parse: parseCount }],
         examples: [
-          ['robonet node attic-pi', 'machine, skills, conditions with start, end and worst value'],
-          ['robonet node attic-pi --ping 20', 'and round-trip times'],
-          ['robonet node drain attic-pi', 'before it is unplugged'],
+          ['robonet node attic-pi', 'hardware, skills and health conditions'],
+          ['robonet node attic-pi --ping 20', 'also measure round-trip times'],
+          ['robonet node drain attic-pi', 'before unplugging it'],
           ['robonet node forget attic-pi', 'remove a member that will not come back'],
-          ['robonet node close attic-pi', 'the same for one whose keys are gone, told as such'],
+          ['robonet node close attic-pi', 'remove a member that lost its keys'],
         ],
         exits: [agentSilent, [EXIT.badInput, 'no such node']],
         verbs: [
@@ -41,19 +41,19 @@ export const commands: readonly CommandGroup[] = [
             summary: 'remove a member that will not come back',
             arguments: [nodeArgument],
             options: [dryRunOption],
-            examples: [['robonet node forget attic-pi --dry-run', 'says what would be removed']],
+            examples: [['robonet node forget attic-pi --dry-run', 'show what would be removed']],
             exits: [agentSilent, refused, [EXIT.badInput, 'no such node']],
             run: async (invocation, context) => (await import('./node-command.ts')).forgetNode(invocation, context),
           },
           {
             name: 'close',
             summary: 'close the identity of a member that lost its keys',
-            description: 'Run on a voter. Every node refuses the identity from then on and shows it as closed, with date and successor.',
+            description: 'Run this on a voter. Every node then refuses the identity and lists it as closed, with the date and its replacement.',
             arguments: [nodeArgument],
-            options: [{ flags: '--replaced-by <node>', text: 'the member that has taken its place' }, dryRunOption],
+            options: [{ flags: '--replaced-by <node>', text: 'the member that replaced it' }, dryRunOption],
             examples: [
-              ['robonet node close attic-pi --replaced-by attic-pi-2', 'after the machine came back with a new identity'],
-              ['robonet approve ABCD-EFGH-IJKL-MNOP --replaces attic-pi', 'the same in one step, when it asks to join'],
+              ['robonet node close attic-pi --replaced-by attic-pi-2', 'after the machine rejoined with a new identity'],
+              ['robonet approve ABCD-EFGH-IJKL-MNOP --replaces attic-pi', 'approve the new identity and close the old one in one step'],
             ],
             exits: [agentSilent, refused, [EXIT.badInput, 'no such node']],
             run: async (invocation, context) => (await import('./node-command.ts')).closeNode(invocation, context),
@@ -63,19 +63,19 @@ export const commands: readonly CommandGroup[] = [
       },
       {
         name: 'trust',
-        summary: 'how far this node trusts others, and why',
+        summary: "show this node's trust in its peers, and the reasons",
         arguments: [{ form: '[peer]', text: 'name, fingerprint or identity of a node', complete: nodeNames }],
         options: [
-          { flags: '--explain', text: 'list the events from which the score follows' },
-          { flags: '--export <file>', text: 'write the history for the offline check' },
-          { flags: '--verify <file>', text: 'recompute an exported history; needs no agent and no network' },
+          { flags: '--explain', text: 'list the events behind the score' },
+          { flags: '--export <file>', text: 'export the history for offline verification' },
+          { flags: '--verify <file>', text: 'verify an exported history; needs no agent or network' },
         ],
         examples: [
           ['robonet trust', 'every peer with its score'],
           ['robonet trust attic-pi --explain', 'the events behind one score'],
-          ['robonet trust attic-pi --export history.json && robonet trust --verify history.json', 'the same number, recomputed'],
+          ['robonet trust attic-pi --export history.json && robonet trust --verify history.json', 'recompute the score offline'],
         ],
-        exits: [agentSilent, [EXIT.badInput, 'no such node or file; --verify: the document does not hold']],
+        exits: [agentSilent, [EXIT.badInput, 'no such node or file; --verify: the document is invalid']],
         run: async (invocation, context) => (await import('./node-command.ts')).showTrust(invocation, context),
       },
     ],
@@ -85,8 +85,8 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 'init',
-        summary: 'found a mesh with this node as its first member',
-        arguments: [{ form: '<name>', text: 'what the mesh is called' }],
+        summary: 'create a mesh with this node as its first member',
+        arguments: [{ form: '<name>', text: 'the name of the mesh' }],
         options: [
           {
             flags: '--admission <mode>',
@@ -114,72 +114,69 @@ export const commands: readonly CommandGroup[] = [
       },
       {
         name: 'join',
-        summary: 'become a member of a mesh',
+        summary: 'join a mesh',
         description:
-          'With an invitation (--token-file) this node is admitted at once. Without one it asks a member and waits until a person has compared its fingerprint and approved it.',
-        arguments: [{ form: '[mesh]', text: 'name, tag or id of the mesh; default: the only one in sight' }],
+          'With an invitation (--token-file), this node is admitted immediately. Without one, it sends a join request and waits until someone compares its fingerprint and approves it.',
+        arguments: [{ form: '[mesh]', text: 'name, tag or ID of the mesh (default: the only one discovered)' }],
         options: [
           { flags: '--token-file <file>', text: 'file with an invitation, - for standard input' },
-          { flags: '--request', text: 'ask for approval (the default without an invitation)' },
-          { flags: '--expect <fingerprint>', text: 'accept only the member with this fingerprint, seen on its own screen' },
+          { flags: '--request', text: 'request approval (the default without an invitation)' },
+          { flags: '--expect <fingerprint>', text: 'join only through the member with this fingerprint' },
           peerOption,
-          { flags: '--wait <duration>', text: 'wait until this node is a member; a bare number counts seconds', parse: parseDuration },
+          { flags: '--wait <duration>', text: 'wait this long for membership; a bare number is seconds', parse: parseDuration },
           noStartOption,
           dryRunOption,
         ],
         examples: [
-          ['robonet join', 'asks the only mesh in sight; approve on a member'],
-          ['ssh attic robonet invite | robonet join --token-file - --wait 30s', 'with an invitation, no questions'],
-          ['robonet join home --peer 192.168.1.7 --expect ABCD-EFGH-IJKL-MNOP', 'through one typed address, to one known member'],
+          ['robonet join', 'request to join the only mesh on this LAN; approve it on a member'],
+          ['ssh attic robonet invite | robonet join --token-file - --wait 30s', 'join with an invitation; no approval is needed'],
+          ["join through a given address and check the member's fingerprint", 'through one typed address, to one known member'],
         ],
         exits: [agentSilent, refused, [EXIT.tryAgain, 'not a member within --wait'], [EXIT.badInput, 'the invitation cannot be read']],
         run: async (invocation, context) => (await import('./join-command.ts')).joinMesh(invocation, context),
       },
       {
         name: 'leave',
-        summary: 'leave the mesh in order',
-        options: [
-          { flags: '--voters-lost', text: 'most voters are gone for good, and nothing can be decided any more: leave without them, to begin a new mesh' },
-          dryRunOption,
-        ],
+        summary: 'leave the mesh',
+        options: [{ flags: '--voters-lost', text: 'leave without a quorum, when most voters are permanently lost' }, dryRunOption],
         examples: [
-          ['robonet leave', 'the others see an orderly departure'],
-          ['robonet leave --voters-lost', 'give up a mesh that lost its quorum; `robonet voters repair` keeps it'],
+          ['robonet leave', 'leave and notify the other members'],
+          ['robonet leave --voters-lost', 'abandon a mesh that lost its quorum; to keep it, use `robonet voters repair`'],
         ],
         exits: [agentSilent, refused],
         run: async (invocation, context) => (await import('./join-command.ts')).leaveMesh(invocation, context),
       },
       {
         name: 'invite',
-        summary: 'make an invitation for a new machine',
+        summary: 'create an invitation for a new machine',
         options: [
-          { flags: '--role <role>', text: 'what the newcomer may become', choices: ['member', 'voter', 'observer'], default: 'member' },
+          { flags: '--role <role>', text: 'the role of the new member', choices: ['member', 'voter', 'observer'], default: 'member' },
           { flags: '--uses <count>', text: 'how many machines may use it', parse: parseCount, default: 1 },
           { flags: '--expires <duration>', text: 'how long it is valid', parse: parseDuration, default: 3_600_000, defaultText: '1h' },
           { flags: '--label <text>', text: 'a note for the list, for example the machine it is for' },
-          { flags: '--unattended', text: 'for machines you have not chosen: they get rights only as they earn trust' },
+          { flags: '--unattended', text: 'for machines you do not control: they get rights only as they earn trust' },
           dryRunOption,
         ],
         examples: [
-          ['robonet invite > token', 'the invitation alone is on standard output'],
+          ['robonet invite > token', 'only the invitation goes to standard output'],
           ['robonet invite --uses 5 --expires 2d --label classroom', 'one invitation for five machines'],
-          ['robonet invite revoke 3fa9c2', 'nobody can use it any more'],
+          ['robonet invite revoke 3fa9c2', 'it can no longer be used'],
         ],
         exits: [agentSilent, refused],
         verbs: [
           {
             name: 'list',
-            summary: 'invitations that can still be used, without their secrets',
+            summary: 'list usable invitations, without their secrets',
             examples: [['robonet invite list', 'id, role, uses left, expiry']],
             exits: [agentSilent],
             run: async (invocation, context) => (await import('./admit-command.ts')).listInvitations(invocation, context),
           },
           {
             name: 'revoke',
-            summary: 'make an invitation worthless',
-            arguments: [{ form: '<id>', text: 'as shown by `robonet invite list`; its beginning is enough' }],
+            summary: 'revoke an invitation',
+            arguments: [{ form: '<id>', text: 'its ID from `robonet invite list`, or a unique prefix' }],
             options: [dryRunOption],
-            examples: [['robonet invite revoke 3fa9c2', 'nobody can use it any more']],
+            examples: [['robonet invite revoke 3fa9c2', 'it can no longer be used']],
             exits: [agentSilent, refused, [EXIT.badInput, 'no such invitation']],
             run: async (invocation, context) => (await import('./admit-command.ts')).revokeInvitation(invocation, context),
           },
@@ -193,26 +190,22 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 'requests',
-        summary: 'machines and commands that wait for approval',
+        summary: 'list machines and commands that are waiting for approval',
         examples: [
           ['robonet requests', "compare each fingerprint with the machine's own screen"],
-          ['robonet requests --json | jq ".approvals[].what"', 'commands that wait: who asks for what on which nodes'],
+          ['robonet requests --json | jq ".approvals[].what"', 'list the pending commands'],
         ],
         exits: [agentSilent],
         run: async (invocation, context) => (await import('./admit-command.ts')).listRequests(invocation, context),
       },
       {
         name: 'approve',
-        summary: 'let a waiting machine in, or say yes to a command of another node',
+        summary: 'approve a joining machine or a pending command',
         arguments: [answerArgument],
-        options: [
-          { flags: '--replaces <node>', text: 'the member whose place a machine takes, because its keys are gone: that identity is closed' },
-          reasonOption,
-          dryRunOption,
-        ],
+        options: [{ flags: '--replaces <node>', text: 'the member that this machine replaces; its identity is closed' }, reasonOption, dryRunOption],
         examples: [
           ['robonet approve ABCD-EFGH-IJKL-MNOP', "the fingerprint on the machine's own screen"],
-          ['robonet approve 3fa9c2d1', 'a command, as `robonet requests` lists it; run this on a voter'],
+          ['robonet approve 3fa9c2d1', 'a command from `robonet requests`; run this on a voter'],
           ['robonet approve ABCD-EFGH-IJKL-MNOP --replaces attic-pi', 'a reinstalled machine: new identity, trust 0, and the old one is closed'],
         ],
         exits: [agentSilent, cannot, [EXIT.badInput, 'no such request']],
@@ -220,12 +213,12 @@ export const commands: readonly CommandGroup[] = [
       },
       {
         name: 'deny',
-        summary: 'turn a waiting machine away, or end a command before it runs',
+        summary: 'deny a joining machine or a pending command',
         arguments: [answerArgument],
         options: [reasonOption, dryRunOption],
         examples: [
           ['robonet deny ABCD-EFGH-IJKL-MNOP --reason "not ours"', 'the attempt is recorded'],
-          ['robonet deny 3fa9c2d1 --reason "not during the party"', 'one no is enough: it runs nowhere'],
+          ['robonet deny 3fa9c2d1 --reason "not during the party"', 'one denial stops the command on all nodes'],
         ],
         exits: [agentSilent, cannot, [EXIT.badInput, 'no such request']],
         run: async (invocation, context) => (await import('./admit-command.ts')).deny(invocation, context),

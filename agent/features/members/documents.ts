@@ -10,25 +10,25 @@ const tokenFields = {
   meshId: text,
   meshName: text,
   expiresAt: wall,
-  uses: count.describe('what is left of them'),
+  uses: count.describe('remaining uses'),
   role: text,
   standing: z.enum(['open', 'used', 'revoked', 'expired']),
-  label: text.nullable().describe('the note it was made with'),
+  label: text.nullable().describe('the note given with --label'),
   usedBy: z.array(aid),
 };
 
 const step = z.strictObject({
   kind: z.enum(['credited', 'connected', 'absent', 'break', 'settled']),
-  fromMs: millis.describe("the observer's running time since first contact when it began"),
-  untilMs: millis.describe('… and ended'),
-  at: wall.nullable().describe('milliseconds since 1970, of breaks and settlements'),
-  class: text.nullable().describe('`B1`, `PV`, … of breaks'),
+  fromMs: millis.describe("start, in the observer's running time since first contact"),
+  untilMs: millis.describe('end, on the same clock'),
+  at: wall.nullable().describe('milliseconds since 1970; for trust violations and their resolutions'),
+  class: text.nullable().describe('violation class: `B1`, `PV`, …'),
   text,
   before: z.number().describe('score before'),
   after: z.number().describe('score after'),
   levelBefore: level,
   levelAfter: level,
-  next: text.nullable().describe('what to do about it'),
+  next: text.nullable().describe('suggested fix'),
 });
 
 const ping = z.strictObject({ count, minMs: z.number(), medianMs: z.number(), maxMs: z.number() });
@@ -37,13 +37,13 @@ export const documents = {
   node: documentOf('node', { ...node.shape, ping: ping.optional().describe('with `--ping`') }).describe('`node NAME`, `node forget`'),
   trust: z
     .union([
-      documentOf('trust', { peers: z.array(z.strictObject({ aid, fingerprint, name, trust: trust.nullable() })).describe('without a peer: all of them') }),
+      documentOf('trust', { peers: z.array(z.strictObject({ aid, fingerprint, name, trust: trust.nullable() })).describe('all peers, when none is named') }),
       documentOf('trust', {
         peer: node,
-        beginning: text.describe('where the events begin'),
+        beginning: text.describe('the starting point of the events'),
         steps: z.array(step).describe('one per event, oldest first'),
-        result: z.array(text).describe('what the number consists of, the number, what it permits'),
-        lines: z.array(text).describe('all of it in sentences'),
+        result: z.array(text).describe('the components of the score, the score, and what it permits'),
+        lines: z.array(text).describe('the full explanation as text'),
         evidence: z
           .array(
             z.strictObject({
@@ -53,7 +53,7 @@ export const documents = {
               objects: z.array(z.strictObject({ body: text, sig: text })).describe('signed objects of both sides, hexadecimal'),
             }),
           )
-          .describe('kept about its breaks; what convicts it is in the export'),
+          .describe('evidence of its violations; proofs of equivocation are in the export'),
         exported: z.record(text, z.unknown()).nullable().optional().describe('the signed export (protocols/trust.md), without `--export`'),
         file: text.optional().describe('with `--export`'),
       }),
@@ -61,7 +61,7 @@ export const documents = {
     .describe('`trust [PEER]`'),
   'trust-verification': documentOf('trust-verification', {
     file: text,
-    valid: z.literal(true).describe('else the document is an `error` with exit 65'),
+    valid: z.literal(true).describe('a failed check prints an `error` document and exits 65'),
     score: z.number(),
     level,
     observer: aid,
@@ -71,7 +71,7 @@ export const documents = {
       boots: count,
       statements: count,
       checkpoints: count,
-      proofs: count.describe('that the peer contradicted itself'),
+      proofs: count.describe('proofs that the peer signed conflicting statements'),
     }),
     lines: z.array(text),
   }).describe('`trust --verify FILE`'),
@@ -81,11 +81,11 @@ export const documents = {
   revoked: documentOf('revoked', { tokenId: text }).describe('`invite revoke`'),
   requests: documentOf('requests', {
     requests: z.array(request).describe('machines'),
-    approvals: z.array(command).describe('commands that wait for approval or are being carried out'),
-    pending: z.array(pending).describe('boards in sight that want in and have not asked'),
+    approvals: z.array(command).describe('commands that are awaiting approval or running'),
+    pending: z.array(pending).describe('discovered boards that have not yet requested to join'),
     cards: z
-      .array(z.strictObject({ tokenId: text, name: text.nullable(), text: text.describe('which machine it is for, and what silence may mean') }))
-      .describe('cards with an open invitation, whose boards were not heard of'),
+      .array(z.strictObject({ tokenId: text, name: text.nullable(), text: text.describe('the machine it was written for, and why it may not have appeared') }))
+      .describe('cards with an unused invitation whose boards have not been seen'),
   }).describe('`requests`'),
   approved: documentOf('approved', { request }).describe('`approve FINGERPRINT`'),
   denied: documentOf('denied', { request }).describe('`deny FINGERPRINT`'),

@@ -37,12 +37,12 @@ export async function initMesh(invocation: Invocation, context: VerbContext): Pr
   };
   const given = invocation.text('operator');
   const unfit = meshNameFault(options.name);
-  if (unfit !== undefined) throw new Fault('RN-CLI-001', `a mesh cannot be called '${printable(options.name)}': ${unfit}`, { next: 'Choose another name.' });
+  if (unfit !== undefined) throw new Fault('RN-CLI-001', `'${printable(options.name)}' is not a valid mesh name: ${unfit}`, { next: 'Choose another name.' });
   if (invocation.flag('dryRun'))
     return sayWould(
       context,
       ...(await firstSteps(invocation, context)),
-      `found the mesh ${options.name} with this node as its only voter (admission ${options.admission}, trust profile ${options.trustProfile}, timing ${options.timing ?? defaultTiming(options.trustProfile)})`,
+      `create the mesh ${options.name} with this node as its only voter (admission ${options.admission}, trust profile ${options.trustProfile}, timing ${options.timing ?? defaultTiming(options.trustProfile)})`,
       given === undefined
         ? 'make you its first admin, and create your operator key if you have none'
         : `make ${firstAdmin(given, context).operator.name} its first admin`,
@@ -50,10 +50,10 @@ export async function initMesh(invocation: Invocation, context: VerbContext): Pr
   const { operator, path } = firstAdmin(given, context);
   const client = await installedAgent(invocation, context);
   const status = await client.call('init', options, { signal: context.signal });
-  context.output.line(`founded the mesh ${printable(options.name)}; this node is ${printable(status.self.name)} (${status.self.fingerprint}).`);
+  context.output.line(`Created the mesh ${printable(options.name)}. This node is ${printable(status.self.name)} (${status.self.fingerprint}).`);
   await recordOperator(client, operator, context);
   if (path !== null) context.output.note(`You are its admin, ${operator.name}. Your operator key is ${path}; back it up.`);
-  context.output.note('add machines with `provision --scan`, or with `robonet invite` here and `robonet join` there.');
+  context.output.note('Add machines with `provision --scan`, or run `robonet invite` here and `robonet join` on them.');
   printStatus(status, context.output);
   return undefined;
 }
@@ -84,7 +84,7 @@ export async function joinMesh(invocation: Invocation, context: VerbContext): Pr
     const how =
       options.mode === 'token'
         ? 'join the mesh of the invitation'
-        : `ask ${options.mesh === null ? 'the only mesh in sight' : `the mesh ${options.mesh}`} for admission`;
+        : `ask ${options.mesh === null ? 'the only discovered mesh' : `the mesh ${options.mesh}`} for admission`;
     return sayWould(context, ...(await firstSteps(invocation, context)), how);
   }
   const client = await installedAgent(invocation, context);
@@ -96,7 +96,7 @@ export async function joinMesh(invocation: Invocation, context: VerbContext): Pr
     if (status.state === 'lobby') sayFingerprint(status, context);
     if (waitMs !== undefined) status = await untilMember(client, waitMs, context);
     if (status.state === 'member')
-      output.line(`joined the mesh ${printable(status.mesh?.name ?? '')} as ${printable(status.self.name)} (${status.self.fingerprint}).`);
+      output.line(`Joined the mesh ${printable(status.mesh?.name ?? '')} as ${printable(status.self.name)} (${status.self.fingerprint}).`);
     printStatus(status, output);
     return status.state === 'refused' || status.state === 'contested' ? EXIT.notPermitted : EXIT.ok;
   } finally {
@@ -121,12 +121,12 @@ function joinOptions(invocation: Invocation): JoinOptions {
   const mesh = invocation.argument(0) ?? null;
   const peers = invocation.texts('peer');
   if (file !== undefined) {
-    if (invocation.flag('request')) throw new Fault('RN-CLI-001', '--token-file and --request exclude each other: an invitation needs no approval');
+    if (invocation.flag('request')) throw new Fault('RN-CLI-001', '--token-file and --request cannot be used together: an invitation needs no approval');
     return { mode: 'token', token: readToken(file), peers };
   }
   if (mesh?.startsWith('rnj1.') === true) {
-    throw new Fault('RN-CLI-001', 'an invitation on the command line could be read by every user of this machine', {
-      next: 'Put it into a file and use --token-file FILE, or pipe it: `… | robonet join --token-file -`.',
+    throw new Fault('RN-CLI-001', 'an invitation on the command line would be visible to every user of this machine', {
+      next: 'Save it to a file and use --token-file FILE, or pipe it: `… | robonet join --token-file -`.',
     });
   }
   return { mode: 'request', mesh, expect: invocation.text('expect') ?? null, peers };
@@ -138,14 +138,14 @@ function readToken(file: string): string {
   const read = readTextFile(file, TOKEN_FILE_BYTES_MAX);
   if (read.kind === 'problem') throw new Fault('RN-AGENT-012', `the invitation cannot be read from ${where}: ${read.why}`);
   const token = read.text.split(/\s+/).find((word) => word.startsWith('rnj1.'));
-  if (token === undefined || token.length > TOKEN_BYTES_MAX) throw new Fault('RN-AGENT-018', `${where} holds no invitation (a text that begins with rnj1.)`);
+  if (token === undefined || token.length > TOKEN_BYTES_MAX) throw new Fault('RN-AGENT-018', `${where} contains no invitation (text that starts with rnj1.)`);
   return token;
 }
 
 function sayFingerprint(status: StatusAnswer, { output }: VerbContext): void {
   output.note(
-    `this machine waits for approval. Its fingerprint is ${output.notePalette.bold(status.self.fingerprint)}`,
-    'compare it with `robonet requests` on a member, then run there: `robonet approve ' + status.self.fingerprint + '`',
+    `This machine is waiting for approval. Its fingerprint is ${output.notePalette.bold(status.self.fingerprint)}`,
+    'On a member, compare it with `robonet requests`, then run `robonet approve ' + status.self.fingerprint + '`',
   );
   if (status.stateReason !== null) output.note(printable(status.stateReason));
 }
@@ -153,9 +153,9 @@ function sayFingerprint(status: StatusAnswer, { output }: VerbContext): void {
 // Anything that takes longer than a second says what it is doing.
 function remindOfWaiting({ output }: VerbContext, options: JoinOptions): () => void {
   const began = performance.now();
-  const what = options.mode === 'token' ? 'joining with the invitation' : 'looking for a member and asking for admission';
+  const what = options.mode === 'token' ? 'joining with the invitation' : 'looking for a member and requesting to join';
   const timer = setInterval(() => {
-    output.note(`${what}: ${formatDuration(performance.now() - began)} so far; \`robonet doctor\` in another window explains silence`);
+    output.note(`${what}: ${formatDuration(performance.now() - began)} so far; to diagnose the network, run \`robonet doctor\` in another terminal`);
   }, 3_000);
   const first = setTimeout(() => {
     output.note(`${what} …`);
@@ -198,8 +198,8 @@ export async function leaveMesh(invocation: Invocation, context: VerbContext): P
   if (invocation.flag('dryRun'))
     return sayWould(
       context,
-      ...(plan === null ? [] : [`hand this node's vote to ${plan.successor?.name ?? 'the other voters'}`]),
-      name === undefined ? 'do nothing: this node belongs to no mesh' : `leave the mesh ${name} in order and remove its secrets from this machine`,
+      ...(plan === null ? [] : [`transfer this node's vote to ${plan.successor?.name ?? 'the other voters'}`]),
+      name === undefined ? 'do nothing: this node belongs to no mesh' : `leave the mesh ${name} and delete its secrets from this machine`,
     );
   if (name === undefined && before.state === 'unjoined') {
     context.output.line('nothing to do: this node belongs to no mesh.');
@@ -208,10 +208,10 @@ export async function leaveMesh(invocation: Invocation, context: VerbContext): P
   }
   if (plan !== null) await handOver(client, before, context);
   const status = await client.call('leave', { votersLost }, { signal: context.signal, timeoutMs: JOIN_MS_DEFAULT });
-  context.output.line(`left the mesh ${printable(name ?? '')}; this node belongs to no mesh now.`);
+  context.output.line(`Left the mesh ${printable(name ?? '')}.`);
   if (votersLost)
     context.output.note(
-      'next: found a new mesh on one of the machines that are left (`robonet init`) and make an invitation there for each other one (`robonet invite`); those leave in the same way, then `robonet join`',
+      'Next, run `robonet init` on one remaining machine, and `robonet invite` there for each of the others. On those, run `robonet leave --voters-lost`, then `robonet join`.',
     );
   context.output.document('status', status);
   return undefined;

@@ -37,7 +37,7 @@ export async function showNode(invocation: Invocation, { output, signal }: VerbC
   if (closed !== undefined) {
     output.document('closed-node', closed);
     output.line(closedWords(closed));
-    output.note('a closed identity is never a member again; `robonet nodes` lists all of them');
+    output.note('A closed identity cannot rejoin. `robonet nodes` lists all closed identities.');
     return undefined;
   }
   const node = findNode(status, invocation.argument(0) ?? '');
@@ -106,7 +106,7 @@ function accessRows({ access, self }: NodeView): readonly (readonly [string, str
 
 function keyWords({ rotation }: NodeView): string {
   if (rotation === null) return '-';
-  return rotation === 0 ? 'the first one' : `rotation ${String(rotation)}`;
+  return rotation === 0 ? 'original' : `rotation ${String(rotation)}`;
 }
 
 interface PingSummary {
@@ -131,7 +131,7 @@ function conditionLine(condition: Condition, now: number): string {
   const span =
     condition.until === null
       ? `for ${formatDuration(now - condition.since)}${value}`
-      : `over: ${formatTimestamp(condition.since)} to ${formatTimestamp(condition.until)}`;
+      : `ended: ${formatTimestamp(condition.since)} to ${formatTimestamp(condition.until)}`;
   return printable(`${condition.severity} ${condition.kind}: ${condition.text} (${span}${worst})`);
 }
 
@@ -144,7 +144,7 @@ export async function forgetNode(invocation: Invocation, context: VerbContext): 
       client,
       { kind: node.voter && !node.self ? 'remove-voter' : 'forget', who: node.aid },
       context,
-      `remove ${node.name} (${node.fingerprint}) from the mesh for good; its identity could not come back`,
+      `permanently remove ${node.name} (${node.fingerprint}) from the mesh; its identity cannot rejoin`,
     );
   if (node.voter && !node.self) await removeVote(client, node, context);
   const forgotten = await approved(client, await client.call('forget', { node: node.aid }), context);
@@ -171,13 +171,13 @@ export async function closeNode(invocation: Invocation, context: VerbContext): P
       client,
       node.voter && !node.self ? { kind: 'remove-voter', who: node.aid } : { kind: 'close', who: node.aid, replacedBy: successor?.aid ?? null },
       context,
-      ...(node.voter ? [`take the vote of ${node.name}`] : []),
-      `close the identity of ${node.name} (${node.fingerprint}) for good, on every node${successor === null ? '' : `, as replaced by ${successor.name} (${successor.fingerprint})`}`,
+      ...(node.voter ? [`remove the vote of ${node.name}`] : []),
+      `permanently close the identity of ${node.name} (${node.fingerprint}) on every node${successor === null ? '' : `, replaced by ${successor.name} (${successor.fingerprint})`}`,
     );
   const closed = await closeForGood(client, node, successor?.aid ?? null, context);
   context.output.document('closed-node', closed);
   context.output.line(`${closedWords(closed)}.`);
-  context.output.note('no node will accept this identity again; a machine that still has it is refused');
+  context.output.note('Every node refuses this identity from now on.');
   return undefined;
 }
 
@@ -216,22 +216,22 @@ export async function showTrust(invocation: Invocation, context: VerbContext): P
         output.palette.dim,
       ),
     );
-    if (rows.length === 0) output.note('no peers yet: trust is between this node and others');
+    if (rows.length === 0) output.note('No peers yet.');
     return undefined;
   }
   const node = findNode(status, name);
   const explanation = await client.call('trust', { node: node.aid }, { signal });
   const file = invocation.text('export');
   if (file !== undefined) {
-    if (explanation.exported === null) throw new Fault('RN-AGENT-020', `${printable(node.name)} has never proved its identity to this node`);
+    if (explanation.exported === null) throw new Fault('RN-AGENT-020', `${printable(node.name)} has never authenticated to this node`);
     writeExport(file, explanation.exported);
-    output.note(`exported to ${file}; check it anywhere with \`robonet trust --verify ${file}\``);
+    output.note(`Exported to ${file}. Verify it on any machine with \`robonet trust --verify ${file}\`.`);
   }
   const { exported, ...told } = explanation;
   output.document('trust', { ...told, ...(file === undefined ? { exported } : { file }) });
   output.line(`trust of this node in ${printable(node.name)} (${node.fingerprint}): ${trustWords(explanation.peer)}`);
   if (invocation.flag('explain') || output.verbose) output.line('', ...explanationLines(explanation, output.palette));
-  else if (file === undefined) output.note('add --explain for the events from which this follows');
+  else if (file === undefined) output.note('Add --explain to list the events behind this score.');
   return undefined;
 }
 

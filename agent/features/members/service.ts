@@ -22,8 +22,8 @@ export async function start({ node, settings, api, use, fatal }: Platform): Prom
     api: {
       init: async (request) => {
         if (settings.clock_rate !== 1 && request.trustProfile !== 'lab') {
-          throw new Fault('RN-AGENT-015', `clock_rate is ${String(settings.clock_rate)}, but the trust profile asked for is ${request.trustProfile}`, {
-            effect: 'No mesh was founded.',
+          throw new Fault('RN-AGENT-015', `clock_rate is ${String(settings.clock_rate)}, but the requested trust profile is ${request.trustProfile}`, {
+            effect: 'No mesh was created.',
           });
         }
         await node.found(request);

@@ -43,5 +43,5 @@ export function addressesOf(interfaces: readonly InterfaceVerdict[]): readonly s
 /** Without an address from the network a machine can be heard, but hardly reached: that comes first. */
 function reasonOf(reason: string | null, addresses: readonly string[]): string | null {
   if (reason === null || addresses.length === 0 || !addresses.every(isSelfGiven)) return reason;
-  return `the network gave it no address (DHCP), only machines without one reach it; ${reason}`;
+  return `it got no DHCP address, so only link-local machines can reach it; ${reason}`;
 }

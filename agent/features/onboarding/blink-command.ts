@@ -8,9 +8,9 @@ import { printable } from '#core/terminal/table.ts';
 /** Let a node show itself for half a minute. */
 export async function blinkNode(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const node = invocation.argument(0) ?? '';
-  if (invocation.flag('dryRun')) return sayWould(context, `let ${printable(node)} show itself for half a minute`);
+  if (invocation.flag('dryRun')) return sayWould(context, `blink ${printable(node)} for 30 seconds`);
   const { name, signs } = await clientFor(invocation).call('blink', { node }, { signal: context.signal });
   context.output.document('blink', { name, signs });
-  context.output.line(`${printable(name)}, for half a minute: ${printable(signs)}.`);
+  context.output.line(`${printable(name)}, for 30 seconds: ${printable(signs)}.`);
   return undefined;
 }

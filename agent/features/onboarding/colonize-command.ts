@@ -9,7 +9,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 
-const HERE = { on: 'on', off: 'off; `robonet colonize on --help` says how to begin', failing: 'switched on, but its service does not run' } as const;
+const HERE = { on: 'on', off: 'off; see `robonet colonize on --help`', failing: 'enabled, but its service is not running' } as const;
 
 /** `robonet colonize`. */
 export async function showRole(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
@@ -21,9 +21,9 @@ export async function showRole(invocation: Invocation, { output, signal }: VerbC
   const reports = here === 'off' ? [] : lastReports();
   output.document('colonize', { nodes, here, options, reports });
   const lines = [
-    `new machines are taken in by: ${nodes.join(', ') || 'no node'}`,
+    `nodes that provision new machines: ${nodes.join(', ') || 'no node'}`,
     `this node: ${HERE[here]}`,
-    ...(here === 'off' ? [] : [`as: provision --watch ${options ?? ''}`, '', ...reports]),
+    ...(here === 'off' ? [] : [`command: provision --watch ${options ?? ''}`, '', ...reports]),
   ];
   output.line(...lines.map((line) => printable(line)));
   return undefined;
@@ -38,18 +38,18 @@ export async function switchOn(invocation: Invocation, context: VerbContext): Pr
     requireRoot();
     const { state, self } = await localClient(invocation).call('status', {}, { signal });
     if (state === 'member' && !self.voter && !words.some((word) => word.startsWith('--via')))
-      output.note('this node has no vote: it can invite machines once the mesh trusts it, and until then with --via VOTER');
-    output.note('trying the options, by a look at the LAN that adopts nobody');
+      output.note('this node is not a voter: it can invite machines once the mesh trusts it; until then, add --via VOTER');
+    output.note('checking the options with a LAN scan that changes nothing');
     await tryOptions(executable, words, signal);
   }
-  if (await changed(steps, invocation, context, 'colonize on', 'this node has the role, with these options'))
-    output.line('this node has the colonize role; `robonet colonize` shows what it sees and does.');
+  if (await changed(steps, invocation, context, 'colonize on', 'this node already has the role with these options'))
+    output.line('This node now has the colonize role. Run `robonet colonize` to see its activity.');
   return undefined;
 }
 
 /** `robonet colonize off`. */
 export async function switchOff(invocation: Invocation, context: VerbContext): Promise<undefined> {
   if (await changed(planOff(applianceFacts()), invocation, context, 'colonize off', 'this node does not have the role'))
-    context.output.line('this node takes in no more machines.');
+    context.output.line('This node no longer provisions new machines.');
   return undefined;
 }

@@ -6,29 +6,29 @@ import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 
 const colonizeVerb: VerbSpec = {
   name: 'colonize',
-  summary: 'which nodes take in new machines by themselves; let this one',
-  examples: [['robonet colonize', 'who has the role, and what this node has seen and done in it']],
+  summary: 'show or set which nodes provision new machines automatically',
+  examples: [['robonet colonize', "the nodes with the role, and this node's recent activity"]],
   run: async (invocation, context) => (await import('./colonize-command.ts')).showRole(invocation, context),
   verbs: [
     {
       name: 'on',
-      summary: 'watch the LAN and take in new machines, now and after every restart',
+      summary: 'watch the LAN and provision new machines, now and after every reboot',
       description:
-        'The role is `provision --watch` as a service of this node, with the SSH keys of root; `provision` must be installed. The options are tried first, by a look that adopts nobody. Without --policy new machines are only told of.',
-      arguments: [{ form: '[option...]', text: 'after --, as for `provision --watch`; files by their whole path', isForeign: true }],
+        "Runs `provision --watch` as a service on this node, with root's SSH keys; `provision` must be installed. The options are first checked with a scan that changes nothing. Without --policy, new machines are only reported.",
+      arguments: [{ form: '[option...]', text: 'options for `provision --watch`, after --; use absolute paths', isForeign: true }],
       options: [dryRunOption],
-      examples: [['sudo robonet colonize on -- --policy known-vendor --user pi --accept-new', 'every new Raspberry Pi that takes the key']],
+      examples: [['sudo robonet colonize on -- --policy known-vendor --user pi --accept-new', 'provision every new Raspberry Pi that accepts the SSH key']],
       exits: [
-        [EXIT.failed, 'no provision, no systemd, no mesh, or options that do not work'],
+        [EXIT.failed, 'provision, systemd or a mesh is missing, or the options are invalid'],
         [EXIT.notPermitted, 'not root'],
       ],
       run: async (invocation, context) => (await import('./colonize-command.ts')).switchOn(invocation, context),
     },
     {
       name: 'off',
-      summary: 'take in no more machines',
+      summary: 'stop provisioning new machines',
       options: [dryRunOption],
-      examples: [['sudo robonet colonize off', 'who was taken in stays']],
+      examples: [['sudo robonet colonize off', 'existing members stay']],
       exits: [[EXIT.notPermitted, 'not root']],
       run: async (invocation, context) => (await import('./colonize-command.ts')).switchOff(invocation, context),
     },
@@ -41,24 +41,24 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 'seed',
-        summary: 'the file on a card (robonet.yaml) that says what a board is to be',
+        summary: "check or apply a card's first-boot configuration (robonet.yaml)",
         verbs: [
           {
             name: 'check',
-            summary: 'say what is wrong with a seed, or what a board would do with it',
+            summary: 'validate a seed file and show what a board would do with it',
             arguments: [{ form: '[file]', text: 'the seed (default: the one on this board)' }],
             examples: [['robonet seed check /media/me/ROBONET/robonet.yaml', 'before the card goes into the board']],
-            exits: [[EXIT.badInput, 'something is wrong with it, with its line']],
+            exits: [[EXIT.badInput, 'the seed is invalid; the error gives the line']],
             run: async (invocation, context) => (await import('./seed-command.ts')).checkSeed(invocation, context),
           },
           {
             name: 'apply',
-            summary: 'follow the seed of this board; the image does so at every start',
+            summary: "apply this board's seed; the image does this at every boot",
             options: [
-              { flags: '--seed <file>', text: 'another file than the one on the card' },
-              { flags: '--only-mesh', text: 'leave name, network, SSH and time zone of this machine as they are' },
+              { flags: '--seed <file>', text: 'use this file instead of the one on the card' },
+              { flags: '--only-mesh', text: "do not change this machine's name, network, SSH or time zone" },
               { flags: '--state-dir <folder>', text: "the agent's state (default: /var/lib/robonet)" },
-              { flags: '--run-dir <folder>', text: 'where the agent looks for the outcome (default: /run/robonet)' },
+              { flags: '--run-dir <folder>', text: 'where to write the result for the agent (default: /run/robonet)' },
               dryRunOption,
             ],
             examples: [['sudo robonet seed apply --dry-run', 'what an edited seed would change']],
@@ -68,10 +68,10 @@ export const commands: readonly CommandGroup[] = [
       },
       {
         name: 'blink',
-        summary: 'let a node flash its light, to find it among others',
+        summary: "flash a node's LED to locate it",
         arguments: [nodeArgument],
         options: [dryRunOption],
-        examples: [['robonet blink attic-pi', 'half a minute; a board with a screen says so there, too']],
+        examples: [['robonet blink attic-pi', 'for 30 seconds; a connected screen also shows a message']],
         exits: [agentSilent, refused, [EXIT.badInput, 'no such node']],
         run: async (invocation, context) => (await import('./blink-command.ts')).blinkNode(invocation, context),
       },
@@ -83,10 +83,10 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 'failed',
-        summary: 'tell the members that a card was not made; `provision image` does so by itself',
+        summary: 'report a failed card write to the members; `provision image` does this automatically',
         arguments: [{ form: '<reason>', text: 'which card, and what went wrong' }],
         options: [dryRunOption],
-        examples: [['robonet invite failed "the card for attic broke"', 'the event CARD_FAILED, at every member that is up']],
+        examples: [['robonet invite failed "the card for attic broke"', 'records CARD_FAILED on every online member']],
         exits: [agentSilent],
         run: async (invocation, context) => (await import('./report-command.ts')).reportCard(invocation, context),
       },
@@ -109,7 +109,7 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'uninstall',
         summary: 'stop the agent and remove its service',
-        options: [dryRunOption, { flags: '--purge', text: 'also remove identity, state and configuration: everything the agent ever wrote' }],
+        options: [dryRunOption, { flags: '--purge', text: 'also delete its identity, state and configuration' }],
         examples: [['sudo robonet agent uninstall --purge', 'leaves no trace; run `robonet leave` first']],
         exits: [[EXIT.notPermitted, 'not root']],
         run: async (invocation, context) => (await import('./service-command.ts')).uninstallAgent(invocation, context),
@@ -118,8 +118,8 @@ export const commands: readonly CommandGroup[] = [
         name: 'start',
         summary: 'start the installed agent',
         options: [dryRunOption],
-        examples: [['sudo robonet agent start', 'returns when the agent answers']],
-        exits: [[EXIT.unavailable, 'it did not come up']],
+        examples: [['sudo robonet agent start', 'returns when the agent responds']],
+        exits: [[EXIT.unavailable, 'the agent did not start']],
         run: async (invocation, context) => (await import('./service-command.ts')).startAgent(invocation, context),
       },
       {
@@ -131,7 +131,7 @@ export const commands: readonly CommandGroup[] = [
       },
       {
         name: 'supervise',
-        summary: 'keep the agent running where there is no systemd',
+        summary: 'keep the agent running on a machine without systemd',
         hidden: true,
         endsOnSignal: true,
         run: async (invocation, context) => (await import('./service-command.ts')).superviseAgent(invocation, context),

@@ -23,11 +23,13 @@ export const contract = {
     },
   },
   events: {
-    CARD_FAILED: 'a card was not made: its image is cut or altered, or the card is too small or went away; the event says which. Write it again',
-    CARD_SILENT: 'a card was made and its board is not heard of: it lies on a shelf, is in another kind of machine, is badly written, or has no network',
-    UPDATE_REFUSED: 'a node was given a release that is for another processor, cut short or altered; nothing was changed',
-    COLONIZE_BEGAN: 'this node watches the LAN and takes in new machines, as far as its policy goes',
-    COLONIZE_ENDED: 'this node takes in no machines any more: the role was switched off, or its service has ended',
+    CARD_FAILED:
+      'writing a card failed: the image is truncated or altered, or the card is too small or was removed. The event says which; write the card again',
+    CARD_SILENT:
+      'a card was written but its board has not appeared: the card is unused, in an unsupported machine or badly written, or the board has no network',
+    UPDATE_REFUSED: 'a node refused a release that is for another architecture, truncated or altered; nothing was changed',
+    COLONIZE_BEGAN: 'this node watches the LAN and provisions the new machines that its policy allows',
+    COLONIZE_ENDED: 'this node no longer provisions new machines: the role was disabled or its service exited',
   },
 } as const satisfies Contract;
 

@@ -3,13 +3,13 @@ import * as z from 'zod';
 import { count, documentOf, flag, name, text } from '#agent/platform/documents/shared.ts';
 
 export const documents = {
-  reported: documentOf('reported', { heard: count.describe('nodes that have it as an event, this one among them') }).describe('`invite failed`'),
-  blink: documentOf('blink', { name: text, signs: text.describe('what there is to see') }).describe('`blink NODE`'),
+  reported: documentOf('reported', { heard: count.describe('nodes that recorded the event, including this one') }).describe('`invite failed`'),
+  blink: documentOf('blink', { name: text, signs: text.describe('the visible signal') }).describe('`blink NODE`'),
   seed: documentOf('seed', {
     state: z.enum(['followed', 'bad', 'missing']),
-    reason: text.nullable().optional().describe('why not'),
+    reason: text.nullable().optional().describe('why the seed is invalid'),
     steps: z.array(text),
-    warnings: z.array(text).describe('doubtful lines, and failed steps that joining does not need'),
+    warnings: z.array(text).describe('suspicious lines, and failed steps that joining does not need'),
   }).describe('`seed check`, `seed apply`'),
   service: documentOf('service', {
     action: text,
@@ -19,8 +19,8 @@ export const documents = {
   }).describe('`agent install`, `uninstall`, `start`, `stop`; `colonize on`, `off`'),
   colonize: documentOf('colonize', {
     nodes: z.array(name).describe('members that are online and have the role'),
-    here: z.enum(['on', 'off', 'failing']).describe('`failing`: switched on, and its service does not run'),
-    options: text.nullable().describe('what `provision --watch` is given here'),
-    reports: z.array(text).describe('the last things that it said here, oldest first'),
+    here: z.enum(['on', 'off', 'failing']).describe('`failing`: enabled, but its service is not running'),
+    options: text.nullable().describe('the options of `provision --watch` on this node'),
+    reports: z.array(text).describe('its latest log lines, oldest first'),
   }).describe('`colonize`'),
 } as const;

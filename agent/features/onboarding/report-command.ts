@@ -9,9 +9,9 @@ import { printable } from '#core/terminal/table.ts';
 /** Make it an event at every member that is up. */
 export async function reportCard(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const text = (invocation.argument(0) ?? '').slice(0, REPORT_CHARACTERS_MAX);
-  if (invocation.flag('dryRun')) return sayWould(context, `tell every member that is up: ${printable(text)}`);
+  if (invocation.flag('dryRun')) return sayWould(context, `report to every online member: ${printable(text)}`);
   const { heard } = await clientFor(invocation).call('report', { about: 'card', text }, { signal: context.signal });
   context.output.document('reported', { heard });
-  context.output.line(`it stands in \`robonet events\` on ${String(heard)} node${heard === 1 ? '' : 's'}.`);
+  context.output.line(`Recorded in \`robonet events\` on ${String(heard)} node${heard === 1 ? '' : 's'}.`);
   return undefined;
 }

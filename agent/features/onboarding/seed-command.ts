@@ -19,7 +19,7 @@ export function checkSeed(invocation: Invocation, { output }: VerbContext): unde
   if (report.state !== 'followed') throw new Fault('RN-AGENT-022', existsSync(seed) ? `${seed}: ${report.reason}` : `there is no file ${seed}`);
   output.document('seed', { state: report.state, steps: steps.map(describeSeedStep), warnings: report.warnings ?? [] });
   for (const warning of report.warnings ?? []) output.line(`warning: ${warning}`);
-  output.line('the seed is sound; a board would:', ...steps.map((step) => `  ${describeSeedStep(step)}`));
+  output.line('The seed is valid. A board would:', ...steps.map((step) => `  ${describeSeedStep(step)}`));
 }
 
 /** `robonet seed apply`: run by the image at every start, before the agent. */
@@ -40,7 +40,7 @@ export function applySeed(invocation: Invocation, context: VerbContext): ExitCod
   const warnings = report.state === 'followed' ? (report.warnings ?? []) : [];
   for (const warning of warnings) output.line(`warning: ${warning}`);
   output.document('seed', { state: report.state, reason: report.state === 'followed' ? null : report.reason, steps, warnings });
-  output.line(report.state !== 'followed' ? report.reason : steps.length === 0 ? 'the seed was followed before; nothing to do.' : 'the seed was followed.');
+  output.line(report.state !== 'followed' ? report.reason : steps.length === 0 ? 'The seed was already applied; nothing to do.' : 'The seed was applied.');
   // A board with a bad seed still starts its agent, which tells the LAN what is wrong.
   return EXIT.ok;
 }

@@ -18,7 +18,7 @@ export async function installAgent(invocation: Invocation, context: VerbContext)
   if (await changed(steps, invocation, context, 'install', 'the agent is installed and up to date')) {
     if (start) await answering(createClient(SOCKET_PATH), context.signal);
     if (!hasSystemd()) context.output.note(NO_SYSTEMD_NOTE);
-    context.output.line(start ? 'the agent is installed and running.' : 'the agent is installed; `robonet agent start` starts it.');
+    context.output.line(start ? 'The agent is installed and running.' : 'The agent is installed. Start it with `robonet agent start`.');
   }
   if (!invocation.flag('dryRun')) shareSocket();
   return undefined;
@@ -30,9 +30,7 @@ export async function uninstallAgent(invocation: Invocation, context: VerbContex
   const steps = [...(purge ? planOff(applianceFacts()) : []), ...(await uninstallPlan(purge))];
   if (await changed(steps, invocation, context, 'uninstall', 'the agent is not installed')) {
     context.output.line(
-      purge
-        ? 'the agent and everything it ever wrote are removed.'
-        : 'the agent is uninstalled; its identity and state stay in /var/lib/robonet (--purge removes them).',
+      purge ? 'The agent and all its data are removed.' : 'The agent is uninstalled. Its identity and state remain in /var/lib/robonet (--purge removes them).',
     );
   }
   return undefined;
@@ -60,7 +58,7 @@ export async function startAgent(invocation: Invocation, context: VerbContext): 
   await startService();
   await answering(createClient(SOCKET_PATH), context.signal);
   context.output.document('service', { action: 'start', running: true });
-  context.output.line('the agent is running.');
+  context.output.line('The agent is running.');
   return undefined;
 }
 
@@ -69,7 +67,7 @@ export async function stopAgent(invocation: Invocation, context: VerbContext): P
   if (invocation.flag('dryRun')) return sayWould(context, 'stop the agent; the other nodes see it as offline until it is started again');
   const stopped = await stopService();
   context.output.document('service', { action: 'stop', running: false, changed: stopped });
-  context.output.line(stopped ? 'the agent is stopped.' : 'nothing to do: the agent was not running as a service.');
+  context.output.line(stopped ? 'The agent is stopped.' : 'nothing to do: the agent was not running as a service.');
   return undefined;
 }
 

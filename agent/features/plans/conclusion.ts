@@ -64,6 +64,6 @@ export function reasonWords({ question, column, row }: Reason, verbs = BUILT_IN)
 
 function declared(name: string, { questions }: Verbs): Question {
   const question = named(questions, name);
-  if (question === undefined) throw new Fault('RN-AGENT-009', `there is no question ${name}`);
+  if (question === undefined) throw new Fault('RN-AGENT-009', `unknown query ${name}`);
   return question;
 }

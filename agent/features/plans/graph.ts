@@ -114,7 +114,7 @@ export function stepWords(step: Step): string {
     case 'scatter':
       return `scatter     ask each: ${step.questions.join(', ')} (reads only)`;
     case 'gather':
-      return 'gather      answers, and who is silent';
+      return 'gather      responses, and nodes that did not respond';
     case 'filter':
       return `filter      ${[conditionWords(step.conditions), (step.anyOf ?? []).map(alternativeWords).join(' or ')].filter(Boolean).join(', and ')}`;
     case 'rank':
@@ -122,13 +122,13 @@ export function stepWords(step: Step): string {
     case 'synthesize':
       return `synthesize  ${step.as}`;
     case 'act':
-      return `act         ${[step.action, ...step.words].join(' ')} on these${named(BUILT_IN.orders, step.action)?.operation === null ? ' (without rights there)' : ', one after the other (with the approval of the mesh)'}`;
+      return `act         ${[step.action, ...step.words].join(' ')} on these${named(BUILT_IN.orders, step.action)?.operation === null ? ' (sandboxed)' : ', one at a time (needs approval)'}`;
     case 'tell':
       return `tell        ${TOLD[step.if]}${step.conditions.length > 0 ? `: ${conditionWords(step.conditions)}` : ''}`;
   }
 }
 
-const TOLD = { failed: 'if a node fails or is silent', odd: 'if anything sets a node apart', any: 'if any node is like that' } as const;
+const TOLD = { failed: 'if a node fails or does not respond', odd: 'if a node differs from the others', any: 'if any node matches' } as const;
 
 /** "in 10 minutes", "tomorrow at 06:00". */
 export function waitWords(step: WaitStep): string {

@@ -10,7 +10,7 @@ const SEQUENCE = new RegExp(`^(${ONCE}|schedule ${ONCE}( tell)?)$`);
 /** The first thing that is wrong with it. */
 export function graphFault(graph: Graph, verbs: Verbs): string | undefined {
   const kinds = graph.map(({ kind }) => kind);
-  if (!SEQUENCE.test(kinds.join(' '))) return `its steps do not follow from each other: ${kinds.join(', ')}`;
+  if (!SEQUENCE.test(kinds.join(' '))) return `its steps are in an invalid order: ${kinds.join(', ')}`;
   return findingFault(graph, verbs) ?? actFault(graph, verbs);
 }
 
@@ -37,20 +37,20 @@ export function planFault(graph: Graph, verbs: Verbs): string | undefined {
 function findingFault(graph: Graph, { questions }: Verbs): string | undefined {
   const asked = stepOf(graph, 'scatter')?.questions ?? [];
   const unknown = asked.find((name) => named(questions, name) === undefined);
-  if (unknown !== undefined) return `there is no question "${unknown}"`;
+  if (unknown !== undefined) return `unknown query "${unknown}"`;
   const [filter, rank, tell] = [stepOf(graph, 'filter'), stepOf(graph, 'rank'), stepOf(graph, 'tell')];
   if (filter !== undefined && conditionsOf(graph).length === 0) return 'its filter has no condition';
-  if (rank !== undefined && !(Number.isInteger(rank.count) && rank.count > 0)) return `${String(rank.count)} is no number of nodes`;
+  if (rank !== undefined && !(Number.isInteger(rank.count) && rank.count > 0)) return `${String(rank.count)} is not a valid number of nodes`;
   if (rank?.of === 'rows' && stepOf(graph, 'act') !== undefined) return 'a ranking of rows selects no nodes';
   for (const use of [...conditionsOf(graph), ...(tell?.conditions ?? []), ...(rank === undefined ? [] : [rank])]) {
-    if (!asked.includes(use.question)) return `it looks at ${use.question}, which nobody is asked`;
+    if (!asked.includes(use.question)) return `it uses ${use.question}, which no step queries`;
     const column = named(named(questions, use.question)?.columns ?? [], use.column);
     if (column === undefined) return `${use.question} has no such column: "${use.column}"`;
     const unmatched = Object.keys(('match' in use ? use.match : undefined) ?? {}).find(
       (name) => named(named(questions, use.question)?.columns ?? [], name) === undefined,
     );
     if (unmatched !== undefined) return `${use.question} has no such column: "${unmatched}"`;
-    if (column.unit === 'text' && !('is' in use && use.is === 'exists')) return `${use.column} of ${use.question} is no number`;
+    if (column.unit === 'text' && !('is' in use && use.is === 'exists')) return `${use.column} of ${use.question} is not a number`;
   }
   return undefined;
 }
@@ -59,10 +59,10 @@ function actFault(graph: Graph, { questions, orders }: Verbs): string | undefine
   const act = stepOf(graph, 'act');
   if (act === undefined) return undefined;
   const order = named(orders, act.action);
-  if (order === undefined) return `there is no action "${act.action}"`;
-  if (order.isErrand === true && stepOf(graph, 'schedule') !== undefined) return `${order.name} needs the terminal that orders it, and a schedule has none`;
+  if (order === undefined) return `unknown action "${act.action}"`;
+  if (order.isErrand === true && stepOf(graph, 'schedule') !== undefined) return `${order.name} needs a terminal, so it cannot be scheduled`;
   const foreign = stepOf(graph, 'scatter')?.questions.find((name) => named(questions, name)?.speech?.isForeign === true);
-  if (foreign !== undefined) return `what strangers can bring about (${foreign}) chooses no nodes`;
+  if (foreign !== undefined) return `data that outsiders can influence (${foreign}) cannot select nodes for an action`;
   const lacking = termsFor(order, act.words).find((term) => stepOf(graph, 'query')?.needs.includes(term) !== true);
   return wordsFault(order, act.words) ?? (lacking === undefined ? undefined : `${order.name} needs nodes with ${lacking}`);
 }

@@ -81,7 +81,7 @@ export class Deployments {
 
   /** A node without the program takes no jobs, instead of failing them. */
   #localObstacle({ name, path }: Program): string | null {
-    if (!this.#platform.settings.tasks) return 'it runs nothing for others (`tasks: false`)';
+    if (!this.#platform.settings.tasks) return 'it does not run tasks for others (`tasks: false`)';
     const isInstalled = name.includes('/') ? !isAbsolute(name) || existsSync(name) : path.split(':').some((folder) => existsSync(join(folder, name)));
     return isInstalled ? null : `it has no program '${name}'`;
   }

@@ -174,7 +174,7 @@ describe('robonet run --all', () => {
     const { code, out, err } = await agent.robonet(['run', '--all', '--canary', '1', '--batch', '40%', '--', 'x']);
     expect([code, waves]).toEqual([2, [['rn1a'], ['rn1b', 'rn1c']]]);
     expect(out).toContain('--- a, b: exit code 0');
-    expect(err).toContain('2 of 3: b, c; 1 failed so far\nit goes no further: e, d did not get it\nfailed c: exit code 1');
+    expect(err).toContain('2 of 3: b, c; 1 failed so far\nstopped after too many failures; skipped e, d\nfailed c: exit code 1');
     expect((await agent.robonet(['run', '--all', '--batch', '2', '--max-failed', '1', '--', 'x'])).code).toBe(2);
     expect(waves.slice(2)).toEqual([['rn1a', 'rn1b'], ['rn1c', 'rn1e'], ['rn1d']]);
     expect((await agent.robonet(['run', '--all', '--canary', '1', '--dry-run', '--', 'x'])).out).toBe('would run x on a; then on b, c, e, d\n');
@@ -187,7 +187,7 @@ describe('robonet run --all', () => {
     expect(waves).toHaveLength(5);
     // The canary fell silent just now: nobody knows what it would have become.
     isSilent = true;
-    expect((await agent.robonet(['run', '--all', '--canary', '1', '--', 'x'])).err).toContain('it goes no further: b, c, e, d did not get it');
+    expect((await agent.robonet(['run', '--all', '--canary', '1', '--', 'x'])).err).toContain('stopped after too many failures; skipped b, c, e, d');
     expect(waves.slice(5)).toEqual([['rn1a']]);
   });
 

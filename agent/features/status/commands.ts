@@ -9,27 +9,27 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 'status',
-        summary: 'who is here, what is wrong, what to do',
+        summary: 'show the nodes, current problems and how to fix them',
         examples: [
           ['robonet status', 'problems first, then every node'],
           ['robonet status --json | jq .problems', 'for scripts'],
         ],
-        exits: [[EXIT.ok, 'no critical problem'], [EXIT.failed, 'something critical is wrong'], agentSilent],
+        exits: [[EXIT.ok, 'no critical problem'], [EXIT.failed, 'there is a critical problem'], agentSilent],
         run: async (invocation, context) => (await import('./status-command.ts')).showStatus(invocation, context),
       },
       {
         name: 'nodes',
-        summary: 'every node with machine, trust and condition',
+        summary: 'list the nodes with their hardware, trust and health',
         examples: [['robonet nodes --json | jq -r ".nodes[].name"', 'names only']],
         exits: [agentSilent],
         run: async (invocation, context) => (await import('./status-command.ts')).showNodes(invocation, context),
       },
       {
         name: 'events',
-        summary: 'what has happened, with stable codes',
+        summary: 'list recent events with their codes',
         options: [
-          { flags: '-f, --follow', text: 'and what happens from now on' },
-          { flags: '--limit <count>', text: 'how many past events', parse: parseCount, default: 50 },
+          { flags: '-f, --follow', text: 'keep printing new events' },
+          { flags: '--limit <count>', text: 'number of past events to show', parse: parseCount, default: 50 },
         ],
         examples: [
           ['robonet events --follow', 'until Ctrl-C'],
@@ -40,8 +40,8 @@ export const commands: readonly CommandGroup[] = [
       },
       {
         name: 'heal-report',
-        summary: 'what each side did while the network was split, and what was dropped',
-        description: 'Asks all members that took part. Which side could decide follows from the voters it could reach.',
+        summary: 'show what each side did during the last network partition, and what was discarded',
+        description: 'Queries every member that was involved. A side could commit changes only if it reached a quorum of voters.',
         examples: [['robonet heal-report', 'after `robonet events` shows SPLIT_HEALED']],
         exits: [agentSilent],
         run: async (invocation, context) => (await import('./heal-report-command.ts')).showHealReport(invocation, context),
@@ -50,15 +50,15 @@ export const commands: readonly CommandGroup[] = [
         name: 'doctor',
         summary: 'diagnose network, discovery and disk problems',
         description:
-          'Looks at every network interface, multicast in and out, TCP to each known or typed node, clock, versions, identity and disk. Works, with less to say, when the agent is not running.',
+          'Checks the network interfaces, multicast in both directions, TCP to each known node or --peer, the clock, versions, identity and disk. Fewer checks run when the agent is stopped.',
         options: [peerOption],
         examples: [
-          ['robonet doctor', 'a few seconds'],
-          ['robonet doctor --peer 192.168.1.7', 'why is this machine not found?'],
+          ['robonet doctor', 'takes a few seconds'],
+          ['robonet doctor --peer 192.168.1.7', 'find out why a machine is not discovered'],
         ],
         exits: [
-          [EXIT.ok, 'nothing critical'],
-          [EXIT.failed, 'something critical was found'],
+          [EXIT.ok, 'no critical problem'],
+          [EXIT.failed, 'a critical problem was found'],
         ],
         run: async (invocation, context) => (await import('./doctor-command.ts')).runDoctorVerb(invocation, context),
       },

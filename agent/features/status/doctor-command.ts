@@ -13,7 +13,7 @@ const DOCTOR_MS_MAX = 30_000;
 export async function runDoctorVerb(invocation: Invocation, { output, signal }: VerbContext): Promise<ExitCode> {
   const peers = invocation.texts('peer');
   const note = setTimeout(() => {
-    output.note('asking the network: this takes a few seconds …');
+    output.note('checking the network; this takes a few seconds …');
   }, 500);
   let report: DoctorReport;
   try {
@@ -28,7 +28,7 @@ export async function runDoctorVerb(invocation: Invocation, { output, signal }: 
   const bad = report.findings.filter((finding) => finding.level !== 'ok');
   output.document('doctor', { findings: report.findings, tookMs: report.tookMs, healthy: !bad.some((finding) => finding.level === 'critical') });
   output.line(...report.findings.flatMap((finding) => findingLines(finding, output)));
-  const worst = bad.length === 0 ? 'nothing is wrong' : `${String(bad.length)} thing${bad.length === 1 ? '' : 's'} to look at`;
+  const worst = bad.length === 0 ? 'no problems found' : `${String(bad.length)} problem${bad.length === 1 ? '' : 's'} found`;
   output.line('', `${worst} (${String(report.findings.length)} checks)`);
   return bad.some((finding) => finding.level === 'critical') ? EXIT.failed : EXIT.ok;
 }

@@ -14,18 +14,18 @@ const finding = z.strictObject({
 });
 
 const deed = z.strictObject({
-  what: text.describe('kind of the ledger entry (`token`, `admit`, …) or of the command (`invite`, …)'),
-  at: wall.describe('clock of whoever did it'),
-  index: count.nullable().describe('place in the log'),
+  what: text.describe('type of the log entry (`token`, `admit`, …) or command (`invite`, …)'),
+  at: wall.describe('by the clock of the node that did it'),
+  index: count.nullable().describe('log index'),
 });
 
 const nodeDeed = deed.extend({ node: name.describe('where') });
 
 const strangers = z.strictObject({
   mac: text.nullable().describe("hardware address from this node's neighbour table"),
-  addresses: z.array(text).describe('network addresses it came from, oldest first'),
-  identities: count.describe('strange identities that proved themselves'),
-  turnedAway: count.describe('attempts from there that were refused'),
+  addresses: z.array(text).describe('its source addresses, oldest first'),
+  identities: count.describe('unknown identities that authenticated'),
+  turnedAway: count.describe('refused attempts from that machine'),
   firstAt: wall,
   lastAt: wall,
 });
@@ -34,13 +34,13 @@ const raft = z.strictObject({
   role: z.enum(['leader', 'follower', 'learner']).describe('a learner follows the log without a vote'),
   term: count,
   commitIndex: count,
-  lease: wall.nullable().describe("end of the leader's lease; null where this node holds none, or is the only voter and needs none"),
+  lease: wall.nullable().describe('expiry of the leader lease; null if this node holds none or is the only voter'),
 });
 
 const sandbox = z.strictObject({
   available: flag,
-  walls: z.array(text).describe('what a plugin could be run in here'),
-  reason: text.nullable().describe('why there is nothing'),
+  walls: z.array(text).describe('the plugin sandbox available on this node'),
+  reason: text.nullable().describe('why no sandbox is available'),
 });
 
 const agent = z.strictObject({
@@ -55,7 +55,7 @@ const agent = z.strictObject({
   rssBytes: count,
 });
 
-const problem = z.strictObject({ code: text, severity: z.enum(['notice', 'warning', 'critical']), text, next: text.describe('what to do') });
+const problem = z.strictObject({ code: text, severity: z.enum(['notice', 'warning', 'critical']), text, next: text.describe('suggested fix') });
 
 /** The fields of a status, as the API gives them. */
 const statusFields = {
@@ -63,18 +63,18 @@ const statusFields = {
   stateReason: text.nullable().describe('null for a healthy member'),
   self: node,
   startReason: text.describe('why this incarnation began: `first`, `start`, `restore`, `unreadable`, `clock-jump`'),
-  degraded: z.array(text).describe('what of the stored state is damaged'),
+  degraded: z.array(text).describe('the damaged parts of the stored state'),
   mesh: mesh.nullable(),
-  nodes: z.array(node).describe('all members, this node too'),
+  nodes: z.array(node).describe('all members, including this node'),
   requests: z.array(request),
-  approvals: z.array(command).describe('commands that wait for approval or are being carried out'),
-  closed: z.array(closed).describe('identities that are used up, the newest first'),
-  strangers: z.array(strangers).describe('machines that came with one strange identity after another'),
-  barred: z.array(barred).describe('identities that may never come back'),
+  approvals: z.array(command).describe('commands that are awaiting approval or running'),
+  closed: z.array(closed).describe('closed identities, newest first'),
+  strangers: z.array(strangers).describe('machines that tried to join under many unknown identities'),
+  barred: z.array(barred).describe('banned identities'),
   raft: raft.nullable(),
   sandbox,
   agent,
-  pending: z.array(pending).describe('boards in sight that want in and have not asked: what they say of themselves'),
+  pending: z.array(pending).describe('discovered boards that have not yet requested to join, as they describe themselves'),
   problems: z.array(problem).describe('worst first'),
 };
 
@@ -86,8 +86,8 @@ export const documents = {
   nodes: documentOf('nodes', {
     mesh: mesh.nullable(),
     nodes: z.array(node),
-    closed: z.array(closed).describe('identities that are used up, the newest first'),
-    barred: z.array(barred).describe('identities that may never come back'),
+    closed: z.array(closed).describe('closed identities, newest first'),
+    barred: z.array(barred).describe('banned identities'),
   }).describe('`nodes`'),
   'heal-report': documentOf('heal-report', {
     split: z
@@ -99,16 +99,16 @@ export const documents = {
             members: z.array(name),
             term: count.nullable(),
             leader: name.nullable(),
-            voters: z.strictObject({ reached: count, all: count, quorum: count }).nullable().describe('`reached` below `quorum`: nothing could be decided'),
+            voters: z.strictObject({ reached: count, all: count, quorum: count }).nullable().describe('the side was read-only if `reached` is below `quorum`'),
             decided: z.array(deed),
             refused: z.array(nodeDeed),
-            dropped: z.array(deed).describe('entries that were never agreed to'),
+            dropped: z.array(deed).describe('entries that were never committed'),
           }),
         ),
-        silent: z.array(name).describe('members that told nothing'),
+        silent: z.array(name).describe('members that did not respond'),
       })
       .nullable()
-      .describe('null where this node has lived through none'),
+      .describe('null if this node has seen no partition'),
     now: z.strictObject({ leader: name.nullable(), term: count, commitIndex: count }).nullable(),
   }).describe('`heal-report`'),
   event: documentOf('event', {
@@ -117,8 +117,8 @@ export const documents = {
     severity: z.enum(['info', 'notice', 'warning', 'critical']),
     text,
     aid: text.nullable().describe('identity concerned, when authenticated'),
-    source: text.nullable().describe('network address it came from'),
+    source: text.nullable().describe('source address'),
     data: z.record(text, z.union([text, z.number(), flag, z.null()])),
-  }).describe('`events`: one a line'),
-  doctor: documentOf('doctor', { findings: z.array(finding), tookMs: millis, healthy: flag.describe('nothing critical') }).describe('`doctor`'),
+  }).describe('`events`: one per line'),
+  doctor: documentOf('doctor', { findings: z.array(finding), tookMs: millis, healthy: flag.describe('no critical finding') }).describe('`doctor`'),
 } as const;

@@ -12,19 +12,19 @@ import type { Deed } from '#mesh/node/log/split-account.ts';
 /** Kinds of ledger entries, as people say them; what is not here is shown by its kind. */
 const DECISIONS: ReadonlyMap<string, string> = new Map([
   ['admit', 'a machine was admitted'],
-  ['bar', 'an identity was barred'],
+  ['bar', 'an identity was banned'],
   ['close', 'an identity was closed'],
   ['confirm', 'a member was confirmed'],
-  ['promote', 'a member got more rights'],
+  ['promote', 'a member was given more rights'],
   ['raft-config', 'the voters were changed'],
-  ['remove', 'a member left or was forgotten'],
+  ['remove', 'a member left or was removed'],
   ['rename', 'a member was renamed'],
-  ['rotate', 'a new key was sealed'],
-  ['settle', 'a contest was settled'],
-  ['token', 'an invitation was made'],
+  ['rotate', 'a key rotation was recorded'],
+  ['settle', 'an identity conflict was resolved'],
+  ['token', 'an invitation was created'],
   ['token-revoke', 'an invitation was revoked'],
-  ['unbar', 'a bar was lifted'],
-  ['voter', 'a member was made ready to vote'],
+  ['unbar', 'a ban was lifted'],
+  ['voter', 'a member was prepared to vote'],
 ]);
 
 /** `robonet heal-report`. */
@@ -34,20 +34,20 @@ export async function showHealReport(invocation: Invocation, { output, signal }:
   const { mesh } = await client.call('status', {}, { signal });
   const now = mesh === null ? null : { leader: mesh.leader, term: mesh.term, commitIndex: mesh.commitIndex };
   output.document('heal-report', { split: report, now });
-  if (report === null) output.line('This node has lived through no split of its network since it joined.');
+  if (report === null) output.line('This node has seen no network partition since it joined.');
   else printReport(report, output);
   if (report !== null && now !== null)
     output.line(
       '',
-      `now: ${now.leader === null ? 'no leader' : `${printable(now.leader)} leads`}, term ${String(now.term)}; the log ends at ${String(now.commitIndex)}`,
+      `now: ${now.leader === null ? 'no leader' : `leader ${printable(now.leader)}`}, term ${String(now.term)}; commit index ${String(now.commitIndex)}`,
     );
   return undefined;
 }
 
 function printReport({ from, until, sides, silent }: HealReport, output: Output): void {
-  output.line(`The network was split for ${formatDuration(until - from)}, until ${formatTimestamp(until)}.`);
+  output.line(`The network was partitioned for ${formatDuration(until - from)}, until ${formatTimestamp(until)}.`);
   for (const [index, side] of sides.entries()) output.line('', ...sideLines(side, index + 1));
-  if (silent.length > 0) output.line('', `nothing was heard of it from ${silent.map(printable).join(', ')}`);
+  if (silent.length > 0) output.line('', `no report from ${silent.map(printable).join(', ')}`);
 }
 
 function sideLines(side: HealedSide, number: number): readonly string[] {
@@ -57,12 +57,12 @@ function sideLines(side: HealedSide, number: number): readonly string[] {
       ? ''
       : voters.reached < voters.quorum
         ? `read-only: ${String(voters.reached)} of ${String(voters.all)}, need ${String(voters.quorum)}`
-        : `${leader === null ? 'no leader' : `${printable(leader)} led`}, term ${String(term)}`;
+        : `${leader === null ? 'no leader' : `leader ${printable(leader)}`}, term ${String(term)}`;
   return [
     `side ${String(number)}: ${members.map(printable).join(', ')} (${could})`,
     ...group('decided', decided, (deed) => decisionWords(deed)),
-    ...group('refused', refused, ({ what, node }) => `${what}, asked for at ${printable(node)}`),
-    ...group('dropped', dropped, (deed) => `${decisionWords(deed)}, which no quorum agreed to`),
+    ...group('refused', refused, ({ what, node }) => `${what}, requested on ${printable(node)}`),
+    ...group('dropped', dropped, (deed) => `${decisionWords(deed)} (never committed)`),
   ];
 }
 

@@ -105,5 +105,5 @@ it('names the skills and labels that others do not hear of', () => {
     return problemsOf({ ...healthy, self: { ...node, capabilities: { ...SOME_CAPABILITIES, skills } } }, 1, 0);
   };
   expect(problemsWith(64)).toEqual([]);
-  expect(problemsWith(66)).toMatchObject([{ code: 'SKILLS_UNTOLD', text: expect.stringMatching(/by shelf65=yes, shelf66=yes$/) }]);
+  expect(problemsWith(66)).toMatchObject([{ code: 'SKILLS_UNTOLD', text: expect.stringMatching(/omitted: shelf65=yes, shelf66=yes$/) }]);
 });

@@ -35,9 +35,7 @@ export function problemsOf(status: StatusView, interfacesUsed: number | null, no
 function ownProblems(status: StatusView, interfacesUsed: number | null): readonly Problem[] {
   const problems: Problem[] = [];
   if (interfacesUsed === 0)
-    problems.push(
-      problem('NO_INTERFACE', 'critical', 'no network interface that faces a LAN is left', 'Run `robonet doctor` to see why each was passed over.'),
-    );
+    problems.push(problem('NO_INTERFACE', 'critical', 'no usable LAN interface', 'Run `robonet doctor` to see why each interface was skipped.'));
   if (status.mesh?.upgradeRequired != null)
     problems.push(problem('UPGRADE_REQUIRED', 'critical', `upgrade required: ${status.mesh.upgradeRequired}`, 'Run `sudo robonet update` on this node.'));
   for (const flag of status.degraded)
@@ -47,27 +45,27 @@ function ownProblems(status: StatusView, interfacesUsed: number | null): readonl
       problem(
         'ROLLED_BACK',
         'notice',
-        'this machine went on from an older state (a restored disk, or writes lost in a power cut); its peers gave back what it had forgotten',
-        'Nothing, if you restored it. If it happens by itself the card or disk loses writes: replace it.',
+        'this machine started from older state (a restored disk, or writes lost in a power cut) and recovered the rest from its peers',
+        'No action is needed if you restored it. Otherwise the card or disk is losing writes: replace it.',
       ),
     );
   const reason = status.stateReason;
   switch (status.state) {
     case 'unjoined':
       problems.push(
-        problem('UNJOINED', 'notice', reason ?? 'this node belongs to no mesh', 'Found one with `robonet init NAME`, or join one with `robonet join`.'),
+        problem('UNJOINED', 'notice', reason ?? 'this node belongs to no mesh', 'Create one with `robonet init NAME`, or join one with `robonet join`.'),
       );
       break;
     case 'joining':
-      problems.push(problem('JOINING', 'notice', reason ?? 'this node is joining', 'Wait a moment; `robonet doctor` explains silence.'));
+      problems.push(problem('JOINING', 'notice', reason ?? 'this node is joining', 'Wait a moment. If nothing happens, run `robonet doctor`.'));
       break;
     case 'lobby':
       problems.push(
         problem(
           'WAITING_FOR_APPROVAL',
           'notice',
-          reason ?? 'this node waits for approval',
-          `Compare the fingerprint ${status.self.fingerprint} on a member (\`robonet requests\`) and approve it there.`,
+          reason ?? 'this node is waiting for approval',
+          `On a member, check that \`robonet requests\` shows the fingerprint ${status.self.fingerprint}, then approve it there.`,
         ),
       );
       break;
@@ -79,10 +77,10 @@ function ownProblems(status: StatusView, interfacesUsed: number | null): readonl
         problem(
           'IDENTITY_CONTESTED',
           'critical',
-          status.self.contest?.text ?? reason ?? 'another machine with this identity is alive',
+          status.self.contest?.text ?? reason ?? 'another machine is running with this identity',
           status.self.contest === null
-            ? 'On the machine that is to stay: `robonet identity rotate`; every other one with this identity is refused from then on.'
-            : settleWords(status.self, 'On a voter, or on the machine that is to stay if that is a voter: '),
+            ? 'Run `robonet identity rotate` on the machine you want to keep. Every other machine with this identity is then refused.'
+            : settleWords(status.self, 'On a voter (on the machine you want to keep, if that is a voter), run '),
         ),
       );
       break;
@@ -95,8 +93,8 @@ function ownProblems(status: StatusView, interfacesUsed: number | null): readonl
 function untold({ capabilities }: NodeView): readonly Problem[] {
   const left = capabilities?.skills.slice(advertisedSkills(capabilities).length) ?? [];
   if (left.length === 0) return [];
-  const text = `this node has more skills, folders and labels than it can tell; others do not find it by ${left.join(', ')}`;
-  return [problem('SKILLS_UNTOLD', 'warning', text, 'Have fewer or shorter ones in /etc/robonet/config.yaml, and restart the agent.')];
+  const text = `this node has more skills, folders and labels than it can advertise; omitted: ${left.join(', ')}`;
+  return [problem('SKILLS_UNTOLD', 'warning', text, 'Remove or shorten some in /etc/robonet/config.yaml, and restart the agent.')];
 }
 
 const REPAIR_PROBLEMS = { stalled: 'QUORUM_STALLED', offered: 'REPAIR_OFFERED', unfollowed: 'REPAIR_UNFOLLOWED', forked: 'LEDGER_FORKED' } as const;
@@ -112,9 +110,9 @@ function meshProblems(status: StatusView): readonly Problem[] {
       problem(
         'QUORUM_UNREACHABLE',
         'critical',
-        `only ${String(up)} of ${String(mesh.voters)} voters can be reached, ${String(mesh.quorum)} are needed: nothing can be decided`,
+        `only ${String(up)} of ${String(mesh.voters)} voters are reachable and ${String(mesh.quorum)} are needed: the mesh is read-only`,
         mesh.repairs.find(({ kind }) => kind === 'offered')?.next ??
-          'Bring a voter back; everything local goes on meanwhile. Where they are gone for good: `robonet voters repair`.',
+          'Bring a voter back online; local work continues meanwhile. If the voters are permanently lost, run `robonet voters repair`.',
       ),
     );
   }
@@ -137,7 +135,7 @@ function nodeProblems(node: NodeView, now: Millis): readonly Problem[] {
         'NODE_DOWN',
         'warning',
         `${node.name} is offline, ${since}`,
-        `Check its power and network; if it will not come back: \`robonet node forget ${node.name}\`.`,
+        `Check its power and network. If it is permanently gone, run \`robonet node forget ${node.name}\`.`,
       ),
     );
   }
@@ -146,19 +144,19 @@ function nodeProblems(node: NodeView, now: Millis): readonly Problem[] {
       problem(
         'IDENTITY_CONTESTED',
         'notice',
-        `${node.contest.observers.join(', ')} says: ${node.contest.text}. Nobody else has seen it, and nothing follows from it`,
-        `Nothing, if no disk was copied; then look at ${node.contest.observers.join(', ')}.`,
+        `${node.contest.observers.join(', ')} reports: ${node.contest.text}. No other node has confirmed this, so no action was taken`,
+        `No action is needed. If no disk was copied, check ${node.contest.observers.join(', ')}.`,
       ),
     );
   else if (!node.self && node.contest !== null)
-    problems.push(problem('IDENTITY_CONTESTED', 'critical', node.contest.text, settleWords(node, 'Decide which machine is the copy; then, on a voter: ')));
+    problems.push(problem('IDENTITY_CONTESTED', 'critical', node.contest.text, settleWords(node, 'Decide which machine is the copy. Then, on a voter, run ')));
   if (node.trust?.standing === 'frozen')
     problems.push(
       problem(
         'TRUST_FROZEN',
         'warning',
-        `${node.name} used an incarnation twice, as after a restored backup; its trust is frozen`,
-        `If it is one machine: \`robonet identity settle ${node.name} --restored\` on a voter. If you restored nothing, look for a copy of its disk.`,
+        `${node.name} reused an incarnation number, as happens after restoring a backup; its trust is frozen`,
+        `If you restored it, run \`robonet identity settle ${node.name} --restored\` on a voter. Otherwise look for a copy of its disk.`,
       ),
     );
   if (node.trust?.standing === 'clear' && node.access?.suspended != null)
@@ -168,29 +166,24 @@ function nodeProblems(node: NodeView, now: Millis): readonly Problem[] {
       problem(
         'EQUIVOCATION',
         'critical',
-        `${node.name} signed two different things for one place; its identity is worth nothing any more`,
-        'Its memory was copied while it ran, or its key is in other hands. `robonet leave` on that machine makes it a new one.',
+        `${node.name} signed two conflicting statements; its identity is permanently untrusted`,
+        'It was cloned while running, or its key was stolen. Run `robonet leave` on that machine to give it a new identity.',
       ),
     );
   if (!node.self && node.liveness === 'suspect')
-    problems.push(problem('NODE_SUSPECT', 'notice', `${node.name} has fallen silent`, 'Wait a few seconds: it is being asked.'));
+    problems.push(problem('NODE_SUSPECT', 'notice', `${node.name} is not responding`, 'Wait a few seconds while it is probed.'));
   if (node.unstable)
     problems.push(
       problem(
         'NODE_UNSTABLE',
         'warning',
-        `${node.name} comes and goes`,
-        'Look at its cable, its Wi-Fi reception and its power supply; `robonet doctor` there.',
+        `${node.name} keeps disconnecting`,
+        'Check its cable, Wi-Fi signal and power supply, and run `robonet doctor` on it.',
       ),
     );
   else if (!node.self && node.liveness === 'up' && node.link === 'failing' && node.access?.suspended !== 'quarantine')
     problems.push(
-      problem(
-        'NODE_NOT_REACHED',
-        'notice',
-        `${node.name} is online, but not reachable from here`,
-        'Run `robonet doctor`: something between the two blocks connections.',
-      ),
+      problem('NODE_NOT_REACHED', 'notice', `${node.name} is online, but not reachable from here`, 'Run `robonet doctor` to find what blocks the connection.'),
     );
   for (const condition of node.conditions) {
     if (condition.until !== null) continue;
@@ -199,7 +192,7 @@ function nodeProblems(node: NodeView, now: Millis): readonly Problem[] {
         condition.kind.toUpperCase().replaceAll('-', '_'),
         condition.severity,
         `${node.name}: ${condition.text}`,
-        `\`robonet node ${node.name}\` shows values and duration.`,
+        `Run \`robonet node ${node.name}\` for details.`,
       ),
     );
   }
@@ -208,18 +201,17 @@ function nodeProblems(node: NodeView, now: Millis): readonly Problem[] {
 
 function drainProblem(node: NodeView, stage: DrainStage): Problem {
   const { name } = node;
-  const next = `When its replacement asks to join: \`robonet approve FINGERPRINT --replaces ${name}\`; for good: \`robonet node forget ${name}\`; back: \`robonet node drain ${name} --undo\`.`;
-  if (stage === 'done')
-    return problem('DRAINED', 'notice', isGone(node) ? `${name} was taken out of service, and is off` : `${name} is out of service and safe to unplug`, next);
+  const next = `To replace it: \`robonet approve FINGERPRINT --replaces ${name}\`. To remove it: \`robonet node forget ${name}\`. To return it to service: \`robonet node drain ${name} --undo\`.`;
+  if (stage === 'done') return problem('DRAINED', 'notice', isGone(node) ? `${name} is drained and offline` : `${name} is drained and safe to unplug`, next);
   const look = `\`robonet node drain ${name}\` lists`;
   return isGone(node)
     ? problem(
         'UNPLUGGED_EARLY',
         'warning',
-        `${name} went off before it was safe to unplug`,
-        `${look} what was put at risk. If it can be switched on again, do.`,
+        `${name} went offline before it was safe to unplug`,
+        `${look} the affected work. Power the node on again if you can.`,
       )
-    : problem('DRAINING', 'notice', `${name} is being taken out of service: do not unplug it yet`, `${look} what it still holds.`);
+    : problem('DRAINING', 'notice', `${name} is draining: do not unplug it yet`, `${look} the remaining work.`);
 }
 
 function isGone({ liveness }: NodeView): boolean {
@@ -228,7 +220,7 @@ function isGone({ liveness }: NodeView): boolean {
 
 function settleWords(node: NodeView, lead: string): string {
   const [first, second] = node.contest?.holders ?? [];
-  return `${lead}\`robonet identity settle ${node.name} --copy ${second?.boot ?? 'BOOT'}\` if the one that came later is the copy${first === undefined ? '' : `, \`--copy ${first.boot}\` if the first one is`}.`;
+  return `${lead}\`robonet identity settle ${node.name} --copy ${second?.boot ?? 'BOOT'}\` if the newer machine is the copy${first === undefined ? '' : `, \`--copy ${first.boot}\` if the older one is`}.`;
 }
 
 function waiting({ requests }: StatusView): readonly Problem[] {
@@ -246,7 +238,7 @@ function commands({ approvals }: StatusView): readonly Problem[] {
     if (phase !== 'open' && phase !== 'certified') return [];
     if (asksHere === null || phase !== 'open') {
       const awaited = phase === 'open' ? `approval (${String(given)} of ${String(needed)} voters)` : waitingFor;
-      const text = `request ${number} (${what}) ${awaited === null ? 'is running' : `waits for ${awaited}`}`;
+      const text = `request ${number} (${what}) ${awaited === null ? 'is running' : `is waiting for ${awaited}`}`;
       return [problem('COMMAND_PENDING', 'notice', text, `To cancel it, run \`robonet requests cancel ${number}\` on ${by.name} or as an admin.`)];
     }
     return [
@@ -266,8 +258,8 @@ function strangers(status: StatusView): readonly Problem[] {
     return problem(
       'SYBIL_SUSPECTED',
       'warning',
-      `${String(identities)} strange identities asked to join from ${from}; ${String(turnedAway)} attempts were turned away`,
-      'Find that machine; approve only a fingerprint you have read from the screen of a machine of your own.',
+      `${String(identities)} unknown identities asked to join from ${from}; ${String(turnedAway)} attempts were refused`,
+      'Find that machine. Approve only fingerprints that you have read from your own machines.',
     );
   });
 }

@@ -102,9 +102,9 @@ export async function showNodes(invocation: Invocation, { output, signal }: Verb
       ? []
       : [
           '',
-          'barred identities:',
+          'banned identities:',
           ...status.barred.map(({ name, fingerprint, reason, hardware }) =>
-            printable(`  ${name} (${fingerprint}): ${reason}${hardware === null ? '' : `; its machine too (${hardware})`}`),
+            printable(`  ${name} (${fingerprint}): ${reason}${hardware === null ? '' : `; hardware also banned (${hardware})`}`),
           ),
         ]),
     ...(status.closed.length === 0 ? [] : ['', 'closed identities:', ...status.closed.map((closed) => `  ${closedWords(closed)}`)]),

@@ -10,8 +10,8 @@ import { parseBytes } from '#core/terminal/size.ts';
 import { PRIORITIES } from '#mesh/queue/job.ts';
 import { parseShare } from './waves.ts';
 
-const taskArgument: ArgumentSpec = { form: '<task>', text: 'its number; on the node that asked or ran it the first digits are enough' };
-const followOption: OptionSpec = { flags: '--follow', text: 'with --json: a document for each piece of output as it comes' };
+const taskArgument: ArgumentSpec = { form: '<task>', text: 'the task ID; a prefix is enough on the node that submitted or ran it' };
+const followOption: OptionSpec = { flags: '--follow', text: 'with --json: print a document for each chunk of output' };
 const skillArgument: ArgumentSpec = { form: '<skill>', text: 'a skill from the setting `skills`' };
 const skillNodesOption: OptionSpec = { flags: '--on <node>', text: 'only on this node (repeatable)', repeatable: true, complete: nodeNames };
 const outputOptions: readonly OptionSpec[] = [
@@ -26,52 +26,52 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 'run',
-        summary: 'run a command on the node that fits best',
+        summary: 'run a command on the best available node',
         description:
-          'Standard input goes in (with --all, a pipe or file goes to every node); output, errors and exit code come back as if it had run here. It runs without rights, within limits, in a folder of its own, and everything that it starts ends with it. Needs: cores=4, memory=2G, disk=10G, trust=0.6 (at least), arch=arm64, gpu, a skill such as ai-inference, or a label such as room=attic. Nodes that are not trusted yet get work only where --on names them or the needs say how much trust is enough.',
+          'Standard input is forwarded (with --all, a pipe or file goes to every node), and output, errors and the exit code come back. The command runs unprivileged in a sandbox with resource limits and its own working directory; its child processes end with it. --needs takes minimums (cores=4, memory=2G, disk=10G, trust=0.6), arch=arm64, gpu, a skill such as ai-inference, or a label such as room=attic. Nodes that are not yet trusted get work only if --on names them or --needs sets a trust level.',
         arguments: [
-          { form: '[command...]', text: 'after --, the program first; no shell reads it. With --script or --skill: what that is given', isForeign: true },
+          { form: '[command...]', text: 'the program and its arguments, after --; no shell is used. With --script or --skill: the arguments', isForeign: true },
         ],
         options: [
           ...under('Where', [
-            { flags: '--needs <list>', text: 'what the node must have (repeatable, or separated by commas)', repeatable: true },
-            { flags: '--prefer <list>', text: 'the same, where there is a choice', repeatable: true },
-            { flags: '--on <node>', text: 'this very node (with --all: repeatable)', repeatable: true, complete: nodeNames },
-            { flags: '--why', text: 'say which nodes fit, their points, and what decided' },
+            { flags: '--needs <list>', text: 'requirements for the node (repeatable, or comma-separated)', repeatable: true },
+            { flags: '--prefer <list>', text: 'like --needs, but only a preference', repeatable: true },
+            { flags: '--on <node>', text: 'run on this node (repeatable with --all)', repeatable: true, complete: nodeNames },
+            { flags: '--why', text: 'show the matching nodes, their scores and the deciding factor' },
           ]),
           ...under('On many nodes', [
             {
               flags: '--all',
-              text: 'on every node that has what is needed, equal results together',
+              text: 'run on every matching node and group identical results',
               conflicts: ['prefer', 'why', 'detach', 'repeatable', 'priority'],
             },
             {
               flags: '--nodes <nodes>',
-              text: 'like --all, on the best so many of them (3, or 25%)',
+              text: 'like --all, on this many of the best nodes (3, or 25%)',
               parse: parseShare,
               conflicts: ['all', 'on', 'detach', 'repeatable', 'priority'],
             },
-            { flags: '--spread <label>', text: '--nodes: evenly over the values of this label, such as room' },
-            { flags: '--canary <nodes>', text: '--all: on so many first (3, or 10%), and on the others only where all of these did well', parse: parseShare },
-            { flags: '--batch <nodes>', text: '--all: on so many at one time (3, or 25%)', parse: parseShare },
+            { flags: '--spread <label>', text: '--nodes: spread evenly over the values of this label, such as room' },
+            { flags: '--canary <nodes>', text: '--all: run on this many first (3, or 10%), and continue only if all succeed', parse: parseShare },
+            { flags: '--batch <nodes>', text: '--all: run on this many at a time (3, or 25%)', parse: parseShare },
             {
               flags: '--max-failed <nodes>',
-              text: '--all: go no further where it fails on more (3, or 10%; default with --canary or --batch: 0)',
+              text: '--all: stop after more than this many failures (3, or 10%; default with --canary or --batch: 0)',
               parse: parseShare,
             },
           ]),
-          ...under('What it gets', [
-            { flags: '--file <path>', text: 'a file of this machine that it finds in its folder (repeatable)', repeatable: true },
+          ...under('Input and limits', [
+            { flags: '--file <path>', text: 'copy this local file into its working directory (repeatable)', repeatable: true },
             {
               flags: '--from-store <name>',
-              text: 'a stored object that it finds in its folder; nodes that hold it are preferred (repeatable)',
+              text: 'copy this stored object into its working directory; nodes that hold it are preferred (repeatable)',
               repeatable: true,
             },
-            { flags: '--script <path>', text: 'run this file of this machine, by the interpreter that its first line names (default: sh)' },
+            { flags: '--script <path>', text: 'run this local script with the interpreter on its first line (default: sh)' },
             { flags: '--skill <name>', text: 'run a skill of a plugin, or one from the setting `skills`', conflicts: ['script'] },
-            { flags: '--env <name=value>', text: 'a variable for it (repeatable)', repeatable: true },
-            { flags: '--no-input', text: 'leave standard input alone, for example in a loop that reads it' },
-            { flags: '--memory <size>', text: "the most that it may take (default: half of the node's)", parse: parseBytes },
+            { flags: '--env <name=value>', text: 'set an environment variable (repeatable)', repeatable: true },
+            { flags: '--no-input', text: 'do not read standard input, for example inside a `while read` loop' },
+            { flags: '--memory <size>', text: "memory limit (default: half of the node's memory)", parse: parseBytes },
             { flags: '--timeout <duration>', text: 'stop it after this time, at most 24h', parse: parseDuration, default: 3_600_000, defaultText: '1h' },
           ]),
           ...under('Result files', [
@@ -83,56 +83,60 @@ export const commands: readonly CommandGroup[] = [
             },
           ]),
           ...grantOptions,
-          ...under('When it has to wait, or its node is lost', [
-            { flags: '--priority <level>', text: 'who goes first where there is no room for all (default: normal)', choices: PRIORITIES },
-            { flags: '--repeatable', text: 'begin it again on another node where its own is lost; it gets neither files nor standard input' },
-            { flags: '--detach', text: 'print the number of the task and leave it running' },
+          ...under('Queueing and retries', [
+            { flags: '--priority <level>', text: 'queue priority when all nodes are busy (default: normal)', choices: PRIORITIES },
+            { flags: '--repeatable', text: 'restart it on another node if its node fails; it cannot use --file or standard input' },
+            { flags: '--detach', text: 'print the task ID and leave it running' },
           ]),
-          { ...followOption, text: `${followOption.text}; on many nodes: each result as it comes` },
+          { ...followOption, text: `${followOption.text}; on many nodes, print each result as it arrives` },
           dryRunOption,
         ],
         examples: [
           ['robonet run -- uname -a', 'anywhere'],
-          ['robonet run --needs cores=4,memory=2G --why -- make -j4', 'where it fits, and why there'],
-          ['robonet run --on attic-pi -- sh -c "dmesg | tail"', 'one node; a shell where one is wanted'],
+          ['robonet run --needs cores=4,memory=2G --why -- make -j4', 'pick a node and show why'],
+          ['robonet run --on attic-pi -- sh -c "dmesg | tail"', 'use a shell on one node'],
           ['robonet run --on door-pi --device /dev/video0 --output door.jpg -- fswebcam door.jpg', 'use a camera and fetch the picture'],
-          ['robonet run --script cleanup.sh --all -- /srv/cache', 'a script from here, everywhere'],
+          ['robonet run --script cleanup.sh --all -- /srv/cache', 'run a local script on every node'],
           ['robonet run --needs ai-inference -- python3 - < classify.py', 'a program from standard input'],
-          ['robonet run --file model.bin --file classify.py -- python3 classify.py model.bin', 'with files from here'],
+          ['robonet run --file model.bin --file classify.py -- python3 classify.py model.bin', 'send local files with it'],
           [
             'for f in *.wav; do robonet run --detach --repeatable -- convert "$f"; done',
-            'many at once: those that find no room wait, and `robonet tasks` shows their places',
+            'submit many; they queue when all nodes are busy, and `robonet tasks` shows the queue',
           ],
-          ['robonet run --all --timeout 10s -- uname -r', 'everywhere at once; equal results stand together, silent nodes are named'],
-          ['robonet run --all --canary 1 --batch 25% --max-failed 10% -- ./convert', 'on one, then on a quarter at a time, as long as it does well'],
+          ['robonet run --all --timeout 10s -- uname -r', 'on all nodes at once; identical results are grouped, and unresponsive nodes listed'],
+          ['robonet run --all --canary 1 --batch 25% --max-failed 10% -- ./convert', 'on one node first, then a quarter at a time, until more than 10% fail'],
         ],
         exits: [
-          [EXIT.ok, 'the exit code of the command, whatever it is'],
-          [EXIT.failed, 'ended: by its time, its output, or a person'],
+          [EXIT.ok, "the command's own exit code"],
+          [EXIT.failed, 'timed out, exceeded the output limit, or was cancelled'],
           [EXIT.partlyFailed, '--all: some failed'],
-          [EXIT.tryAgain, 'no node takes it, or the queue is full; --all: some were silent, none failed'],
-          [EXIT.unavailable, 'no node has what is needed, the outcome is unknown, or the agent is not running'],
+          [EXIT.tryAgain, 'no node accepts it, or the queue is full; --all: some nodes did not respond, none failed'],
+          [EXIT.unavailable, 'no node meets the requirements, the outcome is unknown, or the agent is not running'],
         ],
         run: async (invocation, context) => (await import('./run-command.ts')).runCommand(invocation, context),
       },
       {
         name: 'task',
-        summary: 'the output and exit code of a task, from any node, for a day',
+        summary: "show a task's output and exit code, from any node, for up to a day",
         arguments: [taskArgument],
         options: [followOption, ...outputOptions],
         examples: [
-          ['robonet task 3fa9c2d10b6e77a4', 'again what `robonet run` showed; waits where it still runs'],
-          ['robonet task cancel 3fa9c2d10b6e77a4', 'end it, with everything that it has started'],
+          ['robonet task 3fa9c2d10b6e77a4', 'replay the output; waits if the task is still running'],
+          ['robonet task cancel 3fa9c2d10b6e77a4', 'stop it and its child processes'],
         ],
-        exits: [[EXIT.ok, 'the exit code of the command, whatever it is'], [EXIT.badInput, 'no such task'], unknown],
+        exits: [[EXIT.ok, "the command's own exit code"], [EXIT.badInput, 'no such task'], unknown],
         verbs: [
           {
             name: 'cancel',
-            summary: 'end a task wherever it runs; what it has written is kept',
+            summary: 'stop a task on any node; its output so far is kept',
             arguments: [taskArgument],
             options: [dryRunOption],
             examples: [['robonet task cancel 3fa9c2d10b6e77a4', 'from any node']],
-            exits: [[EXIT.tryAgain, 'a node that may run it could not be reached: it ends it when it is back'], [EXIT.badInput, 'no such task'], agentSilent],
+            exits: [
+              [EXIT.tryAgain, 'a node that may be running it is unreachable; it stops the task when it reconnects'],
+              [EXIT.badInput, 'no such task'],
+              agentSilent,
+            ],
             run: async (invocation, context) => (await import('./run-command.ts')).cancelTask(invocation, context),
           },
           {
@@ -166,8 +170,8 @@ export const commands: readonly CommandGroup[] = [
       },
       {
         name: 'tasks',
-        summary: 'what waits here, and what was run from here or on this node in the last day',
-        examples: [['robonet tasks --json | jq -r ".tasks[] | select(.exitCode != 0) | .id"', 'those that failed']],
+        summary: "list queued tasks, and the last day's tasks submitted or run on this node",
+        examples: [['robonet tasks --json | jq -r ".tasks[] | select(.exitCode != 0) | .id"', 'list failed tasks']],
         exits: [agentSilent],
         run: async (invocation, context) => (await import('./run-command.ts')).listTasks(invocation, context),
       },
@@ -180,19 +184,23 @@ export const commands: readonly CommandGroup[] = [
         name: 'drain',
         summary: 'take a node out of service, and say when it is safe to unplug',
         description:
-          'Nothing new begins there, what runs comes to its end, results that no other node has are copied, and the mesh gives its vote to another one. From another node this takes the approval of the voters, which they give by themselves.',
+          "The node accepts no new tasks, finishes running ones, copies results that no other node has, and hands over its vote. Draining from another node needs the voters' approval, which is automatic.",
         arguments: [nodeArgument],
-        options: [{ flags: '--undo', text: 'back into service' }, { flags: '--no-wait', text: 'only begin; run it again to see how far it is' }, dryRunOption],
+        options: [
+          { flags: '--undo', text: 'return the node to service' },
+          { flags: '--no-wait', text: 'start draining and return; run it again to see progress' },
+          dryRunOption,
+        ],
         examples: [
-          ['robonet node drain attic-pi', 'waits until it is safe to unplug; Ctrl-C ends the waiting only'],
-          ['robonet node drain attic-pi --undo', 'it works again'],
+          ['robonet node drain attic-pi', 'waits until it is safe to unplug; Ctrl-C stops waiting, not the drain'],
+          ['robonet node drain attic-pi --undo', 'it accepts tasks again'],
           ['robonet approve ABCD-EFGH-IJKL-MNOP --replaces attic-pi', 'its replacement takes its name and role'],
         ],
         exits: [
-          [EXIT.ok, 'safe to unplug; with --no-wait: it has begun'],
-          [EXIT.failed, 'it went off too early; what was put at risk is listed'],
+          [EXIT.ok, 'safe to unplug; with --no-wait: the drain has started'],
+          [EXIT.failed, 'the node went offline too early; the affected work is listed'],
           [EXIT.badInput, 'no such node'],
-          [EXIT.unavailable, 'it cannot be reached, or the agent is not running'],
+          [EXIT.unavailable, 'the node is unreachable, or the agent is not running'],
           refused,
         ],
         run: async (invocation, context) => (await import('./drain-command.ts')).drainNode(invocation, context),

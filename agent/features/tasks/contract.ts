@@ -27,7 +27,7 @@ export interface DrainView {
   readonly account: DrainAccount | null;
 }
 
-const taskNumber = z.string().regex(/^[0-9a-f]{4,16}$/, { error: 'expected the 16 digits of a task, or the first of them' });
+const taskNumber = z.string().regex(/^[0-9a-f]{4,16}$/, { error: 'expected a 16-digit task ID or a prefix of one' });
 
 export interface TasksInterface {
   /** Adds skills that are not commands from the configuration. The providing feature announces them. */
@@ -178,12 +178,12 @@ export const contract = {
     },
   },
   events: {
-    TASK_STARTED: 'this node runs a command for somebody; the event names who asked',
-    TASK_AGAIN: 'a node is gone that ran a repeatable task; it begins again on another one',
-    TASK_REFUSED: 'this node was cut off while it ran a command; the result came too late and is not heard',
-    DRAIN_BEGAN: 'this node is taken out of service: it begins nothing new and gives away what it alone holds',
-    DRAIN_DONE: 'this node holds nothing any more that others need: it is safe to unplug',
-    DRAIN_AGAIN: 'this node was safe to unplug and is so no more, because a node that keeps something for it is away',
+    TASK_STARTED: 'this node started a task; the event names the node that submitted it',
+    TASK_AGAIN: 'a node running a repeatable task failed; the task restarts on another node',
+    TASK_REFUSED: 'this node was partitioned while running a task; its late result was discarded',
+    DRAIN_BEGAN: 'this node is draining: it accepts no new tasks and hands over data that no other node has',
+    DRAIN_DONE: 'this node is drained and safe to unplug',
+    DRAIN_AGAIN: 'this node is no longer safe to unplug, because a node holding its copies is offline',
     DRAIN_ENDED: 'this node is back in service',
   },
 } as const satisfies Contract;

@@ -116,7 +116,7 @@ export class Dispatcher {
     const untold = {
       state: 'cancelled',
       exitCode: null,
-      reason: `${reason}; ${node.name} cannot be told now and ends it when it is back`,
+      reason: `${reason}; ${node.name} is unreachable and will stop it when it reconnects`,
       tookMs: null,
     } as const;
     if (isElsewhere) this.#recalled.set(task, untold);
@@ -267,7 +267,7 @@ export class Dispatcher {
     task.move({ attempt });
     if (node !== null) task.move({ state: 'running', node: { aid: node, name: peers.nameOf(node) } });
     this.#watch(task);
-    if (node === this.#parts.peers.self.aid) setImmediate(() => this.#lose(id, interrupted('this node was restarted while it ran it')));
+    if (node === this.#parts.peers.self.aid) setImmediate(() => this.#lose(id, interrupted('this node restarted while running it')));
     else if (node !== null) this.#follow(node, task);
   }
 
@@ -278,7 +278,7 @@ export class Dispatcher {
         if (lost !== null) this.#lose(id, lost);
       })
       .catch((error: unknown) => {
-        this.#parts.log('error', `task ${id} is not followed any more: ${messageOf(error)}`);
+        this.#parts.log('error', `lost track of task ${id}: ${messageOf(error)}`);
       });
   }
 
@@ -294,10 +294,10 @@ export class Dispatcher {
     const node = this.#parts.peers.nameOf(event.node);
     const untold = this.#recalled.get(task);
     if (untold !== undefined) return task.end(untold);
-    if (event.kind === 'unknown') return giveUp(task, this.#lost.get(event.id) ?? `${node} is gone, and so are all that had it before`);
+    if (event.kind === 'unknown') return giveUp(task, this.#lost.get(event.id) ?? `${node} is offline, as are all nodes that ran it before`);
     this.#lostBy.set(task, event.node);
     task.move({ state: 'waiting', node: this.#parts.peers.self, attempt: event.attempt });
-    const text = `${node} is gone: '${printable(task.view.command.join(' ')).slice(0, 100)}' begins again elsewhere`;
+    const text = `${node} is offline: restarting '${printable(task.view.command.join(' ')).slice(0, 100)}' on another node`;
     this.#parts.peers.mesh.record({ code: 'TASK_AGAIN', severity: 'notice', text, data: { task: event.id, node: event.node, attempt: event.attempt } });
   }
 
@@ -315,5 +315,8 @@ export class Dispatcher {
 
 function fullQueue({ why, retryAfterMs }: Extract<QueueEvent, { kind: 'refused' }>, waiting: number): Fault {
   const retry = `retry after ${formatDuration(retryAfterMs)}`;
-  return new Fault('RN-TASK-009', why === 'full' ? `${String(waiting)} tasks wait here; ${retry}` : `too many of your tasks wait here; ${retry}`);
+  return new Fault(
+    'RN-TASK-009',
+    why === 'full' ? `${String(waiting)} tasks are queued on this node; ${retry}` : `too many of your tasks are queued on this node; ${retry}`,
+  );
 }

@@ -63,10 +63,10 @@ export function storedWords(stored: DrainAccount['stored']): readonly string[] {
 
 /** Tasks of an account in one line. */
 export function heldWords({ running, results, more, stored }: Pick<DrainAccount, 'running' | 'results' | 'more' | 'stored'>): string {
-  const list = (tasks: readonly HeldTask[]): string => tasks.map(({ id, command, by }) => `${id} (${command}, asked for at ${by})`).join(', ');
+  const list = (tasks: readonly HeldTask[]): string => tasks.map(({ id, command, by }) => `${id} (${command}, submitted on ${by})`).join(', ');
   return [
-    running.length === 0 ? '' : `not finished there: ${list(running)}`,
-    results.length === 0 ? '' : `with a result that is nowhere else: ${list(results)}`,
+    running.length === 0 ? '' : `unfinished: ${list(running)}`,
+    results.length === 0 ? '' : `results with no other copy: ${list(results)}`,
     more === 0 ? '' : `${String(more)} more`,
     ...storedWords(stored),
   ]

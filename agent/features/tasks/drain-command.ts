@@ -28,8 +28,8 @@ export async function drainNode(invocation: Invocation, context: VerbContext): P
   const name = printable(node.name);
   if (invocation.flag('dryRun')) {
     const would = isOver
-      ? `take ${name} back into service`
-      : `begin nothing new on ${name}, wait for what runs there, copy results that only it has, move its stored data, and hand on its vote`;
+      ? `return ${name} to service`
+      : `stop scheduling on ${name}, wait for its running tasks, copy results that only it has, move its stored data, and hand over its vote`;
     const isInService = node.capabilities?.drain === undefined;
     if (node.self || isInService === isOver) return sayWould(context, would);
     if (!isOver) checkReachable(node);
@@ -43,23 +43,23 @@ export async function drainNode(invocation: Invocation, context: VerbContext): P
   if (view.stage === 'done') {
     output.line(`${name} is safe to unplug.`);
     output.note(
-      `its replacement takes its place with \`robonet approve FINGERPRINT --replaces ${name}\`; \`robonet node forget ${name}\` removes it for good, \`robonet node drain ${name} --undo\` brings it back`,
+      `To replace it: \`robonet approve FINGERPRINT --replaces ${name}\`. To remove it: \`robonet node forget ${name}\`. To return it to service: \`robonet node drain ${name} --undo\`.`,
     );
     return EXIT.ok;
   }
   if (view.stage !== 'cut-short') {
-    output.line(`${name} is being taken out of service: do not unplug it yet.`, ...heldLines(view));
+    output.line(`${name} is draining: do not unplug it yet.`, ...heldLines(view));
     return EXIT.ok;
   }
-  output.line(`${name} went off before it was safe to unplug. Put at risk:`, ...heldLines(view));
-  output.note('if it can be switched on again, it goes on where it was; commands that ran there have ended');
+  output.line(`${name} went offline before it was safe to unplug. Affected:`, ...heldLines(view));
+  output.note('Power it on again to resume the drain. Tasks that were running on it have ended.');
   return EXIT.failed;
 }
 
 function checkReachable(node: NodeView): void {
   if (!node.self && node.liveness !== 'up')
-    throw new Fault('RN-MESH-023', `${node.name} cannot be reached: only a node that answers can give away what it holds`, {
-      next: `If it will not come back: \`robonet node forget ${node.name}\`.`,
+    throw new Fault('RN-MESH-023', `${node.name} cannot be reached: only an online node can be drained`, {
+      next: `If it is permanently gone, run \`robonet node forget ${node.name}\`.`,
     });
 }
 
@@ -68,7 +68,7 @@ async function begin(client: AgentClient, node: NodeView, context: VerbContext):
   await approved(client, await client.call('drain', { node: node.aid, isOver: false }), context);
   const deadline = performance.now() + BEGIN_MS_MAX;
   while ((await client.call('drain-view', { node: node.aid }, { signal: context.signal })).stage === 'in-service') {
-    if (performance.now() > deadline) throw new Fault('RN-MESH-023', `${node.name} was told, and has not begun`);
+    if (performance.now() > deadline) throw new Fault('RN-MESH-023', `${node.name} received the request but has not started draining`);
     await pause();
   }
 }
@@ -87,7 +87,7 @@ async function settled(client: AgentClient, node: NodeView, { output, signal }: 
   for (;;) {
     const view = await client.call('drain-view', { node: node.aid }, { signal });
     if (view.stage === 'done' || view.stage === 'cut-short') return view;
-    if (view.stage === 'in-service') throw new Fault('RN-MESH-072', `${node.name} was taken back into service meanwhile`);
+    if (view.stage === 'in-service') throw new Fault('RN-MESH-072', `${node.name} was returned to service during the drain`);
     const lines = [...heldLines(view), ...waitingFor(await client.call('status', {}, { signal }), view)];
     const text = lines.join('\n');
     if (text !== told) output.note(`do not unplug ${printable(node.name)} yet:`, ...lines);
@@ -97,15 +97,15 @@ async function settled(client: AgentClient, node: NodeView, { output, signal }: 
 }
 
 function heldLines({ stage, account }: DrainView): readonly string[] {
-  if (account === null) return ['  what it holds is not known at this node'];
+  if (account === null) return ['  its remaining work is not known on this node'];
   const { running, results, more, vote, stored } = account;
   const isGone = stage === 'cut-short';
   return [
-    ...running.map(({ id, command, by }) => printable(`  task ${id} ${isGone ? 'ran' : 'runs'} there, asked for at ${by}: ${command}`)),
-    ...results.map(({ id, command, by }) => printable(`  the result of task ${id} is nowhere else, asked for at ${by}: ${command}`)),
+    ...running.map(({ id, command, by }) => printable(`  task ${id} ${isGone ? 'was running' : 'is running'}, submitted on ${by}: ${command}`)),
+    ...results.map(({ id, command, by }) => printable(`  the result of task ${id} has no other copy, submitted on ${by}: ${command}`)),
     ...(more === 0 ? [] : [`  ${String(more)} more tasks`]),
     ...storedWords(stored).map((text) => `  ${text}`),
-    ...(vote === 'none' ? [] : [vote === 'only' ? '  it has the only vote of the mesh' : '  it has a vote']),
+    ...(vote === 'none' ? [] : [vote === 'only' ? '  it is the only voter' : '  it is a voter']),
     ...(running.length + results.length + more === 0 && vote === 'none' && stored === undefined ? ['  nothing'] : []),
   ];
 }
@@ -115,9 +115,8 @@ function waitingFor({ approvals }: StatusAnswer, { aid, name, account }: DrainVi
   const request = approvals.find(
     ({ operation, phase, targets }) => operation === 'voter-remove' && phase === 'open' && targets.some((each) => each.aid === aid),
   );
-  if (request !== undefined)
-    return [`  a person at another voter than ${printable(name)} has to agree that it loses its vote: \`robonet approve ${shortId(request)}\``];
-  return account?.vote === 'only' ? ['  the mesh gives another machine a vote when one has proved reliable; `robonet voters add NODE` does so now'] : [];
+  if (request !== undefined) return [`  to remove its vote, run \`robonet approve ${shortId(request)}\` on a voter other than ${printable(name)}`];
+  return account?.vote === 'only' ? ['  the vote moves once another node has proved reliable; to move it now, run `robonet voters add NODE`'] : [];
 }
 
 async function pause(): Promise<void> {

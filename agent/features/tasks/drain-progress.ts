@@ -60,7 +60,7 @@ export class Drain {
     try {
       await this.#round();
     } catch (error) {
-      this.#parts.log('warning', `what this node still holds cannot be found out: ${messageOf(error)}`);
+      this.#parts.log('warning', `cannot determine this node's remaining work: ${messageOf(error)}`);
     }
     if (!this.#isOver) this.#timer = setTimeout(() => void this.#look(), LIMITS.lookMs).unref();
   }
@@ -81,8 +81,7 @@ export class Drain {
     const wasSafe = this.#stage === 'done';
     this.#stage = stage;
     onStage(stage);
-    if (stage === 'done')
-      node.record({ code: 'DRAIN_DONE', severity: 'notice', text: 'this node holds nothing any more that others need: it is safe to unplug' });
+    if (stage === 'done') node.record({ code: 'DRAIN_DONE', severity: 'notice', text: 'this node is drained and safe to unplug' });
     else if (wasSafe) node.record({ code: 'DRAIN_AGAIN', severity: 'notice', text: 'this node is needed again: it is not safe to unplug' });
   }
 

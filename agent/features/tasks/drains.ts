@@ -64,7 +64,7 @@ export class Drains {
     this.handlers = {
       drain: async ({ node: who, isOver }) => {
         const { self, state } = node.status();
-        if (state !== 'member') throw new Fault('RN-MESH-005', 'this node belongs to no mesh: nobody could take over what it holds');
+        if (state !== 'member') throw new Fault('RN-MESH-005', 'this node belongs to no mesh, so no other node can take over its work');
         if (who !== self.aid) return node.drain([who], isOver);
         await (isOver ? this.#end() : this.#begin());
         return { request: null, value: null };
@@ -82,7 +82,7 @@ export class Drains {
   start(): void {
     this.#unsubscribe = this.#options.node.onEvent((event) => {
       this.#onEvent(event).catch((error: unknown) => {
-        this.#options.log('warning', `what was put at risk cannot be told: ${messageOf(error)}`);
+        this.#options.log('warning', `cannot report the affected work: ${messageOf(error)}`);
       });
     });
     if (!existsSync(this.#mark)) return;
@@ -100,7 +100,7 @@ export class Drains {
     const since = Date.now();
     replaceFile(this.#mark, utf8(String(since)));
     this.#change('tasks');
-    const text = 'this node is taken out of service: do not unplug it before it says that it is safe';
+    const text = 'this node is draining: do not unplug it until it reports that it is safe';
     this.#options.node.record({ code: 'DRAIN_BEGAN', severity: 'notice', text });
     this.#work(since);
     return NOTHING;
@@ -170,8 +170,8 @@ export class Drains {
     if (member === undefined || drain === undefined || drain === 'done') return;
     const { heldWords } = await import('#agent/features/tasks/drain-account.ts');
     const held = heldWords(account);
-    const vote = account.vote === 'none' ? '' : '; it still had a vote';
-    const text = `${member.name} went off before it was safe to unplug${held === '' ? '' : `: ${held}`}${vote}`;
+    const vote = account.vote === 'none' ? '' : '; it was still a voter';
+    const text = `${member.name} went offline before it was safe to unplug${held === '' ? '' : `: ${held}`}${vote}`;
     node.record({ code: 'UNPLUGGED_EARLY', severity: 'warning', text, data: { node: aid, running: account.running.length, results: account.results.length } });
   }
 }

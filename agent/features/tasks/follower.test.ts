@@ -40,7 +40,7 @@ afterEach(() => void vi.useRealTimers());
 
 it('a task whose node was restarted has an unknown outcome (K-10)', async () => {
   const { view } = await followed([{ task: null, output: new Uint8Array(0) }]);
-  expect([view.state, view.reason]).toEqual(['unknown', 'interrupted: cellar was restarted and does not know it any more: the outcome is unknown']);
+  expect([view.state, view.reason]).toEqual(['unknown', 'interrupted: cellar restarted and no longer has the task: the outcome is unknown']);
 });
 
 it('so has one whose node is silent for too long, and what it says later is not heard (K-10)', async () => {

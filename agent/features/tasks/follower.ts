@@ -35,12 +35,12 @@ export async function follow(peers: Peers, source: string, task: Task, { isCopy 
       for await (const { task: view, output } of peers.follow(source, id, start, bytesMax, reads >= CALLS_BEFORE_STREAM)) {
         if (isSettled()) return null;
         heardAt = performance.now();
-        if (heardAt - beganAt > msMax) return `${node.name} has not brought all of it within ${formatDuration(msMax)}`;
-        if (view === null || (!isCopy && view.attempt !== attempt)) return interrupted(`${node.name} was restarted and does not know it any more`);
+        if (heardAt - beganAt > msMax) return `${node.name} did not send the full output within ${formatDuration(msMax)}`;
+        if (view === null || (!isCopy && view.attempt !== attempt)) return interrupted(`${node.name} restarted and no longer has the task`);
         if (isCopy && hasMoved(task, view)) break;
-        if (task.transcript.length + output.length > TRANSCRIPT_BYTES_MAX) return `${node.name} tells of more output than there can be`;
+        if (task.transcript.length + output.length > TRANSCRIPT_BYTES_MAX) return `${node.name} reported more output than the limit allows`;
         if (output.length > 0) task.copy(output);
-        if (!isCopy && view.state === 'unknown') return interrupted(`${node.name} was stopped or lost power while it ran it`);
+        if (!isCopy && view.state === 'unknown') return interrupted(`${node.name} was stopped or lost power while running it`);
         const { state, exitCode, reason, tookMs, outputBytes } = view;
         if (state !== 'waiting' && state !== 'running' && task.transcript.length >= outputBytes) task.end({ state, exitCode, reason, tookMs });
       }
@@ -52,7 +52,7 @@ export async function follow(peers: Peers, source: string, task: Task, { isCopy 
       if (peers.isClosed) return 'this node is stopping';
       // A link that was made while the peer was a newcomer takes small answers only, until it is made anew.
       if (error.code === 'RN-MESH-022' && bytesMax > LIMITS.pieceBytesNewcomer) bytesMax = LIMITS.pieceBytesNewcomer;
-      else if (performance.now() - heardAt > LIMITS.silentMsMax) return `${node.name} has been silent for ${formatDuration(LIMITS.silentMsMax)}`;
+      else if (performance.now() - heardAt > LIMITS.silentMsMax) return `${node.name} has not responded for ${formatDuration(LIMITS.silentMsMax)}`;
       else await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
     }
   }

@@ -80,7 +80,7 @@ it('an endless output is not taken in: what a command may write is all that is k
     liar.aid,
     task,
   );
-  expect(lost).toBe('liar tells of more output than there can be');
+  expect(lost).toBe('liar reported more output than the limit allows');
   expect(task.transcript.length).toBeLessThanOrEqual(LIMITS.outputBytesMax + 5);
 });
 

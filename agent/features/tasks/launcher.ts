@@ -82,7 +82,7 @@ export class Launcher {
       end?.(task === null ? 'busy' : 'accepted');
       return task !== null;
     } catch (error) {
-      end?.(isUnanswered(error) ? 'no answer' : 'refused');
+      end?.(isUnanswered(error) ? 'no response' : 'refused');
       if (!isUnanswered(error)) throw error;
       // No answer: the order may have arrived all the same.
       if ((await this.#isKnownAt(aid, order.id)) === false) throw error;

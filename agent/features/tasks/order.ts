@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { grantSchema } from '#agent/platform/sandbox/grant.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 
-const plainText = z.string().refine((text) => !text.includes('\0'), { error: 'holds a zero byte' });
+const plainText = z.string().refine((text) => !text.includes('\0'), { error: 'contains a zero byte' });
 
 /** Its words, the program first. */
 export const commandWords = z
@@ -21,7 +21,7 @@ export const orderFields = {
   isSkill: z.boolean().optional(),
   environment: z
     .record(z.string().regex(/^[A-Za-z_][A-Za-z0-9_]{0,63}$/), plainText.max(LIMITS.variableCharactersMax))
-    .refine((variables) => Object.keys(variables).length <= LIMITS.variablesMax, { error: 'holds too many variables' }),
+    .refine((variables) => Object.keys(variables).length <= LIMITS.variablesMax, { error: 'has too many variables' }),
   timeoutMs: z.int().min(1).max(LIMITS.timeoutMsMax),
   memoryBytes: z.int().min(LIMITS.memoryBytesMin).nullable(),
   input: z.boolean(),

@@ -69,7 +69,7 @@ export class Peers {
   async read(aid: string, request: RequestOf<'task.read?'>, timeoutMs?: Millis): Promise<ResponseOf<'task.read?'>> {
     const answer = await this.ask(aid, 'task.read?', request, timeoutMs);
     if ((answer.task === null || answer.task.id === request.id) && answer.output.length <= request.bytesMax) return answer;
-    throw new Fault('RN-TASK-003', `the answer is not about task ${request.id}, or is longer than was asked for`);
+    throw new Fault('RN-TASK-003', `the response is not for task ${request.id}, or is longer than requested`);
   }
 
   /** A task's state and its output from `offset` on, as they change. A call gives one response of at most `bytesMax`. */

@@ -65,11 +65,11 @@ export async function place(status: StatusView, constraints: PlacementConstraint
   const patience = (at: number): number => (at === 0 && first.deciding === 'what was preferred' ? LIMITS.preferredMsMax : LIMITS.askedMsMax);
   const asked = await Promise.all(best.map(async (node, at) => ({ ...node, busyPercent: await askBusy(node, patience(at)) })));
   const willing = asked.filter(({ busyPercent }) => busyPercent !== null);
-  if (willing.length === 0) throw new Fault('RN-TASK-002', `${asked.map(({ name }) => name).join(', ')}: none of them takes work from this node now`);
+  if (willing.length === 0) throw new Fault('RN-TASK-002', `${asked.map(({ name }) => name).join(', ')}: not accepting work from this node now`);
   const choice = { ...choose(willing, requestOf(constraints, membersOf(status), seed)), fitting: first.fitting };
   const [favourite] = asked;
   return favourite?.busyPercent === null
-    ? { ...choice, deciding: `${favourite.name} is silent or takes no work; of the others: ${choice.deciding ?? ''}` }
+    ? { ...choice, deciding: `${favourite.name} is unresponsive or not accepting work; among the others: ${choice.deciding ?? ''}` }
     : choice;
 }
 
@@ -77,7 +77,7 @@ export async function place(status: StatusView, constraints: PlacementConstraint
 export async function placeSet(status: StatusView, { command, size, spread, ...constraints }: SetConstraints, askBusy: AskBusy): Promise<Choice> {
   const nodes = membersOf(status).map(factsOf);
   const request = requestOf(constraints, membersOf(status), command.join('\0'));
-  if (size.count === 0) throw new Fault('RN-TASK-003', 'on no node nothing can run: ask for one at least');
+  if (size.count === 0) throw new Fault('RN-TASK-003', 'the number of nodes must be at least 1');
   if (spread !== null && !nodes.some(({ skills }) => skills.some((skill) => skill.startsWith(`${spread}=`))))
     throw new Fault('RN-TASK-001', `no node has a label '${spread}' to spread by`);
   const able = nodes.filter((node) => missesOf(node, request.needs).length === 0);
@@ -89,12 +89,12 @@ export async function placeSet(status: StatusView, { command, size, spread, ...c
       request,
     );
     const lacks = misses.slice(0, LIMITS.askedMax).map(({ node, misses: all }) => `${node.name}: ${all.join(', ')}`);
-    throw new Fault('RN-TASK-001', [`${String(count)} nodes are wanted, and only ${String(able.length)} can do it`, ...lacks].join('; '));
+    throw new Fault('RN-TASK-001', [`${String(count)} nodes were requested, but only ${String(able.length)} meet the requirements`, ...lacks].join('; '));
   }
   const asked = await Promise.all(able.map(async (node) => ({ ...node, busyPercent: await askBusy(node) })));
   const willing = asked.filter(({ busyPercent }) => busyPercent !== null && busyPercent < LIMITS.fullPercent);
   if (willing.length < count)
-    throw new Fault('RN-TASK-002', `${String(count)} nodes are wanted, and only ${String(willing.length)} can take work from this node now`);
+    throw new Fault('RN-TASK-002', `${String(count)} nodes were requested, but only ${String(willing.length)} accept work from this node now`);
   return { ...chooseSet(willing, request, { count, spread }), fitting: able.length };
 }
 
@@ -115,9 +115,9 @@ function requestOf({ needs, prefers, holders }: Omit<PlacementConstraints, 'on'>
 function chosenByPerson(members: readonly NodeView[], on: string, request: Request): Choice {
   const node = factsOf(findMember(members, on));
   const misses = missesOf({ ...node, trusted: true, troubles: [] }, request.needs);
-  if (misses.length > 0) throw new Fault('RN-TASK-001', `${node.name} cannot do it: ${misses.join(', ')}`);
+  if (misses.length > 0) throw new Fault('RN-TASK-001', `${node.name} cannot run it: ${misses.join(', ')}`);
   const { ranked } = choose([{ ...node, trusted: true, troubles: [] }], request);
-  return { ranked, fitting: 1, deciding: 'it was named', misses: [] };
+  return { ranked, fitting: 1, deciding: 'selected with --on', misses: [] };
 }
 
 /** See {@link PlacementView}. */

@@ -67,6 +67,6 @@ it('goes on in memory where there is no disk, and says so once', async () => {
   await file.confirmed();
   file.write([kept(2)], []);
   file.close();
-  expect(said).toEqual([expect.stringContaining('kept in memory only'), expect.stringContaining('must be deleted')]);
+  expect(said).toEqual([expect.stringContaining('kept in memory only'), expect.stringContaining('before the next start, or its tasks will run twice')]);
   expect(file.has(kept(1).order.id)).toBe(false);
 });

@@ -70,7 +70,7 @@ export class QueueFile {
     this.#guard(() => {
       const { journal, records, state } = openJournal(this.#path, createNodeCrypto());
       this.#journal = journal;
-      if (state === 'corrupt') this.#log('warning', `${this.#path} was damaged: tasks that waited may be missing`);
+      if (state === 'corrupt') this.#log('warning', `${this.#path} was damaged: queued tasks may be missing`);
       for (const bytes of records) {
         const { kept, dropped } = this.#understand(bytes);
         if (kept !== undefined) {
@@ -138,7 +138,7 @@ export class QueueFile {
       return decodeMessage(record, bytes);
     } catch (error) {
       if (!isFault(error)) throw error;
-      this.#log('warning', `a task that waited is not understood and does not wait any more: ${error.message}`);
+      this.#log('warning', `dropped a queued task that cannot be decoded: ${error.message}`);
       return {};
     }
   }
@@ -160,7 +160,7 @@ export class QueueFile {
       removeFile(this.#path);
     } catch (error) {
       if (!isFault(error)) throw error;
-      this.#log('error', `${this.#path} must be deleted before the next start, or tasks in it run twice: ${error.message}`);
+      this.#log('error', `delete ${this.#path} before the next start, or its tasks will run twice: ${error.message}`);
     }
   }
 
@@ -170,7 +170,7 @@ export class QueueFile {
     } catch (error) {
       if (!isFault(error)) throw error;
       this.#isBroken = true;
-      this.#log('warning', `tasks that wait are kept in memory only, a restart loses them: ${error.message}`);
+      this.#log('warning', `queued tasks are kept in memory only and will be lost on restart: ${error.message}`);
       this.#discard();
     }
   }

@@ -87,7 +87,7 @@ export async function replay(
   const decoders = { stdout: new TextDecoder(), stderr: new TextDecoder() };
   const onMove = (moved: TaskView, isAnew: boolean): void => {
     if (isAnew) {
-      output.note(`the node that ran it is gone: it begins again, and what it has written so far counts no more`);
+      output.note('its node went offline: the task is restarting, so disregard the output so far');
       for (const stream of ['stdout', 'stderr'] as const) written[stream] = '';
     }
     if (moved.position !== null) output.note(output.notePalette.dim(waitWords(moved)));
@@ -125,7 +125,7 @@ export async function endNow(client: AgentClient, task: TaskView): Promise<TaskV
 
 /** Nobody has room for it yet. */
 export function waitWords({ id, position }: TaskView): string {
-  return `no node has room for it now: it waits, number ${String(position ?? '?')} in the queue (\`robonet task cancel ${id}\` takes it out)`;
+  return `all suitable nodes are busy: queued at position ${String(position ?? '?')} (cancel with \`robonet task cancel ${id}\`)`;
 }
 
 /** "attic, exit code 0, 0.4 s; again: `robonet task 3fa9…`". */
@@ -136,7 +136,7 @@ function endWords({ id, node, state, exitCode, reason, tookMs }: TaskView): stri
     ...(tookMs === null ? [] : [formatDuration(tookMs)]),
     ...(reason === null ? [] : [reason]),
   ];
-  return printable(`${node.name}: ${parts.join(', ')} (the same again: \`robonet task ${id}\`)`);
+  return printable(`${node.name}: ${parts.join(', ')} (replay with \`robonet task ${id}\`)`);
 }
 
 /** Its own exit code where it has one. */

@@ -62,7 +62,7 @@ export async function runEverywhere(
 ): Promise<ExitCode> {
   const { signal } = context;
   const isCareful = care.canary !== null || care.batch !== null;
-  if (!isCareful && care.failedMax !== null) throw new Fault('RN-TASK-003', '--max-failed needs --canary or --batch: all at once cannot be stopped half-way');
+  if (!isCareful && care.failedMax !== null) throw new Fault('RN-TASK-003', '--max-failed needs --canary or --batch; without them all nodes start at once');
   if (!isCareful && !dryRun)
     return report(await runWave(client, request, context, { files, live, outputFolder, input: stdin && teeInput(stdin) }), context, live);
   const nodes = select(await client.call('status', {}, { signal }), request);
@@ -149,7 +149,7 @@ function report({ results, refused, held }: Progress, { output }: VerbContext, a
   const lost: Missing[] = results.flatMap(({ task }) =>
     task.state === 'unknown' ? [{ name: task.node.name, why: task.reason ?? 'the outcome is unknown' }] : [],
   );
-  if (held.length > 0) output.complain(`it goes no further: ${someNames(held.map(({ name }) => name))} did not get it`);
+  if (held.length > 0) output.complain(`stopped after too many failures; skipped ${someNames(held.map(({ name }) => name))}`);
   return reportMissing(output, results.filter(({ task }) => isWell(task)).length, [...failed, ...missing], [...silent, ...lost]);
 }
 

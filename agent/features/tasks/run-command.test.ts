@@ -48,7 +48,7 @@ describe('robonet run', () => {
       await agentWith()
     ).robonet(['run', '--no-input', '--needs', 'cores=2', '--needs', 'gpu', '--env', 'A=b=c', '--', 'sh', '-c', 'exit 3']);
     expect([code, out]).toEqual([3, 'hé\n']);
-    expect(err).toContain('oh!\ncellar: exit code 3, 400 ms (the same again: `robonet task 0123456789abcdef`)');
+    expect(err).toContain('oh!\ncellar: exit code 3, 400 ms (replay with `robonet task 0123456789abcdef`)');
     expect(agent.calls[0]).toEqual([
       'run',
       {
@@ -71,7 +71,7 @@ describe('robonet run', () => {
   it('says why there, and with --dry-run nothing else', async () => {
     const { code, out, err } = await (await agentWith()).robonet(['run', '--why', '--dry-run', '--', 'make', '-j4']);
     expect([code, out]).toEqual([0, 'would run make -j4 on cellar: trusted more\n']);
-    expect(err).toMatch(/cellar +60 +50 +-50 +30 %\n2 nodes fit; cellar is chosen: trusted more/);
+    expect(err).toMatch(/cellar +60 +50 +-50 +30 %\n2 nodes match; cellar is chosen: trusted more/);
   });
 
   it('is one document for scripts, or one for each piece of output', async () => {
@@ -92,8 +92,8 @@ describe('robonet run', () => {
   });
 
   it.each([
-    ['timeout', 'it has not ended within 1 s', 1],
-    ['unknown', 'cellar has been silent for 30 s: the outcome is unknown', 69],
+    ['timeout', 'timed out after 1 s', 1],
+    ['unknown', 'cellar has not responded for 30 s: the outcome is unknown', 69],
   ] as const)('of a task that ended by %s says so, and does not show its exit code', async (state, reason, exit) => {
     const { code, err } = await (await agentWith({ state, reason, exitCode: 143 })).robonet(['run', '--no-input', '--', 'x']);
     expect([code, err]).toEqual([exit, expect.stringContaining(reason)]);
@@ -119,8 +119,8 @@ describe('robonet run', () => {
     expect([code, JSON.parse(out)]).toMatchObject([3, { stdout: 'hé\n', stderr: 'oh!\n', attempt: 2 }]);
     at = 0;
     const { err } = await agent.robonet(['run', '--repeatable', '--', 'x']);
-    expect([...err.matchAll(/number (\d)/g)].map(([, place]) => place)).toEqual(['3', '1', '2']);
-    expect(err).toContain('the node that ran it is gone');
+    expect([...err.matchAll(/position (\d)/g)].map(([, place]) => place)).toEqual(['3', '1', '2']);
+    expect(err).toContain('its node went offline');
     expect(agent.calls[0]).toMatchObject(['run', { repeatable: true, priority: 'urgent', input: false }]);
     expect(await agent.robonet(['run', '--priority', 'high', '--', 'x'])).toMatchObject({ code: 64, err: expect.stringContaining('urgent, normal, low') });
   });
@@ -176,7 +176,7 @@ describe('a script', () => {
 describe('tasks', () => {
   it('are listed with where they ran and how they ended, and can be ended', async () => {
     expect((await (await agentWith()).robonet(['tasks'])).out).toMatch(/0123456789abcdef +exit 3 +cellar +attic .* 400 ms +sh -c exit 3/);
-    expect((await agent.robonet(['task', 'cancel', '0123'])).out).toBe('ended: sh -c exit 3 on cellar\n');
+    expect((await agent.robonet(['task', 'cancel', '0123'])).out).toBe('cancelled: sh -c exit 3 on cellar\n');
     expect((await agent.robonet(['task', 'cancel', '0123', '--dry-run'])).out).toContain('would end sh -c exit 3 on cellar');
     expect(agent.calls.filter(([method]) => method === 'task-cancel')).toHaveLength(1);
   });

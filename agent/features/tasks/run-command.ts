@@ -30,14 +30,14 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
   const repeatable = invocation.flag('repeatable');
   const size = invocation.value('nodes') as Share | undefined; // made by parseShare
   const spread = invocation.text('spread') ?? null;
-  if (spread !== null && size === undefined) throw new Fault('RN-TASK-003', '--spread goes with --nodes: say how many are to be spread');
+  if (spread !== null && size === undefined) throw new Fault('RN-TASK-003', '--spread needs --nodes');
   const isMany = invocation.flag('all') || size !== undefined;
   // A terminal is not shared: commands on many nodes would all wait for typing.
   const reads = invocation.flag('input') && !invocation.flag('detach') && !repeatable && !(isMany && process.stdin.isTTY);
   const script = invocation.text('script');
   const skill = invocation.text('skill');
   if (script === undefined && skill === undefined && invocation.arguments.length === 0)
-    throw new Fault('RN-CLI-001', 'run what? Say `robonet run -- COMMAND`, or --script FILE');
+    throw new Fault('RN-CLI-001', 'no command given: use `robonet run -- COMMAND` or --script FILE');
   const files = await filesAt([...invocation.texts('file'), ...(script === undefined ? [] : [script])]);
   const order = {
     command: [...(script === undefined ? [] : interpreterOf(script)), ...invocation.arguments],
@@ -73,7 +73,7 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
   const [careful] = Object.entries({ '--canary': 'canary', '--batch': 'batch', '--max-failed': 'maxFailed' }).filter(
     ([, name]) => invocation.value(name) !== undefined,
   );
-  if (careful !== undefined) throw new Fault('RN-TASK-003', `${careful[0]} goes with --all: one node is not done in parts`);
+  if (careful !== undefined) throw new Fault('RN-TASK-003', `${careful[0]} needs --all`);
   if (on.length > 1) throw new Fault('RN-TASK-003', `${String(on.length)} nodes are named; add --all to run it on each of them`);
   let request: RunRequest = {
     ...order,
@@ -117,7 +117,7 @@ async function watched(client: AgentClient, { placement }: RunAnswer, task: Task
   } catch (error) {
     if (!context.signal.aborted) throw error;
     const ended = await endNow(client, task);
-    if (!isOver(ended)) context.output.note(`${printable(task.node.name)} has not confirmed that it ended the command; look with \`robonet task ${task.id}\``);
+    if (!isOver(ended)) context.output.note(`${printable(task.node.name)} has not confirmed that the command stopped; check with \`robonet task ${task.id}\``);
     return exitOf(ended);
   }
 }
@@ -143,7 +143,7 @@ export function whyLines({ candidates, fitting, deciding }: PlacementView, dim: 
     busyPercent === null ? '-' : `${String(busyPercent)} %`,
   ]);
   const headings = ['NODE', 'SCORE', ...merits.map((merit) => merit.toUpperCase()), 'BUSY'].map((heading) => ({ heading }));
-  return [...renderTable(headings, rows, dim), `${String(fitting)} node${fitting === 1 ? ' fits' : 's fit'}; ${chosen} chosen: ${printable(deciding)}`];
+  return [...renderTable(headings, rows, dim), `${String(fitting)} node${fitting === 1 ? ' matches' : 's match'}; ${chosen} chosen: ${printable(deciding)}`];
 }
 
 /** `robonet task ID`. */
@@ -160,15 +160,15 @@ export async function cancelTask(invocation: Invocation, context: VerbContext): 
   const { task: before } = await client.call('task-read', { task: id, offset: 0, waitMs: 0 }, { signal: context.signal });
   const what = `${printable(before.command.join(' '))} on ${printable(before.node.name)}`;
   if (invocation.flag('dryRun')) {
-    sayWould(context, `end ${what}, and everything that it has started`);
+    sayWould(context, `stop ${what} and its child processes`);
     return EXIT.ok;
   }
   const { task, unreached } = await client.call('task-cancel', { task: before.id }, { signal: context.signal });
   context.output.document('task', { ...task, unreached });
-  context.output.line(task.state === 'cancelled' ? `ended: ${what}` : `it was over before (${task.state}): ${what}`);
+  context.output.line(task.state === 'cancelled' ? `cancelled: ${what}` : `already ended (${task.state}): ${what}`);
   if (unreached.length === 0) return EXIT.ok;
   const names = unreached.map(({ name }) => printable(name)).join(', ');
-  context.output.complain(`not reached: ${names}; what still runs there is ended as soon as it is back, and its result is refused`);
+  context.output.complain(`unreachable: ${names}; a task still running there is stopped on reconnect, and its result is discarded`);
   return EXIT.tryAgain;
 }
 
@@ -185,7 +185,7 @@ export async function listTasks(invocation: Invocation, { output, signal }: Verb
         ? `exit ${String(exitCode ?? '?')}`
         : position === null
           ? state
-          : `waiting, number ${String(position)}`,
+          : `queued, position ${String(position)}`,
     printable(node.name),
     printable(by.name),
     formatRelative(startedAt, now),
@@ -199,6 +199,6 @@ export async function listTasks(invocation: Invocation, { output, signal }: Verb
       output.palette.dim,
     ),
   );
-  if (rows.length === 0) output.note('nothing was run from here or on this node in the last day');
+  if (rows.length === 0) output.note('No tasks were submitted or run on this node in the last day.');
   return undefined;
 }

@@ -66,8 +66,8 @@ export class Runner {
     const sandbox = await this.ready();
     const store = usesStore(order) ? await this.#attachStore?.(order) : undefined;
     const given = { ...order, ...store?.order };
-    if (this.#running.has(order.id)) throw new Fault('RN-TASK-003', `task ${order.id} runs here already`);
-    if (this.#running.size >= this.slots) throw new Fault('RN-TASK-005', `${String(this.slots)} commands run here already`);
+    if (this.#running.has(order.id)) throw new Fault('RN-TASK-003', `task ${order.id} is already running on this node`);
+    if (this.#running.size >= this.slots) throw new Fault('RN-TASK-005', `${String(this.slots)} tasks are already running on this node`);
     const provided = order.isSkill === true && !Object.hasOwn(this.#skills, order.command[0] ?? '') ? this.#provided(order) : undefined;
     if (provided !== undefined && store !== undefined) {
       provided.stop();
@@ -93,7 +93,7 @@ export class Runner {
     const beganAt = performance.now();
     this.#running.set(order.id, running);
     const timer = setTimeout(() => {
-      this.stop(order.id, 'timeout', `it has not ended within ${formatDuration(order.timeoutMs)}`);
+      this.stop(order.id, 'timeout', `timed out after ${formatDuration(order.timeoutMs)}`);
     }, order.timeoutMs);
     const take = (stream: 1 | 2) => (data: Buffer) => {
       const room = LIMITS.outputBytesMax - task.transcript.length;
@@ -154,7 +154,7 @@ export class Runner {
 
   liveOutput(id: string, signal: AbortSignal): AsyncIterable<Uint8Array> {
     const running = this.#running.get(id);
-    if (running === undefined) throw new Fault('RN-TASK-006', `task ${id} does not run here`);
+    if (running === undefined) throw new Fault('RN-TASK-006', `task ${id} is not running on this node`);
     return running.live.read(signal);
   }
 
@@ -173,7 +173,7 @@ export class Runner {
   /** The agent ends: so does all that it runs for others. */
   async close(): Promise<void> {
     const ended = [...this.#running.values()].map(({ finished }) => finished);
-    for (const id of this.#running.keys()) this.stop(id, 'unknown', interrupted('the agent of this node was stopped while it ran'));
+    for (const id of this.#running.keys()) this.stop(id, 'unknown', interrupted("the node's agent was stopped while the task was running"));
     await Promise.all(ended);
   }
 }

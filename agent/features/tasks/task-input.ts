@@ -18,10 +18,10 @@ export interface LocalFile extends GivenFile {
 export async function filesAt(paths: readonly string[]): Promise<readonly LocalFile[]> {
   const files = await Promise.all(paths.map(fileAt));
   const twice = files.find(({ name }, at) => files.findIndex((other) => other.name === name) !== at);
-  if (twice !== undefined) throw new Fault('RN-TASK-003', `two files are called ${twice.name}; both would lie in the same folder`);
+  if (twice !== undefined) throw new Fault('RN-TASK-003', `two files are called ${twice.name}, and both would be in the same folder`);
   const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
   if (bytes > LIMITS.filesBytesMax)
-    throw new Fault('RN-TASK-003', `the files have ${formatBytes(bytes)}; ${formatBytes(LIMITS.filesBytesMax)} go with a command`);
+    throw new Fault('RN-TASK-003', `the files total ${formatBytes(bytes)}; the limit for one command is ${formatBytes(LIMITS.filesBytesMax)}`);
   return files;
 }
 
@@ -32,7 +32,7 @@ async function fileAt(path: string): Promise<LocalFile> {
     if (!statSync(path).isFile()) throw new Error('it is not a file');
     return { path, name: basename(path), bytes: size, isExecutable: (mode & 0o111) !== 0 };
   } catch (error) {
-    throw new Fault('RN-TASK-003', `${path} cannot be given to a command: ${fileTrouble(error)}`);
+    throw new Fault('RN-TASK-003', `${path} cannot be sent with the command: ${fileTrouble(error)}`);
   }
 }
 
@@ -90,6 +90,6 @@ async function* inputOf(files: readonly LocalFile[], rest: AsyncIterable<Uint8Ar
     if (rest !== null) yield* rest;
   } catch (error) {
     if (!(error instanceof Error && 'syscall' in error)) throw error;
-    throw new Fault('RN-TASK-003', `standard input cannot be passed on: ${fileTrouble(error)}`, { cause: error });
+    throw new Fault('RN-TASK-003', `standard input cannot be forwarded: ${fileTrouble(error)}`, { cause: error });
   }
 }

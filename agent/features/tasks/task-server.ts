@@ -69,7 +69,7 @@ export class TaskServer {
       'task.write': async ({ id, offset, data }) => ({ taken: await runner.write(id, offset, data) }),
       'task.cancel': ({ id }, from) => this.cancel(id, this.#party(from).name),
       'task.copy': async ({ id }, from) => {
-        if (this.#copying.size >= LIMITS.copiesMax) throw new Fault('RN-TASK-005', `${String(LIMITS.copiesMax)} results are copied to here already`);
+        if (this.#copying.size >= LIMITS.copiesMax) throw new Fault('RN-TASK-005', `${String(LIMITS.copiesMax)} results are already being copied to this node`);
         if (results.has(id) || this.#copying.has(id)) return {};
         this.#copying.add(id);
         try {
@@ -125,7 +125,7 @@ export class TaskServer {
       results.add(own);
       void own.over.then(() => results.keep(own));
     }
-    const text = `${by.name} runs a command here: ${printable(command.join(' ')).slice(0, 200)}`;
+    const text = `${by.name} started a task on this node: ${printable(command.join(' ')).slice(0, 200)}`;
     peers.mesh.record({ code: 'TASK_STARTED', severity: 'info', text, data: { task: id, by: by.aid } });
     return own;
   }
@@ -135,8 +135,8 @@ export class TaskServer {
     const { runner, results } = this.#parts;
     const former = await results.get(id);
     if (former === undefined) return;
-    if (former.view.by.aid !== by.aid || former.view.attempt >= attempt) throw new Fault('RN-TASK-003', `there was a task ${id} before`);
-    if (runner.stop(id, 'cancelled', 'it is begun anew')) await former.over;
+    if (former.view.by.aid !== by.aid || former.view.attempt >= attempt) throw new Fault('RN-TASK-003', `task ID ${id} is already in use`);
+    if (runner.stop(id, 'cancelled', 'superseded by a new attempt')) await former.over;
     results.forget(id);
   }
 
@@ -157,7 +157,7 @@ export class TaskServer {
     const task = await results.get(id);
     if (task === undefined || task.view.attempt > attempt || task.view.by.aid !== from) return;
     const who = this.#party(from).name;
-    const text = `${who} has given this node up meanwhile: the result of '${printable(task.view.command.join(' ')).slice(0, 100)}' is refused`;
+    const text = `${who} had already marked this node as lost: the result of '${printable(task.view.command.join(' ')).slice(0, 100)}' is discarded`;
     peers.mesh.record({ code: 'TASK_REFUSED', severity: 'notice', text, data: { task: id, by: from, attempt } });
     if (ends) runner.stop(id, 'cancelled', text);
     if (ends || (task.isOver && !isInterrupted(task.view))) results.forget(id);
@@ -165,11 +165,11 @@ export class TaskServer {
   }
 
   #refuseWhereClosed(): void {
-    if (!this.#parts.isOpen) throw new Fault('RN-TASK-002', 'this node runs nothing for others (`tasks: false` in its configuration)');
+    if (!this.#parts.isOpen) throw new Fault('RN-TASK-002', 'this node does not run tasks for others (`tasks: false` in its configuration)');
   }
 
   #refuseWhileDraining(): void {
-    if (this.#parts.isDraining()) throw new Fault('RN-TASK-002', 'this node is taken out of service (`robonet node drain --undo` brings it back)');
+    if (this.#parts.isDraining()) throw new Fault('RN-TASK-002', 'this node is drained (`robonet node drain NODE --undo` returns it to service)');
   }
 
   #party(aid: string): Party {

@@ -217,7 +217,7 @@ describe('a command that runs elsewhere', () => {
     const { task } = await at('attic').run({ ...order, prefers: 'cores=4' });
     expect(task?.node.name).not.toBe('cellar');
     await expect(at('attic').run({ ...order, needs: 'cores=4' })).rejects.toMatchObject({ code: 'RN-TASK-002' });
-    await expect(at('attic').run({ ...order, on: 'cellar' })).rejects.toThrow('runs nothing for others');
+    await expect(at('attic').run({ ...order, on: 'cellar' })).rejects.toThrow('does not run tasks for others');
   });
 
   it('begins later where the order was lost with the link: nobody calls its outcome unknown (K-10)', async () => {
@@ -245,8 +245,8 @@ describe('a node that is taken out of service', () => {
   it('begins nothing new, whoever asks (K-20)', async () => {
     draining.add('cellar');
     expect((await at('attic').run({ ...order, prefers: 'cores=4' })).task?.node.name).not.toBe('cellar');
-    await expect(at('attic').run({ ...order, needs: 'cores=4' })).rejects.toThrow('cellar: taken out of service');
-    for (const asker of ['attic', 'cellar'] as const) await expect(at(asker).run({ ...order, on: 'cellar' })).rejects.toThrow('is taken out of service');
+    await expect(at('attic').run({ ...order, needs: 'cores=4' })).rejects.toThrow('cellar: drained');
+    for (const asker of ['attic', 'cellar'] as const) await expect(at(asker).run({ ...order, on: 'cellar' })).rejects.toThrow('is drained');
     expect((await at('cellar').run(order)).task?.node.name).not.toBe('cellar');
   });
 
@@ -288,14 +288,14 @@ describe('a request that cannot be met', () => {
     [{ needs: 'room=atic' }, '(did you mean room=attic?)'],
     [{ needs: 'corse=4' }, '(did you mean cores?)'],
     [{ on: 'celar' }, '(did you mean cellar?)'],
-    [{ on: 'attic', needs: 'room=shed' }, 'attic cannot do it: no room=shed'],
+    [{ on: 'attic', needs: 'room=shed' }, 'attic cannot run it: no room=shed'],
   ])('%o suggests what was meant, or says why not', async (wish, words) => {
     await expect(at('attic').run({ ...order, ...wish })).rejects.toThrow(words);
   });
 
   it('names a task that nobody has', async () => {
-    await expect(at('attic').read('0123456789abcdef', 0, 0)).rejects.toThrow('no node has task 0123456789abcdef: 2 were asked');
-    await expect(at('attic').read('0123', 0, 0)).rejects.toThrow('the whole number of 16 digits');
+    await expect(at('attic').read('0123456789abcdef', 0, 0)).rejects.toThrow('no node has task 0123456789abcdef (2 queried)');
+    await expect(at('attic').read('0123', 0, 0)).rejects.toThrow('give all 16 digits');
   });
 });
 
@@ -318,7 +318,7 @@ it('a preferred node that is slow for a moment still gets it; one that is silent
     return [ranked[0]?.node.name === 'shed', deciding];
   };
   expect(await placed(1_000)).toEqual([true, 'what was preferred']);
-  expect(await placed(Infinity)).toEqual([false, expect.stringContaining('shed is silent')]);
+  expect(await placed(Infinity)).toEqual([false, expect.stringContaining('shed is unresponsive')]);
 });
 
 it('a command is ended at its deadline', async () => {
@@ -528,7 +528,7 @@ describe('a registered skill (K-31)', () => {
   });
 
   it.each(['true', 'constructor'])('that nobody has registered runs nothing: %s', async (name) => {
-    await expect(at('attic').run({ ...order, on: 'shed', isSkill: true, command: [name] })).rejects.toThrow(`has registered no skill '${name}'`);
+    await expect(at('attic').run({ ...order, on: 'shed', isSkill: true, command: [name] })).rejects.toThrow(`has no skill '${name}'`);
   });
 });
 
@@ -540,13 +540,13 @@ describe('several nodes for one command (K-30)', () => {
     open('cellar', false);
     const { candidates } = await at('attic').placeSet({ ...wish, prefers: 'room=shed,cores=8', size: { count: 50, isPercent: true } });
     expect(candidates.map(({ name }) => name)).toEqual(['shed', 'attic']);
-    await expect(at('attic').placeSet(wish)).rejects.toThrow('only 2 can take work');
+    await expect(at('attic').placeSet(wish)).rejects.toThrow('only 2 accept work');
   });
 
   it('are as many as were wanted, or none', async () => {
     away.add('shed');
-    await expect(at('attic').placeSet(wish)).rejects.toThrow('3 nodes are wanted, and only 2 can do it; shed: offline');
+    await expect(at('attic').placeSet(wish)).rejects.toThrow('3 nodes were requested, but only 2 meet the requirements; shed: offline');
     await expect(at('attic').placeSet({ ...wish, spread: 'rack' })).rejects.toThrow("no node has a label 'rack'");
-    await expect(at('attic').placeSet({ ...wish, size: { count: 0, isPercent: true } })).rejects.toThrow('one at least');
+    await expect(at('attic').placeSet({ ...wish, size: { count: 0, isPercent: true } })).rejects.toThrow('must be at least 1');
   });
 });

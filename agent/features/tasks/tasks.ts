@@ -138,7 +138,7 @@ export class Tasks {
   async run({ needs, prefers, on, holders, dryRun, owner, priority, repeatable, ...order }: RunRequest): Promise<RunAnswer> {
     const wish = { needs, prefers, on, ...(holders && { holders }) };
     if (dryRun) return { placement: placementView(await this.#launcher.place(wish, order.command)), task: null };
-    if (repeatable && order.input) throw new Fault('RN-TASK-003', 'what may be repeated cannot read standard input: nobody could give it again');
+    if (repeatable && order.input) throw new Fault('RN-TASK-003', 'a --repeatable task cannot read standard input, because it could not be replayed');
     const { choice, task } = await this.#dispatcher.submit({ order: { ...order, id: newId(), attempt: 1 }, wish }, { owner, priority, repeatable });
     return { placement: placementView(choice), task: task.view };
   }
@@ -227,8 +227,8 @@ export class Tasks {
     const [there, asker] = await Promise.all([told, by.aid === node.aid ? told : this.#cancelAt(by, id)]);
     const task = asker?.task ?? there?.task ?? null;
     if (task !== null) return { task, unreached: asker?.unreached ?? [] };
-    if (there !== null) throw new Fault('RN-TASK-006', `${node.name} does not know task ${id} any more`);
-    throw new Fault('RN-MESH-023', `neither ${node.name}, which runs it, nor ${by.name}, where it was asked for, can be reached: task ${id} goes on`);
+    if (there !== null) throw new Fault('RN-TASK-006', `${node.name} no longer has task ${id}`);
+    throw new Fault('RN-MESH-023', `neither ${node.name}, which runs it, nor ${by.name}, which submitted it, can be reached: task ${id} was not cancelled`);
   }
 
   async #cancelAt({ aid }: Party, id: string): Promise<Cancelled<TaskView | null> | null> {
@@ -255,9 +255,9 @@ export class Tasks {
   }
 
   async #startOn(node: NodeFacts, order: TaskOrder): Promise<Task> {
-    if (this.#results.has(order.id)) throw new Fault('RN-TASK-003', `there was a task ${order.id} before`);
+    if (this.#results.has(order.id)) throw new Fault('RN-TASK-003', `task ID ${order.id} is already in use`);
     const task = newTask(order, this.#peers.self);
-    if (!(await this.#launcher.start(node, order, task))) throw new Fault('RN-TASK-005', `${node.name} has no room for a further command`);
+    if (!(await this.#launcher.start(node, order, task))) throw new Fault('RN-TASK-005', `${node.name} has no free task slot`);
     if (node.self) {
       this.#results.add(task);
       void task.over.then(() => this.#results.keep(task));
@@ -276,7 +276,7 @@ export class Tasks {
     };
     this.#results.add(task);
     const settled =
-      aid === this.#peers.self.aid ? settle(interrupted(`${name} lost power or was restarted while it ran it`)) : follow(this.#peers, aid, task).then(settle);
+      aid === this.#peers.self.aid ? settle(interrupted(`${name} lost power or restarted while running it`)) : follow(this.#peers, aid, task).then(settle);
     settled.catch((error: unknown) => this.#log('error', `task ${view.id} cannot be recovered: ${messageOf(error)}`));
     return task;
   }
@@ -292,7 +292,7 @@ export class Tasks {
         else await this.#results.keep(task);
       })
       .catch((error: unknown) => {
-        this.#log('error', `task ${task.view.id} is not followed any more: ${messageOf(error)}`);
+        this.#log('error', `lost track of task ${task.view.id}: ${messageOf(error)}`);
       });
   }
 
@@ -323,17 +323,17 @@ export class Tasks {
         }
       }
     }
-    throw new Fault('RN-TASK-006', [`no node has task ${id}: ${String(online.length)} were asked`, ...refusals.slice(0, 3)].join('; '));
+    throw new Fault('RN-TASK-006', [`no node has task ${id} (${String(online.length)} queried)`, ...refusals.slice(0, 3)].join('; '));
   }
 
   /** By its number, or by the beginning of one that is known here; else every member is asked. */
   async #find(number: string): Promise<Task> {
     const known = number.length === 16 ? [] : this.#results.list().filter(({ id }) => id.startsWith(number));
-    if (known.length > 1) throw new Fault('RN-TASK-006', `${String(known.length)} tasks begin with ${number}; type more of it`);
+    if (known.length > 1) throw new Fault('RN-TASK-006', `${String(known.length)} task IDs start with ${number}; give more digits`);
     const here = await this.#results.get(known[0]?.id ?? number);
     if (here !== undefined)
       return this.#unconfirmed.has(here) && this.#peers.online().some(({ aid }) => aid === here.view.node.aid) ? this.#recover(here.view) : here;
-    if (number.length !== 16) throw new Fault('RN-TASK-006', `no task begins with ${number} here; other nodes are asked by the whole number of 16 digits`);
+    if (number.length !== 16) throw new Fault('RN-TASK-006', `no task ID on this node starts with ${number}; give all 16 digits to search other nodes`);
     const found = await this.#firstWith(number);
     const copy = copyOf(found.task, Date.now());
     this.#keepUp(found.aid, copy, true);

@@ -56,8 +56,8 @@ export const contract = {
   events: {
     MESH_UPGRADED: 'the mesh version was raised; older releases can no longer be installed',
     UPGRADE_REQUIRED: 'this agent cannot read the mesh log and has stopped applying it',
-    UPDATE_DONE: 'a new release of the agent has proved itself and stays',
-    UPDATE_RETURNED: 'a new release of the agent did not run, or did not find its mesh; the previous one runs again',
+    UPDATE_DONE: 'a new agent release passed its health check',
+    UPDATE_RETURNED: 'a new agent release failed to start or to reconnect, and was rolled back',
   },
 } as const satisfies Contract;
 

@@ -64,7 +64,7 @@ export async function fetchRelease(fetching: Fetching): Promise<string> {
       const path = await fetchFrom({ ...fetching, holders: some });
       if ((await digestOf(path)) === offer.digest) return path;
       removeFile(path);
-      fault = new Fault('RN-AGENT-028', `what came from ${printable(some.map(({ name }) => name).join(', '))} is not what was signed`);
+      fault = new Fault('RN-AGENT-028', `the download from ${printable(some.map(({ name }) => name).join(', '))} does not match its signature`);
     } catch (error) {
       if (!isFault(error, 'RN-AGENT-028') || signal.aborted || some === holders) throw error;
       fault = error;
@@ -84,13 +84,13 @@ async function fetchFrom({ read, stateDirectory, offer, holders, note, signal }:
   const { bytes } = offer;
   const path = incomingPath(stateDirectory, offer);
   let offset = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
-  if (offset > 0) note(`${formatBytes(offset)} of ${formatBytes(bytes)} are here already`);
+  if (offset > 0) note(`resuming: ${formatBytes(offset)} of ${formatBytes(bytes)} already downloaded`);
   let [turn, failures, toldAt] = [0, 0, performance.now()];
   const file = openForAppend(path);
   try {
     while (offset < bytes) {
       const holder = holders[turn % holders.length];
-      if (holder === undefined) throw new Fault('RN-AGENT-028', 'no neighbour has it');
+      if (holder === undefined) throw new Fault('RN-AGENT-028', 'no peer has it');
       try {
         for await (const chunk of read(holder.aid, offset)) {
           signal.throwIfAborted();
@@ -103,13 +103,13 @@ async function fetchFrom({ read, stateDirectory, offer, holders, note, signal }:
           toldAt = performance.now();
           note(`${formatBytes(offset)} of ${formatBytes(bytes)}`);
         }
-        throw new Fault('RN-AGENT-028', `${holder.name} has less of it than it said`);
+        throw new Fault('RN-AGENT-028', `${holder.name} sent less than it advertised`);
       } catch (error) {
         if (!isFault(error) || signal.aborted) throw error;
         failures += 1;
         turn += 1;
         if (failures >= FETCH_FAILURES_MAX)
-          throw new Fault('RN-AGENT-028', `${formatBytes(offset)} of ${formatBytes(bytes)} are here: ${error.message}`, { cause: error });
+          throw new Fault('RN-AGENT-028', `${formatBytes(offset)} of ${formatBytes(bytes)} downloaded: ${error.message}`, { cause: error });
         await wait(SECOND, undefined, { signal });
       }
     }

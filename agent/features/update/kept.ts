@@ -64,7 +64,7 @@ export function releaseInUse(stateDirectory: string): Dated {
 }
 
 export function streamKept(stateDirectory: string, digest: string, offset: number): AsyncIterable<Uint8Array> {
-  if (keptRelease(stateDirectory)?.digest !== digest) throw new Fault('RN-AGENT-028', 'this node has another release by now');
+  if (keptRelease(stateDirectory)?.digest !== digest) throw new Fault('RN-AGENT-028', 'this node now has a different release');
   return createReadStream(join(stateDirectory, FOLDER, FILE), { start: offset, highWaterMark: STREAM_LIMITS.chunkBytes });
 }
 

@@ -69,7 +69,7 @@ export function signedAt(signatureText: string): number {
 /** Whoever has an old release that was signed once could bring back a hole that is mended: it takes a person on the machine who says so. */
 export function refuseOlder(release: Dated, inUse: Dated): void {
   if (release.build === inUse.build || compareReleases(release, inUse) >= 0) return;
-  const how = release.version === inUse.version ? (release.signedAt === 0 ? 'its signature bears no date' : 'it was signed earlier') : 'its version is lower';
+  const how = release.version === inUse.version ? (release.signedAt === 0 ? 'its signature has no date' : 'it was signed earlier') : 'its version is lower';
   throw new Fault('RN-AGENT-029', `release ${release.version} (${release.build}) is older than ${inUse.version} (${inUse.build}), which is in use: ${how}`);
 }
 

@@ -70,7 +70,7 @@ describe('which release is worth fetching', () => {
   test.each([
     ['0.1.9', 900, 'its version is lower'],
     ['0.2.0', 99, 'it was signed earlier'],
-    ['0.2.0', 0, 'its signature bears no date'],
+    ['0.2.0', 0, 'its signature has no date'],
   ])('a file with an older one is refused: %s, signed at %i', (version, signedAt, why) => {
     expect(() => {
       refuseOlder({ version, build: 'bbbb', signedAt }, inUse);
@@ -156,7 +156,7 @@ describe('a release on its way', () => {
     left = bytes.length - size + 100_000;
     notes.length = 0;
     expect(readFileSync(await fetching()).equals(bytes)).toBe(true);
-    expect(notes[0]).toMatch(/are here already$/);
+    expect(notes[0]).toMatch(/already downloaded$/);
   });
 
   test('comes from whoever has what was signed, where others send something else or say too much of it', async () => {

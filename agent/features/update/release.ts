@@ -66,7 +66,7 @@ export async function unpackRelease(
     await rm(target, { force: true });
     if (isFault(error) || !(error instanceof Error) || !('code' in error)) throw error;
     if (error.code === 'ENOSPC')
-      throw new Fault('RN-MESH-106', `${source.file} does not fit beside ${target}`, { cause: error, effect: 'Nothing was changed.' });
+      throw new Fault('RN-MESH-106', `not enough disk space for ${source.file} next to ${target}`, { cause: error, effect: 'Nothing was changed.' });
     throw new Fault('RN-AGENT-024', `${source.file} cannot be unpacked: ${error.message}`, { cause: error });
   }
 }
@@ -75,7 +75,7 @@ export async function unpackRelease(
 async function checkSignature({ file, signatureFile, keyFile }: ReleaseSource): Promise<Vouched & { readonly digest: Uint8Array }> {
   const keyText = textFrom(keyFile, 'RN-AGENT-026');
   const keys = readPublicKeys(keyText);
-  if (keys.length === 0) throw new Fault('RN-AGENT-026', `${keyFile} holds no minisign key`);
+  if (keys.length === 0) throw new Fault('RN-AGENT-026', `${keyFile} contains no minisign key`);
   const signature = readSignature(textFrom(signatureFile, 'RN-AGENT-023'));
   if (typeof signature === 'string') throw new Fault('RN-AGENT-023', `${signatureFile}: ${signature}`);
   const hash = createHash(SIGNED_HASH);
@@ -88,7 +88,7 @@ async function checkSignature({ file, signatureFile, keyFile }: ReleaseSource): 
   const digest: unknown = hash.read();
   if (!(digest instanceof Uint8Array)) throw new TypeError('a hash has no digest');
   const fault = signatureFault(keys, signature, digest);
-  if (fault !== undefined) throw new Fault('RN-AGENT-023', `the signature of ${basename(file)} does not hold: ${fault}`);
+  if (fault !== undefined) throw new Fault('RN-AGENT-023', `the signature of ${basename(file)} is invalid: ${fault}`);
   return { digest, comment: signature.comment, keys: keyText };
 }
 
@@ -123,8 +123,7 @@ function limited(file: string): Transform {
   return new Transform({
     transform(chunk: Buffer, _encoding, done) {
       bytes += chunk.length;
-      if (bytes > RELEASE_BYTES_MAX)
-        done(new Fault('RN-AGENT-024', `${file} holds more than ${formatBytes(RELEASE_BYTES_MAX)}, the most that a release may have`));
+      if (bytes > RELEASE_BYTES_MAX) done(new Fault('RN-AGENT-024', `${file} is larger than ${formatBytes(RELEASE_BYTES_MAX)}, the limit for a release`));
       else done(null, chunk);
     },
   });
@@ -136,7 +135,7 @@ async function isGzip(file: string): Promise<boolean> {
 
 async function checkMachine(file: string, executable: string): Promise<void> {
   const machine = processorOf(await firstBytes(executable, ELF_HEAD_BYTES));
-  if (machine === undefined) throw new Fault('RN-AGENT-024', `${file} is no executable for Linux`);
+  if (machine === undefined) throw new Fault('RN-AGENT-024', `${file} is not a Linux executable`);
   if (machine !== process.arch) throw new Fault('RN-AGENT-024', `${file} is for ${machine}, and this machine is ${process.arch}`);
 }
 
@@ -172,6 +171,6 @@ async function askVersion(executable: string, file: string): Promise<z.infer<typ
     });
   }
   const read = versionSchema.safeParse(answer);
-  if (!read.success) throw new Fault('RN-AGENT-024', `${file} is not an agent of roboNet`);
+  if (!read.success) throw new Fault('RN-AGENT-024', `${file} is not a roboNet agent`);
   return read.data;
 }

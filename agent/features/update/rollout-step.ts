@@ -31,19 +31,19 @@ export interface RolloutOptions {
 /** Returns where there is nothing to do; else the agent ends before that. */
 export async function beginRolloutStep({ node, stateDirectory, releases, end, log }: RolloutOptions, args: Uint8Array): Promise<void> {
   const wanted = readPushArgs(args);
-  if (wanted === undefined) throw new Fault('RN-AGENT-028', 'the order names no release');
+  if (wanted === undefined) throw new Fault('RN-AGENT-028', 'the request names no release');
   if (wanted.build === buildIdentity.build) return;
   const [executable, ...words] = selfCommand();
   if (words.length > 0 || executable === packagedExecutablePath)
     throw new Fault('RN-AGENT-027', words.length > 0 ? 'this agent runs from source' : 'this agent belongs to the Debian package robonet');
   const offers = (await releases.offers(process.arch)).filter(({ offer }) => offer.build === wanted.build && offer.version === wanted.version);
   const [first] = offers;
-  if (first === undefined) throw new Fault('RN-AGENT-028', `no neighbour has release ${wanted.version} (${wanted.build}) for ${process.arch}`);
+  if (first === undefined) throw new Fault('RN-AGENT-028', `no peer has release ${wanted.version} (${wanted.build}) for ${process.arch}`);
   const inUse = releaseInUse(stateDirectory);
   const candidates = worthFetching(inUse, offers, trustedKeys());
   if (candidates.length === 0) {
     refuseOlder({ ...first.offer, signedAt: signedAt(first.offer.signature) }, inUse);
-    throw new Fault('RN-AGENT-028', `what neighbours have as release ${wanted.version} (${wanted.build}) is signed by nobody who is trusted here`);
+    throw new Fault('RN-AGENT-028', `the peers' copy of release ${wanted.version} (${wanted.build}) is not signed by a trusted key`);
   }
   const note = (text: string): void => {
     log('info', `fetching release ${wanted.version}: ${text}`);
@@ -61,5 +61,5 @@ export async function finishRolloutStep({ node, stateDirectory }: Pick<RolloutOp
   while ([TRIAL_NAME, RETURNED_NAME].some((name) => existsSync(join(stateDirectory, name)))) await wait(SECOND / 2);
   if (readPushArgs(args)?.build === buildIdentity.build) return;
   const told = node.recentEvents(50).find(({ code }) => code === 'UPDATE_RETURNED');
-  throw new Fault('RN-AGENT-025', told?.text ?? 'it was not put in place: `sudo robonet update` on the machine itself says why');
+  throw new Fault('RN-AGENT-025', told?.text ?? 'the release was not installed; run `sudo robonet update` on that machine to see why');
 }

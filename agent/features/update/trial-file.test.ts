@@ -15,9 +15,9 @@ test.each([
   ['peers', { runsMs: 4, isMember: true, peersUp: 1 }, 'open'],
   ['peers', { runsMs: 5, isMember: true, peersUp: 1 }, 'good'],
   ['peers', { runsMs: 99, isMember: true, peersUp: 0 }, 'open'],
-  ['peers', { runsMs: 100, isMember: true, peersUp: 0 }, { bad: 'no member of its mesh answers it' }],
+  ['peers', { runsMs: 100, isMember: true, peersUp: 0 }, { bad: 'no member of its mesh responds to it' }],
   ['membership', { runsMs: 5, isMember: true, peersUp: 0 }, 'good'],
-  ['membership', { runsMs: 100, isMember: false, peersUp: 0 }, { bad: 'it is no member of its mesh any more' }],
+  ['membership', { runsMs: 100, isMember: false, peersUp: 0 }, { bad: 'it is no longer a member of its mesh' }],
   ['nothing', { runsMs: 5, isMember: false, peersUp: 0 }, 'good'],
 ] as const)('expecting %s, %j is %j', (expected, progress, verdict) => {
   expect(judgeTrial(expected, progress, times)).toEqual(verdict);

@@ -48,9 +48,9 @@ export function judgeTrial(
 ): 'good' | 'open' | { readonly bad: string } {
   const missing =
     expected !== 'nothing' && !isMember
-      ? 'it is no member of its mesh any more'
+      ? 'it is no longer a member of its mesh'
       : expected === 'peers' && peersUp === 0
-        ? 'no member of its mesh answers it'
+        ? 'no member of its mesh responds to it'
         : null;
   if (missing === null) return runsMs >= minMs ? 'good' : 'open';
   return runsMs >= maxMs ? { bad: missing } : 'open';

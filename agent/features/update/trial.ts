@@ -27,12 +27,12 @@ export function settleUpdate(parts: TrialParts): () => void {
   const [trialPath, returnedPath] = [TRIAL_NAME, RETURNED_NAME].map((name) => join(stateDirectory, name)) as [string, string];
   const returned = noteAt(returnedPath);
   if (returned !== undefined) {
-    const why = returned.bad ?? `it ended ${String(returned.starts - 1)} times`;
+    const why = returned.bad ?? `it exited ${String(returned.starts - 1)} times`;
     const data = { release: returned.to.version, build: returned.to.build };
     node.record({
       code: 'UPDATE_RETURNED',
       severity: 'warning',
-      text: `release ${named(returned.to)} was taken back: ${why}; this is ${named(returned.from)} again`,
+      text: `release ${named(returned.to)} was rolled back: ${why}; running ${named(returned.from)} again`,
       data,
     });
     orGoOn(() => {
@@ -63,13 +63,13 @@ export function settleUpdate(parts: TrialParts): () => void {
       node.record({
         code: 'UPDATE_DONE',
         severity: 'notice',
-        text: `release ${named(trial.to)} is in use; before it was ${named(trial.from)}`,
+        text: `release ${named(trial.to)} is in use; the previous release was ${named(trial.from)}`,
         data: { release: trial.to.version, build: trial.to.build },
       });
       return;
     }
     replaceFile(trialPath, utf8(`${textOf(readWholeFile(trialPath, SIGNATURE_BYTES_MAX) ?? new Uint8Array(0)) ?? ''}bad: ${verdict.bad}\n`));
-    onFatal(new Fault('RN-AGENT-025', `release ${named(trial.to)} is given up: ${verdict.bad}`));
+    onFatal(new Fault('RN-AGENT-025', `rolling back release ${named(trial.to)}: ${verdict.bad}`));
   }, LOOK_MS).unref();
   return () => {
     clearInterval(timer);

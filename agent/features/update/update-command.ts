@@ -40,7 +40,7 @@ export async function updateAgent(invocation: Invocation, context: VerbContext):
   const file = invocation.text('file');
   if (invocation.flag('finalize')) return (await import('./finalize-command.ts')).finalizeUpgrade(invocation, context);
   if (invocation.flag('everywhere')) return (await import('#agent/features/update/update-everywhere-command.ts')).updateEverywhere(invocation, context);
-  if (file !== undefined && invocation.flag('rollback')) throw new Fault('RN-CLI-001', 'either --file FILE or --rollback');
+  if (file !== undefined && invocation.flag('rollback')) throw new Fault('RN-CLI-001', '--file and --rollback cannot be used together');
   const executable = ownExecutable();
   const fresh = freshPath(executable);
   try {
@@ -56,12 +56,14 @@ export async function updateAgent(invocation: Invocation, context: VerbContext):
     if (invocation.flag('dryRun'))
       return sayWould(
         context,
-        changed ? `replace ${named(buildIdentity)} by ${named(release)}, and go back if it does not prove itself` : `do nothing: ${named(release)} is in use`,
+        changed
+          ? `replace ${named(buildIdentity)} with ${named(release)}, and roll back if it fails its health check`
+          : `do nothing: ${named(release)} is in use`,
       );
     await bring(found, context);
     if (!changed) keepPlaced(STATE_DIRECTORY);
     else {
-      context.output.note(`${named(release)} is on trial: this node has two minutes to be again what it was`);
+      context.output.note(`checking ${named(release)}: it has two minutes to start and reconnect`);
       await installRelease({
         executable,
         to: release,
@@ -74,7 +76,7 @@ export async function updateAgent(invocation: Invocation, context: VerbContext):
     context.output.document('update', { from: { version, build }, to: release, changed, signed: comment, neighbours });
     context.output.line(
       changed
-        ? `${named(release)} is in use; \`robonet update --rollback\` goes back to ${named(buildIdentity)}.`
+        ? `${named(release)} is in use; \`robonet update --rollback\` returns to ${named(buildIdentity)}.`
         : `nothing to do: ${named(release)} is in use.`,
     );
     return undefined;
@@ -92,7 +94,7 @@ async function tellMesh({ message }: Fault, { output, signal }: VerbContext): Pr
     await createClient(SOCKET_PATH).call('report', { about: 'update', text: `a release was refused: ${message}`.slice(0, REPORT_CHARACTERS_MAX) }, { signal });
   } catch (error) {
     if (!isFault(error)) throw error;
-    output.detail(`the mesh was not told: ${error.message}`);
+    output.detail(`the mesh was not notified: ${error.message}`);
   }
 }
 
@@ -119,7 +121,7 @@ async function bring({ source }: Found, { output }: VerbContext): Promise<void> 
     await bringRelease(STATE_DIRECTORY, file, offer);
     notePlaced(STATE_DIRECTORY, offer, 'nothing');
   } catch (error) {
-    output.note(`neighbours cannot get the release here: ${messageOf(error)}`);
+    output.note(`peers cannot download the release from this node: ${messageOf(error)}`);
   }
 }
 
@@ -133,12 +135,12 @@ async function fromNeighbours(fresh: string, invocation: Invocation, context: Ve
   if (best === undefined) {
     const { version, build } = buildIdentity;
     output.document('update', { from: { version, build }, to: { version, build }, changed: false, signed: null, neighbours: [] });
-    output.line(`nothing to do: no neighbour has a newer release than ${named(buildIdentity)}.`);
+    output.line(`nothing to do: no peer has a newer release than ${named(buildIdentity)}.`);
     return undefined;
   }
   const wordsFor = ({ offer, holders }: Candidate): string => `${named(offer)}, ${formatBytes(offer.bytes)}, from ${namesOf(holders).join(', ')}`;
   if (invocation.flag('dryRun'))
-    return sayWould(context, `fetch ${wordsFor(best)}`, `replace ${named(buildIdentity)} by it, and go back if it does not prove itself`);
+    return sayWould(context, `fetch ${wordsFor(best)}`, `replace ${named(buildIdentity)} with it, and roll back if it fails its health check`);
   output.note(`fetching ${wordsFor(best)}`);
   const read = (node: string, digest: string, offset: number): AsyncIterable<Uint8Array> =>
     client.stream('update.download', { node, digest, offset }, { signal });

@@ -29,9 +29,9 @@ export async function updateEverywhere(invocation: Invocation, context: VerbCont
     return why === null ? [] : [{ name: node.name, why }];
   });
   const names = targets.map(({ name }) => printable(name)).join(', ');
-  for (const { name, why } of skipped) output.note(`${printable(name)} is left out: ${printable(why)}`);
+  for (const { name, why } of skipped) output.note(`skipping ${printable(name)}: ${printable(why)}`);
   if (targets.length === 0)
-    throw new Fault('RN-AGENT-028', `there is no node that could take ${what} now`, {
+    throw new Fault('RN-AGENT-028', `no node can be updated to ${what} now`, {
       effect: 'Nothing was changed.',
       next: 'Update one node with --file first.',
     });
@@ -40,7 +40,7 @@ export async function updateEverywhere(invocation: Invocation, context: VerbCont
       client,
       { kind: 'act', operation: 'agent-push', targets: targets.map(({ aid }) => aid) },
       context,
-      `have ${names} take ${what}, one after the other`,
+      `update ${names} to ${what}, one at a time`,
     );
   await approved(client, await client.call('push-agent', { nodes: targets.map(({ aid }) => aid), release }), context);
   output.document('update-everywhere', { release, nodes: targets.map(({ name }) => name), skipped });

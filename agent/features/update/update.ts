@@ -36,10 +36,10 @@ export interface Installing {
 export async function installRelease({ executable, from = buildIdentity, to, client, signal, note }: Installing): Promise<void> {
   const trial = join(STATE_DIRECTORY, TRIAL_NAME);
   if (existsSync(trial))
-    throw new Fault('RN-AGENT-027', 'another release is still on trial here', { next: 'Wait two minutes and look at `robonet events`.', retry: 'later' });
+    throw new Fault('RN-AGENT-027', 'the previous update is still being checked', { next: 'Wait two minutes, then check `robonet events`.', retry: 'later' });
   const before = await statusOf(client, signal);
   if (before !== undefined && !(await isServiceRunning()))
-    throw new Fault('RN-AGENT-027', 'the agent was started by hand, and nobody would start the new one', {
+    throw new Fault('RN-AGENT-027', 'the agent was started manually, so nothing would start the new one', {
       next: 'Stop it and run `robonet agent install` first.',
     });
   if (before !== undefined) await ownTurn(client, before, signal, note);
@@ -52,7 +52,7 @@ export async function installRelease({ executable, from = buildIdentity, to, cli
   const deadline = performance.now() + UPDATE_MS_MAX;
   while (existsSync(trial) && performance.now() < deadline) await wait(LOOK_MS, undefined, { signal });
   if (existsSync(trial)) {
-    appendToFile(trial, utf8('bad: it neither worked nor ended\n'));
+    appendToFile(trial, utf8('bad: it did not become ready in time\n'));
     spawnSync('/bin/sh', ['-c', gateScript(executable)], { stdio: 'ignore' });
     await restartService();
   }
@@ -80,7 +80,7 @@ async function ownTurn(client: AgentClient, before: StatusAnswer, signal: AbortS
       : [];
   const deadline = performance.now() + TURN_MS_MAX;
   let away = awayFrom(before);
-  if (away.length > 0) note(`waiting until the other voters are there: ${away.join(', ')}`);
+  if (away.length > 0) note(`waiting for the other voters to come online: ${away.join(', ')}`);
   while (away.length > 0 && performance.now() < deadline) {
     await wait(LOOK_MS, undefined, { signal });
     away = awayFrom(await client.call('status', {}, { signal }));

@@ -34,7 +34,7 @@ export async function upgradeAgent(invocation: Invocation, context: VerbContext)
     }
   }
   output.document('update', { from, to, changed, signed: null, neighbours: [] });
-  output.line(changed ? `upgraded ${change}.` : 'nothing to do: this build is installed.');
+  output.line(changed ? `Upgraded ${change}.` : 'nothing to do: this build is installed.');
   return undefined;
 }
 

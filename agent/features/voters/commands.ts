@@ -10,50 +10,50 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 'voters',
-        summary: 'who decides here, and how many of them may be lost',
+        summary: 'show the voters and how many may fail',
         description:
-          'Decisions of the mesh (who is a member, invitations, bars) need a quorum of its voters. It chooses them by itself: three or five machines that have proved reliable, spread by their label `place`.',
+          'Changes to the mesh (members, invitations, bans) need a quorum of voters. The mesh picks three or five reliable nodes automatically, spread over the values of the label `place`.',
         examples: [
           ['robonet voters', '"3 voters, can lose 1 more"'],
           ['robonet voters add attic-pi', 'it votes as soon as it has caught up with the log'],
-          ['robonet voters add laptop --witness', 'the third vote for two machines'],
+          ['robonet voters add laptop --witness', 'a tie-breaking third vote for two machines'],
         ],
         exits: [agentSilent],
         verbs: [
           {
             name: 'add',
-            summary: 'give a member a vote',
-            description: 'One machine in three may fail, two in five; an even number gives nothing over the odd one below it.',
+            summary: 'make a member a voter',
+            description: 'Three voters tolerate one failure, and five tolerate two. An even number tolerates no more than the odd number below it.',
             arguments: [nodeArgument],
-            options: [{ flags: '--witness', text: 'it votes only, and does not lead while another one can: for a laptop' }, dryRunOption],
+            options: [{ flags: '--witness', text: 'vote, but lead only if no other voter can; suits a laptop' }, dryRunOption],
             examples: [
-              ['robonet voters add attic-pi', 'it gets the log first, and votes some ten seconds later'],
-              ['robonet voters add laptop --witness', 'of two machines and a laptop any one may be lost'],
+              ['robonet voters add attic-pi', 'it copies the log and starts voting about ten seconds later'],
+              ['robonet voters add laptop --witness', 'with two machines and a laptop, any one may fail'],
             ],
             exits: [agentSilent, notApproved, [EXIT.badInput, 'no such node']],
             run: async (invocation, context) => (await import('./voters-command.ts')).addVoter(invocation, context),
           },
           {
             name: 'remove',
-            summary: 'take a vote away; the member stays, and the last vote too',
+            summary: "remove a member's vote; the last voter cannot be removed",
             arguments: [nodeArgument],
             options: [dryRunOption],
-            examples: [['robonet voters remove attic-pi', 'before the machine is taken away']],
+            examples: [['robonet voters remove attic-pi', 'before retiring the machine']],
             exits: [agentSilent, notApproved, [EXIT.badInput, 'no such node']],
             run: async (invocation, context) => (await import('./voters-command.ts')).removeVoter(invocation, context),
           },
           {
             name: 'repair',
-            summary: 'most voters are gone for good: make this node the only one',
+            summary: 'recover from a permanently lost quorum by making this node the only voter',
             description:
-              'Says who is lost, who is left, who has the newest log and what may be lost, then asks. The mesh keeps its id, members, settings and trust; the repair stands in `robonet audit`. Refused while a quorum can be reached. Every other machine then takes `robonet voters follow`.',
+              'Shows the lost and remaining nodes, which has the newest log and what may be lost, then asks for confirmation. The mesh keeps its ID, members, settings and trust, and `robonet audit` records the repair. Refused while a quorum is reachable. Afterwards, run `robonet voters follow` on every other node.',
             options: [
-              { flags: '--reason <text>', text: 'for the record' },
-              { flags: '--confirm <plan>', text: 'do not ask: the id that --dry-run has shown' },
+              { flags: '--reason <text>', text: 'recorded in the audit log' },
+              { flags: '--confirm <plan>', text: 'skip the prompt by giving the plan ID from --dry-run' },
               dryRunOption,
             ],
             examples: [
-              ['robonet voters repair --dry-run', 'where things stand, and on which machine to do it'],
+              ['robonet voters repair --dry-run', 'show the plan and which node to run it on'],
               ['robonet voters repair --reason "the cellar was flooded"', 'on one machine only'],
             ],
             exits: [agentSilent],
@@ -61,12 +61,12 @@ export const commands: readonly CommandGroup[] = [
           },
           {
             name: 'follow',
-            summary: 'after a repair: go by the log of that node',
+            summary: 'after a repair, adopt the log of the repaired node',
             description:
-              'No machine follows a repair unless its owner says so there. The log is fetched and verified, and what changes by it is shown, before you are asked.',
+              'Run this on each node; none follows a repair automatically. It fetches and verifies the log, shows what will change and asks for confirmation.',
             arguments: [nodeArgument],
-            options: [{ flags: '--confirm <plan>', text: 'do not ask: the id that --dry-run has shown' }, dryRunOption],
-            examples: [['robonet voters follow attic-pi', 'on every other machine, and on a lost voter that is back']],
+            options: [{ flags: '--confirm <plan>', text: 'skip the prompt by giving the plan ID from --dry-run' }, dryRunOption],
+            examples: [['robonet voters follow attic-pi', 'on every other node, including a lost voter that returns']],
             exits: [agentSilent, [EXIT.badInput, 'no such node']],
             run: async (invocation, context) => (await import('./repair-command.ts')).followLog(invocation, context),
           },

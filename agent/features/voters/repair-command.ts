@@ -27,8 +27,8 @@ export async function repairQuorum(invocation: Invocation, context: VerbContext)
   await confirmed('repair', plan.id, invocation, context);
   const done = await call(plan.id);
   output.document('quorum-repair', done);
-  output.line(`repair ${done.repair?.slice(0, 8) ?? ''} is in the log: ${heir} decides again.`);
-  output.note(`next, on every other machine: \`robonet voters follow ${heir}\`; then here, for each that will not come back: \`robonet node forget NODE\``);
+  output.line(`Repair ${done.repair?.slice(0, 8) ?? ''} is committed: ${heir} is the only voter, and the mesh is writable again.`);
+  output.note(`Next, run \`robonet voters follow ${heir}\` on every other node. Remove each lost node here with \`robonet node forget NODE\`.`);
   return undefined;
 }
 
@@ -41,15 +41,17 @@ function repairLines({ why, heir, lost, survivors, silent, entries, undecided, s
     ['no answer', silent.join(', ')],
     [
       'newest log',
-      newest === heir ? `${heir}, this node` : `${newest}, NOT this node: repair there, or follow it if it is repaired; else what only it holds is lost`,
+      newest === heir
+        ? `${heir}, this node`
+        : `${newest}, NOT this node: run the repair there, or follow it if it is already repaired; otherwise its newer entries are lost`,
     ],
     [
       'stays',
-      `the mesh, its members, settings and trust; ${String(entries)} entries${undecided === 0 ? '' : `, ${String(undecided)} of them not known to be decided`}`,
+      `the mesh, its members, settings and trust; ${String(entries)} entries${undecided === 0 ? '' : `, ${String(undecided)} of them not known to be committed`}`,
     ],
-    ['may be lost', `whatever was decided after entry ${String(entries)}: admissions, bars, settings`],
+    ['may be lost', `anything committed after entry ${String(entries)}: admissions, bans, settings`],
     ...stopped.map((what) => ['stopped', what] as const),
-    ['beware', lost.length === 0 ? '' : 'voters that are only cut off go on deciding, and one side will have to give up what it has decided'],
+    ['beware', lost.length === 0 ? '' : 'if the other voters are only partitioned, they keep committing, and one side must later discard its changes'],
   ]);
 }
 
@@ -59,25 +61,25 @@ export async function followLog(invocation: Invocation, context: VerbContext): P
   const node = findNode(await clientFor(invocation).call('status', {}, { signal }), invocation.argument(0) ?? '').aid;
   const call = (plan: string | null): Promise<FollowPlan> => clientFor(invocation).call('follow-log', { node, plan }, { signal, timeoutMs: ANSWER_MS });
   const plan = await call(null);
-  output.line(`plan ${plan.id}: take the log of ${printable(plan.from)} in the place of this node's`, ...followLines(plan));
+  output.line(`plan ${plan.id}: replace this node's log with that of ${printable(plan.from)}`, ...followLines(plan));
   if (invocation.flag('dryRun')) {
     output.document('log-followed', plan);
     return undefined;
   }
   await confirmed('follow', plan.id, invocation, context);
   output.document('log-followed', await call(plan.id));
-  output.line(`this node goes by the log of ${printable(plan.from)} now.`);
+  output.line(`This node now follows the log of ${printable(plan.from)}.`);
   return undefined;
 }
 
 function followLines({ repair, voters, entries, differences, hasQuorum }: FollowPlan): readonly string[] {
   return pairs([
     ['repair', repair === null ? 'none' : `${repair.id.slice(0, 8)}, signed by ${repair.heir}, ${formatTimestamp(repair.at)}`],
-    ['its reason', repair?.reason ?? ''],
+    ['reason', repair?.reason ?? ''],
     ['verified', `${String(entries)} entries`],
-    ['voters', `${voters.join(', ')}: from then on, what this machine does is decided there`],
-    ['changes', differences.join(', ') || 'nothing about members, invitations or admission'],
-    ['beware', hasQuorum ? 'the voters that this node goes by can still be reached: follow only what you have done yourself' : ''],
+    ['voters', `${voters.join(', ')}: these voters will control this machine`],
+    ['changes', differences.join(', ') || 'no change to members, invitations or admission'],
+    ['beware', hasQuorum ? "this node's current voters are still reachable: follow only a repair that you made yourself" : ''],
   ]);
 }
 

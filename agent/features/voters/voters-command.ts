@@ -15,9 +15,9 @@ import { printable } from '#core/terminal/table.ts';
 function advice({ mesh, nodes }: StatusAnswer): string | null {
   if (mesh === null || mesh.voters > 2 || nodes.length === 1) return null;
   if (nodes.length === 2)
-    return 'two machines cannot tell which of them is cut off: with a third, a laptop will do (`robonet voters add LAPTOP --witness`), either may be lost';
-  if (mesh.voters === 2) return 'with two voters both are needed: give a third machine a vote, and one may be lost';
-  return 'verified members become voters within a minute (`robonet node verify NODE`); others must earn trust first';
+    return 'Two machines cannot fail over safely. Add a third voter, even a laptop (`robonet voters add LAPTOP --witness`), and any one may fail.';
+  if (mesh.voters === 2) return 'With two voters, both must be online. Add a third so that one may fail.';
+  return 'Verified members (`robonet node verify NODE`) become voters within a minute. Others must earn trust first.';
 }
 
 /** `robonet voters`. */
@@ -31,7 +31,7 @@ export async function showVoters(invocation: Invocation, { output, signal }: Ver
   output.document('voters', { quorum: mesh.quorum, term: mesh.term, leader: mesh.leader, margin: quorumMargin(status) ?? 0, voters });
   output.line(mesh.voters === 1 ? quorumWords(status) : `${quorumWords(status)}; ${String(mesh.quorum)} must agree; term ${String(mesh.term)}`);
   for (const { name, fingerprint, leader, witness, liveness } of voters)
-    output.line(`  ${printable(name)} (${fingerprint}) ${leader ? 'leads' : liveness}${witness ? ', witness' : ''}`);
+    output.line(`  ${printable(name)} (${fingerprint}) ${leader ? 'leader' : liveness}${witness ? ', witness' : ''}`);
   const next = advice(status);
   if (next !== null) output.note(next);
   return undefined;
@@ -55,15 +55,15 @@ export async function addVoter(invocation: Invocation, context: VerbContext): Pr
       client,
       { kind: 'add-voter', who: node.aid, witness },
       context,
-      `give ${node.name} (${node.fingerprint}) a vote as soon as it has caught up with the log`,
+      `make ${node.name} (${node.fingerprint}) a voter once it has caught up with the log`,
     );
   const voter = await approved(client, await client.call('add-voter', { node: node.aid, witness }), context);
   context.output.document('voter-added', { node: voter });
   context.output.line(
-    `${printable(voter.name)} (${voter.fingerprint}) gets the log, and votes as soon as it has kept up with it for 10 s${witness ? '; it does not lead while another one can' : ''}.`,
+    `${printable(voter.name)} (${voter.fingerprint}) is copying the log and becomes a voter once it has kept up for 10 s${witness ? '; it leads only if no other voter can' : ''}.`,
   );
   const voters = (status.mesh?.voters ?? 0) + 1;
-  if (voters === 2) context.output.note('with two voters both are needed: add a third, so that one may fail');
+  if (voters === 2) context.output.note('With two voters, both must be online. Add a third so that one may fail.');
   return undefined;
 }
 
@@ -72,9 +72,9 @@ export async function removeVoter(invocation: Invocation, context: VerbContext):
   const client = clientFor(invocation);
   const node = findNode(await client.call('status', {}, { signal: context.signal }), invocation.argument(0) ?? '');
   if (invocation.flag('dryRun'))
-    return dryRun(client, { kind: 'remove-voter', who: node.aid }, context, `take the vote of ${node.name} (${node.fingerprint}); it stays a member`);
+    return dryRun(client, { kind: 'remove-voter', who: node.aid }, context, `remove the vote of ${node.name} (${node.fingerprint}); it stays a member`);
   const voter = await approved(client, await client.call('remove-voter', { node: node.aid }), context);
   context.output.document('voter-removed', { node: voter });
-  context.output.line(`${printable(voter.name)} (${voter.fingerprint}) has no vote any more; it stays a member, and gets none by itself.`);
+  context.output.line(`${printable(voter.name)} (${voter.fingerprint}) is no longer a voter. It stays a member and will not be promoted automatically.`);
   return undefined;
 }

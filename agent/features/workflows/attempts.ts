@@ -94,7 +94,7 @@ export class Attempts {
     const { aid, name } = members.self();
     const kind = kindOf(request.activity);
     const isAuthorized = (await needsAdmin(features, request.activity)) && this.#authorizations.covers(request);
-    if (!isAuthorized && from !== aid && !settings.tasks) return { error: `${name} runs nothing for others (\`tasks: false\` in its configuration)` };
+    if (!isAuthorized && from !== aid && !settings.tasks) return { error: `${name} does not run tasks for others (\`tasks: false\` in its configuration)` };
     stop.throwIfAborted();
     if (kind === 'run' || kind === 'skill') {
       const { id, input } = await startTask(platform, request);

@@ -26,7 +26,7 @@ describe('a workflow file', () => {
     ['steps:\n  a: { run: x, timeout: soon }', /:3:.*a duration such as/],
     ['steps:\n  a: { run: x, on: [p, q] }', /:3:.*for_each/],
     ['steps:\n  a: { action: rebot }', /:3:.*did you mean reboot/],
-    ['steps:\n  a: { query: { ask: [weather] } }', /:3:.*no question/],
+    ['steps:\n  a: { query: { ask: [weather] } }', /:3:.*unknown query/],
     ['steps:\n  - run: x', /:3:.*NAME: \{ run: COMMAND \}/],
     ['triggers: [{ cron: 0 25 * * * }]\nsteps: { a: { run: x } }', /:2:.*expected minute, hour/],
     ['triggers: [{ cron: 0 0 31 2 * }]\nsteps: { a: { run: x } }', /:2:.*never comes/],

@@ -33,7 +33,7 @@ describe('config.yaml', () => {
     ['a folder by no whole path', 'folders: {clips: ../etc}\n', 'config.yaml:1:18: folders.clips: "../etc" is not allowed; expected an absolute path'],
     ['a folder on a way back', 'folders: {clips: /srv/../etc}\n', 'folders.clips: "/srv/../etc" is not allowed'],
     ['a skill without a program', 'skills: {count: []}\n', 'skills.count'],
-    ['a list element', 'peers:\n  - ok.local\n  - "-x"\n', 'config.yaml:3:5: peers.1: "-x" is not allowed; expected addresses'],
+    ['a list element', 'peers:\n  - ok.local\n  - "-x"\n', 'config.yaml:3:5: peers.1: "-x" is not allowed; expected extra addresses'],
     ['a name that could upset a terminal', 'name: "a\\e[2J"\n', 'config.yaml:1:7: name:'],
     ['an alias', 'name: &a pi\nlabels: {x: *a}\n', 'config.yaml:2:13: aliases (*name) are not allowed'],
     ['a key given twice', 'port: 1\nport: 2\n', 'config.yaml:2:1: this key appears twice'],

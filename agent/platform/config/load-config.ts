@@ -39,7 +39,7 @@ export async function loadConfig(path: string | undefined, overrides: Overrides)
   const facts = overrides.facts ?? settings.facts;
   // Staged facts that are not there would make a machine without any: no board, no memory, no disk.
   if (facts !== undefined && !(existsSync(facts) && statSync(facts).isDirectory()))
-    throw new Fault('RN-AGENT-006', `${facts} is not a folder of staged facts`, {
+    throw new Fault('RN-AGENT-006', `${facts} is not a folder of simulated hardware facts`, {
       next: 'Name an existing folder with --facts (or `facts:`), or leave it out to read this machine.',
     });
   return {

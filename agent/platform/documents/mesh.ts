@@ -9,19 +9,19 @@ export const barred = z.strictObject({
   name,
   cause: z.enum(['equivocation', 'owner']),
   reason: text,
-  evidence: text.nullable().describe('digest of the proof that convicts it'),
-  hardware: text.nullable().describe('`otp` or `tpm` where the machine is barred with it'),
+  evidence: text.nullable().describe('digest of the proof of equivocation'),
+  hardware: text.nullable().describe('`otp` or `tpm` if the hardware is also banned'),
   at: wall,
 });
 
 /** The mesh. */
 export const mesh = z.strictObject({
   id: text.describe('64 hexadecimal digits'),
-  tag: text.describe('the first 16 of them'),
+  tag: text.describe('the first 16 digits of the ID'),
   name: text,
   admission: z.enum(['closed', 'approve', 'token', 'open']),
   trustProfile: z.enum(['lab', 'home', 'fleet']),
-  timing: z.enum(['lan', 'sdcard', 'adaptive']).describe('the times of elections and leases'),
+  timing: z.enum(['lan', 'sdcard', 'adaptive']).describe('the timing profile for elections and leases'),
   quorum: count,
   voters: count,
   leader: text.nullable(),
@@ -33,18 +33,18 @@ export const mesh = z.strictObject({
   parting: z
     .strictObject({
       with: text,
-      entry: count.describe('the first that differs'),
-      theirs: count.describe('entries there'),
-      ours: count.describe('entries here'),
-      differences: z.array(text).describe('what would be different by the other one'),
+      entry: count.describe('the first entry that differs'),
+      theirs: count.describe('entries in the other log'),
+      ours: count.describe("entries in this node's log"),
+      differences: z.array(text).describe('what would change under the other log'),
       text,
-      next: text.describe('the command that decides it'),
+      next: text.describe('the command that resolves the fork'),
     })
     .nullable()
-    .describe('another history of the mesh that a member holds'),
+    .describe('a conflicting mesh log that a member holds'),
   repairs: z
     .array(z.strictObject({ kind: z.enum(['stalled', 'offered', 'unfollowed', 'forked']), nodes: z.array(text), text, next: text }))
-    .describe('what the owner has to say about a lost quorum'),
+    .describe("the owner's pending step after a lost quorum"),
 });
 
 /** An identity that is used up. */
@@ -53,5 +53,5 @@ export const closed = z.strictObject({
   fingerprint,
   name,
   closedAt: wall,
-  successor: z.strictObject({ aid, fingerprint, name: name.nullable() }).nullable().describe('who has taken its place'),
+  successor: z.strictObject({ aid, fingerprint, name: name.nullable() }).nullable().describe('the member that replaced it'),
 });

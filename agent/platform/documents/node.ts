@@ -19,7 +19,7 @@ export const capabilities = z.strictObject({
   macs: z.array(text),
   labels: z.record(text, text).optional().describe('`labels` of its configuration'),
   sleeps: z.literal(true).optional().describe('it has a battery or has been suspended'),
-  drain: z.enum(['tasks', 'vote', 'done']).optional().describe('it is taken out of service: what it still has to give away; `done`: safe to unplug'),
+  drain: z.enum(['tasks', 'vote', 'done']).optional().describe('set while draining: what remains to hand over; `done`: safe to unplug'),
 });
 
 const condition = z.strictObject({
@@ -44,20 +44,20 @@ export const trust = z.strictObject({
   fromVoters: z.literal(true).optional().describe("score and level are the voters' median; only in a mesh of more than 16"),
   standing: z
     .enum(['clear', 'frozen', 'contested', 'convicted'])
-    .describe('frozen earns nothing, contested is capped at 0.29 until the owner settles it, convicted is 0 for ever'),
-  breaks: z.record(text, count).describe('breaks ever, by class: `{"B1": 2}`'),
-  sent: position.describe('our direction of the link'),
-  received: position.describe('its direction of the link'),
-  lastCheckpointAt: wall.nullable().describe('its newest checkpoint that was accepted in this run'),
-  may: z.array(text).describe('what it may do here now, by its level and role: `voter` among it where it may become one'),
+    .describe('frozen: the score cannot grow; contested: capped at 0.29 until the conflict is resolved; convicted: permanently 0'),
+  breaks: z.record(text, count).describe('total violations by class: `{"B1": 2}`'),
+  sent: position.describe('the outbound direction of the link'),
+  received: position.describe('the inbound direction of the link'),
+  lastCheckpointAt: wall.nullable().describe('its latest checkpoint accepted since this agent started'),
+  may: z.array(text).describe('its current permissions on this node, by level and role; includes `voter` if it is eligible to vote'),
 });
 
 const contest = z.strictObject({
   aid,
   name,
   since: wall,
-  believed: flag.describe('this node acts on it: seen or verified here, told by a voter, or told by two members'),
-  observers: z.array(text).describe('who saw it'),
+  believed: flag.describe('true if this node acts on the report: observed or verified here, or reported by a voter or two members'),
+  observers: z.array(text).describe('the nodes that observed it'),
   holders: z
     .array(
       z.strictObject({
@@ -67,7 +67,7 @@ const contest = z.strictObject({
         macs: z.array(text),
       }),
     )
-    .describe('the two machines, the incumbent first'),
+    .describe('the two machines, the older one first'),
   text,
 });
 
@@ -96,18 +96,18 @@ export const node = z.strictObject({
   self: flag.describe('this node'),
   role: text.describe('`voter`, `member`, `observer`, `quarantine`, …; `none` outside a mesh'),
   voter: flag,
-  witness: flag.describe('votes, and leads only where nobody else can'),
+  witness: flag.describe('votes, but leads only if no other voter can'),
   leader: flag,
   liveness: z.enum(['up', 'suspect', 'down', 'stopped', 'left']),
   unstable: z.boolean(),
   link: z.enum(['open', 'failing', 'none']),
-  lastSeen: wall.nullable().describe('null: not in this run'),
+  lastSeen: wall.nullable().describe('null if not seen since this agent started'),
   rttMs: z.number().nullable(),
   address: text.nullable().describe('`host:port` last used'),
-  trust: trust.nullable().describe("this node's judgement of it; null of itself"),
+  trust: trust.nullable().describe("this node's trust in it; null for this node"),
   access: access.nullable().describe('what it may do here; null outside a mesh'),
   incarnation: count.nullable(),
-  rotation: count.nullable().describe('how often its key has been rotated'),
+  rotation: count.nullable().describe('number of key rotations'),
   capabilities: capabilities.nullable(),
   conditions: z.array(condition),
   joinedAt: wall.nullable(),

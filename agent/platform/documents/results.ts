@@ -13,14 +13,14 @@ export const steps = z.array(
 export const found = {
   answers: z.array(z.strictObject({ question: text, answers: z.array(z.strictObject({ ...party.shape, rows: answerRows })) })).optional(),
   nodes: z
-    .array(z.strictObject({ ...party.shape, values: z.array(text).describe('what speaks for it') }))
+    .array(z.strictObject({ ...party.shape, values: z.array(text).describe('the supporting evidence') }))
     .optional()
-    .describe('those that fit, where the sentence asks which'),
+    .describe('the matching nodes, if the sentence asks which'),
   unknown: z
     .array(z.strictObject({ ...party.shape, why: text }))
     .optional()
     .describe('nodes that lack the value that a condition or ranking needs'),
-  anomalies: z.array(z.strictObject({ name, text })).optional().describe('what sets a node apart, where that is asked for'),
+  anomalies: z.array(z.strictObject({ name, text })).optional().describe('how a node differs from the others, if requested'),
   failed: z.array(z.strictObject({ ...party.shape, why: text })).optional(),
   silent: z.array(z.strictObject({ ...party.shape, why: text })).optional(),
 };

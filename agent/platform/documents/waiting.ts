@@ -7,52 +7,52 @@ import { aid, count, fingerprint, flag, text, wall } from './shared.ts';
 export const request = z.strictObject({
   fingerprint,
   aid,
-  name: text.describe('what the machine calls itself'),
+  name: text.describe("the machine's self-reported name"),
   address: text,
   since: wall,
   expiresAt: wall,
   capabilities: capabilities.nullable(),
 });
 
-const named = z.strictObject({ aid, name: text.describe('name in the mesh, now or before; a fingerprint for who never had one') });
+const named = z.strictObject({ aid, name: text.describe('current or former name in the mesh; a fingerprint if it never had one') });
 const phase = z
   .enum(['open', 'certified', 'vetoed', 'expired', 'done', 'stopped'])
-  .describe('waits; approved, machines take their turns; denied; not approved in time; done; ended without being done everywhere');
+  .describe('in order: awaiting approval; approved and rolling out; denied; not approved in time; done; not completed on every node');
 
 /** What a command can do. */
-export const risk = z
-  .enum(['none', 'service', 'membership', 'policy', 'irreversible'])
-  .describe('class of the command: what goes wrong when it was the wrong one');
+export const risk = z.enum(['none', 'service', 'membership', 'policy', 'irreversible']).describe("the command's risk class");
 
 /** A command that takes approval. */
 export const command = z.strictObject({
-  id: text.describe('32 hexadecimal digits; the first eight are enough to name it'),
+  id: text.describe('32 hexadecimal digits; the first eight identify it'),
   operation: text.describe('`member-remove`, `reboot`, …: `robonet policy` lists them'),
-  what: text.describe('the whole of it in words'),
+  what: text.describe('a description of the command'),
   risk,
-  targets: z.array(named).describe('in the order of their turns'),
-  members: count.describe('members of the mesh: what the targets are a part of'),
-  by: named.describe('the node at which it was asked'),
+  targets: z.array(named).describe('in rollout order'),
+  members: count.describe('total number of members in the mesh'),
+  by: named.describe('the requesting node'),
   reason: text,
   phase,
   since: wall,
-  expiresAt: wall.describe('approvals that come later do not count'),
-  needed: count.describe('approvals that it takes'),
-  given: count.describe('approvals so far; the node that asks is one where it votes'),
+  expiresAt: wall.describe('deadline for approvals'),
+  needed: count.describe('approvals needed'),
+  given: count.describe('approvals so far; the requesting node counts if it is a voter'),
   voters: count,
-  decisions: z.array(z.strictObject({ ...named.shape, approves: flag, person: flag.describe("a person there; else the node's own check"), why: text })),
-  outcomes: z.array(z.strictObject({ ...named.shape, result: z.enum(['done', 'failed', 'refused']), why: text })).describe('of machines that had their turn'),
-  entries: z.strictObject({ request: count, decision: count.nullable() }).describe("places in the mesh's log"),
+  decisions: z.array(z.strictObject({ ...named.shape, approves: flag, person: flag.describe('true if manual, false if automatic'), why: text })),
+  outcomes: z
+    .array(z.strictObject({ ...named.shape, result: z.enum(['done', 'failed', 'refused']), why: text }))
+    .describe('results of the nodes that have run their step'),
+  entries: z.strictObject({ request: count, decision: count.nullable() }).describe('indexes in the mesh log'),
   operators: z.array(text).describe('the operators who signed it'),
   cancelledBy: text.nullable().describe('the operator or node that cancelled it'),
   waitingFor: text.nullable().describe('what holds up the next step of an approved command'),
-  asksHere: z.array(text).nullable().describe('why a person has to decide at this very node; null where none is waited for'),
+  asksHere: z.array(text).nullable().describe('why manual approval is needed on this node; null if it is not'),
 });
 
 /** A board that has not asked yet. */
 export const pending = z.strictObject({
   fingerprint,
-  name: text.describe('what the board calls itself'),
+  name: text.describe("the board's self-reported name"),
   address: text,
   reason: text.nullable().describe('why it is not a member: "seed error, line 7: …"'),
   model: text.nullable(),

@@ -54,7 +54,7 @@ export function factsOf({ aid, name, self, liveness, trust, access, capabilities
     trusted: self || trust?.may.includes('receive-workloads') === true,
     remedy: access?.remedy ?? null,
     troubles: [
-      ...(capabilities?.drain === undefined ? [] : [{ kind: 'taken out of service', critical: true }]),
+      ...(capabilities?.drain === undefined ? [] : [{ kind: 'drained', critical: true }]),
       ...conditions.flatMap(({ kind, severity, until }) => (until !== null || severity === 'notice' ? [] : [{ kind, critical: severity === 'critical' }])),
     ],
     busyPercent: null,
@@ -79,13 +79,13 @@ const TOLD_MAX = 8;
 /** Why there is no node for it. */
 export function nobodyFits({ misses }: Choice, count: number): Fault {
   const told = misses.slice(0, TOLD_MAX).map(({ node, misses: all }) => `${node.name}: ${all.join(', ')}`);
-  const more = count > told.length ? `; ${String(count - told.length)} more lack as much or more` : '';
+  const more = count > told.length ? `; ${String(count - told.length)} more nodes also do not match` : '';
   const folder = /\bfolder=([a-z0-9-]+)/.exec(told.join(' '))?.[1];
   return new Fault(
     'RN-TASK-001',
-    `no node has all that is needed. ${told.join('; ')}${more}`,
+    `no node meets all requirements. ${told.join('; ')}${more}`,
     folder === undefined
       ? {}
-      : { next: `On the node that is meant, write \`folders: { ${folder}: /WHOLE/PATH }\` into /etc/robonet/config.yaml and restart its agent.` },
+      : { next: `On the intended node, add \`folders: { ${folder}: /ABSOLUTE/PATH }\` to /etc/robonet/config.yaml and restart its agent.` },
   );
 }

@@ -8,7 +8,7 @@ import { type GroupPlace, refusalOf } from './group-places.ts';
 const RETRY_MS = 200;
 /** Runs as root before the command does. Without privileges, the command cannot leave the group. */
 const ENTER =
-  'while [ "$1" != -- ]; do echo 0 > "$1/cgroup.procs" || { echo "it cannot enter its control group, and was not begun" >&2; exit 126; }; shift; done; shift; exec "$@"';
+  'while [ "$1" != -- ]; do echo 0 > "$1/cgroup.procs" || { echo "the command was not started: it cannot enter its control group" >&2; exit 126; }; shift; done; shift; exec "$@"';
 
 /** Values by file name, for both cgroup versions. A group has only the files of its own controllers. */
 type Limits = Readonly<Record<string, number | string>>;

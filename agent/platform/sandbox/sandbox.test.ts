@@ -97,7 +97,7 @@ describe.runIf(process.getuid?.() === 0)('a command in the sandbox of a user of 
     expect(run(['./-r $(id).sh'], `${script}abcrest\n`, files)).toMatchObject({ status: 5, out: 'abc0\nrest\n' });
     expect(run(['touch', '/tmp/never'], `${script}ab`, files)).toMatchObject({
       status: 74,
-      err: expect.stringContaining('the file data has not arrived whole'),
+      err: expect.stringContaining('the file data arrived incomplete'),
     });
   });
 

@@ -42,7 +42,7 @@ export const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bi
 const SHELL: readonly string[] = ['/bin/sh', '-c', '"$@"; exit $?', 'sh'];
 /** Takes the files that come first on standard input, as many bytes as were announced and not one more; the command finds them in its folder, and the rest on its standard input. */
 const TAKE_FILES = `while [ "$1" != -- ]; do
-  head -c "$1" > "./$2" && [ "$(wc -c < "./$2")" -eq "$1" ] || { echo "the file $2 has not arrived whole: the command was not begun" >&2; exit 74; }
+  head -c "$1" > "./$2" && [ "$(wc -c < "./$2")" -eq "$1" ] || { echo "the file $2 arrived incomplete: the command was not started" >&2; exit 74; }
   chmod "$3" "./$2"; shift 3
 done; shift; exec "$@"`;
 

@@ -29,7 +29,7 @@ export function confinementHere(): Confinement {
 /** The sandbox of this machine; a fault where there is none. */
 export async function openSandbox(): Promise<Sandbox> {
   const here = confinementHere();
-  if (here.kind === 'none') throw new Fault('RN-TASK-004', `this node cannot confine commands: ${here.why}`);
+  if (here.kind === 'none') throw new Fault('RN-TASK-004', `this node cannot sandbox commands: ${here.why}`);
   if (here.kind === 'systemd') return (await import('./systemd-sandbox.ts')).openSystemdSandbox(here.hasMemoryController);
   return (ownUserSandbox ??= openOwnUserSandbox(here.places));
 }

@@ -74,7 +74,7 @@ test('two steps run in order after one confirmation', async () => {
   await lan.host('nas').check(['systemd-run', '--unit=worker', 'sleep', '600']);
   const before = (await pids()).split(/\s+/).filter(Boolean);
   const said = await laptop().check(await confirmed('restart worker on nas, then restart ssh on it'), { timeoutMs: 120_000 });
-  expect(said).toBe('nas: worker.service runs again\nnas: ssh.service runs again\n');
+  expect(said).toBe('nas: worker.service restarted\nnas: ssh.service restarted\n');
   expect((await pids()).split(/\s+/).filter((pid) => before.includes(pid))).toEqual([]);
 });
 

@@ -55,7 +55,7 @@ test('a reboot that would lose quorum says so, and Ctrl-C cancels it', async () 
   await eventually('it says why it waits', async () =>
     (await a.readFile('/tmp/progress')).includes('Approved. Waiting for laptop: rebooting b now would lose quorum. Ctrl-C cancels.'),
   );
-  expect((await a.run(['robonet', 'status'])).stdout).toContain('waits for laptop');
+  expect((await a.run(['robonet', 'status'])).stdout).toContain('is waiting for laptop');
   await robonetOk(a, ['drill', 'b']);
   await a.check(['sh', '-c', 'kill -INT "$(cat /tmp/pid)"']);
   expect((await reboot).code).toBe(130);

@@ -42,7 +42,7 @@ test('WFL-01 a graph branches, fans out and joins, live in the terminal; mistake
   await sh(`sed 's/echo one/echo one, after: [second]/' hello.yaml > cycle.yaml; sed 's/echo two/echo two, needs: memory>=900G/' hello.yaml > greedy.yaml`);
   for (const [file, expected] of [
     ['cycle', /cycle.yaml:3:\d+: .*first → second → first/],
-    ['greedy', /greedy.yaml:4:\d+: .*no node has all that is needed/],
+    ['greedy', /greedy.yaml:4:\d+: .*no node meets all requirements/],
     ['release', /release.yaml:\d+:\d+: inputs.version: has no value/],
   ])
     expect(await sh(`robonet workflow run ${file}.yaml 2>&1 || echo "exit $?"`)).toMatch(new RegExp(`${expected.source}[^]*exit 65$`));

@@ -2,7 +2,7 @@
 import type { Host } from '../lab/host/host.ts';
 
 /** What a board says once it has spoken to that mesh. */
-export const FOREIGN_ANSWERED = /PENDING {2}another mesh answers/;
+export const FOREIGN_ANSWERED = /PENDING {2}a different mesh responded/;
 
 /** Pull the cable of `inviter` and give its address to `foreigner`. Plugged in again it has `address`, which only multicast tells. */
 export async function giveAddressAway(inviter: Host, foreigner: Host, address: string): Promise<void> {

@@ -31,7 +31,7 @@ test('the same machine differs in nothing', () => {
 test('less memory is a change of what the node can do, not of who it is', () => {
   const difference = after(stagings['less-memory']);
   expect(difference.identityChanged).toBe(false);
-  expect(difference.text).toBe('memory: 3.7 GiB → 1.8 GiB (work that needs more than this no longer comes here; a module may be loose or broken)');
+  expect(difference.text).toBe('memory: 3.7 GiB → 1.8 GiB (tasks that need more are no longer placed here; a module may be loose or broken)');
   expect(hardwareChangedCondition(difference, 7)).toMatchObject({ kind: 'hardware-changed', severity: 'warning', since: 7, value: 1 });
 });
 
@@ -43,7 +43,7 @@ test('another card is shown before and after, and the identity stays', () => {
   const difference = after(stagings['other-card']);
   expect(difference.identityChanged).toBe(false);
   expect(difference.changes).toHaveLength(1);
-  expect(difference.text).toMatch(/^disk mmcblk0: SC32G 29\.1 GiB.* → EB1QT 59\.6 GiB.*another disk/);
+  expect(difference.text).toMatch(/^disk mmcblk0: SC32G 29\.1 GiB.* → EB1QT 59\.6 GiB.*a different disk/);
 });
 
 test('another board serial concerns the identity', () => {

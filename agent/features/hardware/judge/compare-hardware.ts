@@ -39,7 +39,12 @@ export function compareHardware(before: HardwareRecord, after: HardwareRecord): 
     if (was !== is) changes.push({ what, before: was, after: is, meaning });
   };
   if (identityChanged)
-    note('machine', anchorBefore, anchorAfter, 'the identity is bound to the old one: this looks like another machine with a copied disk, and needs approval');
+    note(
+      'machine',
+      anchorBefore,
+      anchorAfter,
+      'the identity is bound to the old hardware: this looks like another machine with a copied disk, and needs approval',
+    );
   if (before.serial !== after.serial && !anchorAfter?.includes(after.serial ?? '\0')) note('serial number', before.serial, after.serial, 'another board');
   note('model', before.model, after.model, 'another kind of machine');
   note('architecture', before.arch, after.arch, 'programs for the old architecture do not run');
@@ -49,18 +54,24 @@ export function compareHardware(before: HardwareRecord, after: HardwareRecord): 
       'memory',
       gibibytes(before.memoryBytes),
       gibibytes(after.memoryBytes),
-      less ? 'work that needs more than this no longer comes here; a module may be loose or broken' : 'larger work can come here',
+      less ? 'tasks that need more are no longer placed here; a module may be loose or broken' : 'larger tasks can run here',
     );
   }
-  note('processors', String(before.cpu.cores), String(after.cpu.cores), after.cpu.cores < before.cpu.cores ? 'less work fits here' : 'more work fits here');
+  note(
+    'processors',
+    String(before.cpu.cores),
+    String(after.cpu.cores),
+    after.cpu.cores < before.cpu.cores ? 'fewer tasks can run here' : 'more tasks can run here',
+  );
   note('processor', before.cpu.model, after.cpu.model, 'another processor');
-  note('graphics processor', before.gpu, after.gpu, after.gpu === null ? 'work that needs it no longer comes here' : 'work that needs it may come here');
-  note('accelerator', before.npu, after.npu, after.npu === null ? 'AI inference no longer comes here' : 'AI inference may come here');
+  note('graphics processor', before.gpu, after.gpu, after.gpu === null ? 'tasks that need it are no longer placed here' : 'tasks that need it can run here');
+  note('accelerator', before.npu, after.npu, after.npu === null ? 'AI inference is no longer placed here' : 'AI inference can run here');
   compareDisks(before.disks, after.disks, note);
   for (const card of before.interfaces)
-    if (!after.interfaces.some(({ mac }) => mac === card.mac)) note(`network card ${card.name}`, card.mac, null, 'the node is reached another way');
+    if (!after.interfaces.some(({ mac }) => mac === card.mac))
+      note(`network card ${card.name}`, card.mac, null, 'the node must be reached through another interface');
   for (const card of after.interfaces)
-    if (!before.interfaces.some(({ mac }) => mac === card.mac)) note(`network card ${card.name}`, null, card.mac, 'one more way to reach the node');
+    if (!before.interfaces.some(({ mac }) => mac === card.mac)) note(`network card ${card.name}`, null, card.mac, 'the node has an additional interface');
   for (const device of before.devices) if (!after.devices.includes(device)) note(device, 'present', null, `the skill "${device}" is withdrawn`);
   for (const device of after.devices) if (!before.devices.includes(device)) note(device, null, 'present', `the skill "${device}" is offered`);
   return { changes, identityChanged, text: changes.map(line).join('\n') };
@@ -79,10 +90,10 @@ function compareDisks(before: readonly Disk[], after: readonly Disk[], note: Not
       `disk ${disk.name}`,
       disc(disk),
       successor === undefined ? null : disc(successor),
-      disk.root ? 'the system runs from another disk; space is counted anew' : 'what was stored on it is not here any more',
+      disk.root ? 'the system runs from a different disk; free space is recalculated' : 'data stored on it is no longer available',
     );
   }
-  for (const disk of come) note(`disk ${disk.name}`, null, disc(disk), 'more room');
+  for (const disk of come) note(`disk ${disk.name}`, null, disc(disk), 'more storage');
 }
 
 /** The condition that keeps the difference in sight until it is a day old; `null` where nothing changed. */

@@ -43,8 +43,8 @@ test('under-voltage is told with its cause and the right supply, and clears with
   poll(stagings['under-voltage']);
   const started = now;
   expect(kind('under-voltage')).toMatchObject({ severity: 'warning', since: started, until: null });
-  expect(kind('under-voltage')?.text).toMatch(/sags below 4\.63 V.*3 A USB-C supply/);
-  expect(kind('throttled')?.text).toContain('because the power supply sags');
+  expect(kind('under-voltage')?.text).toMatch(/under-voltage below 4\.63 V.*3 A USB-C supply/);
+  expect(kind('throttled')?.text).toContain('because of under-voltage');
   poll();
   expect(kind('under-voltage')?.since).toBe(started);
   poll(stagings['under-voltage-over']);

@@ -32,19 +32,18 @@ function now(severity: Condition['severity'], text: string, value: number | null
 
 const underVoltage: Judge = (facts, profile) => {
   const below = profile.limits.underVoltageVolts === null ? '' : ` below ${profile.limits.underVoltageVolts} V`;
-  if (facts.underVoltage === true)
-    return now('warning', `the power supply sags${below}: the board may corrupt its card or restart. ${profile.power}`, null, 'V');
+  if (facts.underVoltage === true) return now('warning', `under-voltage${below}: the board may corrupt its card or restart. ${profile.power}`, null, 'V');
   if (facts.underVoltageSinceBoot !== true) return null;
-  return { severity: 'notice', text: `the power supply sagged${below} at some time since boot. ${profile.power}`, value: null, unit: 'V', past: true };
+  return { severity: 'notice', text: `under-voltage${below} occurred since boot. ${profile.power}`, value: null, unit: 'V', past: true };
 };
 
 const throttled: Judge = (facts, profile) => {
   const at = facts.temperatureCelsius === null ? '' : ` at ${Math.round(facts.temperatureCelsius)} °C`;
-  const cause = facts.underVoltage === true ? `because the power supply sags. ${profile.power}` : `to stay within its limits${at}. ${profile.cooling}`;
+  const cause = facts.underVoltage === true ? `because of under-voltage. ${profile.power}` : `to stay within its limits${at}. ${profile.cooling}`;
   if (facts.throttled === true)
-    return now('warning', `the processor is slowed down ${cause}`, facts.temperatureCelsius, facts.temperatureCelsius === null ? null : '°C');
+    return now('warning', `the CPU is throttled ${cause}`, facts.temperatureCelsius, facts.temperatureCelsius === null ? null : '°C');
   if (facts.throttledSinceBoot !== true) return null;
-  return { severity: 'notice', text: `the processor was slowed down at some time since boot. ${profile.cooling}`, value: null, unit: null, past: true };
+  return { severity: 'notice', text: `the CPU has been throttled since boot. ${profile.cooling}`, value: null, unit: null, past: true };
 };
 
 const hot: Judge = (facts, profile, open) => {
@@ -54,7 +53,7 @@ const hot: Judge = (facts, profile, open) => {
   const severity = celsius >= criticalCelsius ? 'critical' : 'warning';
   return now(
     severity,
-    `the processor is at ${Math.round(celsius)} °C; hot from ${hotCelsius} °C, critical from ${criticalCelsius} °C. ${profile.cooling}`,
+    `the CPU is at ${Math.round(celsius)} °C (hot from ${hotCelsius} °C, critical from ${criticalCelsius} °C). ${profile.cooling}`,
     celsius,
     '°C',
   );
@@ -64,7 +63,7 @@ const storageReadOnly: Judge = (facts) =>
   facts.storageReadOnly === true
     ? now(
         'critical',
-        'the file system that holds the node is read-only, so nothing new can be kept: a card or disk that fails does this. Look at dmesg, save what matters, replace the card, then restart',
+        "the file system with the node's state is read-only, usually because the card or disk is failing. Check dmesg, back up your data, replace the card and restart",
         null,
         null,
       )
@@ -107,7 +106,7 @@ const storageFilling: Judge = (facts, profile, open) => {
   const threshold = profile.limits.storageFreePercentMin;
   if (percent >= threshold + (open ? CLEARING_PERCENT : 0)) return null;
   const severity = percent < threshold * CRITICAL_SHARE ? 'critical' : 'warning';
-  const text = `${Math.round(percent)} % of the storage is free (${mebibytes(space.freeBytes)} of ${mebibytes(space.bytes)}); below ${threshold} % work that writes is refused. Delete or move data`;
+  const text = `${Math.round(percent)} % of the storage is free (${mebibytes(space.freeBytes)} of ${mebibytes(space.bytes)}); below ${threshold} %, tasks that write are refused. Delete or move data`;
   return now(severity, text, round(percent), '% free');
 };
 
@@ -118,7 +117,7 @@ const memoryLow: Judge = (facts, profile, open) => {
   const stalled = (facts.memoryStallPercent ?? 0) >= MEMORY_STALL_PERCENT;
   if (!stalled && percent >= threshold + (open ? CLEARING_PERCENT : 0)) return null;
   const severity = percent < threshold * CRITICAL_SHARE || stalled ? 'critical' : 'warning';
-  const wait = stalled ? `, and all work waits for memory ${Math.round(facts.memoryStallPercent ?? 0)} % of the time` : '';
+  const wait = stalled ? `, and processes stall on memory ${Math.round(facts.memoryStallPercent ?? 0)} % of the time` : '';
   return now(
     severity,
     `${mebibytes(facts.memory.availableBytes)} of ${mebibytes(facts.memory.bytes)} memory are available${wait}. Stop a large program or move its work to another node`,
@@ -131,7 +130,7 @@ const clockUnsynchronised: Judge = (facts) =>
   facts.clockSynchronised === false && (facts.uptimeSeconds ?? 0) >= limits.clockGraceSeconds
     ? now(
         'notice',
-        'the clock is not synchronised: times in logs and expiries shown may be wrong. Check that a time server can be reached (timedatectl timesync-status)',
+        'the clock is not synchronised, so log times and expiry times may be wrong. Check that a time server is reachable (timedatectl timesync-status)',
         null,
         null,
       )

@@ -23,8 +23,8 @@ export function identifyProfile(record: HardwareRecord): IdentifiedProfile {
   if (best !== undefined && !best.generic) return { profile: best, known: true, reason: `recognised as ${best.name}${because(record)}` };
   const profile = best ?? profiles.find((candidate) => candidate.id === 'generic-x86-64-mini-pc');
   assert(profile !== undefined, 'the generic profiles are embedded');
-  const what = record.model === null ? `hardware that gives no model name (${record.arch})` : `"${record.model}"`;
-  return { profile, known: false, reason: `no profile knows ${what}; the generic profile ${profile.id} is used, its limits are cautious guesses` };
+  const what = record.model === null ? `hardware with no model name (${record.arch})` : `"${record.model}"`;
+  return { profile, known: false, reason: `no profile matches ${what}; using the generic profile ${profile.id} with conservative limits` };
 }
 
 function because(record: HardwareRecord): string {

@@ -27,14 +27,16 @@ export function applianceFacts(): ApplianceFacts {
 /** The `provision` that a service can run; a fault where there is none, or the role would not last. */
 export function findProvision(): string {
   if (!hasSystemd())
-    throw new Fault('RN-AGENT-042', 'there is no systemd here that would keep it running', {
-      next: 'Run `provision --watch` by what starts programs on this machine.',
+    throw new Fault('RN-AGENT-042', 'the colonize role needs systemd, which this machine does not have', {
+      next: "Start `provision --watch` from this machine's init system instead.",
     });
   if (spawnSync('systemctl', ['is-enabled', UNIT_NAME], { timeout: ANSWER_MS }).status !== 0)
-    throw new Fault('RN-AGENT-042', 'the agent itself would not come back after a restart', { next: 'Run `sudo robonet agent install` first.' });
+    throw new Fault('RN-AGENT-042', 'the agent is not installed as a service, so it would not start after a reboot', {
+      next: 'Run `sudo robonet agent install` first.',
+    });
   const found = PLACES.find((path) => existsSync(path));
   if (found !== undefined) return found;
-  throw new Fault('RN-AGENT-042', `there is neither ${PLACES.join(' nor ')}`, {
+  throw new Fault('RN-AGENT-042', `provision was not found at ${PLACES.join(' or ')}`, {
     next: `Install the package robonet-provision, or: sudo install provision-linux-${process.arch} /usr/local/bin/provision`,
   });
 }
@@ -51,7 +53,11 @@ export async function tryOptions(executable: string, words: readonly string[], s
   if (said === null) return;
   const line = said.split('\n').findLast((each) => /^\{.*\}$/.test(each));
   const failure = failureSchema.safeParse(JSON.parse(line ?? 'null')).data?.error;
-  throw new Fault('RN-AGENT-042', `provision --watch does not work so: ${failure?.message ?? said}`, failure === undefined ? {} : { next: failure.next });
+  throw new Fault(
+    'RN-AGENT-042',
+    `provision --watch failed with these options: ${failure?.message ?? said}`,
+    failure === undefined ? {} : { next: failure.next },
+  );
 }
 
 /** The last lines of its journal. */

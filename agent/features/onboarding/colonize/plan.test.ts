@@ -21,5 +21,5 @@ test('nothing is done twice; other options, or a service that has ended, start i
 });
 
 test.each(['', 'a\nLD_PRELOAD=x', 'a"', "a'", '$HOME', 'a\\'])('%j is no word for a service', (word) => {
-  expect(() => planOn(off, PROVISION, [word])).toThrow('cannot be given to a service');
+  expect(() => planOn(off, PROVISION, [word])).toThrow('cannot be passed to a service');
 });

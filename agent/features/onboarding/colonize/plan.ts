@@ -43,6 +43,6 @@ function unitSteps({ ownUnit }: ApplianceFacts, text: string | null): readonly S
 /** systemd reads the file, and then takes the value apart: what either would change is refused. */
 function quoted(word: string): string {
   if (word === '' || /["'`$\\\p{Cc}]/u.test(word))
-    throw new Fault('RN-AGENT-042', `${JSON.stringify(word)} cannot be given to a service: it is empty, or has a quote, $, \\ or a control character`);
+    throw new Fault('RN-AGENT-042', `${JSON.stringify(word)} cannot be passed to a service: it is empty, or contains a quote, $, \\ or a control character`);
   return word.includes(' ') ? `'${word}'` : word;
 }

@@ -23,6 +23,6 @@ export class ColonizeRole {
     this.#isOn = !this.#isOn;
     return this.#isOn
       ? { code: 'COLONIZE_BEGAN', severity: 'notice', text: 'this node watches the LAN for new machines' }
-      : { code: 'COLONIZE_ENDED', severity: 'notice', text: 'this node watches the LAN for new machines no more' };
+      : { code: 'COLONIZE_ENDED', severity: 'notice', text: 'this node has stopped watching the LAN for new machines' };
   }
 }

@@ -52,7 +52,7 @@ describe('the face of a board', () => {
     expect([led('trigger'), led('brightness')]).toEqual(['none', '255']);
     vi.advanceTimersByTime(250);
     expect(led('brightness')).toBe('0');
-    expect(face.showYourself()).toBe('its light ACT flickers, and its screen says so');
+    expect(face.showYourself()).toBe('its LED ACT is blinking, and its screen shows a message');
     expect(readFileSync(join(folder, 'issue'), 'utf8')).toContain('HERE I AM');
     mood = 'fine';
     vi.advanceTimersByTime(SHOWN_MS + 100);
@@ -65,7 +65,7 @@ describe('the face of a board', () => {
     mood = 'trouble';
     face.refresh();
     expect(led('trigger')).toContain('[mmc0]');
-    expect(face.showYourself()).toBe('its light ACT flickers');
-    expect(faceOf(Light.find(join(folder, 'none')), false).showYourself()).toContain('no light');
+    expect(face.showYourself()).toBe('its LED ACT is blinking');
+    expect(faceOf(Light.find(join(folder, 'none')), false).showYourself()).toContain('no controllable LED');
   });
 });

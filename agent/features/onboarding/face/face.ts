@@ -59,8 +59,8 @@ export class Face {
     this.refresh();
     const { isAppliance, light } = this.#options;
     const canFlash = light?.show('here') === true;
-    const signs = [...(canFlash ? [`its light ${light.name} flickers`] : []), ...(isAppliance ? ['its screen says so'] : [])];
-    return signs.length === 0 ? 'it has no light that can be switched, and no screen of ours' : signs.join(', and ');
+    const signs = [...(canFlash ? [`its LED ${light.name} is blinking`] : []), ...(isAppliance ? ['its screen shows a message'] : [])];
+    return signs.length === 0 ? 'it has no controllable LED and no roboNet screen' : signs.join(', and ');
   }
 
   stop(): void {

@@ -19,7 +19,7 @@ export interface ScreenFacts {
 
 /** The text of the screen. */
 export function screenText({ name, fingerprint, mesh, reason, addresses, conditions, isSought }: ScreenFacts): string {
-  const where = addresses.length === 0 ? 'no network address: is the cable in, or the Wi-Fi right?' : addresses.join(', ');
+  const where = addresses.length === 0 ? 'no network address: check the cable or the Wi-Fi settings' : addresses.join(', ');
   const lines = [
     ...(isSought ? ['*** HERE I AM ***', ''] : []),
     `roboNet  ${name}  ${fingerprint}`.trimEnd(),
@@ -27,7 +27,7 @@ export function screenText({ name, fingerprint, mesh, reason, addresses, conditi
     `network  ${where}`,
     ...conditions.map((text) => `note     ${text}`),
     ...(mesh === null && fingerprint !== ''
-      ? [`compare the phrase above with \`robonet requests\` on a member, then there: robonet approve ${fingerprint}`]
+      ? [`on a member, compare the phrase above with \`robonet requests\`, then run: robonet approve ${fingerprint}`]
       : []),
   ];
   return `\n${lines.map((line) => printable(line).replaceAll('\\', '/')).join('\n')}\n\n`;

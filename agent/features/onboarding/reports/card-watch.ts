@@ -42,7 +42,7 @@ export class CardWatch {
       code: 'CARD_SILENT',
       severity: 'notice',
       text: wordsFor(card),
-      next: `Look at the screen of its machine. If the card will not be used: \`robonet invite revoke ${card.tokenId}\`.`,
+      next: `Check that machine's screen. If the card will not be used, run \`robonet invite revoke ${card.tokenId}\`.`,
     }));
   }
 
@@ -56,7 +56,7 @@ export class CardWatch {
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined;
       this.#look().catch((error: unknown) => {
-        this.#options.log('debug', `the invitations of cards cannot be looked at: ${messageOf(error)}`);
+        this.#options.log('debug', `cannot list card invitations: ${messageOf(error)}`);
       });
     }, LOOK_MS / this.#options.clockRate).unref();
   }
@@ -77,5 +77,5 @@ export class CardWatch {
 }
 
 function wordsFor({ tokenId, name, text }: SilentCard): string {
-  return printable(`nothing is heard of the card ${name === null ? tokenId : `for ${name}`}, which ${text}`);
+  return printable(`the card ${name === null ? tokenId : `for ${name}`} has not been seen; it ${text}`);
 }

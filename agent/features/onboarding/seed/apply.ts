@@ -69,7 +69,7 @@ export function followSeed(places: SeedPlaces, { report, steps }: SeedOrder, onS
     (isNeeded ? failures : warnings).push(failure);
     return false;
   };
-  attempt('make a folder for its state', true, () => {
+  attempt('create the state folder', true, () => {
     ensureDirectory(places.stateDirectory);
   });
   for (const step of steps) {
@@ -81,7 +81,7 @@ export function followSeed(places: SeedPlaces, { report, steps }: SeedOrder, onS
     if (step.kind === 'remember-wish' && !isDone) break;
   }
   if (report.state === 'followed' && failures.length + warnings.length === 0 && steps.length > 0)
-    attempt('remember that it was followed', false, () => {
+    attempt('record that the seed was applied', false, () => {
       replaceFile(followedPath(places.stateDirectory), Buffer.from(digestOf(places.seed)));
     });
   let outcome = report;
@@ -89,7 +89,7 @@ export function followSeed(places: SeedPlaces, { report, steps }: SeedOrder, onS
     outcome =
       failures[0] === undefined
         ? followed([...warnings, ...(report.warnings ?? [])])
-        : { state: 'bad', reason: `the seed could not be followed: ${failures[0]}` };
+        : { state: 'bad', reason: `the seed could not be applied: ${failures[0]}` };
   leaveSeedReport(places.runDirectory, outcome);
   return outcome;
 }
@@ -118,7 +118,7 @@ function perform(step: SeedStep, { seed, stateDirectory }: SeedPlaces, timeoutMs
           'RN-AGENT-011',
           'code' in error && error.code === 'ETIMEDOUT' ? `it did not finish within ${timeoutMs / 1_000} s` : `it could not be run: ${error.message}`,
         );
-      if (status !== 0) throw new Fault('RN-AGENT-011', `it ended with ${String(status ?? signal)}: ${stderr.trim().split('\n')[0] ?? ''}`);
+      if (status !== 0) throw new Fault('RN-AGENT-011', `it exited with ${String(status ?? signal)}: ${stderr.trim().split('\n')[0] ?? ''}`);
       return;
     }
     case 'remember-wish':

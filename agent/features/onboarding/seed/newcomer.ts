@@ -67,13 +67,13 @@ export class Newcomer {
         if (!isFault(error)) throw error;
         log('notice', `not a member yet: ${error.message}`, { code: error.code });
         if (SPENT.has(error.code) && next.mode === 'token') {
-          this.#say(`its invitation is of no use: ${error.message}`);
+          this.#say(`its invitation is unusable: ${error.message}`);
           next = requestInstead(next);
           continue;
         }
         if (error.code === 'RN-MESH-010' && next.peers.length > 0) {
           // Addresses change hands while a card lies on a shelf. Those of the seed stay hints, by the configuration; those of an invitation, by itself.
-          this.#say(`another mesh answers where its own was expected (${error.message.split(': ')[0] ?? ''})`);
+          this.#say(`a different mesh responded than the one in its seed (${error.message.split(': ')[0] ?? ''})`);
           next = { ...next, peers: [] };
           continue;
         }

@@ -66,13 +66,13 @@ export function describeSeedStep(step: SeedStep): string {
     case 'remove':
       return `${step.kind} ${step.path}`;
     case 'link':
-      return `let ${step.path} lead to ${step.target}`;
+      return `link ${step.path} to ${step.target}`;
     case 'run':
       return `run ${step.words.join(' ')}`;
     case 'remember-wish':
-      return step.wish.mode === 'token' ? 'join the mesh of the invitation' : `ask the mesh ${step.wish.mesh ?? 'in sight'} for admission`;
+      return step.wish.mode === 'token' ? 'join the mesh of the invitation' : `ask the mesh ${step.wish.mesh ?? 'on this LAN'} for admission`;
     case 'clear-invitation':
-      return 'take the invitation off the card';
+      return 'erase the invitation from the card';
   }
 }
 

@@ -51,7 +51,7 @@ describe('the plan of a seed', () => {
 
   it('remembers the way in before it takes the invitation off the card, and says no secret', () => {
     const words = plan(`invitation: ${token}\nname: attic\ntime_zone: Europe/Berlin\nwifi: {country: DE, network: x, password: 12345678}\n`);
-    expect(words.indexOf('join the mesh of the invitation')).toBe(words.indexOf('take the invitation off the card') - 1);
+    expect(words.indexOf('join the mesh of the invitation')).toBe(words.indexOf('erase the invitation from the card') - 1);
     expect(words.join()).not.toMatch(/rnj1|12345678/);
   });
 
@@ -113,7 +113,7 @@ describe('a seed on a board', () => {
     const order = seedOrder({ ...places(), stateDirectory: join(folder, 'none') });
     const steps = order.steps.filter(({ kind }) => kind === 'remember-wish' || kind === 'clear-invitation');
     expect(followSeed(places(), { ...order, steps }, () => undefined).state).toBe('bad');
-    expect(seedReport(places().runDirectory)).toMatchObject({ reason: expect.stringContaining('the seed could not be followed: ') as string });
+    expect(seedReport(places().runDirectory)).toMatchObject({ reason: expect.stringContaining('the seed could not be applied: ') as string });
     expect(readFileSync(places().seed, 'utf8')).toContain(token);
   });
 
@@ -185,7 +185,7 @@ describe('a newcomer', () => {
     const settled = machine.settle();
     await vi.advanceTimersByTimeAsync(5_000);
     expect(wishes[1]).toEqual({ mode: 'request', mesh: hex(meshId), expect: null, peers: ['10.0.0.1:7411'] });
-    expect(machine.reason()).toBe('its invitation is of no use: the invitation has expired; is lobby');
+    expect(machine.reason()).toBe('its invitation is unusable: the invitation has expired; is lobby');
     become('member');
     await vi.advanceTimersByTimeAsync(5_000);
     await settled;

@@ -7,7 +7,9 @@ import type { Finding } from './report.ts';
 export function sensorFindings(facts: FactsRoot): readonly Finding[] {
   const { temperatureCelsius, underVoltage, throttled } = new Sensors(facts).read();
   const isPi = facts.text('/proc/device-tree/model')?.startsWith('Raspberry Pi') === true;
-  const next = isPi ? 'Use Raspberry Pi OS, whose kernel has the driver.' : 'Nothing in a virtual machine; on a PC, load the coretemp or k10temp module.';
+  const next = isPi
+    ? 'Use Raspberry Pi OS, whose kernel has the driver.'
+    : 'No action is needed in a virtual machine. On a PC, load the coretemp or k10temp module.';
   const readings = { temperature: temperatureCelsius, ...(isPi ? { 'under-voltage': underVoltage, throttling: throttled } : {}) };
   return Object.entries(readings).map(([subject, reading]) =>
     reading === null

@@ -14,18 +14,19 @@ export function commandsFinding(here: Confinement): Finding {
     const next = 'Add cgroup_enable=memory to the kernel command line (on a Raspberry Pi: /boot/firmware/cmdline.txt) and reboot.';
     return { ...finding('the memory controller is unavailable: memory limits apply to each process, not to a whole task', next), level: 'warning' };
   }
-  if (here.kind === 'systemd') return finding('each has a user and a control group of its own, made by systemd');
-  if (here.kind === 'none') return finding(`none are run here: ${here.why}`, 'Nothing, if other nodes do the work; else see `robonet explain RN-TASK-004`.');
-  const consequence = 'memory is limited for each process, not for all together';
+  if (here.kind === 'systemd') return finding('each task runs as its own user in its own systemd control group');
+  if (here.kind === 'none')
+    return finding(`this node cannot run tasks: ${here.why}`, 'No action is needed if other nodes run the tasks. Otherwise see `robonet explain RN-TASK-004`.');
+  const consequence = 'memory limits apply to each process, not to a whole task';
   if (here.places.length === 0)
     return finding(
-      `each has a user of its own, but no control group can be made: ${consequence}`,
-      'Mount /sys/fs/cgroup so that root may write there, and restart the agent.',
+      `each task runs as its own user, but control groups are unavailable: ${consequence}`,
+      'Mount /sys/fs/cgroup writable for root, and restart the agent.',
     );
   const controllers = here.places.flatMap((place) => place.controllers).sort();
-  if (controllers.includes('memory')) return finding(`each has a user and a control group of its own (${controllers.join(', ')})`);
+  if (controllers.includes('memory')) return finding(`each task runs as its own user in its own control group (${controllers.join(', ')})`);
   return finding(
-    `each has a user and a control group of its own, without the memory controller: ${consequence}`,
-    'Boot with cgroup_enable=memory; in a container or a group with limits, keep all processes in a group below it. Then restart the agent.',
+    `each task runs as its own user in its own control group, without the memory controller: ${consequence}`,
+    'Boot with cgroup_enable=memory. In a container or a limited control group, move all processes into a child group. Then restart the agent.',
   );
 }

@@ -48,9 +48,9 @@ function texts(change: Partial<Examination>, check: string): readonly string[] {
 
 describe('doctor', () => {
   it.each([
-    [[], 'notice', 'no control group can be made: memory is limited for each process'],
+    [[], 'notice', 'control groups are unavailable: memory limits apply to each process'],
     [['pids'], 'notice', 'without the memory controller'],
-    [['pids', 'memory'], 'ok', 'of its own (memory, pids)'],
+    [['pids', 'memory'], 'ok', 'its own control group (memory, pids)'],
   ])('says what commands are confined with, where there are hierarchies for %j', (names, level, words) => {
     const places = names.map((name) => ({ folder: `/sys/fs/cgroup/${name}`, controllers: [name] }));
     expect(commandsFinding({ kind: 'own-user', places })).toMatchObject({ level, text: expect.stringContaining(words) });
@@ -74,7 +74,7 @@ describe('doctor', () => {
   });
 
   it('says when no usable interface is left', () => {
-    expect(texts({ verdicts: healthy.verdicts.slice(1) }, 'interface').at(-1)).toMatch(/^critical: no usable interface is left/);
+    expect(texts({ verdicts: healthy.verdicts.slice(1) }, 'interface').at(-1)).toMatch(/^critical: no usable interface is on a LAN/);
   });
 
   it('says "multicast blocked between A and B, unicast works" for a peer that is linked but silent', () => {
@@ -91,20 +91,18 @@ describe('doctor', () => {
 
   it('names the blocked port, and tells a refusal from silence', () => {
     const silent = { ...attempt, isUp: false, linkMs: null, reach: { kind: 'silent', waitedMs: 3_000 } } as const;
-    expect(texts({ attempts: [{ ...silent, isUp: true }] }, 'unicast')[0]).toContain(
-      'is blocked on the way: no answer within 3 s, while other members reach it',
-    );
+    expect(texts({ attempts: [{ ...silent, isUp: true }] }, 'unicast')[0]).toContain('is blocked: no response within 3 s, although other members reach it');
     expect(texts({ attempts: [silent] }, 'unicast')[0]).toBe(
-      'critical: TCP port 7411 of b at 10.0.0.2:7411 is blocked or the machine is off: no answer within 3 s',
+      'critical: TCP port 7411 of b at 10.0.0.2:7411 is blocked or the machine is off: no response within 3 s',
     );
     expect(texts({ attempts: [{ ...attempt, linkMs: null, reach: { kind: 'refused' } }] }, 'unicast')[0]).toContain(
-      'refuses: the machine is there, but no agent listens',
+      'refused the connection: the machine is up, but no agent is listening',
     );
   });
 
   it('blames this machine when its own question does not come back', () => {
     expect(texts({ probe: { interfaces: [{ name: 'eth0', looped: false, heard: 0 }], answered: [sighting] } }, 'multicast-out')[0]).toContain(
-      'something on this machine drops multicast DNS',
+      'something on it drops multicast DNS',
     );
   });
 
@@ -112,7 +110,7 @@ describe('doctor', () => {
     const ended = { at: 0, code: 'RN-MESH-106', message: 'ledger cannot be written: ENOSPC', next: 'Free some space.', retry: 'later' };
     const [silent] = examine({ ...healthy, ended }).filter(({ check }) => check === 'mesh');
     expect(silent?.text).toBe(
-      'the agent is not running: this machine takes no part; it ended at 1970-01-01 00:00:00Z with RN-MESH-106: ledger cannot be written: ENOSPC',
+      'the agent is not running, so this machine is offline in the mesh; it exited at 1970-01-01 00:00:00Z with RN-MESH-106: ledger cannot be written: ENOSPC',
     );
     expect(silent?.next).toBe('Free some space.');
   });
@@ -121,8 +119,8 @@ describe('doctor', () => {
     const broken = (code: string): Partial<Examination> => ({ disk: { ...healthy.disk, fault: { code, text: `${code}: open` }, freeBytes: 0 } });
     expect(texts(broken('EROFS'), 'disk')[0]).toBe('critical: state cannot be written: EROFS: open');
     expect(texts(broken('ENOSPC'), 'disk')[0]).toBe('critical: state cannot be written: the disk is full (0 B free)');
-    expect(texts(broken('EACCES'), 'disk')[0]).toBe('critical: state cannot be looked at: EACCES: open');
-    expect(texts({ disk: { ...healthy.disk, freeBytes: 1_000 } }, 'disk')[0]).toBe('critical: only 1000 B are free');
+    expect(texts(broken('EACCES'), 'disk')[0]).toBe('critical: state cannot be read: EACCES: open');
+    expect(texts({ disk: { ...healthy.disk, freeBytes: 1_000 } }, 'disk')[0]).toBe('critical: only 1000 B free');
     expect(texts({ disk: { ...healthy.disk, fsyncMs: 900 } }, 'disk')[0]).toContain('900 ms');
     expect(texts({ wallYear: 1970 }, 'clock')[0]).toContain('critical');
   });

@@ -71,44 +71,43 @@ function timing({ status, disk, attempts }: Examination): readonly Finding[] {
   const profile = status.mesh.timing;
   const trips = attempts.filter(({ fingerprint }) => voters.some((voter) => voter.fingerprint === fingerprint)).map(({ linkMs }) => linkMs ?? 0);
   const faults = timingFaults(TIMING_PROFILES[profile], { fsyncMs: Math.round(disk.fsyncMs), roundTripMs: Math.round(Math.max(0, ...trips)) });
-  if (faults.length === 0) return [finding('timing', profile, 'ok', 'disk and links of this voter are fast enough for it')];
-  const next = 'Where it stays so, leaders change for nothing: give the vote to a faster machine (`robonet voters add NODE`, `robonet voters remove NODE`).';
-  return [finding('timing', profile, 'notice', `this voter was too slow just now: ${faults.join('; ')}`, next)];
+  if (faults.length === 0) return [finding('timing', profile, 'ok', "this voter's disk and network are fast enough")];
+  const next =
+    'If this persists it causes needless elections. Move the vote to a faster machine: `robonet voters add NODE`, then `robonet voters remove NODE`.';
+  return [finding('timing', profile, 'notice', `this voter was recently too slow: ${faults.join('; ')}`, next)];
 }
 
 function interfaces({ verdicts }: Examination): readonly Finding[] {
   const rows = verdicts.map((verdict) => finding('interface', verdict.name, 'ok', verdict.text));
   if (verdicts.some((verdict) => verdict.used)) return rows;
-  const text = 'no usable interface is left: none faces a LAN, so nobody can be found or reached';
+  const text = 'no usable interface is on a LAN, so no other node can be discovered or reached';
   return [
     ...rows,
-    finding('interface', 'all', 'critical', text, 'Plug in a cable, switch an interface on, or name one under `interfaces` in the configuration.'),
+    finding('interface', 'all', 'critical', text, 'Plug in a cable, bring an interface up, or list one under `interfaces` in the configuration.'),
   ];
 }
 
 function multicast({ probe }: Examination): readonly Finding[] {
   if (probe === null)
-    return [
-      finding('multicast-out', 'all', 'notice', 'discovery is switched off in the configuration; nodes find each other only by `peers` and learnt addresses'),
-    ];
+    return [finding('multicast-out', 'all', 'notice', 'discovery is disabled in the configuration; nodes use only `peers` and known addresses')];
   return probe.interfaces.flatMap(({ name, looped, heard }) => [
     looped
-      ? finding('multicast-out', name, 'ok', 'our own multicast question went out and came back')
+      ? finding('multicast-out', name, 'ok', 'this machine received its own multicast query')
       : finding(
           'multicast-out',
           name,
           'critical',
-          'our own multicast question did not come back: something on this machine drops multicast DNS (UDP port 5353)',
-          'Look at the local firewall (`nft list ruleset`); allow UDP 5353 to 224.0.0.251.',
+          'this machine did not receive its own multicast query: something on it drops multicast DNS (UDP port 5353)',
+          'Check the local firewall (`nft list ruleset`) and allow UDP 5353 to 224.0.0.251.',
         ),
     heard > 0
-      ? finding('multicast-in', name, 'ok', `multicast DNS of ${String(heard)} other machine${heard === 1 ? '' : 's'} was heard`)
+      ? finding('multicast-in', name, 'ok', `received multicast DNS from ${String(heard)} other machine${heard === 1 ? '' : 's'}`)
       : finding(
           'multicast-in',
           name,
           'notice',
-          'no other machine was heard by multicast DNS',
-          'If others are there: look for Wi-Fi client isolation, IGMP snooping without a querier, or a VLAN in between.',
+          'received no multicast DNS from other machines',
+          'If there are other machines, check for Wi-Fi client isolation, IGMP snooping without a querier, or separate VLANs.',
         ),
   ]);
 }
@@ -129,31 +128,31 @@ function peers(facts: Examination): readonly Finding[] {
             attempt.subject,
             'warning',
             `multicast blocked between ${facts.selfName} and ${attempt.subject}, unicast works`,
-            'Nothing breaks as long as addresses stay; to be found after an address change, allow UDP 5353 multicast between the two (Wi-Fi client isolation, IGMP snooping, VLAN, firewall).',
+            'This matters only when an address changes. To fix it, allow UDP 5353 multicast between the two (check Wi-Fi client isolation, IGMP snooping, VLANs and firewalls).',
           )
         : finding(
             'multicast-peer',
             attempt.subject,
             'warning',
-            `${attempt.subject} is silent by multicast too`,
-            'Check that it is switched on and on the same network.',
+            `${attempt.subject} does not respond to multicast either`,
+            'Check that it is powered on and on the same network.',
           ),
     ];
   });
 }
 
 function unicastFinding({ subject, reach, linkMs, port, isUp }: Attempt, place: string): Finding {
-  if (linkMs !== null) return finding('unicast', subject, 'ok', `linked with ${subject} at ${place}, round trip ${linkMs.toFixed(1)} ms`);
+  if (linkMs !== null) return finding('unicast', subject, 'ok', `connected to ${subject} at ${place}, round trip ${linkMs.toFixed(1)} ms`);
   switch (reach.kind) {
     case 'open':
-      return finding('unicast', subject, 'ok', `TCP port ${String(port)} of ${subject} at ${place} answers (${String(reach.tookMs)} ms)`);
+      return finding('unicast', subject, 'ok', `TCP port ${String(port)} of ${subject} at ${place} is open (${String(reach.tookMs)} ms)`);
     case 'refused':
       return finding(
         'unicast',
         subject,
         'critical',
-        `TCP port ${String(port)} of ${subject} at ${place} refuses: the machine is there, but no agent listens`,
-        `Run \`robonet status\` there; a different port may be configured.`,
+        `TCP port ${String(port)} of ${subject} at ${place} refused the connection: the machine is up, but no agent is listening`,
+        'Run `robonet status` on that machine; it may use a different port.',
       );
     case 'silent':
       return finding(
@@ -161,9 +160,9 @@ function unicastFinding({ subject, reach, linkMs, port, isUp }: Attempt, place: 
         subject,
         'critical',
         isUp
-          ? `TCP port ${String(port)} of ${subject} at ${place} is blocked on the way: no answer within ${formatDuration(reach.waitedMs)}, while other members reach it`
-          : `TCP port ${String(port)} of ${subject} at ${place} is blocked or the machine is off: no answer within ${formatDuration(reach.waitedMs)}`,
-        `Allow TCP port ${String(port)} in the firewalls of both machines and of anything in between.`,
+          ? `TCP port ${String(port)} of ${subject} at ${place} is blocked: no response within ${formatDuration(reach.waitedMs)}, although other members reach it`
+          : `TCP port ${String(port)} of ${subject} at ${place} is blocked or the machine is off: no response within ${formatDuration(reach.waitedMs)}`,
+        `Allow TCP port ${String(port)} in the firewalls on and between both machines.`,
       );
     case 'unreachable':
       return finding('unicast', subject, 'critical', `${subject} at ${place} cannot be reached: ${reach.why}`, 'Check the address, the cable and the routes.');
@@ -172,7 +171,7 @@ function unicastFinding({ subject, reach, linkMs, port, isUp }: Attempt, place: 
 
 function mesh({ status, ended }: Examination): readonly Finding[] {
   if (status === null) {
-    const silent = 'the agent is not running: this machine takes no part';
+    const silent = 'the agent is not running, so this machine is offline in the mesh';
     if (ended === null) return [finding('mesh', 'agent', 'critical', silent, 'Start it with `robonet agent start`.')];
     return [finding('mesh', 'agent', 'critical', `${silent}; ${endWords(ended)}`, ended.next)];
   }
@@ -193,7 +192,7 @@ function mesh({ status, ended }: Examination): readonly Finding[] {
         status.self.name,
         status.state === 'unjoined' ? 'notice' : 'warning',
         status.stateReason ?? `this node is ${status.state}`,
-        status.state === 'unjoined' ? 'Found a mesh with `robonet init NAME` or join one with `robonet join`.' : '`robonet status` says what to do.',
+        status.state === 'unjoined' ? 'Create a mesh with `robonet init NAME`, or join one with `robonet join`.' : 'Run `robonet status` for the next step.',
       ),
     );
   for (const node of status.nodes) if (!node.self && node.liveness !== 'up' && node.address === null) rows.push(noAddress(node));
@@ -205,8 +204,8 @@ function noAddress(node: NodeView): Finding {
     'unicast',
     node.name,
     'warning',
-    `no address of ${node.name} is known: it is ${node.liveness} and silent by multicast`,
-    'Switch it on, or give its address under `peers` in the configuration.',
+    `no known address for ${node.name}: it is ${node.liveness} and does not respond to multicast`,
+    'Power it on, or add its address to `peers` in the configuration.',
   );
 }
 
@@ -214,14 +213,14 @@ function versions({ status }: Examination): readonly Finding[] {
   const own = status?.self.capabilities?.agentVersion;
   const others = status?.nodes.filter((node) => !node.self && node.capabilities !== null && node.capabilities.agentVersion !== own) ?? [];
   if (own === undefined) return [];
-  if (others.length === 0) return [finding('version', own, 'ok', `every node in sight runs version ${own}`)];
+  if (others.length === 0) return [finding('version', own, 'ok', `every visible node runs version ${own}`)];
   return others.map((node) =>
     finding(
       'version',
       node.name,
       'notice',
       `${node.name} runs version ${node.capabilities?.agentVersion ?? 'unknown'}, this node ${own}`,
-      'Bring the older one up to date.',
+      'Update the older node with `sudo robonet update`.',
     ),
   );
 }
@@ -233,12 +232,12 @@ function diskFault({ code, text }: NonNullable<DiskFacts['fault']>, freeBytes: n
     case 'EDQUOT':
       return [
         `state cannot be written: the disk is full${freeBytes === null ? '' : ` (${formatBytes(freeBytes)} free)`}`,
-        'Free some space (`df -h`, `journalctl --vacuum-size=50M`); the service then starts the agent again.',
+        'Free some space (`df -h`, `journalctl --vacuum-size=50M`). The service then restarts the agent.',
       ];
     case 'EACCES':
-      return [`state cannot be looked at: ${text}`, 'Run the same command with sudo.'];
+      return [`state cannot be read: ${text}`, 'Run the same command with sudo.'];
     default:
-      return [`state cannot be written: ${text}`, 'Look at `dmesg` and the mount options; a card that turns read-only is usually worn out.'];
+      return [`state cannot be written: ${text}`, 'Check `dmesg` and the mount options. An SD card that turns read-only is usually worn out.'];
   }
 }
 
@@ -251,27 +250,27 @@ function machine({ disk, status, binding, wallYear }: Examination): readonly Fin
           'clock',
           'wall clock',
           'critical',
-          `the clock stands in the year ${String(wallYear)}: invitations look expired or not yet valid`,
-          'Let it be set from the network (`timedatectl set-ntp true`), or fit a clock battery.',
+          `the clock is set to the year ${String(wallYear)}, so invitations appear expired or not yet valid`,
+          'Enable network time (`timedatectl set-ntp true`), or fit a clock battery.',
         ),
   );
   for (const condition of status?.self.conditions ?? [])
     if (condition.until === null) rows.push(finding('condition', condition.kind, condition.severity, condition.text));
   if (binding !== null) rows.push(finding('identity', 'hardware binding', 'ok', binding));
   for (const flag of status?.degraded ?? [])
-    rows.push(finding('identity', 'state', 'critical', `stored state is degraded: ${flag}`, 'See docs/OPERATING.md, "Degraded state".'));
-  if (!disk.exists) rows.push(finding('disk', disk.path, 'notice', 'there is no state yet: the agent has never run here'));
+    rows.push(finding('identity', 'state', 'critical', `stored state is degraded: ${flag}`, 'See `robonet explain STATE_DEGRADED`.'));
+  if (!disk.exists) rows.push(finding('disk', disk.path, 'notice', 'no state yet: the agent has never run on this machine'));
   else if (disk.fault !== null) rows.push(finding('disk', disk.path, 'critical', ...diskFault(disk.fault, disk.freeBytes)));
   else if (disk.freeBytes !== null && disk.freeBytes < FREE_BYTES_MIN)
-    rows.push(finding('disk', disk.path, 'critical', `only ${formatBytes(disk.freeBytes)} are free`, 'Make room: journals must be able to grow.'));
+    rows.push(finding('disk', disk.path, 'critical', `only ${formatBytes(disk.freeBytes)} free`, 'Free some disk space; the journals need room to grow.'));
   else if (disk.fsyncMs !== null && disk.fsyncMs > FSYNC_SLOW_MS)
     rows.push(
       finding(
         'disk',
         disk.path,
         'warning',
-        `writing one block durably took ${String(Math.round(disk.fsyncMs))} ms`,
-        'A worn or very slow card; expect slow starts.',
+        `syncing one block to disk took ${String(Math.round(disk.fsyncMs))} ms`,
+        'The card is worn or very slow. Replace it if the agent starts too slowly.',
       ),
     );
   else
@@ -280,7 +279,7 @@ function machine({ disk, status, binding, wallYear }: Examination): readonly Fin
         'disk',
         disk.path,
         'ok',
-        `writable, ${disk.freeBytes === null ? 'free space unknown' : `${formatBytes(disk.freeBytes)} free`}, one durable write ${disk.fsyncMs === null ? '' : `${disk.fsyncMs.toFixed(1)} ms`}`.trim(),
+        `writable, ${disk.freeBytes === null ? 'free space unknown' : `${formatBytes(disk.freeBytes)} free`}, fsync ${disk.fsyncMs === null ? '' : `${disk.fsyncMs.toFixed(1)} ms`}`.trim(),
       ),
     );
   return rows;

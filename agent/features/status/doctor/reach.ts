@@ -32,7 +32,7 @@ export function reach(host: string, port: number, waitMs: number): Promise<Reach
 function explain(error: NodeJS.ErrnoException): string {
   switch (error.code) {
     case 'EHOSTUNREACH':
-      return 'no host answers at this address (switched off, or another network)';
+      return 'no host responds at this address (powered off, or on another network)';
     case 'ENETUNREACH':
       return 'there is no route to this network';
     case 'ENOTFOUND':
@@ -40,7 +40,7 @@ function explain(error: NodeJS.ErrnoException): string {
       return 'the host name cannot be resolved';
     case 'EACCES':
     case 'EPERM':
-      return 'a local firewall rule forbids the connection';
+      return 'a local firewall rule blocks the connection';
     default:
       return error.message;
   }
