@@ -89,8 +89,8 @@ describe('the local API', () => {
   });
 
   it.each([
-    ['an unknown method', '/v1/reboot', '{}', 'no method POST /v1/reboot'],
-    ['a prototype name', '/v1/constructor', '{}', 'no method'],
+    ['an unknown method', '/v1/reboot', '{}', 'the running agent does not support this request'],
+    ['a prototype name', '/v1/constructor', '{}', 'does not support this request'],
     ['an unknown field', '/v1/init', '{"name":"x","admission":"open","trustProfile":"lab","force":true}', 'unknown field force'],
     ['a wrong value', '/v1/invite', '{"role":"king","uses":1,"expiresInMs":1000,"label":null}', 'invalid role: expected one of member, voter, observer'],
     ['what is not JSON', '/v1/status', '{', 'not JSON'],

@@ -35,6 +35,12 @@ export function formatDuration(span: Millis): string {
   return `${String(Math.round(ms / DAY))} d`;
 }
 
+/** An exact span as a user would type it: `500ms`, `90s`, `24h`, `30d`. */
+export function formatLimit(span: Millis): string {
+  const unit = ['d', 'h', 'm', 's'].find((name) => span % (UNITS.get(name) ?? 1) === 0 && (name !== 'd' || span > DAY)) ?? 'ms';
+  return span === 0 ? '0' : `${String(span / (UNITS.get(unit) ?? 1))}${unit}`;
+}
+
 /** A past or coming moment in relation to now: "just now", "12 s ago", "in 3 min". */
 export function formatRelative(at: Millis, now: Millis): string {
   const age = now - at;

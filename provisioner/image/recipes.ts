@@ -7,6 +7,7 @@ import { join, resolve } from 'node:path';
 import * as z from 'zod';
 import { embeddedAsset } from '#core/node/embedded-asset.ts';
 import { Fault } from '#core/errors/fault.ts';
+import { check } from '#core/node/validation.ts';
 
 /** One file of the recipes. Texts only: nothing in an image comes from us as binary but the agent. */
 const entrySchema = z.union([z.strictObject({ text: z.string(), executable: z.boolean() }), z.strictObject({ link: z.string() })]);
@@ -59,11 +60,11 @@ export const RECIPES_ASSET = 'images.json';
 export function findRecipes(folder: string | null): readonly Recipe[] {
   const embedded = folder === null ? embeddedAsset(RECIPES_ASSET) : undefined;
   const tree = embedded === undefined ? readRecipeTree(folder ?? resolve(process.argv[1] ?? '.', '../../images')) : parseRecipeTree(embedded);
-  const shared = packagesSchema.parse(jsonIn(tree, 'common/packages.json'));
+  const shared = checkedIn(tree, 'common/packages.json', packagesSchema);
   const ids = [...tree.keys()].flatMap((path) => /^([^/]+)\/recipe\.json$/.exec(path)?.[1] ?? []);
   if (ids.length === 0) throw new Fault('RN-PROV-070', `no recipe is there${folder === null ? '' : ` (${folder}/NAME/recipe.json)`}`);
   return ids.map((id) => {
-    const { packages, drivers, ...recipe } = recipeSchema.parse(jsonIn(tree, `${id}/recipe.json`));
+    const { packages, drivers, ...recipe } = checkedIn(tree, `${id}/recipe.json`, recipeSchema);
     const below = (part: string): RecipeTree =>
       new Map([...subtree(tree, `common/${part}/`), ...subtree(tree, `${id}/${part}/`)].sort(([a], [b]) => (a < b ? -1 : 1)));
     return {
@@ -77,6 +78,12 @@ export function findRecipes(folder: string | null): readonly Recipe[] {
       drivers: Object.values(drivers).flat(),
     };
   });
+}
+
+function checkedIn<Schema extends z.ZodType>(tree: RecipeTree, path: string, schema: Schema): z.output<Schema> {
+  const checked = check(schema, jsonIn(tree, path), 'recipe');
+  if (checked.kind === 'invalid') throw new Fault('RN-PROV-070', `${path}: ${checked.problem}`);
+  return checked.value;
 }
 
 /** Seconds since 1970 of a recipe's date. */

@@ -15,6 +15,7 @@ import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
 import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
+import { check } from '#core/node/validation.ts';
 import { auditLog, type AuditVerdict } from '#mesh/ledger/audit.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 
@@ -62,9 +63,9 @@ function readLog(file: string): readonly string[] {
   } catch (error) {
     throw new Fault('RN-AGENT-012', `${where} is not JSON: ${messageOf(error)}`, { cause: error });
   }
-  const log = exportedLog.safeParse(value);
-  if (!log.success) throw new Fault('RN-AGENT-012', `${where} is no exported log: ${z.prettifyError(log.error)}`);
-  return log.data.entries;
+  const log = check(exportedLog, value, 'file');
+  if (log.kind === 'invalid') throw new Fault('RN-AGENT-012', `${where} is no exported log: ${log.problem}`);
+  return log.value.entries;
 }
 
 function writeLog(file: string, log: object): void {

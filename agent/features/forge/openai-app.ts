@@ -7,6 +7,7 @@ import type { EndpointApplication } from '#agent/platform/http/endpoint.ts';
 import { bearerOf } from '#agent/platform/http/guards.ts';
 import type { HttpEnv } from '#agent/platform/http/server.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
+import { check } from '#core/node/validation.ts';
 import type { Answer, ChatEvent } from './contract.ts';
 import type { Directory } from './directory.ts';
 import { errors } from './errors.ts';
@@ -120,9 +121,9 @@ async function bodyOf<Body>({ req }: Context<HttpEnv>, schema: z.ZodType<Body>):
   const json: unknown = await req.json().catch((error: unknown) => {
     throw error instanceof SyntaxError ? new Fault(errors['RN-FORGE-007'], 'the body is not JSON') : error;
   });
-  const { data, error } = schema.safeParse(json);
-  if (error === undefined) return data;
-  throw new Fault(errors['RN-FORGE-007'], error.issues.map(({ path, message }) => `${path.join('.') || 'body'}: ${message}`).join('; '));
+  const checked = check(schema, json, 'body');
+  if (checked.kind === 'valid') return checked.value;
+  throw new Fault(errors['RN-FORGE-007'], checked.problem);
 }
 
 function failureOf(error: unknown): { readonly status: Status; readonly body: object } {

@@ -1,6 +1,7 @@
 /** What a language model is told, and what is taken of its answer: a graph that passes the type check, or nothing. Pure. */
 import { type Graph, stepOf } from '#agent/features/plans/graph.ts';
 import { checkedGraph } from '#agent/features/plans/graph-schema.ts';
+import { describeIssue } from '#core/node/validation.ts';
 import { Lexicon, type Surroundings } from './lexicon.ts';
 import { readSentence } from './read-sentence.ts';
 import { tokenize } from './tokenize.ts';
@@ -40,7 +41,7 @@ export function briefingOf({ names, skills }: Surroundings): string {
 export function proposalOf(answer: string, sentence: string): Proposal {
   const steps = jsonOf(answer.trim().replaceAll(/^```(?:json)?|```$/g, ''));
   if (!Array.isArray(steps) || steps.length === 0) return { kind: 'none', why: 'its answer is no plan' };
-  const read = checkedGraph.safeParse(steps);
+  const read = checkedGraph.safeParse(steps, { error: describeIssue });
   if (!read.success) return { kind: 'none', why: `its plan fails the type check: ${read.error.issues[0]?.message ?? ''}` };
   const said = tokenize(sentence, () => false).map(({ raw }) => raw);
   const invented = stepOf(read.data, 'act')?.words.find((word) => !said.includes(word));

@@ -4,6 +4,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { decodeRmp } from '#core/msgpack/decode.ts';
 import { encodeRmp } from '#core/msgpack/encode.ts';
 import type { RmpInput, RmpValue } from '#core/msgpack/value.ts';
+import { check } from '#core/node/validation.ts';
 
 /** Bytes for the wire. */
 export function encodeMessage(message: object): Uint8Array {
@@ -13,10 +14,11 @@ export function encodeMessage(message: object): Uint8Array {
 /** What came, if it is what the schema says. */
 export function decodeMessage<Schema extends z.ZodType>(schema: Schema, bytes: Uint8Array): z.infer<Schema> {
   const decoded = decodeRmp(bytes);
-  const read = schema.safeParse(decoded.kind === 'ok' ? plain(decoded.value) : undefined);
-  if (read.success) return read.data;
-  const [issue] = read.error.issues;
-  throw new Fault('RN-TASK-003', `a message between agents is not understood: ${issue?.path.join('.') ?? ''} ${issue?.message ?? ''}`);
+  const read = check(schema, decoded.kind === 'ok' ? plain(decoded.value) : undefined, 'message');
+  if (read.kind === 'valid') return read.value;
+  throw new Fault('RN-TASK-003', `another agent sent a message that this one cannot read (${read.problem})`, {
+    next: 'Run `robonet update --everywhere` so that all nodes run the same version.',
+  });
 }
 
 function plain(value: RmpValue): unknown {

@@ -5,6 +5,7 @@
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { buildCommand, type Chosen, ParseStop } from '#core/node/command-line/build.ts';
+import { nameFlag } from '#core/node/command-line/name-flag.ts';
 import { Output } from '#core/node/command-line/output.ts';
 import type { ProgramIo } from '#core/node/command-line/program-io.ts';
 import { reportError } from '#core/node/command-line/report.ts';
@@ -66,7 +67,7 @@ export async function runProgram(spec: ProgramSpec, io: ProgramIo): Promise<numb
       if (!interrupted(io.signal)) return EXIT.ok;
       return output.json ? reportError(new Fault('RN-CLI-003', 'interrupted'), output, spec.name) : EXIT.interrupted;
     }
-    return reportError(error, output, spec.name);
+    return reportError(nameFlag(error, chosen[0]?.verb, io.argv), output, spec.name);
   }
 }
 

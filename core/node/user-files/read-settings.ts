@@ -7,6 +7,7 @@
  * - `.meta({ verbatim: true })` marks free text, such as a password, in which YAML's punctuation is likely to be content.
  */
 import type * as z from 'zod';
+import { describeIssue, WRONG_FORM } from '#core/node/validation.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import type { FileProblem, Position } from './problem.ts';
 import { foldKey, Shape } from './shape.ts';
@@ -34,7 +35,7 @@ export function readSettings<Value>(text: string, schema: z.ZodType<Value>, { re
   const plain = (prepare === undefined ? typed : prepare(typed)) ?? {};
   const unreadable = source.errors.length > 0 ? source.errors : reader.problems;
   if (unreadable.length > 0) return { kind: 'problems', problems: unreadable, plain };
-  const checked = schema.safeParse(plain, { reportInput: true });
+  const checked = schema.safeParse(plain, { reportInput: true, error: describeIssue });
   if (checked.success) return { kind: 'settings', settings: checked.data, warnings: reader.warnings, locate: (path) => reader.locate(path) };
   const problems = checked.error.issues.flatMap((issue) => explain(issue, { shape, reader, redact }));
   return { kind: 'problems', problems: problems.toSorted((a, b) => a.line - b.line), plain };
@@ -75,7 +76,7 @@ function explain(issue: z.core.$ZodIssue, context: Context): readonly FileProble
   if (path.length === 0)
     return [{ ...at, text: issue.code === 'invalid_type' ? 'expected settings as `key: value` lines, with a space after the colon' : issue.message }];
   const name = path.map(String).join('.');
-  if (issue.code === 'custom' && issue.message !== 'Invalid input') return [{ ...at, text: `${name}: ${issue.message}` }];
+  if (issue.code === 'custom' && issue.message !== WRONG_FORM) return [{ ...at, text: `${name}: ${issue.message}` }];
   if (issue.code === 'invalid_key') expected = path.slice(0, -1).reduce((parent, key) => parent.child(key), context.shape).description;
   const advice = expected === undefined ? issue.message : `expected ${expected}`;
   return [
