@@ -101,7 +101,7 @@ async function serve(request: IncomingMessage, response: ServerResponse, options
   });
   const method = request.method === 'POST' ? /^\/v1\/([\w.-]{1,64})$/.exec(url.pathname)?.[1] : undefined;
   const route = method === undefined ? undefined : await options.route(method);
-  if (route === undefined) 
+  if (route === undefined)
     throw new Fault('RN-AGENT-008', 'the running agent does not support this request', {
       next: 'Compare the versions in `robonet version` and `robonet status`, and upgrade the older one. Programs: check the route in docs/reference/api.md.',
     });

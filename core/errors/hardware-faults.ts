@@ -4,10 +4,10 @@ import type { FaultEntry } from '#core/errors/fault-entry.ts';
 
 export const hardwareFaults = {
   'RN-AGENT-060': {
-    title: 'the hardware binding that was asked for is not possible',
-    why: 'The configuration or the stored identity names a hardware binding (soft, otp or tpm), and this machine does not offer it now: the TPM is absent, switched off or slow to appear, the OTP memory holds no key, or no fact identifies the machine.',
-    effect: 'No identity was made or opened; nothing was changed.',
-    next: 'Switch the TPM on in the firmware, or choose hardware_binding: auto in /etc/robonet/config.yaml for a new identity.',
+    title: 'the configured hardware binding is unavailable',
+    why: 'The configuration or the stored identity needs a hardware binding (soft, otp or tpm) that this machine lacks: the TPM is absent, disabled or slow to appear, the OTP memory has no key, or the machine has no hardware identifier.',
+    effect: 'Nothing was changed. No identity was created or opened.',
+    next: 'Enable the TPM in the firmware, or set `hardware_binding: auto` in /etc/robonet/config.yaml for a new identity.',
     retry: 'later',
     exit: EXIT.badConfiguration,
   },

@@ -139,7 +139,7 @@ export function openForAppend(path: string, calls: DiskCalls = fs): number {
 /** All bytes behind an open plain file. */
 export function readAll(path: string, descriptor: number, bytesMax: number, calls: DiskCalls = fs): Uint8Array {
   const { size } = calls.fstatSync(descriptor);
-  if (size > bytesMax) throw new Fault('RN-MESH-104', `${path} has ${String(size)} bytes; at most ${String(bytesMax)} are possible`);
+  if (size > bytesMax) throw new Fault('RN-MESH-104', `${path} has ${String(size)} bytes; the limit is ${String(bytesMax)}`);
   const bytes = new Uint8Array(size);
   let offset = 0;
   while (offset < size) {

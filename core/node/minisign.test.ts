@@ -38,9 +38,9 @@ test('the number of a key is written without zeros in front, as the tool does', 
 });
 
 test('nothing but the signed file, comment and key will do', () => {
-  expect(signatureFault(keys, signature, digest(release.slice(1)))).toContain('cut short, damaged or altered');
+  expect(signatureFault(keys, signature, digest(release.slice(1)))).toContain('truncated, corrupted or modified');
   expect(signatureFault(keys, { ...signature, comment: 'robonet 9.9.9' }, digest(release))).toContain('comment');
-  expect(signatureFault(readPublicKeys(readFileSync(path('other.pub'), 'utf8')), signature, digest(release))).toContain(`by the key ${signature.keyId}`);
+  expect(signatureFault(readPublicKeys(readFileSync(path('other.pub'), 'utf8')), signature, digest(release))).toContain(`made with the key ${signature.keyId}`);
   const both = readPublicKeys(readFileSync(path('other.pub'), 'utf8') + readFileSync(path('own.pub'), 'utf8'));
   expect(both).toHaveLength(2);
   expect(signatureFault(both, signature, digest(release))).toBeUndefined();
@@ -50,5 +50,5 @@ test('a file that is no signature, or one of the old kind, is named as such', ()
   expect(readSignature('')).toBe('it is not a minisign signature');
   expect(readSignature(readFileSync(path('own.pub'), 'utf8'))).toBe('it is not a minisign signature');
   minisign('-S', '-l', '-s', 'own.key', '-m', 'release', '-x', 'old.minisig');
-  expect(readSignature(readFileSync(path('old.minisig'), 'utf8'))).toContain('of the old kind');
+  expect(readSignature(readFileSync(path('old.minisig'), 'utf8'))).toContain('a legacy signature');
 });

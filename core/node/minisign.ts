@@ -47,15 +47,15 @@ export function readSignature(text: string): FileSignature | string {
   const commentSignature = decoded(last, SIGNATURE_BYTES - CONTENT_AT);
   if (bytes === undefined || commentSignature === undefined || !comment.startsWith(COMMENT)) return 'it is not a minisign signature';
   const form = bytes.toString('latin1', 0, ID_AT);
-  if (form !== 'ED') return form === 'Ed' ? 'it is of the old kind, which does not hash; sign with minisign 0.9 or newer' : 'it is not a minisign signature';
+  if (form !== 'ED') return form === 'Ed' ? 'it is a legacy signature; sign with minisign 0.9 or newer' : 'it is not a minisign signature';
   return { keyId: idOf(bytes), signature: bytes.subarray(CONTENT_AT), comment: comment.slice(COMMENT.length), commentSignature };
 }
 
 /** Why a signature does not hold for a file of this digest; undefined where it does. */
 export function signatureFault(keys: readonly ReleaseKey[], signature: FileSignature, digest: Uint8Array): string | undefined {
   const key = keys.find(({ id }) => id === signature.keyId)?.key;
-  if (key === undefined) return `it is by the key ${signature.keyId}, and ${keys.map(({ id }) => id).join(', ')} is trusted`;
-  if (!verify(null, digest, key, signature.signature)) return 'the file is not the one that was signed: it is cut short, damaged or altered';
+  if (key === undefined) return `it was made with the key ${signature.keyId}, but the trusted key is ${keys.map(({ id }) => id).join(', ')}`;
+  if (!verify(null, digest, key, signature.signature)) return 'the file does not match its signature: it is truncated, corrupted or modified';
   const said = Buffer.concat([signature.signature, Buffer.from(signature.comment, 'utf8')]);
   return verify(null, said, key, signature.commentSignature) ? undefined : 'its comment was altered';
 }

@@ -23,7 +23,7 @@ describe('a file named by a person', () => {
   });
 
   it('that never ends is given up at the bound', () => {
-    expect(readTextFile('/dev/zero', 1_000)).toMatchObject({ kind: 'problem', why: expect.stringContaining('more than') });
+    expect(readTextFile('/dev/zero', 1_000)).toMatchObject({ kind: 'problem', why: expect.stringContaining('larger than the limit') });
   });
 
   it.each([

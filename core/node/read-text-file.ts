@@ -14,7 +14,7 @@ const reasons: ReadonlyMap<string, string> = new Map([
   ['EISDIR', 'it is a folder, not a file'],
   ['EACCES', 'this user may not read it'],
   ['EPERM', 'this user may not read it'],
-  ['ELOOP', 'its links lead in a circle'],
+  ['ELOOP', 'its symbolic links form a loop'],
   ['ENAMETOOLONG', 'the name is too long'],
 ]);
 
@@ -26,7 +26,7 @@ export function fileTrouble(error: unknown): string {
 
 /** UTF-8 or UTF-16 text of a file, or of standard input for `-`. One byte more than the bound is never kept. */
 export function readTextFile(path: string, bytesMax: number): TextFile {
-  if (path === '' || path.includes('\0')) return { kind: 'problem', why: 'that is not the name of a file', missing: false };
+  if (path === '' || path.includes('\0')) return { kind: 'problem', why: 'that is not a file name', missing: false };
   let descriptor: number | undefined;
   try {
     descriptor = path === '-' ? 0 : openSync(path, 'r');
@@ -35,13 +35,13 @@ export function readTextFile(path: string, bytesMax: number): TextFile {
     for (;;) {
       const count = readSync(descriptor, bytes, length, bytes.length - length, null);
       length += count;
-      if (length > bytesMax) return { kind: 'problem', why: `it has more than ${formatBytes(bytesMax)}, the most that is read`, missing: false };
+      if (length > bytesMax) return { kind: 'problem', why: `it is larger than the limit of ${formatBytes(bytesMax)}`, missing: false };
       if (count === 0) return { kind: 'text', text: decodeText(bytes.subarray(0, length)) };
     }
   } catch (error) {
     if (!(error instanceof Error) || !('code' in error)) throw error;
     // Standard input that was closed before we came, as `command <&-` leaves it.
-    if (error.code === 'EBADF' || error.code === 'EAGAIN') return { kind: 'problem', why: 'nothing can be read there', missing: false };
+    if (error.code === 'EBADF' || error.code === 'EAGAIN') return { kind: 'problem', why: 'it cannot be read', missing: false };
     return { kind: 'problem', why: fileTrouble(error), missing: error.code === 'ENOENT' };
   } finally {
     if (descriptor !== undefined && descriptor !== 0) closeSync(descriptor);

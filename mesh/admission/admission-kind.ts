@@ -36,7 +36,7 @@ export function loweredAdmission(registry: Registry, { way, voter }: MembershipR
 export function verifiedMember(registry: Registry, member: Member, by: Aid): Member | string {
   if (admissionGivenBy(registry, by) !== 'verified')
     return `${memberOf(registry, by)?.name ?? fingerprintOf(by)} is not verified itself; run \`robonet node verify ${member.name}\` on a verified member`;
-  if (member.suspended !== null) return `another machine showed the invitation of ${member.name} too; first run \`robonet approve ${member.fingerprint}\``;
+  if (member.suspended !== null) return `another machine also used the invitation of ${member.name}; first run \`robonet approve ${member.fingerprint}\``;
   return { ...member, admission: 'verified', role: member.role === 'quarantine' ? 'member' : member.role };
 }
 

@@ -25,9 +25,9 @@ describe('an invitation', () => {
     const { registry, wall } = new TestMesh();
     const refused = (order: Partial<InvitationOrder>) => makeInvitation(crypto, registry, { ...ORDER, ...order }, aidOf('ada'), wall, bytesFor('r', 40));
     expect(refused({}).kind).toBe('invited');
-    expect(refused({ uses: 0 })).toMatchObject({ kind: 'refuse', why: '0 uses are outside 1 … 1000' });
+    expect(refused({ uses: 0 })).toMatchObject({ kind: 'refuse', why: 'an invitation can have 1 to 1000 uses, not 0' });
     expect(refused({ uses: 1.5 }).kind).toBe('refuse');
-    expect(refused({ expiresInMs: 59_999 })).toMatchObject({ why: 'a validity of 60 s is outside 60 … 2592000 s' });
+    expect(refused({ expiresInMs: 59_999 })).toMatchObject({ why: 'an invitation can be valid for 60 to 2592000 s, not 60 s' });
     expect(refused({ expiresInMs: Number.NaN }).kind).toBe('refuse');
     expect(refused({ role: 'quarantine' }).kind).toBe('refuse');
     expect(refused({ hardware: '' }).kind).toBe('refuse');

@@ -72,10 +72,10 @@ export function makeInvitation(crypto: CryptoPort, registry: Registry, order: In
 
 function faultOf(registry: Registry, { role, uses, expiresInMs, hardware }: InvitationOrder, wall: Millis): string | undefined {
   if (registry.admission === 'closed') return 'the mesh is closed: it admits no new machines';
-  if (role === 'quarantine') return 'nobody is invited into quarantine';
-  if (!Number.isInteger(uses) || uses < 1 || uses > LIMITS.tokenUsesMax) return `${uses} uses are outside 1 … ${LIMITS.tokenUsesMax}`;
+  if (role === 'quarantine') return 'an invitation cannot have the role quarantine';
+  if (!Number.isInteger(uses) || uses < 1 || uses > LIMITS.tokenUsesMax) return `an invitation can have 1 to ${LIMITS.tokenUsesMax} uses, not ${uses}`;
   if (!(expiresInMs >= LIMITS.tokenLifeMsMin && expiresInMs <= LIMITS.tokenLifeMsMax))
-    return `a validity of ${Math.round(expiresInMs / 1_000)} s is outside ${LIMITS.tokenLifeMsMin / 1_000} … ${LIMITS.tokenLifeMsMax / 1_000} s`;
+    return `an invitation can be valid for ${LIMITS.tokenLifeMsMin / 1_000} to ${LIMITS.tokenLifeMsMax / 1_000} s, not ${Math.round(expiresInMs / 1_000)} s`;
   if (hardware !== null && (hardware === '' || hardware.length > LIMITS.tokenTextCharactersMax))
     return `a serial number has 1 … ${LIMITS.tokenTextCharactersMax} characters`;
   const open = openTokenCount(registry, wall);

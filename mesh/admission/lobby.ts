@@ -167,7 +167,7 @@ export class Lobby {
     const alive = [...this.#waiting.values()].filter(({ deadline }) => deadline > now.mono);
     const waiting = alive.find(({ entry }) => entry.fingerprint === fingerprint);
     if (waiting !== undefined) return { kind: 'found', waiting };
-    const why = `no waiting machine has the fingerprint ${fingerprint} (${alive.length} ${alive.length === 1 ? 'waits' : 'wait'}); if the machine shows this one, somebody may sit in between`;
+    const why = `no waiting machine has the fingerprint ${fingerprint} (${alive.length} ${alive.length === 1 ? 'waits' : 'wait'}); if the machine shows this one, the connection may be intercepted`;
     return { kind: 'mismatch', fingerprint, waiting: alive.length, why };
   }
 }

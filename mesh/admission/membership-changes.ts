@@ -22,7 +22,7 @@ export function decideRemoval(registry: Registry, aid: Aid, by: Aid): RemovalDec
   const member = memberOf(registry, aid);
   if (member === undefined) return refuse(`${fingerprintOf(aid)} is not a member`);
   const how = bytesEqual(aid, by) ? 'leave' : 'forget';
-  if (how === 'forget' && memberOf(registry, by) === undefined) return refuse(`${fingerprintOf(by)} is not a member and removes nobody`);
+  if (how === 'forget' && memberOf(registry, by) === undefined) return refuse(`${fingerprintOf(by)} is not a member and cannot remove members`);
   if (how === 'forget' && member.voter) return refuse(stillVotes(registry, member));
   const lastVoter = member.voter && votersOf(registry).length === 1;
   return { kind: 'remove', change: { kind: 'remove', aid, how, by }, member, lastVoter };
@@ -33,15 +33,15 @@ export function decideClosing(registry: Registry, aid: Aid, successor: Aid | nul
   const refuse = (why: string): RemovalDecision => ({ kind: 'refuse', code: 'NOT_PERMITTED', why });
   const member = memberOf(registry, aid);
   if (member === undefined) return refuse(`${fingerprintOf(aid)} is not a member`);
-  if (bytesEqual(aid, by)) return refuse('this node holds its own keys; use `robonet leave`, or `robonet identity rotate` for a new key');
+  if (bytesEqual(aid, by)) return refuse('this is the local node; use `robonet leave`, or `robonet identity rotate` for a new key');
   if (member.voter) return refuse(stillVotes(registry, member));
   if (successor !== null && bytesEqual(successor, aid)) return refuse(`${member.name} cannot replace itself`);
   return { kind: 'remove', change: { kind: 'close', aid, successor, by }, member, lastVoter: false };
 }
 
 function stillVotes(registry: Registry, { name }: Member): string {
-  if (votersOf(registry).length === 1) return `${name} is the only voter of this mesh; nothing could be decided any more`;
-  return `${name} has a vote in this mesh; take it first with \`robonet voters remove ${name}\``;
+  if (votersOf(registry).length === 1) return `${name} is the only voter of this mesh; the mesh would be read-only without it`;
+  return `${name} is a voter; first run \`robonet voters remove ${name}\``;
 }
 
 /** The suspended member that a person means by its complete fingerprint: `approve` confirms it. */

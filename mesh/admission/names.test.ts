@@ -53,10 +53,10 @@ describe('names', () => {
 
   test('what is wrong with the name of a mesh is said', () => {
     expect(meshNameFault('Home lab 2')).toBeUndefined();
-    expect(meshNameFault('')).toBe('the name of a mesh is not empty');
+    expect(meshNameFault('')).toBe('the mesh name is empty');
     expect(meshNameFault('x'.repeat(49))).toBe('the name has 49 characters; 48 are allowed');
     expect(meshNameFault('a/b')).toContain('"/"');
-    expect(meshNameFault('-a')).toContain('begins and ends');
-    expect(meshNameFault('0123456789abcdef')).toContain('tag of a mesh');
+    expect(meshNameFault('-a')).toContain('must begin and end');
+    expect(meshNameFault('0123456789abcdef')).toContain('like a mesh tag');
   });
 });

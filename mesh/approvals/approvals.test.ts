@@ -394,12 +394,12 @@ describe('a voter’s own check', () => {
     const three = requestOf('ada', restartOf('cy', 'm1', 'm2'));
     const members = Array.from({ length: 8 }, (_, index) => `m${index}`);
     expect(judge(three, THREE, members).says).toBe('approve');
-    expect(judge(three, THREE, members.slice(0, 6))).toEqual({ says: 'ask', why: ['it touches 3 of 9 members; more than 2 take a person'] });
+    expect(judge(three, THREE, members.slice(0, 6))).toEqual({ says: 'ask', why: ['it affects 3 of 9 members; more than 2 need manual approval'] });
   });
 
   test('Q-15: it lets no more voters go at once than can be spared', () => {
     const off = (...targets: string[]) => requestOf('ada', { ...restartOf(...targets), operation: 'shutdown' });
-    expect(judge(off('cy', 'dee', 'eve'), FIVE).why[0]).toBe('3 voters would be away at once; 2 can be');
+    expect(judge(off('cy', 'dee', 'eve'), FIVE).why[0]).toBe('3 voters would be offline at once; at most 2 can be');
     expect(judge(off('cy', 'dee', 'eve'), FIVE).says).toBe('refuse');
     expect(judge(off('cy'), FIVE).says).toBe('ask');
     expect(judge(requestOf('ada', restartOf('ada')), ['ada', 'bob']).says).toBe('ask');
@@ -408,7 +408,7 @@ describe('a voter’s own check', () => {
 
   test('Q-15: a person at another voter is confirmation enough for all, but not against what speaks against it', () => {
     const bar = requestOf('ada', { ...restartOf('dee'), operation: 'member-bar' });
-    expect(judge(bar, THREE, ['dee'])).toEqual({ says: 'ask', why: ['this command takes a person'] });
+    expect(judge(bar, THREE, ['dee'])).toEqual({ says: 'ask', why: ['this command needs manual approval'] });
     expect(judge(bar, THREE, ['dee'], { personElsewhere: true }).says).toBe('approve');
     expect(judge(bar, THREE, ['dee'], { personElsewhere: true, initiatorHeld: true }).says).toBe('refuse');
   });
@@ -416,7 +416,7 @@ describe('a voter’s own check', () => {
   test('Q-15: who is gone is removed without a person, who is still there is not', () => {
     const remove = requestOf('ada', { ...restartOf('dee'), operation: 'member-remove' });
     expect(judge(remove, THREE, ['dee']).says).toBe('approve');
-    expect(judge(remove, THREE, ['dee'], { isUp: () => true })).toEqual({ says: 'ask', why: ['who is still there is put out by a person only'] });
+    expect(judge(remove, THREE, ['dee'], { isUp: () => true })).toEqual({ says: 'ask', why: ['removing an online member needs manual approval'] });
     expect(judge(one, THREE, [], { isUp: () => true }).says).toBe('approve');
   });
 
@@ -426,9 +426,9 @@ describe('a voter’s own check', () => {
     expect(judge(add, THREE, ['dee'], { mayVote: () => true }).says).toBe('approve');
   });
 
-  test('Q-15: whom the mesh lets in is decided by a person', () => {
+  test('Q-15: admission changes need manual approval', () => {
     const open = requestOf('ada', { operation: 'policy-set', args: new Uint8Array(1), targets: [] });
-    expect(judge(open, ['bob'], ['ada'])).toEqual({ says: 'ask', why: ['whom the mesh lets in is decided by a person'] });
+    expect(judge(open, ['bob'], ['ada'])).toEqual({ says: 'ask', why: ['admission changes need manual approval'] });
     expect(judge(open, THREE, [], { personElsewhere: true }).says).toBe('approve');
   });
 
@@ -444,7 +444,7 @@ describe('a voter’s own check', () => {
     for (const name of ['ada', 'bob', 'cy']) busy.ask(requestOf(name, restartOf('cy')));
     const fourth = requestOf('dee', restartOf('cy'));
     busy.ask(fourth);
-    expect(judgeRequest(busy.approvals, busy.electorate, busy.state(fourth), knowledge)).toEqual({ says: 'ask', why: ['3 other requests wait'] });
+    expect(judgeRequest(busy.approvals, busy.electorate, busy.state(fourth), knowledge)).toEqual({ says: 'ask', why: ['3 other requests are pending'] });
     const log = new ApprovalLog(electorateOf(THREE));
     for (let number = 0; number < LIMITS.approvedPerHourMax; number += 1) {
       const done = requestOf('ada', quorumSet('reboot', 2), {}, `${number}`);

@@ -49,12 +49,12 @@ export function judgeRequest(approvals: Approvals, electorate: Electorate, state
   const { order } = state;
   if (order.operation === 'member-convict') return judgeEvidence(electorate, state, knows);
   const refuse: string[] = [];
-  if (!hasSay(order, knows.self, electorate)) refuse.push('the command is against this node, which has no say in it');
-  if (knows.initiatorHeld) refuse.push('whoever asks is in quarantine or contested');
-  if (knows.verdictOpen) refuse.push('a verdict against whoever asks, or against the leader, is open');
+  if (!hasSay(order, knows.self, electorate)) refuse.push('the command is against this node, which cannot vote on it');
+  if (knows.initiatorHeld) refuse.push('the requester is quarantined or has an identity conflict');
+  if (knows.verdictOpen) refuse.push('a verdict against the requester or the leader is open');
   const isConfirmed = confirmedBy(approvals, state) !== undefined;
   if (signersOf(approvals, state).length === 0 && knows.initiatorLevel !== null && knows.initiatorLevel < LEVEL_MIN)
-    refuse.push(`whoever asks is at T${knows.initiatorLevel}; T${LEVEL_MIN} is needed`);
+    refuse.push(`the requester is at T${knows.initiatorLevel}; T${LEVEL_MIN} is needed`);
   const lost = quorumLoss(electorate, state);
   if (lost?.says === 'refuse') refuse.push(...lost.why);
   if (refuse.length > 0) return { says: 'refuse', why: refuse };
@@ -69,7 +69,7 @@ export function quorumLoss(electorate: Electorate, entry: RequestEntry): VoterJu
   if (atOnce <= spare) return undefined;
   // With one or two voters none can be spared, but each must remain serviceable, so a person decides.
   const says = (electorate.voters.length <= 2 && atOnce === 1) || stopsMesh(entry.order) ? 'ask' : 'refuse';
-  return { says, why: [`${atOnce} voter${atOnce === 1 ? '' : 's'} would be away at once; ${spare} can be`] };
+  return { says, why: [`${atOnce} voter${atOnce === 1 ? '' : 's'} would be offline at once; at most ${spare} can be`] };
 }
 
 /** A voter gives up its own vote. */
@@ -79,8 +79,8 @@ function isResignation({ order, request }: RequestState): boolean {
 
 /** Who contradicted itself is judged by the proof alone (SECU-10): no person's word is needed, and none takes its place. */
 function judgeEvidence(electorate: Electorate, { order }: RequestState, knows: VoterKnowledge): VoterJudgement {
-  if (!hasSay(order, knows.self, electorate)) return { says: 'refuse', why: ['the command is against this node, which has no say in it'] };
-  return order.targets.every(knows.isProven) ? { says: 'approve', why: [] } : { says: 'ask', why: ['the proof that it names is not known here'] };
+  if (!hasSay(order, knows.self, electorate)) return { says: 'refuse', why: ['the command is against this node, which cannot vote on it'] };
+  return order.targets.every(knows.isProven) ? { says: 'approve', why: [] } : { says: 'ask', why: ['the proof that it cites is unknown here'] };
 }
 
 /** Everything for which a person has to say yes; one at another party than the one that asks is enough for all voters. */
@@ -88,19 +88,20 @@ function whyPerson(approvals: Approvals, electorate: Electorate, { order, reques
   const ask: string[] = [];
   const operation = operationOf(order.operation);
   const allowed = Math.max(1, Math.floor((electorate.memberCount * 3) / 10));
-  if (order.targets.length > allowed) ask.push(`it touches ${order.targets.length} of ${electorate.memberCount} members; more than ${allowed} take a person`);
+  if (order.targets.length > allowed)
+    ask.push(`it affects ${order.targets.length} of ${electorate.memberCount} members; more than ${allowed} need manual approval`);
   const alive = operation?.against === true ? order.targets.filter((target) => !bytesEqual(target, request.initiator) && knows.isUp(target)).length : 0;
-  if (alive > 0) ask.push('who is still there is put out by a person only');
-  if (order.operation === 'policy-set') ask.push('whom the mesh lets in is decided by a person');
+  if (alive > 0) ask.push('removing an online member needs manual approval');
+  if (order.operation === 'policy-set') ask.push('admission changes need manual approval');
   if (order.operation === 'quorum-set' && adminsNeeded(approvals) > 1) ask.push('one admin cannot change the approval policy');
-  if (order.operation === 'voter-add' && !order.targets.every(knows.mayVote)) ask.push('who is not trusted that far yet gets a vote from a person only');
+  if (order.operation === 'voter-add' && !order.targets.every(knows.mayVote)) ask.push('adding a voter with this little trust needs manual approval');
   const others = openRequests(approvals).filter(({ request: other }) => !bytesEqual(other.id, request.id)).length;
-  if (others >= LIMITS.pendingApproveMax) ask.push(`${others} other requests wait`);
+  if (others >= LIMITS.pendingApproveMax) ask.push(`${others} other requests are pending`);
   const recent = [...approvals.requests.values()].filter(
     ({ phase, decided, confirmations }) => phase !== 'vetoed' && confirmations.length === 0 && decided !== null && decided.at > knows.wall - HOUR,
   ).length;
   if (recent >= LIMITS.approvedPerHourMax) ask.push(`${recent} were approved in the last hour`);
-  if (takesPerson(operation, electorate.voters.length) && ask.length === 0) ask.push('this command takes a person');
+  if (takesPerson(operation, electorate.voters.length) && ask.length === 0) ask.push('this command needs manual approval');
   return ask;
 }
 

@@ -89,13 +89,13 @@ function doubt(approvals: Approvals, state: RequestState, knows: ExecutorKnowled
     if (verdict.kind === 'refused') return verdict.why;
   }
   const doubted = certificate.decisions.find(({ voter }) => knows.isDoubted(voter));
-  if (doubted !== undefined) return `${fingerprintOf(doubted.voter)}, which approved it, is contested`;
-  if (knows.isDoubted(request.initiator)) return `${fingerprintOf(request.initiator)}, which asked for it, is contested`;
+  if (doubted !== undefined) return `${fingerprintOf(doubted.voter)}, which approved it, has an identity conflict`;
+  if (knows.isDoubted(request.initiator)) return `${fingerprintOf(request.initiator)}, which requested it, has an identity conflict`;
   const { wall } = knows;
   const since = knows.sinceCertifiedMs(index);
-  if (since === null && wall === null) return 'it was certified before this start of the machine, which has no clock to tell how long ago';
+  if (since === null && wall === null) return 'it was approved before this machine booted, and the machine has no clock to check its age';
   const age = Math.max(since ?? 0, wall === null ? 0 : wall - at);
   return age > LIMITS.executeMsMax
-    ? `it was certified ${Math.round(age / 60_000)} min ago; a machine begins within ${LIMITS.executeMsMax / 60_000} min`
+    ? `it was approved ${Math.round(age / 60_000)} min ago; a node must start within ${LIMITS.executeMsMax / 60_000} min`
     : undefined;
 }

@@ -67,13 +67,13 @@ export class BorderHost implements SessionHost {
   }
 
   onHello(_: SessionHandle, { mode }: Hello): HelloVerdict {
-    if (mode !== 2) return { kind: 'refuse', code: 'MESH_MISMATCH', why: 'this is the border of a mesh; members have another port' };
+    if (mode !== 2) return { kind: 'refuse', code: 'MESH_MISMATCH', why: 'this is the federation port; members use another port' };
     return { kind: 'go', psk: null, answerTag: NO_TAG };
   }
 
   onHelloAnswer(_: SessionHandle, { meshTag }: Hello): Rejection | undefined {
     const isMember = meshTag.some((byte) => byte !== 0);
-    return isMember ? { kind: 'refuse', code: 'MESH_MISMATCH', why: 'a member of a mesh answers there, and no border' } : undefined;
+    return isMember ? { kind: 'refuse', code: 'MESH_MISMATCH', why: 'that is the member port of a mesh, not its federation port' } : undefined;
   }
 
   maySpendHandshake(session: SessionHandle): boolean {

@@ -34,7 +34,7 @@ describe('who is at the border', () => {
     expect(world.sees(a, b) || world.sees(b, a)).toBe(false);
     expect(b.border?.applicants()).toEqual([expect.objectContaining({ name: 'alpha', address: '10.0.0.1:40000' })]);
     expect(b.codes).toEqual(['SITE_ASKS']);
-    expect(a.border?.readings()[0]?.why).toContain('its owner has to add it there');
+    expect(a.border?.readings()[0]?.why).toContain('its owner must run `robonet federation add`');
     world.know(b, a, ['drill']);
     world.runUntil(() => world.sees(a, b) && world.sees(b, a), 2 * MINUTE);
     expect(b.border?.applicants()).toEqual([]);

@@ -122,7 +122,7 @@ export class Border implements LineKeeper {
   #onDialFailed(id: number, why: string): void {
     const neighbour = this.#core.neighbours.get(this.#dials.get(id) ?? '');
     this.#dials.delete(id);
-    neighbour?.failed(`nobody answers there (${why})`, (ms) => this.#core.soon(ms));
+    neighbour?.failed(`no answer (${why})`, (ms) => this.#core.soon(ms));
   }
 
   #dial(neighbour: Neighbour): void {
@@ -130,7 +130,7 @@ export class Border implements LineKeeper {
     const address = parseAddress(doors[neighbour.failures % Math.max(1, doors.length)] ?? '', 0);
     if (address === undefined) {
       neighbour.dialAt = NEVER;
-      neighbour.why = 'it has no address here: it has to call us';
+      neighbour.why = 'its address is unknown, so it must connect to this mesh';
       return;
     }
     const connection = this.#nextDial;
@@ -188,11 +188,11 @@ export class Border implements LineKeeper {
 
   #up(line: Line, neighbour: Neighbour): void {
     const former = neighbour.line;
-    if (former !== null && this.#keeps(former, line, neighbour)) return this.#core.turnAway(line.session, 'DUP_CONN', 'the other line is kept');
+    if (former !== null && this.#keeps(former, line, neighbour)) return this.#core.turnAway(line.session, 'DUP_CONN', 'the other connection is kept');
     line.site = neighbour.site.text;
     neighbour.opened(line, this.#core.now.mono);
     if (former === null) this.#core.event('SITE_UP', 'notice', `${neighbour.site.name} is connected`, neighbour);
-    else this.#core.turnAway(former.session, 'DUP_CONN', 'a newer line has taken its place');
+    else this.#core.turnAway(former.session, 'DUP_CONN', 'replaced by a newer connection');
     this.#core.rate(neighbour);
     this.#post.work(neighbour);
     this.#telling.tell(neighbour);
@@ -208,7 +208,7 @@ export class Border implements LineKeeper {
   /** `why` null: it is opened again at once. */
   #down(neighbour: Neighbour, why: string | null): void {
     neighbour.closed(why, this.#core.now.mono, why === null ? this.#core.now.mono : this.#core.soon(LIMITS.redialMsMin));
-    if (why !== null) this.#core.event('SITE_DOWN', 'notice', `the line to ${neighbour.site.name} is down: ${why}`, neighbour);
+    if (why !== null) this.#core.event('SITE_DOWN', 'notice', `the connection to ${neighbour.site.name} is down: ${why}`, neighbour);
     this.#telling.tellAll();
   }
 
@@ -313,10 +313,10 @@ export class Border implements LineKeeper {
     const { session } = line;
     session.tick(mono);
     const due = line.due(mono);
-    if (due === 'late') this.#core.turnAway(session, 'HS_TIMEOUT', 'it did not show in time who stands behind it');
+    if (due === 'late') this.#core.turnAway(session, 'HS_TIMEOUT', 'it did not authenticate in time');
     else if (due === 'old') session.close('RENEW');
     else if (due === 'silent') {
-      session.disconnected('nothing was heard for long');
+      session.disconnected('the connection timed out');
       this.#core.out.close.push({ connection: session.id });
     } else if (due === 'ping') session.send({ kind: 'ping', id: 1, challenge: this.#core.entropy(16) });
   }

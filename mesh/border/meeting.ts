@@ -45,7 +45,7 @@ export class Meetings {
   onMeet(line: Line, id: number, body: Uint8Array): void {
     const meeting = readMeeting(body);
     const { own, crypto } = this.#core;
-    if (meeting === undefined || line.hasMet || line.session.initiator) return this.#core.misbehaved(line, 'it does not say who it is as it should');
+    if (meeting === undefined || line.hasMet || line.session.initiator) return this.#core.misbehaved(line, 'its introduction is malformed');
     line.hasMet = true;
     if (own === null || !bytesEqual(meeting.wanted, own)) return line.refuse(id, 'not-here');
     // The first list says which mesh it is. All others are looked at for a mesh that is known here: they are work, and anybody can send them.
@@ -56,7 +56,7 @@ export class Meetings {
       return line.refuse(id, 'unknown-site');
     }
     const seats = followSiteKeys(crypto, meeting.siteKeyLog);
-    if (seats === undefined) return this.#core.misbehaved(line, 'those who speak for it do not sign for it');
+    if (seats === undefined) return this.#core.misbehaved(line, "its voters' signatures are invalid");
     line.claimed = { seats, challenge: meeting.challenge };
     line.answer(id, encodeChallenge(line.challenge));
   }
@@ -91,7 +91,7 @@ export class Meetings {
     if (proof === undefined || claimed === null || own === null || end === undefined || line.proving !== null)
       return this.#core.misbehaved(line, 'it proves what was not asked');
     if (!isBacked(crypto, claimed.seats, { line: end, to: own, challenge: line.challenge }, proof.words))
-      return this.#core.turnAway(line.session, 'IDENTITY_BAD', 'too few of those who speak for that mesh stand behind it');
+      return this.#core.turnAway(line.session, 'IDENTITY_BAD', "too few of that mesh's voters have signed");
     line.proving = id;
     this.#stand(line, claimed.seats.site, claimed.challenge);
   }
@@ -106,7 +106,7 @@ export class Meetings {
     const { seats, home } = this.#core;
     if (line === undefined || seats === null || line.session.state !== 'open') return;
     if (words.length < seats.threshold)
-      return this.#core.turnAway(line.session, 'QUORUM_UNREACHABLE', `only ${words.length} of our voters answered, it takes ${seats.threshold}`);
+      return this.#core.turnAway(line.session, 'QUORUM_UNREACHABLE', `only ${words.length} of this mesh's voters answered; ${seats.threshold} are needed`);
     if (line.session.initiator) return line.call('site.prove', encodeProof(words));
     const neighbour = line.claimed === null ? undefined : this.#core.neighbours.get(aidText(line.claimed.seats.site));
     if (line.proving === null || neighbour === undefined) return line.session.close('SHUTDOWN');
@@ -129,7 +129,7 @@ export class Meetings {
       end === undefined ||
       !isBacked(crypto, seats, { line: end, to: own, challenge: line.challenge }, proof.words)
     )
-      return this.#core.turnAway(line.session, 'IDENTITY_BAD', 'another mesh answers there, or nobody stands behind who does');
+      return this.#core.turnAway(line.session, 'IDENTITY_BAD', 'another mesh answers there, or its signatures are invalid');
     this.#up(line, wanted);
   }
 
@@ -137,7 +137,8 @@ export class Meetings {
   onRefused(line: Line, code: string): void {
     const wanted = this.#core.siteOf(line);
     if (wanted !== undefined) {
-      wanted.why = code === 'unknown-site' ? 'it does not know this mesh yet: its owner has to add it there' : 'another mesh answers at its address';
+      wanted.why =
+        code === 'unknown-site' ? 'it does not know this mesh yet; its owner must run `robonet federation add`' : 'another mesh answers at its address';
       wanted.failures = Math.max(wanted.failures, LIMITS.refusalsMin);
     }
     line.session.close('SHUTDOWN');

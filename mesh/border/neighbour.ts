@@ -47,7 +47,7 @@ export class Neighbour {
   failures = 0;
   /** It was added once more while we dialled: what comes of that attempt says nothing about the next one. */
   isChanged = false;
-  why: string | null = 'it was not reached yet';
+  why: string | null = 'not connected yet';
   since: Millis;
   /** How far it has read, as it said last. */
   theirs: Mark | null = null;
@@ -106,7 +106,7 @@ export class Neighbour {
     this.advance(now);
     this.meter.setLinked(false);
     if (why !== null) this.since = now;
-    Object.assign(this, { line: null, why: why ?? 'the line is opened again', owed: null, theirs: null, mailUntil: NEVER, dialAt });
+    Object.assign(this, { line: null, why: why ?? 'reconnecting', owed: null, theirs: null, mailUntil: NEVER, dialAt });
   }
 
   /** Another door next time, and later each time. */

@@ -90,7 +90,7 @@ export class Post {
     } else if (decision.kind === 'restart') this.#writeRead(neighbour);
     else if (decision.kind === 'differs' && !neighbour.differs) {
       neighbour.differs = true;
-      const words = `${neighbour.site.name} has another account of the letters between us; none is sent until both sides have removed each other and added each other again`;
+      const words = `the message history with ${neighbour.site.name} has diverged; nothing is sent until both meshes remove and add each other again`;
       this.#core.event('SITE_DIFFERS', 'warning', words, neighbour);
     }
   }

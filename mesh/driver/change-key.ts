@@ -54,7 +54,7 @@ export async function changeKey(node: KeyOwner, order: RotationOrder): Promise<R
 async function takeOver(node: KeyOwner, document: ReadIdentity, { nextKey, dryRun }: RotationOrder): Promise<Rotated> {
   const { keeper, state } = node;
   const { established } = document;
-  if (nextKey === null) throw new Fault('RN-MESH-061', `the next key of ${fingerprintOf(established.aid)} is needed to take it over`);
+  if (nextKey === null) throw new Fault('RN-MESH-061', `recovering ${fingerprintOf(established.aid)} needs its next key`);
   const { self, state: standing } = node.status();
   if (standing !== 'unjoined' || state === null) throw new Fault('RN-MESH-064', `this device is ${self.fingerprint}, ${standing}`);
   const begun = keeper.holds(nextKey);

@@ -197,7 +197,10 @@ export class EffectLoop {
     const reader = new RmpReader(record, start, end);
     const answer = pending.verb?.response.read(reader);
     if (answer !== undefined && reader.atEnd) pending.resolve(answer as never);
-    else pending.reject(new Fault('RN-MESH-022', `the answer to ${pending.verb?.name ?? 'a call'} is not understood here; are both of one version?`));
+    else
+      pending.reject(
+        new Fault('RN-MESH-022', `the response to ${pending.verb?.name ?? 'a request'} cannot be read; check that both agents are the same version`),
+      );
   }
 
   /** Calls that came together are answered together: at once where that is all there is, else with what their promises bring. */

@@ -54,7 +54,7 @@ export class FederationService implements Federation {
     if (!this.#port.leads()) throw new Fault('RN-MESH-019', 'this node does not lead');
     if (!(await this.#keeper.seats.areSeated())) await this.#keeper.seats.seat();
     const site = this.#sites.seats?.site;
-    if (site === undefined) throw new Fault('RN-MESH-081', 'the voters did not agree on who speaks for them');
+    if (site === undefined) throw new Fault('RN-MESH-081', 'the voters did not agree on the federation signing keys');
     return site;
   };
 
@@ -63,11 +63,11 @@ export class FederationService implements Federation {
     const fields = readFields(body);
     const [to, job, args] = [fields.bytes('t', 32), fields.text('j', 32), fields.blob('b', FEDERATION_LIMITS.messageBodyBytesMax)];
     const [by, way] = [parseAid(from), this.#keeper.border?.wayTo(to)];
-    if (!fields.sound || by === undefined || way === undefined) throw new Fault('RN-MESH-082', 'the gateway knows no way to that mesh');
+    if (!fields.sound || by === undefined || way === undefined) throw new Fault('RN-MESH-082', 'the gateway has no route to that mesh');
     // The log would refuse it, too, and keep it for ever.
     const next = this.#sites.known.get(aidText(way[1] ?? to));
     if (next !== undefined && next.waiting.length >= FEDERATION_LIMITS.messagesWaitingMax)
-      throw new Fault('RN-MESH-084', `${next.waiting.length} letters wait for ${next.name} already`, { effect: 'Nothing was asked.' });
+      throw new Fault('RN-MESH-084', `${next.waiting.length} messages are already queued for ${next.name}`, { effect: 'Nothing was sent.' });
     const id = this.#port.entropy(SITE_MESSAGE_ID_BYTES);
     await this.#port.enter({ kind: 'site-ask', letter: { way, id, content: { kind: 'ask', job, body: args } }, by });
     return id;
@@ -75,7 +75,7 @@ export class FederationService implements Federation {
 
   async #atGateway(verb: string, body: Uint8Array, own: (body: Uint8Array, from: string) => Promise<Uint8Array> | Uint8Array): Promise<Uint8Array> {
     const gateway = this.#port.nodes().find(({ leader }) => leader);
-    if (gateway === undefined) throw new Fault('RN-MESH-019', 'nobody leads the mesh at the moment, so nobody is at its border');
+    if (gateway === undefined) throw new Fault('RN-MESH-019', 'the mesh has no leader at the moment, so it has no federation gateway');
     return gateway.self ? own(body, gateway.aid) : (await this.#port.call(gateway.aid, verb, body, ASK_MS)).slice();
   }
 
@@ -113,7 +113,7 @@ export class FederationService implements Federation {
     const { applicants } = await this.#live();
     const applicant = applicants.find((known) => known.fingerprint === fingerprint);
     const aid = applicant === undefined ? undefined : parseAid(applicant.aid);
-    if (applicant === undefined || aid === undefined) throw new Fault('RN-MESH-082', `no mesh with the fingerprint ${fingerprint} has asked`);
+    if (applicant === undefined || aid === undefined) throw new Fault('RN-MESH-082', `no mesh with the fingerprint ${fingerprint} has asked to federate`);
     return { aid, name: applicant.name, doors: [] };
   }
 
@@ -140,7 +140,7 @@ export class FederationService implements Federation {
     const { sites } = await this.#live();
     const found = Object.values(sites).flatMap(({ behind }) => behind.filter((site) => site.name.toLowerCase() === name.toLowerCase()));
     const aid = parseAid(found[0]?.aid ?? '');
-    if (aid === undefined) throw new Fault('RN-MESH-082', `no mesh is called "${name}" here, nor behind those that are known`);
+    if (aid === undefined) throw new Fault('RN-MESH-082', `no mesh is called "${name}" here or in the federated meshes`);
     return aid;
   }
 

@@ -142,7 +142,7 @@ export function startIncarnation(
   if (decision.kind === 'start' && decision.degraded)
     state.repairs.push({
       code: 'STATE_DEGRADED',
-      text: `no incarnation of this identity could be read; it goes on as ${decision.incarnation} and asks its peers first`,
+      text: `no incarnation number could be read; the node continues as ${decision.incarnation} and checks with its peers first`,
     });
   if (decision.kind !== 'start')
     throw new Fault('RN-MESH-001', `the incarnation of this start cannot be decided: ${decision.kind === 'refuse' ? decision.why : 'nothing is readable'}`);

@@ -17,7 +17,7 @@ export class NodeEvents {
   open(folder: string): void {
     this.#ring = new EventRing(folder, this.#env.options.disk);
     for (const listener of this.#ringListeners) this.#ring.listen(listener);
-    for (const problem of this.#ring.problems) this.#env.log('warning', `the diary is not kept on disk: ${problem}`);
+    for (const problem of this.#ring.problems) this.#env.log('warning', `events are not saved to disk: ${problem}`);
   }
 
   recent(limit: number): readonly EventRecord[] {

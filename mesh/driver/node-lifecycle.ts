@@ -82,7 +82,7 @@ export class NodeLifecycle {
       await this.loop.pool.listen(this.#env.options.listenHosts, this.#env.options.port ?? MESH_PORT);
     } catch (error) {
       // What cannot be closed either is no news: the first fault is the cause.
-      await this.#close().catch((reason: unknown) => this.#env.log('warning', `not everything could be closed: ${wordsOf(reason)}`));
+      await this.#close().catch((reason: unknown) => this.#env.log('warning', `shutdown was incomplete: ${wordsOf(reason)}`));
       throw error;
     }
     this.#running = true;

@@ -71,7 +71,7 @@ export class NodeState {
     const open = (name: string, salvage = false): { journal: JournalFile; records: Uint8Array[]; unreadableAt: number | null } => {
       const opened = openJournal(join(folder, name), crypto, calls, salvage);
       if (opened.state === 'torn')
-        this.repairs.push({ code: 'STATE_TAIL_REPAIRED', text: `${name}: an unfinished end of ${opened.bytesLost} bytes was cut off` });
+        this.repairs.push({ code: 'STATE_TAIL_REPAIRED', text: `${name}: discarded an incomplete last record of ${opened.bytesLost} bytes` });
       if (opened.state === 'corrupt')
         this.repairs.push({
           code: 'STATE_DEGRADED',

@@ -174,7 +174,7 @@ export class NodeStorage {
     if (isSelf) {
       state.forgetStatements();
       this.#keep(await replaceIdentity(state.folder, this.#env.crypto, this.#env.entropy, this.#env.options.binding, this.#env.options.disk));
-      this.#events.record('LEFT', 'notice', 'left the mesh; this machine goes on with a new identity');
+      this.#events.record('LEFT', 'notice', 'left the mesh; this machine continues with a new identity');
     }
     state.departed();
     return isSelf;

@@ -30,7 +30,7 @@ export function lockState(folder: string, calls: DiskCalls = fs): StateLock {
     }
     if (holder !== undefined) removeStale(path, holder, calls);
   }
-  throw new Fault('RN-MESH-029', `${path} cannot be taken`);
+  throw new Fault('RN-MESH-029', `cannot lock ${path}`);
 }
 
 /** The lock appears with its contents or not at all: half a lock would look like a stale one. */

@@ -94,7 +94,7 @@ describe('other meshes in the log', () => {
   it('names are unique, and there are at most as many as the limit says', () => {
     expect(siteFault(many, order('one more'))).toContain(`${LIMITS.sitesMax} are allowed`);
     expect(siteFault(many, order('mesh-3'))).toBeUndefined();
-    expect(siteFault(many, { aid: bytesFor('other', 32), name: 'MESH-3' })).toContain('another mesh is called MESH-3 here');
+    expect(siteFault(many, { aid: bytesFor('other', 32), name: 'MESH-3' })).toContain('another mesh is already called MESH-3 here');
   });
 
   it('a mesh that calls itself like the fingerprint of another one is not taken for it', () => {

@@ -84,8 +84,8 @@ export function withSite(sites: Sites, order: SiteOrder, index: number, at: Mill
 export function siteFault(sites: Sites, { aid, name }: Pick<SiteOrder, 'aid' | 'name'>): string | undefined {
   const text = aidText(aid);
   const namesake = [...sites.known.values()].find((site) => site.name.toLowerCase() === name.toLowerCase() && site.text !== text);
-  if (namesake !== undefined) return `another mesh is called ${name} here (${fingerprintOf(namesake.aid)})`;
-  if (sites.seats !== null && bytesEqual(sites.seats.site, aid)) return 'that is this mesh itself';
+  if (namesake !== undefined) return `another mesh is already called ${name} here (${fingerprintOf(namesake.aid)})`;
+  if (sites.seats !== null && bytesEqual(sites.seats.site, aid)) return 'a mesh cannot federate with itself';
   return sites.known.size >= LIMITS.sitesMax && !sites.known.has(text)
     ? `this mesh federates with ${sites.known.size} others; ${LIMITS.sitesMax} are allowed`
     : undefined;

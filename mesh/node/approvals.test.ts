@@ -41,7 +41,7 @@ describe('TASK-08: a high-risk command in a mesh of several voters', () => {
         voters: 3,
         members: 5,
       });
-    expect(view(two!, request)).toMatchObject({ given: 0, asksHere: ['it touches 3 of 5 members; more than 1 take a person'] });
+    expect(view(two!, request)).toMatchObject({ given: 0, asksHere: ['it affects 3 of 5 members; more than 1 need manual approval'] });
     expect(two!.codes).toContain('APPROVAL_WANTED');
     valueOf(two!, answer(world, two!, request), world);
     world.runUntil(() => nodes.every((node) => view(node, request).phase === 'done'), 20_000);
@@ -66,7 +66,7 @@ describe('TASK-08: a high-risk command in a mesh of several voters', () => {
     world.runUntil(() => nodes.every((node) => [denied, withdrawn].every((request) => view(node, request).phase === 'vetoed')), 10_000);
     world.run(60_000);
     expect(nodes.flatMap(turns)).toEqual([]);
-    expect(refusalTo(world, two!, answer(world, two!, denied))).toMatch(/^RN-MESH-074 request .* is settled: it was denied/);
+    expect(refusalTo(world, two!, answer(world, two!, denied))).toMatch(/^RN-MESH-074 request .* has ended: it was denied/);
   });
 
   test('nothing runs where the quorum is lost, nor later when it is back', () => {
@@ -181,7 +181,7 @@ describe('removing members', () => {
     world.runUntil(() => two!.swarm!.status().nodes.length === 4, 5_000);
     expect(view(two!, lost)).toMatchObject({ phase: 'done', by: { name: 'node-4' }, needed: 2 });
     const present = ask(world, one!, { kind: 'forget', who: 'node-4' });
-    expect(view(two!, present)).toMatchObject({ phase: 'open', given: 1, asksHere: ['who is still there is put out by a person only'] });
+    expect(view(two!, present)).toMatchObject({ phase: 'open', given: 1, asksHere: ['removing an online member needs manual approval'] });
     valueOf(two!, answer(world, two!, present), world);
     world.runUntil(() => [one!, two!].every((node) => node.swarm!.status().nodes.length === 3), 5_000);
   });
@@ -192,13 +192,17 @@ describe('removing members', () => {
     const mine = ask(world, one!, drill('node-2', 'node-1'));
     world.runUntil(() => view(three!, mine).phase === 'done', 10_000);
     const theirs = ask(world, two!, drill('node-3'));
-    expect(view(one!, theirs)).toMatchObject({ phase: 'open', needed: 1, asksHere: ['this command takes a person'] });
+    expect(view(one!, theirs)).toMatchObject({ phase: 'open', needed: 1, asksHere: ['this command needs manual approval'] });
     world.run(30_000);
     expect(turns(three!)).toEqual([]);
     valueOf(one!, answer(world, one!, theirs), world);
     world.runUntil(() => view(three!, theirs).phase === 'done', 10_000);
     const request = ask(world, two!, { kind: 'forget', who: 'node-3' });
-    expect(view(one!, request)).toMatchObject({ phase: 'open', needed: 1, asksHere: [expect.stringContaining('by a person only')] });
+    expect(view(one!, request)).toMatchObject({
+      phase: 'open',
+      needed: 1,
+      asksHere: [expect.stringContaining('removing an online member needs manual approval')],
+    });
     valueOf(one!, answer(world, one!, request), world);
     expect(one!.swarm!.status().nodes).toHaveLength(2);
     expect(valueOf(one!, world.command(one!, { kind: 'bar', who: three!.text, reason: 'stolen' }))).toMatchObject({ value: { aid: three!.text } });
@@ -232,8 +236,8 @@ describe('bad answers', () => {
     const [one, two, three, four] = meshOfNodes(world, 4, 3);
     const request = ask(world, one!, drill('node-1', 'node-2', 'node-3'));
     expect(refusalTo(world, two!, answer(world, two!, 'ffffffffffff'))).toMatch(/^RN-MESH-073 no request begins with "ffffffff"/);
-    expect(refusalTo(world, one!, answer(world, one!, request))).toMatch(/^RN-MESH-074 .* was asked here, which counts as this node's approval/);
-    expect(refusalTo(world, four!, answer(world, four!, request))).toMatch(/^RN-MESH-074 this node has no vote; answer at node-1, node-2, node-3/);
+    expect(refusalTo(world, one!, answer(world, one!, request))).toMatch(/^RN-MESH-074 .* was made on this node, which counts as its approval/);
+    expect(refusalTo(world, four!, answer(world, four!, request))).toMatch(/^RN-MESH-074 this node is not a voter; answer on node-1, node-2, node-3/);
     expect(view(two!, request)).toMatchObject({ phase: 'open', given: 1 });
     world.cut.add(one!.address.host);
     world.cut.add(three!.address.host);

@@ -88,7 +88,7 @@ export class CommandRouter {
         if (mesh === null) {
           // Giving up an attempt to join is a way of leaving, too.
           if (command.kind === 'leave' && this.#deps.joining.joiner !== null) {
-            this.#deps.joining.endJoin({ code: 'RN-MESH-032', text: 'the attempt to join was given up' });
+            this.#deps.joining.endJoin({ code: 'RN-MESH-032', text: 'the join attempt was cancelled' });
             return this.#node.fx.reply({ id, kind: 'done', value: null });
           }
           return this.#node.refuse(id, 'RN-MESH-005', 'this node belongs to no mesh');
@@ -226,7 +226,7 @@ export class CommandRouter {
         return this.#deps.requests.decide(id, { kind: 'setting', admission: command.admission }, null);
       case 'set-quorum': {
         const name = commandNameOf(command.command);
-        if (name === undefined) return this.#node.refuse(id, 'RN-MESH-075', `no command and no class of commands is called "${command.command}"`);
+        if (name === undefined) return this.#node.refuse(id, 'RN-MESH-075', `no command or command class is called "${command.command}"`);
         return this.#deps.requests.order(id, { operation: 'quorum-set', args: writeQuorumArgs({ command: name, quorum: command.quorum }), targets: [] }, null);
       }
       case 'federate':

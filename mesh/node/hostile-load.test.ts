@@ -152,7 +152,7 @@ describe('oversize claims', () => {
     world.run(20);
     expect(lines.filter((line) => line.isClosed()).length).toBeGreaterThanOrEqual(1);
     expect(lines.filter((line) => !line.isClosed()).length).toBeGreaterThanOrEqual(2);
-    expect(founder.events.some((event) => event.code === 'RATE_LIMIT' && event.text.includes('unfinished frames'))).toBe(true);
+    expect(founder.events.some((event) => event.code === 'RATE_LIMIT' && event.text.includes('partial frames'))).toBe(true);
     expect(seesUp(founder, honest)).toBe(true);
   });
 });
@@ -251,7 +251,7 @@ describe('recorded, reflected and relayed handshakes', () => {
     expect(line.isClosed()).toBe(true);
     const [event] = eventsOf(founder, 'HANDSHAKE_REPLAYED');
     expect(event).toMatchObject({ source: '10.0.9.77', aid: null, data: { firstSource: member.address.host } });
-    expect(event?.text).toMatch(/recorded earlier is replayed from 10\.0\.9\.77/);
+    expect(event?.text).toMatch(/refused a replayed handshake from 10\.0\.9\.77/);
     // Nobody is blamed for what a third one does, and the link goes on.
     expect(founder.swarm!.status().nodes.find((node) => node.aid === member.text)?.trust?.debt).toBe(debt);
     expect(seesUp(founder, member)).toBe(true);
@@ -340,7 +340,7 @@ describe('recorded, reflected and relayed handshakes', () => {
     world.run(300);
     for (const victim of [member, founder]) {
       const [event] = eventsOf(victim, 'RELAY_SUSPECTED');
-      expect(event?.text, victim.name).toMatch(/somebody in between passes the handshake on; the connection was refused/);
+      expect(event?.text, victim.name).toMatch(/something is relaying the handshake; the connection was refused/);
     }
     expect(eventsOf(member, 'RELAY_SUSPECTED')[0]?.text).toContain('10.0.0.99');
     expect(eventsOf(founder, 'RELAY_SUSPECTED')[0]?.source).toBe('10.0.0.99');

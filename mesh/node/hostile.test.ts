@@ -341,7 +341,7 @@ describe('an entry that the ledger has no room for', () => {
       return reply?.kind === 'refused' ? reply.refusal.text : 'done';
     };
     expect(refusalOf(ids.at(-2))).toContain('Q2HL');
-    expect(refusalOf(ids.at(-1))).toContain('too much at a time');
+    expect(refusalOf(ids.at(-1))).toContain('too many commands');
   });
 
   it('is refused before the log is larger than a node reads at its start: letters of others first, then all but votes', () => {

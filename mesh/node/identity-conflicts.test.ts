@@ -330,7 +330,7 @@ describe('settling', () => {
       const judge = [founder, attic].find((node) => breakClass in viewOf(node, kitchen).trust!.breaks)!;
       const told = judge.events.find(({ code }) => code === 'ROLLED_BACK')!;
       expect(told).toMatchObject({ data: { benign: true, frozen: breakClass === 'B3' } });
-      expect(told.text).toMatch(/benign rollback; it went on as incarnation \d+ from the last common entry, frame \d+ of incarnation \d+/);
+      expect(told.text).toMatch(/benign rollback; it continued as incarnation \d+ from the last common entry, frame \d+ of incarnation \d+/);
       expect(kitchen.events.find(({ code }) => code === 'STATE_RESTORED')!.text).toContain('benign rollback');
       expect(viewOf(judge, kitchen).trust!.breaks).toMatchObject({ [breakClass]: 1 });
       expect(viewOf(judge, kitchen).trust!.score).toBeLessThan(before.get(judge)!);

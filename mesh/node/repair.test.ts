@@ -75,7 +75,7 @@ describe('the repair of a lost quorum', () => {
     expect(audit(three).repairs).toEqual([]);
   });
 
-  test('C-53: is refused at a node that has slept while the votes were handed on, as long as somebody says that it has a leader', () => {
+  test('C-53: is refused at a node that has slept while the votes were handed on, as long as somebody reports a leader', () => {
     const { world, one, two, three, four, say, lose, refusal } = stage(1);
     lose(four);
     for (const { name } of [two, three]) say(one, { kind: 'add-voter', who: name, witness: false });
@@ -84,7 +84,7 @@ describe('the repair of a lost quorum', () => {
     for (let at = 0; at < 20; at += 1) say(two, INVITE);
     world.start(four);
     lose();
-    expect(refusal(four, REPAIR)).toMatch(/^RN-MESH-053 node-[23] says that it has a leader/);
+    expect(refusal(four, REPAIR)).toMatch(/^RN-MESH-053 node-[23] reports a leader/);
     lose(two);
     expect(say(four, REPAIR)).toMatchObject({ heir: 'node-4', repair: null });
   });
@@ -199,7 +199,7 @@ describe('a repair that is smuggled in', () => {
     expect(audit(two).repairs).toEqual([]);
   });
 
-  test('C-53: who says that it has a leader holds a repair up, unless it is behind', () => {
+  test('C-53: who reports a leader holds a repair up, unless it is behind', () => {
     const { world, one, two, three, lose } = stage(1);
     lose(one, three);
     const outlaw = as(world, three, two);
@@ -208,7 +208,7 @@ describe('a repair that is smuggled in', () => {
       outlaw.send(raft(encodeStanding({ kind: 'standing', asks: false, isLed: true, repair: null, commit, end: { index: commit, term: 1 } }))).run();
       return refusalTo(world, two, id);
     };
-    expect(answered(view(two).commitIndex)).toContain('RN-MESH-053 node-3 says that it has a leader');
+    expect(answered(view(two).commitIndex)).toContain('RN-MESH-053 node-3 reports a leader');
     expect(answered(view(two).commitIndex - 1)).toContain('"lost":["node-1"]');
   });
 
@@ -245,7 +245,7 @@ describe('a repair that is smuggled in', () => {
       return refusalTo(world, two, id);
     };
     expect(offer(three, log)).toContain('no refusal');
-    expect(offer(four, log)).toContain('is not the one that it has told of');
+    expect(offer(four, log)).toContain('is not the one that it announced');
     expect(offer(three, log.with(1, sealEntry(crypto, outlaw.self.signKey, log[1]!.entry)))).toContain('entry 2 is not signed by who may');
   });
 

@@ -177,7 +177,7 @@ describe('whoever holds an old key', () => {
     const thief = attack(world, founder, stolen);
     expect(thief.isOpen).toBe(false);
     expect(thief.ending).toMatchObject({ by: 'peer', code: 'IDENTITY_STALE' });
-    expect(eventsOf(founder, 'OLD_KEY_REFUSED')).toEqual([expect.stringContaining('somebody at 10.0.9.9 holds an old key of attic')]);
+    expect(eventsOf(founder, 'OLD_KEY_REFUSED')).toEqual([expect.stringContaining('a machine at 10.0.9.9 has an old key of attic')]);
     expect(viewOf(founder, attic)!.trust!.breaks).toEqual({});
     // Again and again: one event.
     for (let round = 0; round < 5; round += 1) attack(world, founder, stolen, 60 + round);
@@ -219,7 +219,7 @@ describe('whoever holds an old key', () => {
     // What the copy did under the old key is not held against who has the next one.
     expect(viewOf(founder, attic)).toMatchObject({ rotation: 1, name: 'attic', role: 'member' });
     expect(viewOf(founder, attic)!.trust!.breaks).not.toHaveProperty('B2');
-    expect(eventsOf(founder, 'KEY_ROTATED')).toEqual([expect.stringContaining('took its identity back with its next key (rotation 1)')]);
+    expect(eventsOf(founder, 'KEY_ROTATED')).toEqual([expect.stringContaining('recovered its identity with its next key (rotation 1)')]);
     expect(attack(world, founder, stolen, 70).isOpen).toBe(false);
   });
 

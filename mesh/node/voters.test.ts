@@ -93,7 +93,7 @@ describe('a mesh of several voters', () => {
     // The first that the leader says after the decision does not arrive.
     const { commitIndex } = meshView(leader!);
     world.breakAfter = (from, to) => from === leader && to === observer && meshView(from).commitIndex > commitIndex;
-    expect(refusalTo(world, observer!, asked)).toMatch(/^RN-MESH-038 invite was decided as entry \d+$/);
+    expect(refusalTo(world, observer!, asked)).toMatch(/^RN-MESH-038 invite was committed as entry \d+$/);
     expect(openInvitations(world, leader!)).toBe(before + 1);
   });
 
@@ -130,7 +130,7 @@ describe('a mesh of several voters', () => {
     const asked = world.command(leader!, invite);
     world.runUntil(() => [second!, third!].every((node) => !['node-1', null].includes(meshView(node).leader)), 6_000);
     world.cut.clear();
-    expect(refusalTo(world, leader!, asked)).toMatch(/^RN-MESH-036 it was not applied: another leader was elected/);
+    expect(refusalTo(world, leader!, asked)).toMatch(/^RN-MESH-036 it was not applied: the leader changed/);
     expect(openInvitations(world, leader!)).toBe(before);
   });
 
@@ -169,7 +169,7 @@ describe('a mesh of several voters', () => {
     world.kill(three!);
     world.run(20_000);
     expect(refusalTo(world, one!, world.command(one!, invite))).toMatch(/read-only: 1 of 3, need 2$/);
-    expect(refusalTo(world, one!, world.command(one!, { kind: 'leave' }))).toMatch(/has a vote/);
+    expect(refusalTo(world, one!, world.command(one!, { kind: 'leave' }))).toMatch(/this node is a voter/);
     world.start(two!);
     world.runUntil(() => meshView(one!).leader !== null && meshView(two!).leader !== null, 60_000);
     expect(valueOf(one!, world.command(one!, invite), world)).toMatchObject({ standing: 'open' });
@@ -178,7 +178,7 @@ describe('a mesh of several voters', () => {
   test('a mesh that lost most of its voters for good is left on the owner’s word; one that has a quorum is not', () => {
     const world = new World(crypto);
     const [one, two, three] = meshOfNodes(world, 3, 3);
-    expect(refusalTo(world, one!, world.command(one!, { kind: 'leave', votersLost: true }))).toMatch(/enough voters can be reached/);
+    expect(refusalTo(world, one!, world.command(one!, { kind: 'leave', votersLost: true }))).toMatch(/enough voters are reachable/);
     world.kill(two!);
     world.kill(three!);
     world.run(20_000);
@@ -312,7 +312,7 @@ describe('a mesh of several voters', () => {
     world.runUntil(() => two!.swarm!.status().requests.length === 1, 10_000);
     const { fingerprint } = two!.swarm!.status().requests[0]!;
     const taking = { kind: 'approve', fingerprint, replaces: 'node-3' } as const;
-    expect(refusalTo(world, two!, world.command(two!, taking))).toMatch(/closing node-3 is decided at node-1/);
+    expect(refusalTo(world, two!, world.command(two!, taking))).toMatch(/closing node-3 must be done on node-1/);
     valueOf(one!, world.command(one!, taking), world);
     expect(one!.swarm!.status().closed).toMatchObject([{ name: 'node-3' }]);
   });

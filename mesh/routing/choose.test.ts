@@ -60,12 +60,12 @@ describe('choosing a node', () => {
   });
 
   it.each([
-    ['what was preferred', { skills: ['ssd'] }, {}],
-    ['nothing wrong with it', {}, { troubles: [{ kind: 'hot', critical: false }] }],
+    ['matches the preference', { skills: ['ssd'] }, {}],
+    ['healthy', {}, { troubles: [{ kind: 'hot', critical: false }] }],
     ['less busy', { busyPercent: 10 }, { busyPercent: 90 }],
     ['trusted more', { trust: 0.95 }, {}],
     ['more processors and memory', { cores: 8 }, {}],
-    ['it is this node: nothing travels', { self: true }, {}],
+    ['it is the local node', { self: true }, {}],
   ])('names the deciding factor: %s (K-4)', (deciding, good, bad) => {
     const choice = best([like('bad', bad), like('good', good)], '', 'ssd');
     expect([choice.ranked[0]?.node.name, choice.deciding]).toEqual(['good', deciding]);
@@ -82,7 +82,7 @@ describe('choosing a node', () => {
     const chosen = Array.from({ length: 30 }, (_, at) => best(equals, '', '', `request ${String(at)}`).ranked[0]?.node.name);
     expect(Array.from({ length: 30 }, (_, at) => best(equals.toReversed(), '', '', `request ${String(at)}`).ranked[0]?.node.name)).toEqual(chosen);
     expect(new Set(chosen).size).toBeGreaterThan(10);
-    expect(best(equals).deciding).toContain('in everything');
+    expect(best(equals).deciding).toContain('tied with');
   });
 
   it('ranks the best of many as it would rank them all', () => {
@@ -102,7 +102,7 @@ describe('needs as people write them', () => {
     ['arch', 'arch needs a value'],
     ['gpu=2', 'gpu takes no value'],
     ['$(reboot)', 'is not a need'],
-    [Array.from({ length: 33 }, (_, at) => `s${String(at)}`).join(','), '33 needs are more than 32'],
+    [Array.from({ length: 33 }, (_, at) => `s${String(at)}`).join(','), '33 needs exceed the limit of 32'],
   ])('refuses %s', (text, words) => {
     const read = parseTerms(text);
     expect(read.kind === 'problem' ? read.problem : read).toContain(words);
@@ -123,7 +123,7 @@ describe('choosing several nodes (K-30)', () => {
     [2, null, 'ab', 'less busy'],
     [2, 'room', 'ac', 'spread by room'],
     [4, 'room', 'aceb', 'spread by room'],
-    [9, 'room', 'acebd', 'no other node has all that is needed'],
+    [9, 'room', 'acebd', 'no other node meets the requirements'],
   ])('%i, spread by %s: %s', (count, spread, names, why) => {
     for (const known of [nodes, nodes.toReversed()]) {
       const { ranked, deciding } = chooseSet(known, { needs: [], preferences: [], seed: 'x' }, { count, spread });

@@ -50,12 +50,12 @@ export interface Choice {
 }
 
 const WORDS: Readonly<Record<keyof Merits, string>> = {
-  preferences: 'what was preferred',
-  health: 'nothing wrong with it',
+  preferences: 'matches the preference',
+  health: 'healthy',
   load: 'less busy',
   trust: 'trusted more',
   room: 'more processors and memory',
-  nearness: 'it is this node: nothing travels',
+  nearness: 'it is the local node',
 };
 
 export function choose(nodes: readonly NodeFacts[], request: Request): Choice {
@@ -178,11 +178,11 @@ function placeOf(seed: string, aid: string): number {
 
 function decidingOf(first: Candidate | undefined, second: Candidate | undefined): string | null {
   if (first === undefined) return null;
-  if (second === undefined) return 'no other node has all that is needed';
+  if (second === undefined) return 'no other node meets the requirements';
   const reasons = MERITS.map((merit) => ({ merit, ahead: first.merits[merit] - second.merits[merit] }));
   const most = reasons.reduce((a, b) => (b.ahead > a.ahead ? b : a));
   if (most.ahead <= 0 && trustPercent(first) > trustPercent(second)) return WORDS.trust;
-  return most.ahead > 0 ? WORDS[most.merit] : `equal to ${second.node.name} in everything; the same request always chooses the same one`;
+  return most.ahead > 0 ? WORDS[most.merit] : `tied with ${second.node.name}; the same request always picks the same node`;
 }
 
 const MERITS = ['preferences', 'health', 'load', 'trust', 'room', 'nearness'] as const satisfies readonly (keyof Merits)[];

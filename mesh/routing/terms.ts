@@ -23,7 +23,7 @@ export const RESOURCES = ['cores', 'memory', 'disk', 'trust', 'arch', 'gpu'] as 
 /** Read `cores=4,memory=2G,ai-inference`; terms are separated by commas or blanks. */
 export function parseTerms(text: string): Parsed<readonly Term[]> {
   const words = text.split(/[\s,]+/).filter((word) => word !== '');
-  if (words.length > ROUTING_LIMITS.termsMax) return problem(`${String(words.length)} needs are more than ${String(ROUTING_LIMITS.termsMax)}`);
+  if (words.length > ROUTING_LIMITS.termsMax) return problem(`${String(words.length)} needs exceed the limit of ${String(ROUTING_LIMITS.termsMax)}`);
   const terms: Term[] = [];
   for (const word of words) {
     const term = parseTerm(word);

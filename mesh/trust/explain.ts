@@ -69,8 +69,8 @@ export function explainTrust(history: TrustHistory, profile: TrustProfile): read
 /** Where the listed events begin. */
 export function explainBeginning({ base }: TrustHistory, profile: TrustProfile): string {
   return base.elapsedMs === 0
-    ? 'At first contact trust is 0.0000: it can be earned, never given.'
-    : `The first ${spanText(base.elapsedMs)} are summed up: trust was ${number(scoreOf(base, profile))}.`;
+    ? 'At first contact trust is 0.0000.'
+    : `The first ${spanText(base.elapsedMs)} are summarised: trust was ${number(scoreOf(base, profile))}.`;
 }
 
 /** What the number consists of, the number, and what it permits. */
@@ -119,7 +119,7 @@ function sentence(event: TrustEvent, before: TrustState, after: TrustState): str
     case 'break':
       return breakSentence(event, before, after);
     case 'settled':
-      return 'the question about its identity was settled';
+      return 'its identity conflict was resolved';
   }
 }
 

@@ -94,7 +94,7 @@ export function remedyFor(
     return `Sentinel has quarantined it; on another node, read \`robonet sentinel explain ${name}\`, then run \`robonet sentinel release ${name}\``;
   switch (suspended) {
     case 'token-reused':
-      return `another machine showed its invitation too; if it is yours, run \`robonet approve ${fingerprint}\``;
+      return `another machine also used its invitation; if it is yours, run \`robonet approve ${fingerprint}\``;
     case 'identity-conflict':
       return `two machines use its identity; say which is the copy with \`robonet identity settle ${name} --copy MACHINE\``;
     case 'chain-break':

@@ -5,38 +5,38 @@
  */
 
 const texts = {
-  FRAME_MAGIC: 'the bytes are not a roboNet frame; another program may be using this port',
-  FRAME_VERSION: 'the frame has a version that this agent does not speak; update the older of the two agents',
-  FRAME_TYPE: 'the frame has a message type that this protocol version does not know, or that is not allowed at this point',
-  FRAME_CRC: 'the frame was damaged on the way (its checksum does not fit); nobody is blamed, the link is opened again',
-  FRAME_SIZE: 'the frame is larger than this peer may send in its present state',
+  FRAME_MAGIC: 'the data is not a roboNet frame; another program may be using this port',
+  FRAME_VERSION: 'this agent does not support the frame version; update the older of the two agents',
+  FRAME_TYPE: 'the message type is unknown in this protocol version, or is not allowed at this point',
+  FRAME_CRC: 'the frame was corrupted in transit (checksum mismatch); the nodes reconnect without a penalty',
+  FRAME_SIZE: 'the frame exceeds the current size limit for this peer',
   FRAME_FLAGS: 'reserved bits of the frame header are set',
-  AEAD_FAIL: 'a frame arrived intact but was not sealed with the key of this session: somebody tampers with the path, or keys are out of step',
+  AEAD_FAIL: 'a frame has a valid checksum but fails authentication: the traffic was tampered with, or the session keys are out of sync',
   SEQ: 'the peer skipped or repeated a sequence number inside an authenticated session',
   HS_TIMEOUT: 'the handshake was not completed in time',
-  HS_FAIL: 'the handshake could not be verified; the two ends do not agree on keys or on what was said',
-  VERSION_FLOOR: 'the two agents have no protocol version in common, or one offers less than it used before; upgrade the older agent first',
+  HS_FAIL: 'the handshake could not be verified; the two ends disagree on the keys or the transcript',
+  VERSION_FLOOR: 'the two agents have no protocol version in common, or one offers an older version than before; upgrade the older agent first',
   MESH_MISMATCH: 'the peer belongs to another mesh',
-  TOKEN_BAD: 'the invitation is not one of this mesh, or its secret is wrong',
+  TOKEN_BAD: 'the invitation belongs to another mesh, or its secret is wrong',
   TOKEN_EXPIRED: 'the invitation has expired; make a new one with "robonet invite"',
   TOKEN_USED: 'the invitation has been used up; make a new one with "robonet invite"',
-  LOBBY_FULL: 'too many machines already wait for approval; approve or deny some, or try again later',
+  LOBBY_FULL: 'too many machines are waiting for approval; approve or deny some, or try again later',
   RATE_LIMIT: 'too many attempts from this address; try again in a minute',
   SLOW_PEER: 'the peer sent too slowly to finish a frame in time',
   SLOW_CONSUMER: 'the peer did not read what was sent to it, and the outbound queue is full',
   DUP_CONN: 'the two nodes dialled each other at once; the other connection is kept',
   IDENTITY_BAD: 'the peer could not prove the identity it claims',
-  IDENTITY_STALE: 'the peer runs on state older than what it has signed before; it must restart with a newer incarnation',
-  IDENTITY_CONTESTED: 'another machine with the same identity is alive; one of the two is a copy',
+  IDENTITY_STALE: "the peer's state is older than what it signed earlier; it must restart with a newer incarnation",
+  IDENTITY_CONTESTED: 'another running machine has the same identity; one of the two is a copy',
   IDENTITY_BARRED: 'this identity has been removed from the mesh',
-  CHAIN_MISMATCH: 'the peer’s account of our shared history differs from ours',
-  CHALLENGE_STALE: 'the peer answered a challenge that is too old to count',
-  EQUIVOCATION: 'the peer has signed two different statements for the same place in its history',
+  CHAIN_MISMATCH: "the peer's record of the shared history differs from this node's",
+  CHALLENGE_STALE: 'the peer answered an expired challenge',
+  EQUIVOCATION: 'the peer has signed two conflicting statements for the same position in its history',
   RMP_INVALID: 'the message is malformed',
   NOT_PERMITTED: 'the peer’s role or trust level does not permit this',
-  QUORUM_UNREACHABLE: 'too few voters can be reached to decide; nothing was changed',
-  APPROVAL_DENIED: 'a person has denied this request',
-  STATE_DEGRADED: 'this node’s stored state is damaged; it does not decide anything until it is in step again',
+  QUORUM_UNREACHABLE: 'too few voters are reachable for a quorum; nothing was changed',
+  APPROVAL_DENIED: 'an operator denied this request',
+  STATE_DEGRADED: "this node's stored state is damaged; it makes no decisions until it has caught up",
 } as const;
 
 /** A reason for turning something away; stable across versions. */
@@ -47,8 +47,8 @@ export type FarewellCode = 'SHUTDOWN' | 'LEAVE' | 'RENEW';
 
 const farewells: Readonly<Record<FarewellCode, string>> = {
   SHUTDOWN: 'the node is stopping and will be back',
-  LEAVE: 'the node leaves the mesh for good',
-  RENEW: 'the session has reached its age limit and is opened again',
+  LEAVE: 'the node is leaving the mesh permanently',
+  RENEW: 'the session has reached its age limit and is reopened',
 };
 
 /** All refusal codes (W-17). */

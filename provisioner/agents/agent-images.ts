@@ -44,7 +44,7 @@ const chunkBytes = 262_144;
 export function findAgentImages(folder: string | null, programPath: string = process.execPath): AgentImages {
   if (folder !== null) {
     const found = fromFolder(folder);
-    if (found.available.length === 0) throw new Fault('RN-PROV-026', `${folder} holds no agent (looked for ${arches.map(fileName).join(', ')})`);
+    if (found.available.length === 0) throw new Fault('RN-PROV-026', `${folder} contains no agent (looked for ${arches.map(fileName).join(', ')})`);
     return found;
   }
   const embedded = fromAssets();

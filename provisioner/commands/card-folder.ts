@@ -16,7 +16,7 @@ import { makeWorkbench } from './workbench.ts';
 
 export async function personaliseFolder(folder: string, invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   if (invocation.texts('name').length > 1 || (invocation.text('write') ?? invocation.text('out')) !== undefined)
-    throw new Fault('RN-CLI-001', `${folder} is one card, and is changed in place`, { next: 'Give at most one --name, and leave out --write and --out.' });
+    throw new Fault('RN-CLI-001', `${folder} is a single card and is changed in place`, { next: 'Give at most one --name, and leave out --write and --out.' });
   const { output } = context;
   const tools = makeWorkbench(invocation, context);
   const partition = await mountedPartition(folder);
@@ -26,7 +26,7 @@ export async function personaliseFolder(folder: string, invocation: Invocation, 
   if (invocation.flag('dryRun')) {
     sayWould(
       context,
-      ...(needsInvitation(plan.seed) ? [`ask a member for an invitation for ${name}`] : []),
+      ...(needsInvitation(plan.seed) ? [`create an invitation for ${name}`] : []),
       ...changedFiles(plan).map((file) => `write ${join(folder, file)}`),
     );
     return EXIT.ok;

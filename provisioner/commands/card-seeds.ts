@@ -10,14 +10,14 @@ import { readSeed, SEED_BYTES_MAX, SEED_NAME, type Seed, seedComplaint } from '#
 import { seedText } from '#provisioner/seed/seed-text.ts';
 
 export const seedOptions: readonly OptionSpec[] = [
-  { flags: '--name <name>', text: 'what the board is called; several make one card each', repeatable: true },
-  { flags: '--wifi <network>', text: 'wireless network; its password is asked for, or taken from --wifi-password-file' },
-  { flags: '--wifi-password-file <file>', text: 'the password is the first line of this file' },
-  { flags: '--wifi-country <code>', text: 'two letters, such as DE: radio rules differ' },
-  { flags: '--ssh-key <file>', text: 'who may log in over SSH: a public key; without one SSH stays off' },
-  { flags: '--time-zone <zone>', text: 'such as Europe/Berlin' },
-  { flags: '--mesh <name>', text: 'no invitation: the board asks this mesh, and somebody approves it', conflicts: ['via'] },
-  { flags: '--seed <file>', text: `take everything else from this ${SEED_NAME}` },
+  { flags: '--name <name>', text: 'name of the board; repeat it to make several cards', repeatable: true },
+  { flags: '--wifi <network>', text: 'Wi-Fi network name; prompts for the password unless --wifi-password-file is given' },
+  { flags: '--wifi-password-file <file>', text: 'read the Wi-Fi password from the first line of this file' },
+  { flags: '--wifi-country <code>', text: 'two-letter country code for the radio, such as DE' },
+  { flags: '--ssh-key <file>', text: 'public key that may log in over SSH; without one, SSH stays off' },
+  { flags: '--time-zone <zone>', text: 'time zone, such as Europe/Berlin' },
+  { flags: '--mesh <name>', text: 'join this mesh by approval instead of by invitation', conflicts: ['via'] },
+  { flags: '--seed <file>', text: `read the other settings from this ${SEED_NAME}` },
 ];
 
 /** One seed per name, or one without; judged by the very reader that the board uses. */
@@ -30,7 +30,7 @@ export async function seedsOf(invocation: Invocation, asker: Asker, output: Verb
   if (/^\s|\s$/.test(wanted.wifi?.password ?? '')) output.note('warning: the Wi-Fi password begins or ends with a space, which is kept as part of it');
   const names = invocation.texts('name');
   const twice = names.find((name, index) => names.indexOf(name) !== index);
-  if (twice !== undefined) throw new Fault('RN-PROV-077', `two boards are to be called ${twice}`);
+  if (twice !== undefined) throw new Fault('RN-PROV-077', `two boards have the name ${twice}`);
   return (names.length === 0 ? [wanted] : names.map((name): Seed => ({ ...wanted, name }))).map(judged);
 }
 
@@ -64,7 +64,7 @@ function keyOf(invocation: Invocation): Pick<Seed, 'ssh_key'> {
   if (file === undefined) return {};
   const text = textOf(file, 'the SSH key');
   if (text.includes('PRIVATE KEY'))
-    throw new Fault('RN-PROV-077', `${file} is a private key, which belongs on no card`, { next: `Name the public one: ${file}.pub` });
+    throw new Fault('RN-PROV-077', `${file} is a private key and must not be put on a card`, { next: `Use the public key: ${file}.pub` });
   return { ssh_key: splitLines(text).filter((line) => line.trim() !== '' && !line.startsWith('#')) };
 }
 

@@ -10,9 +10,9 @@ import { writeDevice } from '#provisioner/image/write-device.ts';
 import type { Workbench } from './workbench.ts';
 
 export const writeOptions: readonly OptionSpec[] = [
-  { flags: '--write <device>', text: 'write it to this card, for example /dev/sdb; without it a disk file is made' },
-  { flags: '--fixed-disk', text: 'the disk of --write looks built in, and is meant all the same' },
-  { flags: '--confirm <device>', text: 'the same device once more, for scripts: nobody is asked then' },
+  { flags: '--write <device>', text: 'write to this card, such as /dev/sdb (default: write an image file)' },
+  { flags: '--fixed-disk', text: 'allow --write to a disk that is not removable' },
+  { flags: '--confirm <device>', text: 'confirm the device of --write without a prompt, for scripts' },
 ];
 
 /** How often progress is told where there is no terminal to draw on. */
@@ -33,10 +33,10 @@ export async function writeCard(
   if (why !== null) throw new Fault('RN-PROV-074', why, why === whyNotDevice(device, 0, invocation.flag('fixedDisk')) ? {} : { cause: TOO_SMALL });
   const about = printable(describeDevice(device));
   context.output.note(`${device.path}: ${about}. Everything on it will be erased.`);
-  const typed = invocation.text('confirm') ?? (await asker.text(`Type ${device.path} to go on`, ''));
+  const typed = invocation.text('confirm') ?? (await asker.text(`Type ${device.path} to continue`, ''));
   if (typed !== device.path)
-    throw new Fault('RN-PROV-074', typed === null ? `nobody confirmed that ${device.path} may be erased` : `"${printable(typed)}" is not ${device.path}`, {
-      next: `Type the device when asked, or add --confirm ${device.path} where nobody can be asked.`,
+    throw new Fault('RN-PROV-074', typed === null ? `erasing ${device.path} was not confirmed` : `"${printable(typed)}" is not ${device.path}`, {
+      next: `Type the device at the prompt, or add --confirm ${device.path} in a script.`,
     });
   let told = '';
   const progress = (what: 'writing' | 'checking', done: number, all: number): void => {

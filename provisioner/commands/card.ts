@@ -31,7 +31,7 @@ export const cardOptions: readonly OptionSpec[] = [
   { flags: '--personalise <image>', text: 'an image file, or the mounted boot folder of a card: roboNet, or Raspberry Pi OS from November 2025 on' },
   ...seedOptions,
   viaOption,
-  { flags: '--expires <duration>', text: 'how long the invitations are good', parse: parseDuration, default: INVITATION_MS_DEFAULT, defaultText: '7d' },
+  { flags: '--expires <duration>', text: 'how long the invitations are valid', parse: parseDuration, default: INVITATION_MS_DEFAULT, defaultText: '7d' },
   ...writeOptions,
 ];
 
@@ -66,7 +66,7 @@ export async function makeCards(invocation: Invocation, context: VerbContext): P
   const folder = resolve(invocation.text('out') ?? '.');
   const placeOf = ({ name }: Seed): string => device ?? join(folder, `${basename(image).replace(/\.img(\.\w+)?$/, '')}-${name ?? 'card'}.img`);
   if (invocation.flag('dryRun')) {
-    const invited = seeds.filter(needsInvitation).map(({ name }) => `ask a member for an invitation for ${name ?? 'this card'}`);
+    const invited = seeds.filter(needsInvitation).map(({ name }) => `create an invitation for ${name ?? 'this card'}`);
     const would = [...invited, ...seeds.map((seed) => (device === undefined ? `write ${placeOf(seed)}` : `erase ${device} and write the card`))];
     sayWould(context, ...would);
     return EXIT.ok;
@@ -101,10 +101,12 @@ async function tellMesh(seeds: readonly Seed[], { message, code }: Fault, { spon
   try {
     const member = await sponsor();
     const isTold = await member.cardFailed(`no card was made for ${boards}: ${message} (${code})`);
-    context.output.note(isTold ? 'the mesh was told of this: `robonet events`' : `the mesh was not told of this: ${member.where} did not take it`);
+    context.output.note(
+      isTold ? 'the failure was reported to the mesh: `robonet events`' : `the failure was not reported to the mesh: ${member.where} did not accept the report`,
+    );
   } catch (error) {
     if (!isFault(error)) throw error;
-    context.output.note(`no mesh was told of this: ${error.message}`);
+    context.output.note(`the failure could not be reported to the mesh: ${error.message}`);
   }
 }
 
@@ -122,6 +124,6 @@ async function makeCard(plain: Seed, place: string, bench: Bench): Promise<objec
     if (write === null) await rename(disk, place);
     else await write(disk);
   });
-  context.output.line(isWritten ? `${name}: ${place} is written and checked; put it into the board and switch it on` : `${name}: ${place}`);
+  context.output.line(isWritten ? `${name}: ${place} is written and verified; put it into the board and switch it on` : `${name}: ${place}`);
   return { name, place, ...admission };
 }

@@ -69,7 +69,8 @@ export async function colonize(hosts: readonly NamedHost[], invocation: Invocati
       rest = others;
       if (founder.root !== null) sponsor = await Sponsor.at(founder.root, { address: founder.address });
       else if (rest.length > 0) {
-        const cause = outcome.kind === 'failed' ? `the first host did not found the mesh: ${outcome.fault.message}` : `the mesh "${found}" does not exist yet`;
+        const cause =
+          outcome.kind === 'failed' ? `the first host could not create the mesh: ${outcome.fault.message}` : `the mesh "${found}" does not exist yet`;
         outcomes.push(...(dryRun && outcome.kind !== 'failed' ? [] : rest.map((host) => notStarted(host, cause))));
         if (dryRun && outcome.kind !== 'failed') output.note(`the other ${rest.length} hosts would then join "${found}"`);
         rest = [];
@@ -114,7 +115,7 @@ export async function undo(hosts: readonly NamedHost[], invocation: Invocation, 
       const leaving = outcome.leaves === null ? '' : `leave the mesh ${printable(outcome.leaves)}, `;
       context.output.line(`${printable(outcome.label)}: would ${leaving}remove the service and`, ...outcome.paths.map((path) => `  remove ${printable(path)}`));
     }
-    if (outcome.kind === 'undone') context.output.note(`${printable(outcome.label)}: left alone: ${outcome.left.join(', ')}`);
+    if (outcome.kind === 'undone') context.output.note(`${printable(outcome.label)}: kept: ${outcome.left.join(', ')}`);
   }
   return finish(outcomes, { dryRun, mesh: null }, context);
 }
@@ -137,7 +138,7 @@ export function parallelOf(invocation: Invocation): number {
 }
 
 function notStarted(host: FleetHost, why: string, code: 'RN-PROV-022' | 'RN-PROV-031' = 'RN-PROV-022'): HostOutcome {
-  return { label: host.label, address: null, seconds: 0, kind: 'failed', fault: new Fault(code, `${host.label} was not touched: ${why}`) };
+  return { label: host.label, address: null, seconds: 0, kind: 'failed', fault: new Fault(code, `${host.label} was not changed: ${why}`) };
 }
 
 function finish(

@@ -44,7 +44,7 @@ async function network(): Promise<readonly Finding[]> {
   const rows = verdicts.map((verdict): Finding => ({ subject: `interface ${verdict.name}`, state: verdict.used ? 'ok' : 'note', text: verdict.text }));
   return verdicts.some((verdict) => verdict.used)
     ? rows
-    : [...rows, { subject: 'network', state: 'problem', text: 'no interface faces a LAN; connect this machine first' }];
+    : [...rows, { subject: 'network', state: 'problem', text: 'no interface is on a LAN; connect this machine first' }];
 }
 
 async function agents(folder: string | null): Promise<readonly Finding[]> {
@@ -77,7 +77,7 @@ async function sshAgent(): Promise<readonly Finding[]> {
     {
       subject: 'ssh agent',
       state: count > 0 ? 'ok' : 'note',
-      text: count > 0 ? `answers with ${count} key${count === 1 ? '' : 's'}` : 'holds no keys (ssh-add adds some)',
+      text: count > 0 ? `answers with ${count} key${count === 1 ? '' : 's'}` : 'has no keys (add one with ssh-add)',
     },
   ];
 }

@@ -68,7 +68,7 @@ export function showEscrow(invocation: Invocation, { output, env }: VerbContext)
   output.line(file.nextKey);
   output.note(
     `next key of ${printable(file.name)} (${file.fingerprint}) for rotation ${String(file.rotation + 1)}, from ${path}`,
-    'a secret: pipe it, `provision escrow show NAME | ssh HOST sudo robonet identity rotate --next-key -`; on another device `robonet identity recover` takes the whole file',
+    'this key is secret. Pipe it: `provision escrow show NAME | ssh HOST sudo robonet identity rotate --next-key -`. To recover on another device, give the --json output to `robonet identity recover`',
   );
   return undefined;
 }
@@ -79,7 +79,7 @@ export async function pullEscrow(invocation: Invocation, context: VerbContext): 
   const store = new EscrowStore(escrowFolder(context.env));
   const hosts = hostsOf(invocation);
   if (invocation.flag('dryRun')) {
-    sayWould(context, ...hosts.map(({ label }) => `take the next key of ${label} into ${store.folder}, and have the device delete its copy`));
+    sayWould(context, ...hosts.map(({ label }) => `move the next key of ${label} to ${store.folder} and delete it from the device`));
     return EXIT.ok;
   }
   const bench = makeWorkbench(invocation, context);

@@ -21,27 +21,27 @@ import { cardOptions, makeCards } from './card.ts';
 import { agentsOption, loginOptions } from './options.ts';
 
 const buildOptions: readonly OptionSpec[] = [
-  { flags: '--mirror <address>', text: 'a mirror of Debian, or a dated snapshot of one' },
-  { flags: '--no-pack', text: 'leave the disk file as it is: no packed copy, checksum or description' },
-  { flags: '--only-pc', text: 'mini-pc: smaller and built sooner, but a Raspberry Pi cannot say that the card is not for it' },
-  { flags: '--recipes <folder>', text: 'other recipes than the ones inside this program' },
+  { flags: '--mirror <address>', text: 'URL of a Debian mirror or snapshot' },
+  { flags: '--no-pack', text: 'write only the raw image, without a compressed copy, checksum or description' },
+  { flags: '--only-pc', text: 'mini-pc: build a smaller image faster, without the wrong-card message for a Raspberry Pi' },
+  { flags: '--recipes <folder>', text: 'use the recipes in this folder instead of the bundled ones' },
 ];
 
 /** The verb. */
 export const imageVerb: VerbSpec = {
   name: 'image',
-  summary: 'build an image, or make cards of one that join by themselves',
+  summary: 'build an image, or make cards that join the mesh on first boot',
   description:
     'For a Raspberry Pi, write Raspberry Pi OS with Imager and give the mounted card to --personalise: it adds the agent and an invitation, and keeps your settings. A recipe builds a small Debian image with the agent, which --personalise takes too.',
   arguments: [{ form: '[recipe]', text: 'what to build: raspberry-pi or mini-pc' }],
   options: [
-    { flags: '--out <folder>', text: 'where images and disk files are written (default: this folder)' },
+    { flags: '--out <folder>', text: 'output folder (default: the current folder)' },
     agentsOption,
-    { flags: '-y, --yes', text: 'ask nothing' },
+    { flags: '-y, --yes', text: 'do not prompt' },
     dryRunOption,
     ...under('Build an image', buildOptions),
-    ...under('Make cards of one', cardOptions),
-    ...under('Log in to the member of --via', loginOptions),
+    ...under('Make cards', cardOptions),
+    ...under('SSH login for --via', loginOptions),
   ],
   examples: [
     ['provision image --personalise /media/me/bootfs', 'a card that Raspberry Pi Imager wrote; the board joins your mesh when it starts'],
@@ -51,9 +51,9 @@ export const imageVerb: VerbSpec = {
     ['provision image --personalise raspios-lite-arm64.img.xz --name lab-1 --name lab-2 --out cards', 'two cards of Raspberry Pi OS, two invitations'],
   ],
   exits: [
-    [EXIT.badInput, 'the image or the seed is wrong'],
-    [EXIT.unavailable, 'a program is missing, or no member invites'],
-    [EXIT.notPermitted, 'the disk must not be written to'],
+    [EXIT.badInput, 'the image or the seed is invalid'],
+    [EXIT.unavailable, 'a tool is missing, or no member can create an invitation'],
+    [EXIT.notPermitted, 'refused to write to the disk'],
   ],
   run: async (invocation, context) => (invocation.text('personalise') === undefined ? await build(invocation, context) : await makeCards(invocation, context)),
 };
@@ -69,11 +69,9 @@ async function build(invocation: Invocation, context: VerbContext): Promise<Exit
   const agent = await agents.describe(recipe.architecture === 'arm64' ? 'arm64' : 'x64');
   if (invocation.flag('dryRun')) {
     const would = [
-      `take or build the Debian system ${recipe.id}-${baseKey(recipe, mirror)} in ${imageCache()}: ${recipe.packages.join(' ')}`,
-      `put the agent ${agent.sha256.slice(0, 12)} (${formatBytes(agent.bytes)}) and ${String(recipe.files.size)} files into it`,
-      ...(warned === undefined
-        ? []
-        : [`take or build ${warned.id}-${baseKey(warned, mirror)}, by whose kernel a Raspberry Pi says that the card is not for it`]),
+      `reuse or build the Debian system ${recipe.id}-${baseKey(recipe, mirror)} in ${imageCache()}: ${recipe.packages.join(' ')}`,
+      `add the agent ${agent.sha256.slice(0, 12)} (${formatBytes(agent.bytes)}) and ${String(recipe.files.size)} files`,
+      ...(warned === undefined ? [] : [`reuse or build ${warned.id}-${baseKey(warned, mirror)}, whose kernel shows a wrong-card message on a Raspberry Pi`]),
       `write ${disk}${invocation.flag('pack') ? '.xz with checksum, block map and description' : ''}`,
     ];
     sayWould(context, ...would);
@@ -81,12 +79,12 @@ async function build(invocation: Invocation, context: VerbContext): Promise<Exit
   }
   await mkdir(folder, { recursive: true });
   const building = { mirror, signal, progress: (text: string): void => output.note(text) };
-  if (warned !== undefined) output.note('taking the start of a Raspberry Pi, too, so that one can say that the card is not for it; --only-pc does without');
+  if (warned !== undefined) output.note('adding Raspberry Pi boot files for the wrong-card message; --only-pc skips this');
   const other = warned === undefined ? null : { recipe: warned, disk: (await baseOf(warned, building)).disk };
   const base = await baseOf(recipe, building);
   const work = await mkdtemp(join(folder, '.image-'));
   try {
-    output.note('putting the agent in');
+    output.note('adding the agent');
     const executable = join(work, 'robonet');
     await pipeline(agents.open(agent), createGunzip(), createWriteStream(executable));
     await expectAgentFor(recipe, executable);
@@ -101,7 +99,7 @@ async function build(invocation: Invocation, context: VerbContext): Promise<Exit
     output.document('image', { recipe: recipe.id, disk });
     return EXIT.ok;
   }
-  output.note('packing: some minutes');
+  output.note('compressing; this takes a few minutes');
   const published = await publish(recipe, disk, base.packages);
   await rm(disk);
   output.line(`${published.image}  ${formatBytes(published.bytes)}, ${formatBytes(published.diskBytes)} on the card, SHA-256 ${published.sha256}`);

@@ -21,49 +21,49 @@ const cleanUpMsMax = 60_000;
 
 export const program: ProgramSpec = {
   name: 'provision',
-  summary: 'Make members of a mesh out of machines on the LAN that run nothing of ours.',
+  summary: 'Install the roboNet agent on machines over SSH and join them to a mesh.',
   description:
-    'It finds machines, logs in over SSH, installs the agent, and lets a member invite each of them. What it begins and cannot finish it takes back; what it finished it can undo.',
+    'It finds machines on the LAN, logs in, installs the agent and joins each one with a single-use invitation. A host that fails is rolled back. --undo reverses a finished installation.',
   version: buildIdentity.version,
   cleanUpMsMax,
   arguments: [{ form: '[host...]', text: 'name, address, user@host, user@host:port, or an alias of ~/.ssh/config' }],
   options: [
     ...under('Find machines', scanOptions),
-    ...under('Make members of them', runOptions),
-    ...under('Do so all the time', watchOptions),
-    ...under('Log in', loginOptions),
+    ...under('Provision hosts', runOptions),
+    ...under('Provision continuously', watchOptions),
+    ...under('SSH login', loginOptions),
   ],
   examples: [
-    ['provision --scan', 'list the machines of the LAN and choose which shall join'],
-    ['provision pi@192.168.1.20 pi@192.168.1.21 --ask-password', 'colonize two machines with one password'],
+    ['provision --scan', 'list the machines on the LAN and choose which ones join'],
+    ['provision pi@192.168.1.20 pi@192.168.1.21 --ask-password', 'provision two machines with one password'],
     ['provision --inventory hosts.yaml --dry-run', 'show what would be done on each host'],
-    ['provision --found home kitchen garage', 'let the first host found the mesh, and the second join it'],
-    ['provision --watch --policy known-vendor --user admin --accept-new', 'an appliance: every new Raspberry Pi that lets its key in becomes a member'],
-    ['provision --undo kitchen', 'leave the mesh in good order and leave the host as it was'],
+    ['provision --found home kitchen garage', 'create a mesh on the first host and join the second'],
+    ['provision --watch --policy known-vendor --user admin --accept-new', 'keep provisioning every new Raspberry Pi that accepts your SSH key'],
+    ['provision --undo kitchen', 'leave the mesh and remove everything that was installed'],
   ],
   exits: [
-    [EXIT.failed, 'no host could be finished'],
-    [EXIT.partlyFailed, 'some hosts failed, the others are done'],
-    [EXIT.badInput, 'the inventory or a file is wrong'],
-    [EXIT.unavailable, 'a host does not answer, no agent fits it, or a scan found nothing'],
-    [EXIT.tryAgain, 'too little disk, or a lost connection'],
+    [EXIT.failed, 'all hosts failed'],
+    [EXIT.partlyFailed, 'some hosts failed, the rest succeeded'],
+    [EXIT.badInput, 'the inventory or another file is invalid'],
+    [EXIT.unavailable, 'a host is unreachable or unsupported, or the scan found nothing'],
+    [EXIT.tryAgain, 'too little disk space, or the connection was lost'],
     [EXIT.notPermitted, 'login, sudo or host key refused'],
-    [EXIT.interrupted, 'stopped by the person; what was begun was taken back'],
+    [EXIT.interrupted, 'interrupted; unfinished hosts were rolled back'],
   ],
   run,
   verbs: [
     imageVerb,
     {
       name: 'doctor',
-      summary: 'check this machine: network, agents, SSH keys, sponsor',
+      summary: "check this machine's network, agents, SSH keys and mesh access",
       options: [agentsOption],
-      examples: [['provision doctor', 'what is missing here before machines can be colonized']],
-      exits: [[EXIT.failed, 'something would stop a colonization']],
+      examples: [['provision doctor', 'find what would prevent provisioning']],
+      exits: [[EXIT.failed, 'a problem would prevent provisioning']],
       run: doctor,
     },
     {
       name: 'version',
-      summary: 'which build this is',
+      summary: 'print the version and build',
       examples: [['provision version --json', 'version, build, architecture']],
       run: (_invocation, { output }) => {
         output.line(`provision ${buildIdentity.version} (${buildIdentity.build})`);
@@ -73,20 +73,20 @@ export const program: ProgramSpec = {
     },
     {
       name: 'escrow',
-      summary: 'the next keys that this machine keeps for others',
+      summary: 'manage the recovery keys (next keys) of provisioned hosts',
       description:
-        'The next key alone may replace the key of an identity, and takes it back from a thief. It is kept in $XDG_DATA_HOME/robonet/escrow (default: ~/.local/share), one file per identity, for you alone. Keep a copy of that folder.',
+        "Only a node's next key can rotate its identity key or recover a stolen identity. Keys are stored in $XDG_DATA_HOME/robonet/escrow (default: ~/.local/share), one file per identity, readable only by you. Back up that folder.",
       verbs: [
         {
           name: 'list',
-          summary: 'whose next keys are here',
-          examples: [['provision escrow list', 'name, fingerprint, mesh, which rotation, since when']],
+          summary: 'list the escrowed keys',
+          examples: [['provision escrow list', 'name, fingerprint, mesh, rotation and date']],
           exits: [[EXIT.failed, 'a file is damaged']],
           run: listEscrow,
         },
         {
           name: 'show',
-          summary: 'print one next key: a secret',
+          summary: 'print a next key (secret)',
           arguments: [{ form: '<name>', text: 'name, host, fingerprint or identity' }],
           examples: [
             ['provision escrow show attic | ssh attic sudo robonet identity rotate --next-key -', 'rotate the key of attic'],
@@ -97,10 +97,10 @@ export const program: ProgramSpec = {
         },
         {
           name: 'pull',
-          summary: 'take the next key from a device, which then deletes its copy',
-          arguments: [{ form: '[host...]', text: 'as for colonizing' }],
-          options: [...inventoryOptions, { flags: '-y, --yes', text: 'ask nothing' }, dryRunOption, ...loginOptions],
-          examples: [['provision escrow pull attic', 'after a rotation, or for a device that somebody installed by hand']],
+          summary: 'fetch the next key from a device and delete it there',
+          arguments: [{ form: '[host...]', text: 'host, as for provisioning' }],
+          options: [...inventoryOptions, { flags: '-y, --yes', text: 'do not prompt' }, dryRunOption, ...loginOptions],
+          examples: [['provision escrow pull attic', 'after a rotation, or for a device installed by hand']],
           exits: [
             [EXIT.badInput, 'the key is not on the device'],
             [EXIT.unavailable, 'a host does not answer'],
@@ -118,7 +118,7 @@ async function run(invocation: Invocation, context: VerbContext): Promise<ExitCo
   const hosts = hostsOf(invocation);
   if (scanning && hosts.length > 0)
     throw new Fault('RN-CLI-001', 'hosts were named together with --scan', {
-      next: 'Leave out one of them: --scan looks for machines, names colonize them at once.',
+      next: 'Use one or the other: --scan finds machines, and named hosts are provisioned directly.',
     });
   if (invocation.flag('watch')) return await watchLan(invocation, context, makeWorkbench(invocation, context));
   if (!scanning && hosts.length === 0)
@@ -136,6 +136,6 @@ async function run(invocation: Invocation, context: VerbContext): Promise<ExitCo
 function sayVerbsMeant(hosts: readonly string[], { output }: VerbContext): void {
   for (const host of hosts) {
     const meant = /^[a-z]+$/.test(host) ? nearest(host, [...(program.verbs ?? []).map((verb) => verb.name), 'help']) : undefined;
-    if (meant !== undefined) output.note(`"${host}" is taken for the name of a host; the verb is \`provision ${meant}\``);
+    if (meant !== undefined) output.note(`"${host}" is treated as a host name; did you mean \`provision ${meant}\`?`);
   }
 }

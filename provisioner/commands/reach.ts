@@ -101,7 +101,7 @@ export class Reach {
           hostKeys: {
             mode: this.#options.hostKeys,
             onKey: this.#showKey,
-            confirm: (key) => this.#asker.confirm(`${key.host}: the ${key.keyType} host key is ${key.fingerprint}; is it the one the host shows?`),
+            confirm: (key) => this.#asker.confirm(`${key.host}: the ${key.keyType} host key is ${key.fingerprint}; trust it?`),
           },
         }),
     };

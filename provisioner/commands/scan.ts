@@ -44,7 +44,7 @@ export async function scanAndChoose(invocation: Invocation, context: VerbContext
   bench.live.clear();
   if (context.signal.aborted) return EXIT.interrupted;
   if (!result.interfaces.some((verdict) => verdict.used))
-    throw new Fault('RN-PROV-032', `no network interface can be searched: ${result.interfaces.map((verdict) => `${verdict.name} ${verdict.text}`).join('; ')}`);
+    throw new Fault('RN-PROV-032', `no network interface can be scanned: ${result.interfaces.map((verdict) => `${verdict.name} ${verdict.text}`).join('; ')}`);
   output.line(...(result.rows.length === 0 ? [] : scanLines(result.rows, output.palette)));
   for (const line of aboutScan(result)) output.note(line);
   const candidates = result.rows.filter((row) => row.standing === 'candidate');
@@ -69,7 +69,7 @@ export async function scanAndChoose(invocation: Invocation, context: VerbContext
 
 async function choose(candidates: readonly HostRow[], bench: Workbench): Promise<readonly HostRow[]> {
   const chosen = await bench.asker.choose(
-    'Which machines shall become members? (arrows move, space marks, enter goes on)',
+    'Which machines should join? (arrows move, space selects, enter continues)',
     candidates.map((row) => ({
       value: row.address,
       label: `${printable(row.name ?? row.address)}  ${row.address}`,
@@ -127,10 +127,10 @@ function aboutScan(result: ScanResult): readonly string[] {
     ...used.map((verdict) => `  searched     ${verdict.name}: ${verdict.text}`),
     ...passed.map((verdict) => `  not searched ${verdict.name}: ${verdict.text}`),
     '  check        are the machines powered, and is their link light on? a board may need a minute to boot: --timeout 60s',
-    '  check        Wi-Fi: "AP isolation" or a guest network keeps machines apart; try a cable',
+    '  check        Wi-Fi: "AP isolation" or a guest network blocks traffic between machines; try a cable',
     '  check        VLAN or another subnet: name the machines by address (provision pi@192.168.7.20)',
-    '  check        a firewall here that drops UDP 5353; `provision doctor` looks at this machine',
-    ...(result.swept.length > 0 ? [] : ['  next         provision --scan --sweep also looks at port 22 of every local address']),
+    '  check        a local firewall that drops UDP 5353; `provision doctor` checks this machine',
+    ...(result.swept.length > 0 ? [] : ['  next         provision --scan --sweep also probes port 22 of every local address']),
     ...lines.slice(1),
   ];
 }

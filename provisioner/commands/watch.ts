@@ -47,8 +47,8 @@ function refusePasswords(invocation: Invocation): void {
     ['askPassword', 'askSudoPassword'].some((name) => invocation.flag(name)) ||
     hostsOf(invocation).some(({ passwordFile, sudoPasswordFile }) => passwordFile !== null || sudoPasswordFile !== null);
   if (given && (invocation.flag('acceptNew') || invocation.text('hostKeys') === 'accept-new'))
-    throw new Fault('RN-CLI-001', 'with --watch and --accept-new a password would be told to every machine that appears', {
-      next: 'Log in with a key (--identity), to an account that needs no sudo password; or leave out --accept-new, and log in once by hand to the machines that may have the password.',
+    throw new Fault('RN-CLI-001', 'with --watch and --accept-new, the password would be sent to every machine that appears', {
+      next: 'Use a key (--identity) and an account with passwordless sudo. Or omit --accept-new, and first log in by hand to each machine that may receive the password.',
     });
 }
 
@@ -70,10 +70,10 @@ class Watch {
     const policy = WATCH_POLICIES.find((each) => each === invocation.text('policy')) ?? 'ask';
     this.#welcome = { policy, makers: makers.length === 0 ? ['Raspberry Pi'] : makers, invited: hostsOf(invocation) };
     if (policy === 'invited' && this.#welcome.invited.length === 0)
-      throw new Fault('RN-CLI-001', 'nobody is invited', { next: 'Name the machines that are expected, or give --inventory FILE.' });
+      throw new Fault('RN-CLI-001', '--policy invited needs at least one host', { next: 'Name the expected machines, or give --inventory FILE.' });
     this.#path = join(dirname(escrowFolder(context.env)), 'watch.json');
     const memory = readMemory(this.#path);
-    if (memory === null) context.output.note(`${this.#path} is damaged: this appliance remembers no machine and begins anew`);
+    if (memory === null) context.output.note(`${this.#path} is damaged; starting with an empty list of known machines`);
     this.#memory = memory ?? new Map();
   }
 
@@ -101,7 +101,7 @@ class Watch {
       await inParallel(wanted, parallelOf(this.#invocation), ({ row, host }) => this.#adopt(row, host, sponsor));
     } catch (error) {
       if (!isFault(error) || this.#invocation.flag('once')) throw error;
-      if (!this.#context.signal.aborted) this.#say('appliance', null, 'waits', `cannot do its work: ${error.message}`);
+      if (!this.#context.signal.aborted) this.#say('appliance', null, 'waits', `cannot provision: ${error.message}`);
     } finally {
       if (!this.#invocation.flag('dryRun')) writeMemory(this.#path, this.#memory);
       for (const session of kept) await session.close();
@@ -125,14 +125,10 @@ class Watch {
       return null;
     }
     if (!this.#bench.asker.present) {
-      this.#say(key, row, 'asks', `nobody is here to be asked; \`provision ${row.address}\` takes it in`);
+      this.#say(key, row, 'asks', `no terminal to ask on; run \`provision ${row.address}\` to add it`);
       return null;
     }
-    if (
-      await this.#bench.asker.confirm(
-        `${printable(row.name ?? row.address)} (${row.address}, ${row.maker ?? 'maker unknown'}) has appeared; shall it become a member?`,
-      )
-    )
+    if (await this.#bench.asker.confirm(`Found ${printable(row.name ?? row.address)} (${row.address}, ${row.maker ?? 'maker unknown'}). Add it to the mesh?`))
       return hostOfRow(row, null);
     this.#memory = refused(this.#memory, key, { retry: 'never', now: Date.now(), spread: 0 });
     return null;
@@ -141,10 +137,10 @@ class Watch {
   async #adopt(row: HostRow, host: NamedHost, sponsor: Sponsor): Promise<void> {
     const key = keyOf(row);
     if (this.#invocation.flag('dryRun')) {
-      this.#say(key, row, 'would-adopt', 'would be made a member');
+      this.#say(key, row, 'would-adopt', 'would be provisioned');
       return;
     }
-    this.#say(key, row, 'adopting', 'is made a member');
+    this.#say(key, row, 'adopting', 'is being provisioned');
     const decision = decide(row, this.#welcome);
     const outcome = await colonizeHost(this.#bench.reach.bind(host), {
       images: findAgentImages(this.#invocation.text('agents') ?? null),

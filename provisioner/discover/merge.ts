@@ -124,7 +124,7 @@ export class SightingMerge {
     if (agent !== null && agent.pending !== null) return { standing: 'pending', because: pendingWords(agent) };
     if (banner !== null && os === 'Windows') return { standing: 'unreachable', because: 'runs Windows; the agent is for Linux' };
     if (banner !== null) return { standing: 'candidate', because: agent === null ? 'answers on SSH' : 'has an agent without a mesh, and answers on SSH' };
-    const why = noSsh === 'refused' ? 'no SSH server on port 22' : noSsh === 'not-ssh' ? 'something else than SSH on port 22' : 'port 22 does not answer';
+    const why = noSsh === 'refused' ? 'no SSH server on port 22' : noSsh === 'not-ssh' ? 'port 22 is not an SSH server' : 'port 22 does not answer';
     return { standing: 'unreachable', because: agent === null ? why : `has an agent without a mesh; ${why}` };
   }
 }

@@ -35,10 +35,10 @@ export async function collectNextKey(
     documentSchema,
   );
   if (reply.kind === 'refused')
-    throw new Fault('RN-PROV-060', `${host} did not hand over its next key: ${reply.message}`, reply.next === null ? {} : { next: reply.next });
+    throw new Fault('RN-PROV-060', `${host} did not return its next key: ${reply.message}`, reply.next === null ? {} : { next: reply.next });
   const { document, digest } = store.judge(reply.value);
   if (options.fingerprint !== undefined && document.fingerprint !== options.fingerprint)
-    throw new Fault('RN-PROV-060', `${host} handed over the next key of ${document.fingerprint}, and it is ${options.fingerprint}`);
+    throw new Fault('RN-PROV-060', `${host} returned the next key of ${document.fingerprint}, but its fingerprint is ${options.fingerprint}`);
   const path = store.keep(document, host, Date.now());
   const argv = [agentCommand, 'identity', 'forget-next', digest, '--escrowed', '--place', escrowPlace(), '--json'];
   const told = readReply(await root.run({ argv, timeoutMs: agentTimeoutMs, signal }), z.looseObject({ type: z.literal('next-key') }));

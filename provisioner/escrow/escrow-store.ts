@@ -61,7 +61,7 @@ export class EscrowStore {
     const found = entries.filter((entry) => entry.kind === 'escrow' && handles(entry.file).includes(wanted));
     const [entry, second] = found;
     if (entry?.kind === 'escrow' && second === undefined) return { ...entry.file, path: entry.path };
-    if (second !== undefined) throw new Fault('RN-PROV-061', `${String(found.length)} identities are called '${typed}'; use a fingerprint`);
+    if (second !== undefined) throw new Fault('RN-PROV-061', `${String(found.length)} identities have the name '${typed}'; use a fingerprint`);
     const known = entries.flatMap((each) => (each.kind === 'escrow' ? [each.file.name] : []));
     const suggestion = nearest(typed, known);
     throw new Fault('RN-PROV-061', `no next key of '${typed}' is in escrow here${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`);
@@ -70,7 +70,7 @@ export class EscrowStore {
   /** Judge what a device handed over, without writing; the digest by which the device knows the key. */
   judge(document: unknown): { readonly document: IdentityDocument & { readonly nextKey: string }; readonly digest: string } {
     const read = readIdentityDocument(this.#crypto, document);
-    if (typeof read === 'string') throw new Fault('RN-PROV-062', `what the device sent is not usable: ${read}`);
+    if (typeof read === 'string') throw new Fault('RN-PROV-062', `the device sent invalid data: ${read}`);
     const given = document as IdentityDocument;
     if (read.nextKey === null || given.nextKey === undefined) throw new Fault('RN-PROV-062', 'the device sent its identity without the next key');
     const publicKey = this.#crypto.signKey(read.nextKey.seed).publicKey;
@@ -92,7 +92,7 @@ export class EscrowStore {
     // The device deletes its only copy on our word.
     const kept = this.#read(path);
     if (kept.kind !== 'escrow' || kept.file.nextKey !== document.nextKey)
-      throw new Fault('RN-PROV-062', `${path} does not read back as it was written: ${kept.kind === 'damaged' ? kept.why : 'another key is in it'}`, {
+      throw new Fault('RN-PROV-062', `${path} does not read back as it was written: ${kept.kind === 'damaged' ? kept.why : 'it contains another key'}`, {
         effect: 'Nothing was deleted on the device.',
       });
     return path;
@@ -119,7 +119,7 @@ export class EscrowStore {
     const read = readIdentityDocument(this.#crypto, value);
     if (typeof read === 'string') return { kind: 'damaged', path, why: read };
     const file = value as Partial<EscrowFile>;
-    if (typeof file.nextKey !== 'string') return { kind: 'damaged', path, why: 'it holds no next key' };
+    if (typeof file.nextKey !== 'string') return { kind: 'damaged', path, why: 'it contains no next key' };
     return {
       kind: 'escrow',
       path,

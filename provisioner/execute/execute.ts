@@ -99,7 +99,7 @@ async function takeBack(fault: Fault, run: HostRun): Promise<Fault> {
     }
   }
   return new Fault(fault, fault.message, {
-    effect: 'Nothing could be taken back from here; the host does it by itself within a minute, unless its join had just been completed.',
+    effect: 'The host could not be reached for rollback. It rolls back by itself within a minute, unless it had already joined.',
     next: fault.next,
     cause: fault,
   });

@@ -8,10 +8,10 @@ import type { StepOf } from '#provisioner/plan/step.ts';
 
 /** Compare what lies on the target with what was meant, before anything is executed. */
 export async function verifyAgent(step: StepOf<'verify-agent'>, run: HostRun): Promise<void> {
-  const result = await mustRun(run, 'reading the agent back', verifyScript, [stagingOf(run)], { timeoutMs: verifyTimeoutMs });
+  const result = await mustRun(run, 'verifying the agent', verifyScript, [stagingOf(run)], { timeoutMs: verifyTimeoutMs });
   const digest = result.stdout.trim().split(/\s+/)[0] ?? '';
   if (digest !== step.image.sha256)
-    throw new Fault('RN-PROV-020', `the agent on ${run.label} has SHA-256 ${digest.slice(0, 64)}, sent was ${step.image.sha256}`);
+    throw new Fault('RN-PROV-020', `the agent on ${run.label} has SHA-256 ${digest.slice(0, 64)}; expected ${step.image.sha256}`);
 }
 
 /** The note for undo, before the first thing is created that it lists. */

@@ -13,7 +13,7 @@ import { checkSponsorPort } from './firewall.ts';
 
 /** One single-use invitation, made for this host only. */
 export async function makeInvitation(step: StepOf<'make-invitation'>, run: HostRun): Promise<void> {
-  if (run.sponsor === null) throw new Fault('RN-PROV-022', `there is no sponsor to invite ${run.label}`);
+  if (run.sponsor === null) throw new Fault('RN-PROV-022', `no member is available to invite ${run.label}`);
   run.invitation = await run.sponsor.invite(step.label, run.signal);
 }
 
@@ -34,8 +34,7 @@ export async function foundMesh(step: StepOf<'found-mesh'>, run: HostRun): Promi
 
 async function enter(run: HostRun, argv: readonly string[], manifest: Manifest | null, stdin: string): Promise<void> {
   const staging = stagingOf(run);
-  if (manifest !== null)
-    await mustRun(run, 'depositing the manifest', depositScript, [staging, 'manifest.complete'], { stdin: `${JSON.stringify(manifest)}\n` });
+  if (manifest !== null) await mustRun(run, 'saving the manifest', depositScript, [staging, 'manifest.complete'], { stdin: `${JSON.stringify(manifest)}\n` });
   const result = await runScript(run, joinScript, [staging, agentCommand, manifestPath, ...argv], { stdin, timeoutMs: joinTimeoutMs });
   if (result.exitCode !== 0) {
     await checkSponsorPort(run);
@@ -48,10 +47,10 @@ async function enter(run: HostRun, argv: readonly string[], manifest: Manifest |
 /** The host says who it is, the sponsor says whom it sees: the same fingerprint, in the same mesh, and alive. */
 export async function confirmMembership(run: HostRun): Promise<void> {
   const deadline = performance.now() + confirmTimeoutMs;
-  let last = 'neither end has answered yet';
+  let last = 'no response from the host or the inviting member';
   while (performance.now() < deadline) {
     const reply = readReply(await run.target.run({ argv: [agentCommand, 'status', '--json'], timeoutMs: 30_000, signal: run.signal }), statusSchema);
-    if (reply.kind === 'refused') last = `the host says: ${reply.message}`;
+    if (reply.kind === 'refused') last = `the host reports: ${reply.message}`;
     else if (reply.value.state !== 'member' || reply.value.mesh === null) last = `the host is ${reply.value.state}`;
     else {
       const { self, mesh } = reply.value;
@@ -63,7 +62,7 @@ export async function confirmMembership(run: HostRun): Promise<void> {
       if (mesh.id !== run.sponsor.meshId)
         throw new Fault(
           'RN-PROV-025',
-          `${run.label} is in the mesh ${mesh.name} (${mesh.id.slice(0, 16)}), the sponsor in ${run.sponsor.meshName} (${run.sponsor.meshId.slice(0, 16)})`,
+          `${run.label} is in the mesh ${mesh.name} (${mesh.id.slice(0, 16)}), but the inviting member is in ${run.sponsor.meshName} (${run.sponsor.meshId.slice(0, 16)})`,
         );
       const seen = await run.sponsor.sees(self.fingerprint, run.signal);
       if (seen?.liveness === 'up') {
@@ -73,7 +72,8 @@ export async function confirmMembership(run: HostRun): Promise<void> {
         if (refusal !== null) run.warnings.push(`it is not verified (${refusal}); to let it start work on others, run \`robonet node verify ${seen.name}\``);
         return;
       }
-      last = seen === null ? `the sponsor lists nobody with the fingerprint ${self.fingerprint}` : `the sponsor sees it ${seen.liveness}`;
+      last =
+        seen === null ? `the inviting member lists no node with the fingerprint ${self.fingerprint}` : `the inviting member reports it as ${seen.liveness}`;
     }
     await wait(confirmIntervalMs, undefined, { signal: run.signal });
   }

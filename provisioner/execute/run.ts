@@ -83,5 +83,5 @@ export async function mustRun(
 /** The end of what a program said, short enough for a message. */
 export function lastWords(result: CommandResult): string {
   const text = (result.stderr.trim() || result.stdout.trim()).split('\n').slice(-3).join(' / ');
-  return text === '' ? 'it said nothing' : text.slice(0, 400);
+  return text === '' ? 'no output' : text.slice(0, 400);
 }

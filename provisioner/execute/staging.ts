@@ -11,9 +11,8 @@ import type { Session } from '#provisioner/ssh/session.ts';
 /** Make the folder and start its guard. Only from then on is the host this run's alone, so what was seen before is checked. */
 export async function openStaging(run: HostRun): Promise<void> {
   const result = await runScript(run, openStagingScript, [stagingPrefix, String(guardPatienceSeconds), guardScript, rollbackScript]);
-  if (result.exitCode === OCCUPIED_EXIT)
-    throw new Fault('RN-PROV-037', `${run.label} is being colonized by another run that began in the same moment`, { retry: 'now' });
-  if (result.exitCode !== 0) throw new Fault('RN-PROV-021', `making the staging folder on ${run.label} failed: ${lastWords(result)}`);
+  if (result.exitCode === OCCUPIED_EXIT) throw new Fault('RN-PROV-037', `another run is provisioning ${run.label}`, { retry: 'now' });
+  if (result.exitCode !== 0) throw new Fault('RN-PROV-021', `creating the staging folder on ${run.label} failed: ${lastWords(result)}`);
   const dir = result.stdout.trim().split('\n').at(-1) ?? '';
   if (!dir.startsWith(stagingPrefix) || !/^[A-Za-z0-9./_-]+$/.test(dir))
     throw new Fault('RN-PROV-019', `${run.label} answered "${dir.slice(0, 80)}" where the staging folder's name was expected`);
@@ -41,8 +40,8 @@ export async function clearLeftovers(step: StepOf<'clear-leftovers'>, run: Pick<
       const state = await runScript(run, clearLeftoverScript, [path]);
       if (state.exitCode === 0) break;
       if (performance.now() > deadline)
-        throw new Fault('RN-PROV-037', `${path} on ${run.label} is still kept alive by another run after ${leftoverWaitMs / 1000} s`);
-      run.report({ kind: 'waiting', text: 'waiting for the traces of an interrupted run to vanish' });
+        throw new Fault('RN-PROV-037', `${path} on ${run.label} is still in use by another run after ${leftoverWaitMs / 1000} s`);
+      run.report({ kind: 'waiting', text: 'waiting for an interrupted run to be cleaned up' });
       await wait(1_000, undefined, { signal: run.signal });
     }
   }

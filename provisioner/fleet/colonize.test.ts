@@ -80,7 +80,7 @@ describe.skipIf(problem !== null)(`colonizing over a real sshd${problem === null
   it('dry-run says what would be done and does nothing', async () => {
     const result = await provision(target('admin'), '--dry-run', '--verbose');
     expect(result.code).toBe(0);
-    expect(result.stdout).toContain('join the mesh with the invitation');
+    expect(result.stdout).toContain('join the mesh, passing the invitation');
     expect(result.stdout).toContain('$ ssh');
     expect(installed()).toEqual([]);
     expect(meshFile('invites')).toBe('');
@@ -207,7 +207,7 @@ describe.skipIf(problem !== null)(`colonizing over a real sshd${problem === null
       },
       signal: stop.signal,
     });
-    expect([code, stderr]).toEqual([130, expect.stringContaining('taking back')]);
+    expect([code, stderr]).toEqual([130, expect.stringContaining('rolling back')]);
     expect(installed()).toEqual([]);
   });
 

@@ -109,7 +109,7 @@ async function bootstrap(recipe: Recipe, work: string, place: string, { mirror, 
     if (!isFault(error, 'RN-PROV-072')) throw error;
     const lines = (await readFile(log, 'utf8')).split('\n');
     const complaint = lines.find((line) => /^(dpkg: error|E: )/.test(line)) ?? lines.findLast((line) => line !== '') ?? '';
-    throw new Fault('RN-PROV-072', `the Debian system was not built: ${complaint.slice(0, 300)}; all it said is in ${log}`, { cause: error });
+    throw new Fault('RN-PROV-072', `building the Debian system failed: ${complaint.slice(0, 300)}; the full log is ${log}`, { cause: error });
   }
   for (const folder of [before, join(work, STAND_INS)]) await rm(folder, { recursive: true, force: true });
 }

@@ -52,12 +52,11 @@ export function whyNotDevice(device: BlockDevice, bytesNeeded: number, isAllowed
   const system = mounted.find(({ at }) => at === '/' || at === '[SWAP]' || /^\/(boot|usr|var|home|etc)(\/|$)/.test(at));
   if (system !== undefined) return `${path} holds the running system (${system.path} is ${system.at}); it is never written to`;
   const [first] = mounted;
-  if (first !== undefined) return `${first.path} is in use at ${first.at}; release it first: umount ${first.path}`;
-  if (ro) return `${path} is write-protected; look for the little switch at the side of the card`;
+  if (first !== undefined) return `${first.path} is mounted at ${first.at}; unmount it first: umount ${first.path}`;
+  if (ro) return `${path} is write-protected; check the lock switch on the side of the card`;
   if (size === 0) return `${path} is a reader without a card`;
   if (size < bytesNeeded) return `${path} has ${formatBytes(size)}, the image needs ${formatBytes(bytesNeeded)}`;
-  if (!isAllowedFixed && !rm && !hotplug && tran !== 'usb' && tran !== 'mmc')
-    return `${path} is built in, not removable; if it is a card reader or really meant, add --fixed-disk`;
+  if (!isAllowedFixed && !rm && !hotplug && tran !== 'usb' && tran !== 'mmc') return `${path} is not removable; if it is the right disk, add --fixed-disk`;
   return null;
 }
 

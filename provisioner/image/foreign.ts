@@ -10,8 +10,8 @@ export async function expectToRun(architecture: Recipe['architecture'], use: typ
     await use(['arch-test', architecture]);
   } catch (error) {
     if (!isFault(error, 'RN-PROV-072')) throw error;
-    throw new Fault('RN-PROV-071', `this machine does not run programs for ${architecture}`, {
-      next: 'Install an emulator: `apt install qemu-user-static`. Where it is there already, the kernel was not told: `sudo systemctl restart systemd-binfmt`.',
+    throw new Fault('RN-PROV-071', `this machine cannot run ${architecture} programs`, {
+      next: 'Install an emulator: `apt install qemu-user-static`. If it is installed, register it: `sudo systemctl restart systemd-binfmt`.',
       cause: error,
     });
   }

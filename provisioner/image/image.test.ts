@@ -112,11 +112,11 @@ describe.skipIf(missing.length > 0)(`an image${skipped}`, () => {
     const bytes = readFileSync(published.image);
     bytes[bytes.length >> 1]! ^= 1;
     writeFileSync(published.image, bytes);
-    await expect(openImage(published.image, at('x.img'), signal)).rejects.toThrow(/is not what .* says/);
+    await expect(openImage(published.image, at('x.img'), signal)).rejects.toThrow(/does not match .*\.sha256/);
     rmSync(`${published.image}.sha256`);
     await expect(openImage(published.image, at('x.img'), signal)).rejects.toThrow('cannot be unpacked');
     truncateSync(at('unpacked.img'), 20 * 1024 ** 2);
-    await expect(partitionsOf(at('unpacked.img'))).rejects.toThrow('the image was cut');
+    await expect(partitionsOf(at('unpacked.img'))).rejects.toThrow('the image is truncated');
   });
 });
 
@@ -171,7 +171,7 @@ describe.skipIf(missing.length > 0)(`a card${skipped}`, () => {
   it('of an image that can be told nothing is refused with what to do', async () => {
     await expect(prepare(await smallDisk('bare', { 'cmdline.txt': '' }))).rejects.toMatchObject({ code: 'RN-PROV-073' });
     writeFileSync(at('text.img'), 'x'.repeat(600));
-    await expect(partitionsOf(at('text.img'))).rejects.toThrow('no image of a card');
+    await expect(partitionsOf(at('text.img'))).rejects.toThrow('is not a card image');
   });
 });
 

@@ -25,7 +25,7 @@ export async function openImage(image: string, disk: string, signal: AbortSignal
   await expectImage(image);
   const told = existsSync(`${image}.sha256`) ? (await readFile(`${image}.sha256`, 'utf8')).trim().split(/\s+/)[0] : undefined;
   if (told !== undefined && told !== (await sha256Of(image)))
-    throw new Fault('RN-PROV-073', `${basename(image)} is not what ${basename(image)}.sha256 says: it was cut, damaged or changed`);
+    throw new Fault('RN-PROV-073', `${basename(image)} does not match ${basename(image)}.sha256: it is truncated, corrupted or modified`);
   const unpacker = UNPACKERS.find(([ending]) => image.endsWith(ending));
   if (unpacker === undefined) {
     await useTool(['cp', '--sparse=auto', '--reflink=auto', image, disk], { signal });
@@ -35,6 +35,6 @@ export async function openImage(image: string, disk: string, signal: AbortSignal
     await useTool(['sh', '-c', '"$1" --decompress --stdout "$2" > "$3"', 'sh', unpacker[1], image, disk], { signal, timeoutMs: 3_600_000 });
   } catch (error) {
     if (!isFault(error, 'RN-PROV-072')) throw error;
-    throw new Fault('RN-PROV-073', `${basename(image)} cannot be unpacked: it was cut or damaged (${error.message})`, { cause: error });
+    throw new Fault('RN-PROV-073', `${basename(image)} cannot be unpacked: it is truncated or corrupted (${error.message})`, { cause: error });
   }
 }

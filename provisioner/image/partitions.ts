@@ -28,8 +28,8 @@ export async function partitionsOf(disk: string): Promise<Partitions> {
     const entries = sector.readUInt16LE(510) === 0xaa55 ? [0, 1, 2, 3].map((index) => sector.subarray(446 + index * 16, 462 + index * 16)) : [];
     const end = Math.max(0, ...entries.map((entry) => (entry.readUInt32LE(8) + entry.readUInt32LE(12)) * SECTOR));
     const [fat, root] = [entries.find((entry) => FAT_TYPES.has(entry[4] ?? 0)), entries.find((entry) => entry[4] === LINUX_TYPE)];
-    if (fat === undefined || root === undefined) throw new Fault('RN-PROV-073', `${basename(disk)} is no image of a card: it has no partition for start files`);
-    if (end > size) throw new Fault('RN-PROV-073', `the image was cut: it has ${String(size)} bytes, its partitions end at ${String(end)}`);
+    if (fat === undefined || root === undefined) throw new Fault('RN-PROV-073', `${basename(disk)} is not a card image: it has no boot partition`);
+    if (end > size) throw new Fault('RN-PROV-073', `the image is truncated: it has ${String(size)} bytes, but its partitions end at ${String(end)}`);
     return { fatAt: fat.readUInt32LE(8) * SECTOR, rootAt: root.readUInt32LE(8) * SECTOR };
   } finally {
     await file.close();

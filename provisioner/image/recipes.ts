@@ -62,7 +62,7 @@ export function findRecipes(folder: string | null): readonly Recipe[] {
   const tree = embedded === undefined ? readRecipeTree(folder ?? resolve(process.argv[1] ?? '.', '../../images')) : parseRecipeTree(embedded);
   const shared = checkedIn(tree, 'common/packages.json', packagesSchema);
   const ids = [...tree.keys()].flatMap((path) => /^([^/]+)\/recipe\.json$/.exec(path)?.[1] ?? []);
-  if (ids.length === 0) throw new Fault('RN-PROV-070', `no recipe is there${folder === null ? '' : ` (${folder}/NAME/recipe.json)`}`);
+  if (ids.length === 0) throw new Fault('RN-PROV-070', `no recipes found${folder === null ? '' : ` (${folder}/NAME/recipe.json)`}`);
   return ids.map((id) => {
     const { packages, drivers, ...recipe } = checkedIn(tree, `${id}/recipe.json`, recipeSchema);
     const below = (part: string): RecipeTree =>

@@ -45,5 +45,5 @@ export async function useTool(
         : 'Editing a disk image needs Linux. Write the card with Raspberry Pi Imager, then give its mounted boot folder to --personalise.',
     });
   const said = result.stderr.trim().split('\n').slice(-3).join(' / ').slice(0, 500);
-  throw new Fault('RN-PROV-072', `${tool} ended with ${String(result.exitCode ?? result.signal)}: ${said}`);
+  throw new Fault('RN-PROV-072', `${tool} exited with ${String(result.exitCode ?? result.signal)}: ${said}`);
 }

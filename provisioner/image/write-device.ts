@@ -31,7 +31,7 @@ export async function writeDevice({ disk, device, progress, signal }: WriteOptio
       for (const at of [...rest, first]) {
         // This machine's memory would write them in any order.
         if (at === first) await target.sync();
-        if (signal.aborted) throw new Fault('RN-PROV-031', `writing ${device} was interrupted; the card starts nothing`);
+        if (signal.aborted) throw new Fault('RN-PROV-031', `writing ${device} was interrupted; the card will not boot`);
         const piece = await pieceOf(source, at, size);
         await target.write(piece, 0, piece.length, at);
         written += piece.length;
@@ -47,7 +47,7 @@ export async function writeDevice({ disk, device, progress, signal }: WriteOptio
   } catch (error) {
     if (!(error instanceof Error) || !('code' in error) || !['EIO', 'ENXIO', 'ENODEV', 'ENOSPC', 'ENOMEDIUM', 'EREMOTEIO'].includes(String(error.code)))
       throw error;
-    throw new Fault('RN-PROV-075', `${device} has gone after ${formatBytes(written)}: ${error.message}`, { cause: error });
+    throw new Fault('RN-PROV-075', `${device} disappeared after ${formatBytes(written)}: ${error.message}`, { cause: error });
   } finally {
     await source.close();
   }
@@ -62,7 +62,7 @@ async function opened(device: string): Promise<FileHandle> {
     if (code === 'EACCES' || code === 'EPERM')
       throw new Fault('RN-PROV-074', `this user may not write to ${device}`, { cause: error, next: 'Run the same command with sudo.' });
     if (code === 'EBUSY')
-      throw new Fault('RN-PROV-074', `${device} is in use`, { cause: error, next: 'Close what uses it, and release its partitions with umount.' });
+      throw new Fault('RN-PROV-074', `${device} is in use`, { cause: error, next: 'Close the programs that use it, and unmount its partitions with umount.' });
     throw error;
   }
 }
@@ -73,10 +73,7 @@ async function compare(source: FileHandle, device: string, size: number, progres
     for (let at = 0; at < size; at += PIECE_BYTES) {
       const [wanted, found] = [await pieceOf(source, at, size), await pieceOf(target, at, size)];
       if (!wanted.equals(found))
-        throw new Fault(
-          'RN-PROV-076',
-          `${device} gives back something else than was written, between ${formatBytes(at)} and ${formatBytes(at + wanted.length)}`,
-        );
+        throw new Fault('RN-PROV-076', `${device} returned different data than was written, between ${formatBytes(at)} and ${formatBytes(at + wanted.length)}`);
       progress('checking', at + wanted.length, size);
     }
   } finally {

@@ -55,8 +55,8 @@ export function parseFacts(
   const lines = output.split('\n').map((line) => line.replace(/\r$/, ''));
   const begin = lines.indexOf(factsBegin);
   const end = lines.indexOf(factsEnd);
-  if (begin < 0) return { kind: 'problem', why: 'the answer does not begin as expected' };
-  if (end < begin) return { kind: 'problem', why: `the answer was cut short after ${lines.length - begin} lines` };
+  if (begin < 0) return { kind: 'problem', why: 'the output does not begin as expected' };
+  if (end < begin) return { kind: 'problem', why: `the output was truncated after ${lines.length - begin} lines` };
   const values = new Map<string, string>();
   for (const line of lines.slice(begin + 1, end)) {
     const at = line.indexOf('=');
@@ -77,7 +77,7 @@ export function parseFacts(
   const programs = disk(number('disk.programs.free.kib'), text('disk.programs.writable'));
   const state = disk(number('disk.state.free.kib'), text('disk.state.writable'));
   if (machine === null || clock === null || programs === null || state === null)
-    return { kind: 'problem', why: 'processor, clock or disk is missing from the answer' };
+    return { kind: 'problem', why: 'the output lacks the processor, clock or disk' };
   const libc = /^glibc (\d+)\.(\d+)/.exec(text('libc') ?? '');
   const bits = number('bits');
   return {

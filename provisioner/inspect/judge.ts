@@ -84,7 +84,7 @@ function judgeAgent(facts: Facts, wish: Wish): Verdict | null {
     case 'joining':
       return agent.meshId !== null && agent.meshId !== wish.meshId
         ? { kind: 'refused', code: 'RN-PROV-017', message: `its agent waits for admission to the mesh "${name}"` }
-        : { kind: 'refused', code: 'RN-PROV-036', message: `its agent (${agent.fingerprint ?? 'unknown'}) waits for approval by itself` };
+        : { kind: 'refused', code: 'RN-PROV-036', message: `its agent (${agent.fingerprint ?? 'unknown'}) is already waiting for approval` };
     default:
       return agent.meshId !== null && agent.meshId === wish.meshId
         ? { kind: 'member', fingerprint: agent.fingerprint, meshName: agent.meshName }
@@ -97,8 +97,7 @@ function warningsOf(facts: Facts): readonly string[] {
   const skew = Math.abs(facts.clockSkewSeconds);
   if (skew > clockSkewSecondsNotable) warnings.push(`its clock is ${skew} s ${facts.clockSkewSeconds > 0 ? 'ahead' : 'behind'}; set up time synchronisation`);
   if (facts.init !== 'systemd') warnings.push(`its init is ${facts.init}: the agent runs as a supervised process and does not start by itself after a reboot`);
-  if (facts.memoryKib !== null && facts.memoryKib < 400_000)
-    warnings.push(`it has ${mib(facts.memoryKib * 1024)} of memory; the agent needs about 60 MiB of them`);
+  if (facts.memoryKib !== null && facts.memoryKib < 400_000) warnings.push(`it has ${mib(facts.memoryKib * 1024)} of memory; the agent needs about 90 MiB`);
   return warnings;
 }
 

@@ -43,7 +43,7 @@ describe('an inventory', () => {
   it.each([
     ['hosts:\n  a:\n    prot: 22\n', '3:5 "prot" is not known here (did you mean "port"?)'],
     ['hosts:\n  a:\n    port: 99999\n', '3:11 "99999" is not a port between 1 and 65535'],
-    ['hosts:\n  a: "$(reboot)"\n', '2:6 the host in "$(reboot)" contains a character that no host name has'],
+    ['hosts:\n  a: "$(reboot)"\n', '2:6 the host in "$(reboot)" contains a character that is not allowed in a host name'],
     ['hosts:\n  a:\n    ansible_password: x\n', '3:5 "ansible_password" puts a secret into the file; use password_file, or --ask-password'],
     ['hsots:\n  a: b\n', '1:1 "hsots" is not known here (did you mean "hosts"?)'],
     ['hosts:\n  a: b\n  a: c\n', '3:3 this key appears twice'],

@@ -32,7 +32,7 @@ const START = { line: 1, column: 1 };
 export function parseInventory(text: string, options: InventoryOptions = {}): InventoryResult {
   const inventory = new Inventory();
   const lines = normaliseYaml(text).split('\n');
-  if (text.length > inventoryBytesMax) inventory.report(START, `the file has ${text.length} characters, more than the ${inventoryBytesMax} that are read`);
+  if (text.length > inventoryBytesMax) inventory.report(START, `the file has ${text.length} characters; the limit is ${inventoryBytesMax}`);
   else if (text.startsWith('#!/')) inventory.report(START, 'inventory scripts are not run; use the output of `ansible-inventory --list --yaml`');
   else if (isYaml(lines)) new YamlInventoryReader(inventory, text).readHosts();
   else readIni(inventory, lines);

@@ -24,7 +24,7 @@ describe('judging interfaces', () => {
     ['a virtual Ethernet of a container is used too', { physical: false }, null, /^used/],
     ['unknown facts do not disqualify', { up: null, carrier: null, multicast: null }, null, /^used/],
     ['a hypervisor bridge over a real port is the LAN', { name: 'br0', bridgePorts: [{ name: 'eth0', physical: true }] }, null, /^used/],
-    ['loopback', { loopback: true }, 'loopback', /only this machine/],
+    ['loopback', { loopback: true }, 'loopback', /skipped: loopback/],
     ['down', { up: false }, 'down', /ip link set eth0 up/],
     ['no carrier', { carrier: false }, 'no-carrier', /no cable/],
     ['an empty docker bridge', { name: 'docker0', bridgePorts: [] }, 'bridge', /docker style, without ports/],

@@ -88,27 +88,27 @@ function usedText(fact: InterfaceFacts): string {
 function explain(fact: InterfaceFacts, reason: PassedOver, chosen: readonly string[]): string {
   switch (reason) {
     case 'loopback':
-      return 'passed over: loopback, reaches only this machine';
+      return 'skipped: loopback';
     case 'down':
-      return `passed over: switched off; \`ip link set ${fact.name} up\` switches it on`;
+      return `skipped: down; enable it with \`ip link set ${fact.name} up\``;
     case 'no-carrier':
-      return 'passed over: no carrier (no cable, dead link or Wi-Fi not associated)';
+      return 'skipped: no carrier (no cable, dead link or Wi-Fi not associated)';
     case 'tunnel':
-      return 'passed over: a tunnel (VPN or virtual machine), not a LAN';
+      return 'skipped: a tunnel (VPN or virtual machine), not a LAN';
     case 'point-to-point':
-      return 'passed over: a point-to-point link has no LAN behind it';
+      return 'skipped: a point-to-point link, not a LAN';
     case 'bridge':
-      return `passed over: a bridge for containers or virtual machines (docker style, ${portsText(fact)}), not the LAN`;
+      return `skipped: a bridge for containers or virtual machines (docker style, ${portsText(fact)}), not the LAN`;
     case 'vlan':
-      return `passed over: a VLAN sub-interface of ${fact.vlanOf ?? 'another interface'}; name it under \`interfaces\` in the configuration to use it`;
+      return `skipped: a VLAN sub-interface of ${fact.vlanOf ?? 'another interface'}; name it under \`interfaces\` in the configuration to use it`;
     case 'port':
-      return `passed over: a port of ${fact.master ?? 'a bridge'}, which speaks for it`;
+      return `skipped: a port of ${fact.master ?? 'a bridge'}, which is used instead`;
     case 'no-multicast':
-      return 'passed over: the device cannot multicast';
+      return 'skipped: the device cannot multicast';
     case 'no-address':
-      return 'passed over: no IPv4 address (DHCP not answered, or nothing configured)';
+      return 'skipped: no IPv4 address (no DHCP lease or static address)';
     case 'not-chosen':
-      return `passed over: the configuration names only ${chosen.join(', ')}`;
+      return `skipped: the configuration names only ${chosen.join(', ')}`;
     default:
       return unreachable(reason);
   }

@@ -10,29 +10,29 @@ export function describeStep(step: Step): string {
     case 'clear-leftovers':
       return `remove what an interrupted run left behind (${step.paths.length} folder${step.paths.length === 1 ? '' : 's'})`;
     case 'open-staging':
-      return `make a private staging folder ${stagingPrefix}… that cleans itself up when we fall silent`;
+      return `create a private staging folder ${stagingPrefix}…, removed automatically if the connection is lost`;
     case 'push-agent':
-      return `send the agent for ${step.image.arch}: ${formatBytes(archiveOf(step.image).bytes)} compressed, ${formatBytes(step.image.bytes)} there`;
+      return `upload the agent for ${step.image.arch}: ${formatBytes(archiveOf(step.image).bytes)} compressed, ${formatBytes(step.image.bytes)} installed`;
     case 'verify-agent':
-      return `read it back there and compare SHA-256 ${step.image.sha256.slice(0, 16)}…`;
+      return `verify the upload against SHA-256 ${step.image.sha256.slice(0, 16)}…`;
     case 'write-manifest':
-      return `note in ${manifestPath} what will be created (${step.manifest.created.length} paths), for undo`;
+      return `record the new paths in ${manifestPath} (${step.manifest.created.length} paths), for --undo`;
     case 'install-executable':
-      return `move the agent to ${executablePath} in one step`;
+      return `move the agent to ${executablePath} atomically`;
     case 'install-service':
       return 'install and start the service robonet, create /etc/robonet, add the login user to the group robonet';
     case 'upgrade-agent':
       return 'replace the agent and wait until it has rejoined its mesh';
     case 'make-invitation':
-      return `have the sponsor make a single-use invitation labelled "${step.label}"`;
+      return `create a single-use invitation labelled "${step.label}"`;
     case 'join-mesh':
-      return 'join the mesh with the invitation, given on standard input';
+      return 'join the mesh, passing the invitation on standard input';
     case 'found-mesh':
-      return `found the mesh "${step.name}"`;
+      return `create the mesh "${step.name}"`;
     case 'confirm-membership':
-      return 'compare the fingerprints shown by the host and by the sponsor';
+      return 'check that the host and the inviting member show the same fingerprint';
     case 'escrow-next-key':
-      return `take its next key into escrow, to ${step.folder}, and have the device delete its copy`;
+      return `move its next key into escrow in ${step.folder} and delete it from the host`;
     case 'close-staging':
       return 'remove the staging folder';
   }
@@ -46,7 +46,7 @@ export function describeUndo(step: Step): string | null {
     case 'write-manifest':
       return `remove ${manifestPath}`;
     case 'install-executable':
-      return `remove ${executablePath} (or put the previous one back)`;
+      return `remove ${executablePath} (or restore the previous one)`;
     case 'install-service':
       return 'stop and remove the service and its files';
     case 'make-invitation':

@@ -27,7 +27,7 @@ export function terminalAsker(present: boolean, around: <Value>(ask: () => Promi
   const inTurn = <Value>(ask: () => Promise<Value | symbol>): Promise<Value> => {
     const mine = last.then(async () => {
       const answer = await around(ask);
-      if (isCancel(answer) || typeof answer === 'symbol') throw new Fault('RN-PROV-031', 'the question was left unanswered');
+      if (isCancel(answer) || typeof answer === 'symbol') throw new Fault('RN-PROV-031', 'the prompt was cancelled');
       return answer;
     });
     last = mine.catch(() => undefined);

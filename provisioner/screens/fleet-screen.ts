@@ -10,7 +10,7 @@ import type { HostOutcome } from '#provisioner/fleet/outcome.ts';
 import { describeStep } from '#provisioner/plan/describe.ts';
 import type { LiveLines } from './live-lines.ts';
 
-const UPGRADE_TEXTS = { available: 'its agent is not this build: use --upgrade', planned: 'its agent would be upgraded', done: 'agent upgraded' };
+const UPGRADE_TEXTS = { available: 'runs another build of the agent: use --upgrade', planned: 'its agent would be upgraded', done: 'agent upgraded' };
 
 export class FleetScreen {
   readonly #output: Output;
@@ -116,7 +116,7 @@ function detailOf(outcome: HostOutcome): string {
     case 'undone':
       return [
         `${outcome.departed ? 'left the mesh; ' : ''}${outcome.removed.length} paths removed`,
-        ...outcome.left.filter((what) => what.startsWith('/')).map((path) => `${path} stays`),
+        ...outcome.left.filter((what) => what.startsWith('/')).map((path) => `${path} remains`),
       ].join('; ');
     case 'failed':
       return outcome.fault.code;
@@ -139,7 +139,7 @@ function newsText(news: HostNews, numbered: boolean): string {
     case 'sent':
       return `${formatBytes(news.bytes)} of ${formatBytes(news.bytesAll)}  ${formatBytes(news.bytesPerSecond)}/s`;
     case 'undoing':
-      return `taking back what was begun: ${news.why}`;
+      return `rolling back: ${news.why}`;
   }
 }
 

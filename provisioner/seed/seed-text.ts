@@ -4,14 +4,14 @@ import type { Seed } from './seed.ts';
 
 /** Settings in the order people think of them, each with what it is for and an example. */
 const TOPICS: readonly (readonly [key: keyof Seed, meaning: string, example: string])[] = [
-  ['mesh', 'The mesh to join. With an invitation it lets the board in by itself; without one a member is asked.', 'mesh: home'],
-  ['invitation', 'From `robonet invite` on a member. Good for one board; it is taken off the card when the board has read it.', 'invitation: rnj1.…'],
-  ['name', 'What the board is called.', 'name: attic-pi'],
+  ['mesh', 'The mesh to join. With an invitation the board joins automatically; without one it waits for approval.', 'mesh: home'],
+  ['invitation', 'From `robonet invite` on a member. Valid for one board, and erased from the card once the board has read it.', 'invitation: rnj1.…'],
+  ['name', 'The name of the board.', 'name: attic-pi'],
   ['wifi', 'Wireless network; not needed with a cable. Keep the quotes.', "wifi:\n  country: DE\n  network: 'My Wi-Fi'\n  password: 'my password'"],
   ['ssh_key', 'Who may log in as root over SSH. Without a key SSH stays off.', 'ssh_key: ssh-ed25519 AAAA… me@laptop'],
-  ['time_zone', 'For the times in its own files.', 'time_zone: Europe/Berlin'],
-  ['labels', 'Words about the board, for you and your rules.', 'labels:\n  room: attic'],
-  ['peers', 'Addresses of members, where the network keeps them from finding each other.', 'peers: [192.168.1.20]'],
+  ['time_zone', 'The time zone of the board.', 'time_zone: Europe/Berlin'],
+  ['labels', 'Labels for selecting the board.', 'labels:\n  room: attic'],
+  ['peers', 'Addresses of members, for networks that block discovery.', 'peers: [192.168.1.20]'],
 ];
 
 /** The text of `robonet.yaml`. */
@@ -24,5 +24,5 @@ export function seedText(seed: Seed): string {
         : stringify({ [key]: value }, { lineWidth: 0, defaultKeyType: 'PLAIN', defaultStringType: key === 'wifi' ? 'QUOTE_SINGLE' : 'PLAIN' }).trimEnd();
     return `# ${meaning}\n${text}\n`;
   });
-  return `# What this board is to be. Edit it on any computer; the board reads it when it starts.\n# Is something wrong here, it says so on its screen and on your network, with the line.\n\n${topics.join('\n')}`;
+  return `# Settings for this board. Edit them on any computer; the board reads them at boot.\n# It reports mistakes, with the line number, on its screen and on your network.\n\n${topics.join('\n')}`;
 }

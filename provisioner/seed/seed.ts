@@ -48,12 +48,12 @@ export const seedSchema = z.strictObject({
     .describe('a public key as in ~/.ssh/id_ed25519.pub, or a list of such')
     .meta({ aliases: ['ssh_keys'] }),
   time_zone: z.string().refine(isTimeZone).overwrite(withZoneCase).optional().describe('a time zone such as Europe/Berlin'),
-  labels: z.record(label, label).optional().describe('words about the board: KEY: VALUE pairs of letters, digits and . _ / -'),
+  labels: z.record(label, label).optional().describe('labels: KEY: VALUE pairs of letters, digits and . _ / -'),
   peers: z
     .array(z.string().refine((text) => parseHostPort(text).kind === 'value'))
     .max(64)
     .optional()
-    .describe('addresses of members, where multicast does not reach them: a list of HOST or HOST:PORT'),
+    .describe('addresses of members, for networks without multicast: a list of HOST or HOST:PORT'),
 });
 
 /** A seed that is sound. */

@@ -35,6 +35,8 @@ export function silentCards(invitations: readonly InvitationShown[], heard: read
     const [, machine, name = null] = /^(.+?) card(?: for (.+))?$/.exec(label ?? '') ?? [];
     const starts = Object.entries(STARTS).find(([each]) => each === machine)?.[1];
     if (standing !== 'open' || starts === undefined || (name !== null && heard.includes(name))) return [];
-    return [{ tokenId, name, text: `starts only ${starts}. If it is switched on: it is in another kind of machine, badly written, or without network` }];
+    return [
+      { tokenId, name, text: `boots only ${starts}. If the board is on, it is another kind of machine, the card is badly written, or it has no network` },
+    ];
   });
 }

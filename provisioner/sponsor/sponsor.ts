@@ -69,7 +69,7 @@ export class Sponsor {
     if (this.#isUnattended && (this.status.mesh?.version ?? 1) >= 2) argv.push('--unattended');
     const reply = await this.#ask(argv, invitationSchema, signal);
     if (reply.kind === 'refused')
-      throw new Fault('RN-PROV-023', `${this.where} made no invitation for ${label}: ${reply.message}`, {
+      throw new Fault('RN-PROV-023', `${this.where} could not create an invitation for ${label}: ${reply.message}`, {
         ...(reply.next === null ? {} : { next: reply.next }),
         // Waiting helps against some refusals only; the sponsor knows against which.
         ...(reply.retry === null ? {} : { retry: reply.retry }),
@@ -92,7 +92,7 @@ export class Sponsor {
   /** How the member with this fingerprint is seen from here; null when it is not listed. */
   async sees(fingerprint: string, signal?: AbortSignal): Promise<{ readonly name: string; readonly liveness: string } | null> {
     const reply = await this.#ask(['nodes'], nodesSchema, signal);
-    if (reply.kind === 'refused') throw new Fault('RN-PROV-022', `${this.where} does not list its mesh: ${reply.message}`);
+    if (reply.kind === 'refused') throw new Fault('RN-PROV-022', `${this.where} could not list its members: ${reply.message}`);
     return reply.value.nodes.find((node) => node.fingerprint === fingerprint) ?? null;
   }
 

@@ -116,7 +116,7 @@ class SshConnection {
           reject(fault);
         });
       };
-      const timer = setTimeout(() => stop(new Fault('RN-PROV-009', `${what} on ${this.#route.name} did not end within ${timeoutMs / 1000} s`)), timeoutMs);
+      const timer = setTimeout(() => stop(new Fault('RN-PROV-009', `${what} on ${this.#route.name} timed out after ${timeoutMs / 1000} s`)), timeoutMs);
       const onAbort = (): void => stop(new Fault('RN-PROV-031', `${what} on ${this.#route.name} was interrupted`));
       const onLost = (): void => stop(this.#lostFault(what));
       this.#onLost.add(onLost);
@@ -140,7 +140,7 @@ class SshConnection {
         stream.on('close', () => {
           const end = ended;
           if (end === null)
-            stop(this.#lost === null ? new Fault('RN-PROV-008', `${what} on ${this.#route.name} ended without saying how`) : this.#lostFault(what));
+            stop(this.#lost === null ? new Fault('RN-PROV-008', `${what} on ${this.#route.name} ended without an exit status`) : this.#lostFault(what));
           else if (!answer.begun) stop(commandNotStarted(this.#route, what, `${answer.noise} ${stderr.text()}`.trim(), end.code ?? end.signal));
           else settle(() => resolve({ exitCode: end.code, signal: end.signal, stdout: stdout.text(), stderr: stderr.text() }));
         });
@@ -231,7 +231,7 @@ function loginFault(route: Route, error: unknown, keySeen: boolean, record: Logi
   const level = error instanceof Error && 'level' in error ? error.level : null;
   if (keySeen && /too many authentication failures/i.test(text)) return new TooManyAttempts(route);
   if (level === 'client-authentication') {
-    const tried = record.tried.length === 0 ? 'no key, agent or password was at hand' : `tried ${record.tried.join(', ')}`;
+    const tried = record.tried.length === 0 ? 'no key, SSH agent or password was available' : `tried ${record.tried.join(', ')}`;
     return loginRefused(route, [tried, ...record.remarks], record.methods);
   }
   if (!keySeen) return new Fault('RN-PROV-033', `${route.name} (port ${route.port}) did not complete the SSH key exchange: ${text}`, { cause: error });

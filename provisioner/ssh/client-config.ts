@@ -113,7 +113,7 @@ function readConfig(file: string): string {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return '';
     throw new Fault('RN-PROV-034', `${file} cannot be read: ${error instanceof Error ? error.message : String(error)}`, { cause: error });
   }
-  if (text.length > secretFileBytesMax * 16) throw new Fault('RN-PROV-034', `${file} is larger than the ${secretFileBytesMax * 16} bytes that are read`);
+  if (text.length > secretFileBytesMax * 16) throw new Fault('RN-PROV-034', `${file} is larger than the limit of ${secretFileBytesMax * 16} bytes`);
   if (text.includes('\0')) throw new Fault('RN-PROV-034', `${file} is not UTF-8 text`, { next: 'Save it as UTF-8, then run again.' });
   return text;
 }

@@ -48,7 +48,7 @@ function dialProblem(error: Error): string {
       return 'is in a network this machine has no route to';
     case 'ENOTFOUND':
     case 'EAI_AGAIN':
-      return 'is a name nobody knows (no DNS, mDNS or ~/.ssh/config entry)';
+      return 'cannot be resolved (no DNS, mDNS or ~/.ssh/config entry)';
     default:
       return `cannot be reached: ${error.message}`;
   }

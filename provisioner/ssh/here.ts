@@ -31,7 +31,7 @@ function runHere(command: Command, environment: NodeJS.ProcessEnv): Promise<Comm
       stopped ??= fault;
       child.kill('SIGKILL');
     };
-    const timer = setTimeout(() => stop(new Fault('RN-PROV-009', `"${program}" on this machine did not end within ${timeoutMs / 1000} s`)), timeoutMs);
+    const timer = setTimeout(() => stop(new Fault('RN-PROV-009', `"${program}" on this machine timed out after ${timeoutMs / 1000} s`)), timeoutMs);
     const onAbort = (): void => stop(new Fault('RN-PROV-031', `"${program}" on this machine was interrupted`));
     command.signal?.addEventListener('abort', onAbort, { once: true });
     if (command.signal?.aborted === true) onAbort();

@@ -39,7 +39,7 @@ export async function readKnownHosts(files: readonly string[]): Promise<readonly
   for (const file of files) {
     try {
       const { size } = await stat(file);
-      if (size > knownHostsBytesMax) throw new Fault('RN-PROV-004', `${file} has ${size} bytes, more than the ${knownHostsBytesMax} that are read`);
+      if (size > knownHostsBytesMax) throw new Fault('RN-PROV-004', `${file} has ${size} bytes; the limit is ${knownHostsBytesMax}`);
       all.push(...parseKnownHosts(await readFile(file, 'utf8'), file));
     } catch (error) {
       if (error instanceof Error && 'code' in error && error.code === 'ENOENT') continue;

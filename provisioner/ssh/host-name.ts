@@ -18,10 +18,10 @@ export interface HostTarget {
 /** Why a text cannot be a host name or address; null when it can. */
 export function nameProblem(text: string): string | null {
   if (text === '') return 'is empty';
-  if (text.length > 253) return `has ${text.length} characters, more than the 253 a name may have`;
+  if (text.length > 253) return `has ${text.length} characters; the limit is 253`;
   if (isIPv6(text.replace(/%[A-Za-z0-9_.-]+$/, ''))) return null;
   if (text.startsWith('-')) return 'begins with "-"';
-  if (!/^[A-Za-z0-9_.-]+$/.test(text)) return 'contains a character that no host name has';
+  if (!/^[A-Za-z0-9_.-]+$/.test(text)) return 'contains a character that is not allowed in a host name';
   return null;
 }
 

@@ -36,6 +36,6 @@ export function loginRefused(route: Pick<Route, 'name' | 'user'>, details: reado
 /** The login shell ended without starting the command. */
 export function commandNotStarted(route: Route, what: string, output: string, end: number | string | null): Fault {
   if (demandsNewPassword(output)) return expiredPassword(route);
-  const said = output.trim() === '' ? 'it said nothing' : `it said "${output.trim().replaceAll(/\s+/g, ' ').slice(0, 200)}"`;
+  const said = output.trim() === '' ? 'no output' : `it printed "${output.trim().replaceAll(/\s+/g, ' ').slice(0, 200)}"`;
   return new Fault('RN-PROV-038', `the login at ${route.name} does not run commands: ${what} was not started; ${said} (exit ${end ?? 'unknown'})`);
 }

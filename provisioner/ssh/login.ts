@@ -96,7 +96,7 @@ async function* keyAttempts({ route, secrets, keys, record }: Login): Attempts {
   for (const [file, text] of locked) {
     const passphrase = await secrets.passphrase(file);
     const key = passphrase === null ? null : ssh2.utils.parseKey(text, passphrase);
-    if (key === null) record.remarks.push(`${file} is locked by a passphrase and nobody could be asked`);
+    if (key === null) record.remarks.push(`${file} is locked by a passphrase and there is no terminal to ask for it`);
     else if (key instanceof Error) record.remarks.push(`the passphrase for ${file} is wrong`);
     else yield [{ type: 'publickey', username, key }, `the key ${file}`];
   }

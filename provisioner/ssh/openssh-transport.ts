@@ -158,7 +158,7 @@ class Connection {
     const answer = new AfterMark((chunk) => stdout.add(chunk));
     const { promise, resolve, reject } = Promise.withResolvers<number | null>();
     const timeoutMs = command.timeoutMs ?? commandTimeoutMsDefault;
-    const timer = setTimeout(() => reject(new Fault('RN-PROV-009', `${what} on ${name} did not end within ${timeoutMs / 1000} s`)), timeoutMs);
+    const timer = setTimeout(() => reject(new Fault('RN-PROV-009', `${what} on ${name} timed out after ${timeoutMs / 1000} s`)), timeoutMs);
     const onAbort = (): void => reject(interrupted());
     command.signal?.addEventListener('abort', onAbort, { once: true });
     child.stdout.on('data', (chunk: Buffer) => answer.add(chunk));

@@ -50,9 +50,9 @@ export function seen(memory: Memory, rows: readonly HostRow[], now: number): Mem
 export function reasonToWait(memory: Memory, key: string, now: number): string | undefined {
   const known = memory.get(key);
   if (known === undefined) return undefined;
-  if (known.wasMember) return 'it was a member, and somebody took it out; name it to `provision` to take it in again';
+  if (known.wasMember) return 'it was removed from the mesh; run `provision HOST` to add it again';
   return known.nextAt > now && known.nextAt - now <= 2 * PAUSE_MS_MAX
-    ? `it refused${known.refusals > 1 ? ` ${String(known.refusals)} times` : ''}, and is left in peace for now`
+    ? `it refused${known.refusals > 1 ? ` ${String(known.refusals)} times` : ''} and is skipped for now`
     : undefined;
 }
 

@@ -21,7 +21,7 @@ export function decide<Invited>(
   row: Pick<HostRow, 'name' | 'address' | 'addresses' | 'maker'>,
   { policy, makers, invited }: Welcome<Invited>,
 ): Decision<Invited> {
-  if (policy === 'never') return { kind: 'leave', why: 'this appliance only watches' };
+  if (policy === 'never') return { kind: 'leave', why: 'the policy is never' };
   const known = invited.find(({ host }) => row.addresses.includes(host) || host === row.address || (row.name !== null && bare(row.name) === bare(host)));
   if (known !== undefined) return { kind: 'adopt', invited: known };
   switch (policy) {
@@ -34,7 +34,7 @@ export function decide<Invited>(
     case 'known-vendor':
       return row.maker !== null && makers.some((maker) => row.maker?.toLowerCase().startsWith(maker.toLowerCase()) === true)
         ? { kind: 'adopt', invited: null }
-        : { kind: 'leave', why: row.maker === null ? 'nobody knows who made it' : `it is made by ${row.maker}` };
+        : { kind: 'leave', why: row.maker === null ? 'its vendor is unknown' : `it is made by ${row.maker}` };
   }
 }
 

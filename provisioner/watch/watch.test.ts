@@ -69,9 +69,9 @@ test('a clock that was set back does not keep a machine out for ever', () => {
 });
 
 test('what was a member and is none was taken out by somebody, whoever had adopted it', () => {
-  expect(reasonToWait(adopted(seen(new Map(), [row], 0), key), key, 1)).toContain('somebody took it out');
+  expect(reasonToWait(adopted(seen(new Map(), [row], 0), key), key, 1)).toContain('was removed from the mesh');
   const member = seen(new Map(), [{ ...row, standing: 'member' }], 0);
-  expect(reasonToWait(seen(member, [row], 1), key, 1)).toContain('somebody took it out');
+  expect(reasonToWait(seen(member, [row], 1), key, 1)).toContain('was removed from the mesh');
   expect(reasonToWait(seen(member, [{ ...row, sshBanner: 'SSH-2.0-dropbear' }], 1), key, 1)).toBeUndefined();
 });
 

@@ -84,7 +84,7 @@ function exampleLines(examples: NonNullable<VerbSpec['examples']>, heading = '.P
 }
 
 function exitLines({ exits = [] }: ProgramSpec): readonly string[] {
-  const all = new Map<number, string>([[0, 'done'], ...exits, [64, 'the command line was not understood']]);
+  const all = new Map<number, string>([[0, 'done'], ...exits, [64, 'invalid command line']]);
   return [...all].sort(([a], [b]) => a - b).flatMap(([code, meaning]) => ['.TP', `.B ${code}`, text(meaning)]);
 }
 

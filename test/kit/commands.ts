@@ -11,7 +11,7 @@ export function commandOf(more: Partial<CommandView> = {}): CommandView {
   return {
     id: '3fa9c2d1'.padEnd(32, '0'),
     operation: 'drill',
-    what: 'hold a drill, which changes nothing: attic, cellar',
+    what: 'run a drill, which changes nothing: attic, cellar',
     risk: 'none',
     targets: [attic, cellar],
     members: 2,

@@ -63,7 +63,7 @@ async function waitForRoleAt(...names: readonly string[]): Promise<void> {
 test('the role is not taken with options that cannot work, and nothing is left of the attempt', async () => {
   const shelf = lan.host('shelf');
   const { code, stderr } = await shelf.run(['robonet', 'colonize', 'on', '--', '--policy', 'invited']);
-  expect([code, stderr]).toEqual([1, expect.stringContaining('nobody is invited')]);
+  expect([code, stderr]).toEqual([1, expect.stringContaining('needs at least one host')]);
   expect(await robonetOk(shelf, ['colonize'])).toMatchObject({ nodes: [], here: 'off', options: null });
 });
 
@@ -123,7 +123,7 @@ test('a new machine becomes a member once, of two appliances; one that refuses i
     if (told(again, attic!).length === 0 || told(again, old!).length === 0) throw new Error('not yet');
     return true;
   });
-  expect(told(again, attic!).at(-1)?.text).toContain('somebody took it out');
+  expect(told(again, attic!).at(-1)?.text).toContain('was removed from the mesh');
   expect(told(again, old!).at(-1)?.text).toContain('it refused');
   expect([await logins(old!), await logins(attic!)]).toEqual([2, before]);
   again.child.kill('SIGTERM');

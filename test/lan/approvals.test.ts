@@ -119,7 +119,7 @@ describe('the quorum of a class', () => {
       });
     // As many have approved the change as it asks of others.
     const { commands } = await robonetOk<{ readonly commands: readonly CommandView[] }>(lan.host('guest'), ['audit']);
-    const change = commands.findLast(({ what }) => what.startsWith('change how many must approve'));
+    const change = commands.findLast(({ what }) => what.startsWith('change how many approvals'));
     expect(new Set(change?.decisions.flatMap(({ approves, name }) => (approves ? [name] : []))).size, change?.what).toBeGreaterThanOrEqual(4);
   });
 });
@@ -171,7 +171,7 @@ describe('evictions', () => {
     await expectDrillOnRecord(five!);
     // Off during the vote, and bound by it (SECU-10).
     expect((await nodesOf(five!)).map(({ name }) => name)).not.toContain('guest');
-    expect(audit).toMatchObject({ by: { name: 'one' }, what: 'bar members for good: guest (stolen)' });
+    expect(audit).toMatchObject({ by: { name: 'one' }, what: 'ban members permanently: guest (stolen)' });
     expect(audit.decisions.filter(({ approves }) => approves).map(({ name }) => name)).toEqual(expect.arrayContaining(['one', 'two']));
     // The same without any agent.
     await five!.check(['robonet', 'agent', 'stop']);

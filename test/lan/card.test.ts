@@ -85,7 +85,7 @@ test('a card that is too small is left as it is; one that goes away while it is 
   expect(failing.stderr).toContain('RN-PROV-075');
   await expect(partitionsOf(join(folder, 'small/card'))).rejects.toThrow();
   await serverHears(/^laptop reports: no card was made for barn: .* has 20 MiB, the image needs/);
-  await serverHears(/no card was made for shed: .* has gone after/);
+  await serverHears(/no card was made for shed: .* disappeared after/);
   const cards = (await invitations()).filter(({ label }) => label !== null).map(({ label, standing }) => `${String(label)}: ${standing}`);
   expect(cards.sort()).toEqual(['PC card for attic: open', 'PC card for shed: revoked']);
 });
@@ -95,9 +95,9 @@ test('an image that is cut or altered is told to its writer and to the mesh', as
   for (const name of ['cut.img', 'altered.img']) copyFileSync(join(folder, 'image.img'), join(folder, name));
   truncateSync(join(folder, 'cut.img'), 42 * MEBIBYTE);
   writeFileSync(join(folder, 'altered.img.sha256'), '0'.repeat(64));
-  expect((await write(reader, 'porch', 'cut.img')).stderr).toMatch(/the mesh was told[^]*the image was cut/);
-  await serverHears(/for porch: the image was cut/);
-  expect((await write(reader, 'porch', 'altered.img')).stderr).toContain('cut, damaged or changed');
+  expect((await write(reader, 'porch', 'cut.img')).stderr).toMatch(/failure was reported to the mesh[^]*the image is truncated/);
+  await serverHears(/for porch: the image is truncated/);
+  expect((await write(reader, 'porch', 'altered.img')).stderr).toContain('truncated, corrupted or modified');
   await serverHears(/for porch: altered.img is not what/);
   expect((await write(reader, 'porch', 'typo.img')).stderr).toContain('there is no image');
   expect((await textsAt('laptop', 'CARD_FAILED')).join(), 'a mistyped name is not').not.toContain('typo.img');
@@ -137,5 +137,5 @@ test('the mesh speaks for a silent card, until its board says without an agent t
   for (const level of ['1', '0'])
     await waitFor('its light flashes', { ...patiently, everyMs: 50 }, async () => (await board.readFile('/srv/lights/ACT/brightness')) === level);
   await waitFor('it is silent no more', patiently, async () => !(await isSilent()));
-  expect(await textsAt('laptop', 'CARD_SILENT')).toEqual([expect.stringContaining('the card for attic, which starts only a 64-bit PC (amd64)')]);
+  expect(await textsAt('laptop', 'CARD_SILENT')).toEqual([expect.stringContaining('the card for attic, which boots only a 64-bit PC (amd64)')]);
 });

@@ -32,7 +32,7 @@ const lan = useLan(
 async function atTheQuestion(): Promise<{ readonly screen: Terminal; readonly offered: readonly string[] }> {
   const screen = await Terminal.open(lan.host('laptop'), scanning);
   try {
-    await screen.sees(/Which machines shall become members/, 30_000);
+    await screen.sees(/Which machines should join/, 30_000);
     const options = (await screen.sees(/(alpha|bravo)\S* +10\.77\.\d+\.\d+[^]*?(alpha|bravo)\S* +10\.77\.\d+\.\d+/, 30_000)).value;
     return { screen, offered: options.slice(1, 3) };
   } catch (error) {

@@ -90,7 +90,7 @@ test('PHYS-01 a board joins by itself, the mesh of its invitation and no other, 
   expect((await statusOf(lan.host('neighbour'))).nodes).toHaveLength(1);
   // The other card starts nowhere, as in a machine of another kind: the mesh says so for it.
   expect(await robonetOk(lan.host('laptop'), ['requests'])).toMatchObject({ cards: [{ name: 'barn-pi' }] });
-  expect(await lan.host('laptop').check(['robonet', 'requests'])).toMatch(/barn-pi {2}starts only a 64-bit PC.*another kind of machine/);
+  expect(await lan.host('laptop').check(['robonet', 'requests'])).toMatch(/barn-pi {2}boots only a 64-bit PC.*another kind of machine/);
 });
 
 test('PHYS-01 a board whose invitation came too late is pending within 60 s: why, model, RAM, MAC, and the phrase of its own console', async () => {

@@ -61,7 +61,7 @@ test('PHYS-03 the owner sees the host key, enters both passwords, and the host i
   const startedAt = performance.now();
   const screen = await Terminal.open(laptop, ['provision', asPi(pi), '--ask-password', '--ask-sudo-password']);
   try {
-    const question = await screen.sees(/(SHA256:[A-Za-z0-9+/]{43}); is it the one/, 20_000);
+    const question = await screen.sees(/(SHA256:[A-Za-z0-9+/]{43}); trust it/, 20_000);
     expect(question.value[1]).toBe(await hostKeyOf('pi'));
     screen.type(`y${keys.enter}`);
     await screen.sees(/login password/i, 20_000);

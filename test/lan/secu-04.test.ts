@@ -61,7 +61,7 @@ test('SECU-04 a power cut that takes the last entries with it: both sides go on 
     (await eventsOf(lan.host('laptop'))).find(({ code }) => code === 'ROLLED_BACK'),
   );
   record({ useCase: 'SECU-04', what: 'rolled back and on again', measuredMs: Math.round(performance.now() - startedAt), promisedMs: null });
-  expect(told.value.text).toMatch(/benign rollback; it went on as incarnation \d+ from/);
+  expect(told.value.text).toMatch(/benign rollback; it continued as incarnation \d+ from/);
   await waitForMembers(lan.host('laptop'), members, lan.evidence);
   const own = await waitFor('the pi tells the same of itself', { withinMs: 20_000, evidence: lan.evidence }, async () =>
     (await eventsOf(pi)).find(({ code }) => code === 'STATE_RESTORED'),

@@ -122,7 +122,7 @@ test('SECU-06 the recorded handshake, replayed, fails at the responder, which sa
   const [reception]: readonly Reception[] = JSON.parse(result.stdout);
   expect(reception?.ending).toMatch(/closed by the peer|reset by the peer/);
   const event = await reported(responder, 'a replay', ({ code, source }) => code === 'HANDSHAKE_REPLAYED' && source === stranger.address);
-  expect(event.text).toMatch(/a handshake that was recorded earlier is replayed from/);
+  expect(event.text).toMatch(/refused a replayed handshake from/);
   expect(event.data['firstSource']).toBe(handshake?.initiator);
   expect(event.aid).toBeNull();
   await expectHealthy([lan.host('victim'), lan.host('friend'), lan.host('third')]);
@@ -161,7 +161,7 @@ test('SECU-06 a handshake relayed between two nodes fails, and both report it', 
       const atFriend = await reported(friend, 'the relay', ({ code }) => code === 'RELAY_SUSPECTED');
       const atVictim = await reported(victim, 'the relay', ({ code }) => code === 'RELAY_SUSPECTED');
       for (const event of [atFriend, atVictim]) {
-        expect(event.text).toMatch(/somebody in between passes the handshake on; the connection was refused/);
+        expect(event.text).toMatch(/something is relaying the handshake; the connection was refused/);
         expect(event.text).toContain(stranger.address);
       }
       expect(relay.stdout()).toContain(`passed on to ${victim.address}`);

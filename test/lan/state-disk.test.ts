@@ -154,13 +154,13 @@ test('P-7 zeros in the place of contents: itself with what is gone said, or refu
   expect(await robonetRefused(box, ['agent'])).toMatchObject({
     code: 'RN-MESH-002',
     exit: 78,
-    effect: 'Nothing was overwritten; the file was left where it is.',
+    effect: 'The file was not changed.',
   });
   expect(await box.check(['sh', '-c', `tr -d '\\0' <${STATE}/identity | wc -c`])).toBe('0\n');
   await box.check(['cp', `${KEPT}/identity`, `${STATE}/identity`]);
   for (const [names, said] of [
     [['membership'], /membership is damaged/],
-    [['incarnation.a', 'incarnation.b', 'statements.journal', 'peers.journal'], /no incarnation of this identity could be read/],
+    [['incarnation.a', 'incarnation.b', 'statements.journal', 'peers.journal'], /no incarnation number could be read/],
   ] as const) {
     await zero(...names);
     await box.check(['robonet', 'agent', 'start']);

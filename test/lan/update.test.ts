@@ -57,7 +57,7 @@ test('a release that is not what was signed, or not for this machine, changes no
   const server = lan.host('server');
   const pid = await agentPid(server);
   expect((await robonetRefused(server, update('next.gz'))).code).toBe('RN-AGENT-026');
-  expect((await robonetRefused(server, update('next.gz', '--key', '/var/tmp/releases/stranger.pub'))).message).toContain('by the key');
+  expect((await robonetRefused(server, update('next.gz', '--key', '/var/tmp/releases/stranger.pub'))).message).toContain('made with the key');
   for (const name of ['short', 'altered']) {
     await copyFile(join(publisher.folder, 'next.gz'), join(publisher.folder, name));
     await copyFile(join(publisher.folder, 'next.gz.minisig'), join(publisher.folder, `${name}.minisig`));
@@ -67,7 +67,7 @@ test('a release that is not what was signed, or not for this machine, changes no
   await file.write(Buffer.of(0), 0, 1, 15_000_000);
   await file.write(Buffer.of(1), 0, 1, 15_000_001);
   await file.close();
-  for (const name of ['short', 'altered']) expect((await robonetRefused(server, update(name, ...KEY))).message).toContain('cut short, damaged or altered');
+  for (const name of ['short', 'altered']) expect((await robonetRefused(server, update(name, ...KEY))).message).toContain('truncated, corrupted or modified');
   // The mark of ARM in the head of an executable.
   await publisher.publish('foreign', [], (bytes) => bytes.writeUInt16LE(process.arch === 'x64' ? 183 : 62, 18));
   expect((await robonetRefused(server, update('foreign', ...KEY))).message).toContain(`and this machine is ${process.arch}`);

@@ -102,7 +102,7 @@ describe('a command', () => {
     const choices = [];
     for (let round = 0; round < 3; round += 1) choices.push(await run(lan.host('attic'), ['--prefer', 'room=shed'], ['true']));
     expect(choices.map(({ node }) => node.name)).toEqual(['shed', 'shed', 'shed']);
-    expect(choices[0]?.placement).toMatchObject({ fitting: 3, deciding: 'what was preferred' });
+    expect(choices[0]?.placement).toMatchObject({ fitting: 3, deciding: 'matches the preference' });
     expect(choices[0]?.placement.candidates.map(({ name }) => name)).toHaveLength(3);
   });
 

@@ -75,7 +75,7 @@ describe('what takes approval', () => {
 describe('requests', () => {
   it('are shown with who asks for what, on how many nodes, and what is missing', async () => {
     const { out, err } = await agent.robonet(['requests']);
-    expect(out).toMatch(/3fa9c2d1 +hold a drill, which changes nothing: attic, cellar +attic +2 of 2 +1 of 2/);
+    expect(out).toMatch(/3fa9c2d1 +run a drill, which changes nothing: attic, cellar +attic +2 of 2 +1 of 2/);
     expect(err).toContain('`robonet approve REQUEST`');
     expect(JSON.parse((await agent.robonet(['requests', '--json'])).out)).toMatchObject({ requests: [], approvals: [{ id: commandOf().id }] });
   });
@@ -110,7 +110,7 @@ describe('audit', () => {
   it('shows the path of every command, and the same from an exported file without an agent', async () => {
     const file = join(agent.folder, 'log.json');
     const { out } = await agent.robonet(['audit', '--export', file]);
-    expect(out).toMatch(/ada +bar members for good: [A-Z2-7-]{19} \(stolen\) +done/);
+    expect(out).toMatch(/ada +ban members permanently: [A-Z2-7-]{19} \(stolen\) +done/);
     const [id] = JSON.parse((await agent.robonet(['audit', '--json'])).out).commands.map((command: CommandView) => command.id);
     agent.calls.length = 0;
     const offline = await agent.robonet(['audit', id.slice(0, 8), '--verify', file]);

@@ -74,7 +74,7 @@ test('an added operator is named in the audit; a revoked one waits, and Ctrl-C c
   expect(await a.robonet(['operator', 'add', 'guest', key, '--json'])).toMatchObject({ code: 0 });
   expect((await a.robonet(['operator', 'add', 'guest', key, '--dry-run'])).err).toContain('already belongs to the operator guest');
   expect(await as('guest', a, ['drill'])).toMatchObject({ code: 0 });
-  expect((await a.robonet(['audit'])).out).toMatch(/guest \(a\) +hold a drill/);
+  expect((await a.robonet(['audit'])).out).toMatch(/guest \(a\) +run a drill/);
   expect(await a.robonet(['operator', 'revoke', 'guest', '--json'])).toMatchObject({ code: 0 });
   const interrupt = new AbortController();
   const waiting = as('guest', a, ['drill'], interrupt.signal);

@@ -123,7 +123,7 @@ test('a key with a passphrase signs through the SSH agent', async () => {
   execFileSync('ssh-keygen', ['-p', '-a', '1', '-N', 'correct horse', '-f', key]);
   expect((await as('careful', ['nodes'])).err).toContain('ssh-add');
   await ok(as('careful', ['drill'], env));
-  expect(await ok(as('owner', ['audit']))).toMatch(/careful \(.\) +hold a drill/);
+  expect(await ok(as('owner', ['audit']))).toMatch(/careful \(.\) +run a drill/);
   await ok(as('careful', ['operator', 'revoke', 'careful'], env));
 });
 

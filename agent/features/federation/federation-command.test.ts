@@ -15,7 +15,7 @@ const down = {
   fingerprint: 'DDDD-DDDD-DDDD-DDDD',
   exports: [],
   waiting: 0,
-  live: { ...live, up: false, why: 'nobody answers there (ETIMEDOUT)', capability: null, behind: [] },
+  live: { ...live, up: false, why: 'no answer (ETIMEDOUT)', capability: null, behind: [] },
 };
 const applicant = { aid: 'rn1eeee', fingerprint: 'EEEE-EEEE-EEEE-EEEE', name: 'garden', address: '203.0.113.9:51234', at: 0 };
 const view: FederationAnswer = {
@@ -65,7 +65,7 @@ describe('federation', () => {
     expect(out).toContain('this mesh is AAAA-AAAA-AAAA-AAAA');
     expect(out).toMatch(/workshop +up, 12 ms +0\.31 \(T1\) +12 cores, 24 GiB, 1 GPU +capability +2/);
     expect(out).toMatch(/via workshop: harbour/);
-    expect(out).toMatch(/attic +down for 90 s: nobody answers there \(ETIMEDOUT\).* nothing +0/);
+    expect(out).toMatch(/attic +down for 90 s: no answer \(ETIMEDOUT\).* nothing +0/);
     expect(out).toContain('robonet federation add EEEE-EEEE-EEEE-EEEE');
     expect((await agent.robonet(['federation', '--json'])).code).toBe(0);
   });

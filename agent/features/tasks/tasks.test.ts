@@ -317,7 +317,7 @@ it('a preferred node that is slow for a moment still gets it; one that is silent
     );
     return [ranked[0]?.node.name === 'shed', deciding];
   };
-  expect(await placed(1_000)).toEqual([true, 'what was preferred']);
+  expect(await placed(1_000)).toEqual([true, 'matches the preference']);
   expect(await placed(Infinity)).toEqual([false, expect.stringContaining('shed is unresponsive')]);
 });
 

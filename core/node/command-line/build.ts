@@ -27,22 +27,22 @@ export class ParseStop extends Error {
 
 /** Options every verb of both programs understands. */
 export const globalOptions: readonly OptionSpec[] = [
-  { flags: '--json', text: 'one JSON document on stdout (a stream: one per line); errors too' },
-  { flags: '--no-color', text: 'never colour (also: NO_COLOR=1)' },
-  { flags: '-q, --quiet', text: 'only data and errors', conflicts: ['verbose'] },
-  { flags: '-v, --verbose', text: 'say more on stderr, with stack traces on errors' },
+  { flags: '--json', text: 'print JSON on stdout, including errors (streams: one document per line)' },
+  { flags: '--no-color', text: 'disable colour (also: NO_COLOR=1)' },
+  { flags: '-q, --quiet', text: 'print only data and errors', conflicts: ['verbose'] },
+  { flags: '-v, --verbose', text: 'print details and stack traces on stderr' },
 ];
 
 const exitMeanings: ReadonlyMap<ExitCode, string> = new Map<ExitCode, string>([
   [EXIT.ok, 'done'],
   [EXIT.failed, 'failed'],
-  [EXIT.partlyFailed, 'some failed, the others are done'],
-  [EXIT.usage, 'the command line was not understood'],
-  [EXIT.badInput, 'a file or value given was wrong'],
-  [EXIT.unavailable, 'something needed is not there'],
-  [EXIT.tryAgain, 'not now: try again'],
+  [EXIT.partlyFailed, 'some failed, the rest succeeded'],
+  [EXIT.usage, 'invalid command line'],
+  [EXIT.badInput, 'a file or value is invalid'],
+  [EXIT.unavailable, 'something required is unavailable'],
+  [EXIT.tryAgain, 'temporary failure: try again'],
   [EXIT.notPermitted, 'not permitted'],
-  [EXIT.badConfiguration, 'the configuration is wrong'],
+  [EXIT.badConfiguration, 'the configuration is invalid'],
   [EXIT.interrupted, 'interrupted'],
 ]);
 
@@ -62,7 +62,7 @@ export function buildCommand(spec: ProgramSpec, choose: (chosen: Chosen) => void
   fill(root, spec, choose);
   root.addHelpText('before', () => (spec.everyday === undefined ? '' : ['Everyday commands:', ...exampleLines(spec.everyday), ''].join('\n')));
   for (const option of globalOptions) addOption(root, option);
-  root.helpCommand('help [verb]', 'show help for a verb');
+  root.helpCommand('help [verb]', 'show help for a command');
   root.version(spec.version, '-V, --version', 'print the version');
   return root;
 }
@@ -119,7 +119,7 @@ function exampleLines(examples: NonNullable<VerbSpec['examples']>): readonly str
 
 function helpTail(spec: VerbSpec): string {
   const examples = spec.examples ?? [];
-  const exits = new Map<ExitCode, string>([[EXIT.ok, 'done'], ...(spec.exits ?? []), [EXIT.usage, 'the command line was not understood']]);
+  const exits = new Map<ExitCode, string>([[EXIT.ok, 'done'], ...(spec.exits ?? []), [EXIT.usage, 'invalid command line']]);
   const lines: string[] = [];
   if (examples.length > 0) lines.push('', 'Examples:', ...exampleLines(examples));
   if (spec.run !== undefined || spec.verbs === undefined) {

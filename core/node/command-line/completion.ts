@@ -17,11 +17,11 @@ export const completionShells = ['bash', 'zsh', 'fish', 'powershell'] as const;
 export function completionVerb(program: string): VerbSpec {
   return {
     name: 'completion',
-    summary: 'print a script that teaches a shell to complete this program',
+    summary: 'print a shell completion script',
     arguments: [{ form: '<shell>', text: 'which shell', choices: completionShells }],
     examples: [
-      [`source <(${program} completion bash)`, 'complete in this shell, now'],
-      [`${program} completion fish > ~/.config/fish/completions/${program}.fish`, 'complete in every fish from now on'],
+      [`source <(${program} completion bash)`, 'enable completion in this shell'],
+      [`${program} completion fish > ~/.config/fish/completions/${program}.fish`, 'enable completion in every new fish shell'],
     ],
     run: () => EXIT.ok,
   };

@@ -8,7 +8,8 @@ export function nameFlag(error: unknown, verb: VerbSpec | undefined, argv: reado
   const [, path, problem] = /^invalid ([\w.]+): (.+)$/s.exec(error.message) ?? [];
   if (path === undefined || problem === undefined) return error;
   const flag = flagFor(path, typedFlags(verb, argv));
-  if (flag === undefined) return new Fault('RN-AGENT-008', `invalid ${path.replace(/(?<=[a-z])(Ms|Bytes)$/, '')}: ${problem}`, { next: error.next, cause: error });
+  if (flag === undefined)
+    return new Fault('RN-AGENT-008', `invalid ${path.replace(/(?<=[a-z])(Ms|Bytes)$/, '')}: ${problem}`, { next: error.next, cause: error });
   const message = problem.startsWith('expected ') ? `${flag} must be ${problem.slice('expected '.length)}` : `invalid ${flag}: ${problem}`;
   return new Fault('RN-AGENT-008', message, { next: `Correct ${flag} and run the command again.`, cause: error });
 }

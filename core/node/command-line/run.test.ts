@@ -208,7 +208,7 @@ describe('a program', () => {
     for (const line of ['--json', 'group --json']) {
       const { code, out, err } = await run(line);
       expect([code, err]).toEqual([EXIT.usage, '']);
-      expect(JSON.parse(out)).toMatchObject({ type: 'error', error: { code: 'RN-CLI-001', message: 'a verb is missing' } });
+      expect(JSON.parse(out)).toMatchObject({ type: 'error', error: { code: 'RN-CLI-001', message: 'a command is missing' } });
     }
   });
 
@@ -243,7 +243,14 @@ describe('completion', () => {
       console.log = write;
     }
     expect(answers).toEqual(
-      expect.arrayContaining(['greet\tgreet somebody', '--dry-run\tsay what would be done, and do nothing', 'alice\t', 'alfred\t', '10.0.0.1\t', '10.0.0.2\t']),
+      expect.arrayContaining([
+        'greet\tgreet somebody',
+        '--dry-run\tshow what would be done, without doing it',
+        'alice\t',
+        'alfred\t',
+        '10.0.0.1\t',
+        '10.0.0.2\t',
+      ]),
     );
   });
 

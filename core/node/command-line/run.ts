@@ -73,7 +73,7 @@ export async function runProgram(spec: ProgramSpec, io: ProgramIo): Promise<numb
 
 /** A program or a group of verbs was called without one of its verbs: people get the help, scripts an error. */
 function withoutVerb(spec: ProgramSpec, help: string, output: Output, io: ProgramIo): ExitCode {
-  if (output.json) return reportError(new Fault('RN-CLI-001', 'a verb is missing'), output, spec.name);
+  if (output.json) return reportError(new Fault('RN-CLI-001', 'a command is missing'), output, spec.name);
   io.stderr.write(help);
   return EXIT.usage;
 }

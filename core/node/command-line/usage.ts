@@ -21,15 +21,12 @@ export function usageFault(error: unknown, spec: ProgramSpec, argv: readonly str
   const reading = `${isForOthers ? 'put -- in front of the command, or ' : ''}run \`${path} --help\``;
   const known =
     stop.code === 'commander.unknownCommand'
-      ? `; verbs are: ${knownWords(command)
+      ? `; commands are: ${knownWords(command)
           .verbs.filter((verb) => verb !== 'help')
           .join(', ')}`
       : '';
   return new Fault('RN-CLI-001', `${sentence}${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`, {
-    next:
-      suggestion === undefined
-        ? `${reading.replace(/^./, (letter) => letter.toUpperCase())} for what is understood${known}.`
-        : `Try ${suggestion}, or ${reading}.`,
+    next: suggestion === undefined ? `${reading.replace(/^./, (letter) => letter.toUpperCase())} for usage${known}.` : `Try ${suggestion}, or ${reading}.`,
     cause: spec.name,
   });
 }
@@ -65,8 +62,8 @@ export function foreignFault(verb: VerbSpec, words: readonly string[], argv: rea
   const from = first === undefined ? end : argv.indexOf(first);
   const word = argv.slice(from, end).find((each) => /^-\w$/.test(each));
   if (word === undefined) return undefined;
-  return new Fault('RN-CLI-001', `'${word}' could be an option of ${String(first)}, too`, {
-    next: 'Put -- in front of the command: what stands behind it belongs to it.',
+  return new Fault('RN-CLI-001', `'${word}' could also be an option of ${String(first)}`, {
+    next: 'Put -- in front of the command. Everything after it is passed to the command.',
   });
 }
 

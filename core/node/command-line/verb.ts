@@ -79,7 +79,7 @@ export interface ProgramSpec extends VerbSpec {
 }
 
 /** `--dry-run`, the same words everywhere. */
-export const dryRunOption: OptionSpec = { flags: '--dry-run', text: 'say what would be done, and do nothing' };
+export const dryRunOption: OptionSpec = { flags: '--dry-run', text: 'show what would be done, without doing it' };
 
 /** Verbs or options of one topic: `--help` shows them together, under this heading. */
 export function under<Item extends VerbSpec | OptionSpec>(topic: string, items: readonly Item[]): readonly Item[] {

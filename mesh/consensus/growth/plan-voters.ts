@@ -61,7 +61,7 @@ export function planVoters(members: readonly Candidate[], circumstances: Circums
   const { voters: ids, coming, dayMs, grownMs } = circumstances;
   const known = new Map(members.map((member) => [member.id, member]));
   const stuck = coming.filter((id) => (known.get(id)?.awayMs ?? 0) >= dayMs / 24).slice(0, 1);
-  if (stuck.length > 0) return { kind: 'take', ids: stuck, why: 'it went away before it could vote' };
+  if (stuck.length > 0) return { kind: 'take', ids: stuck, why: 'it went offline before it could vote' };
   // One step at a time.
   if (coming.length > 0) return null;
   const voters = ids.flatMap((id) => known.get(id) ?? []);
@@ -72,8 +72,7 @@ export function planVoters(members: readonly Candidate[], circumstances: Circums
   };
   const count = ids.length;
   const leaving = voters.find(({ isLeaving, awayMs }) => isLeaving && awayMs === 0);
-  const handOver =
-    leaving === undefined ? null : (successorOf(count, spares.length, grow) ?? farewellOf(leaving, voters, circumstances, 'it is taken out of service'));
+  const handOver = leaving === undefined ? null : (successorOf(count, spares.length, grow) ?? farewellOf(leaving, voters, circumstances, 'it is drained'));
   if (handOver !== null) return handOver;
   const alwaysOn = spares.filter(({ sleeps }) => !sleeps);
   const relief = replaceSleeper(voters, alwaysOn, circumstances);
@@ -112,7 +111,7 @@ function replaceSleeper(voters: readonly Candidate[], alwaysOn: readonly Candida
 /** An odd number can lose more than the even one below it: where somebody can follow, the successor votes first. */
 function successorOf(count: number, spareCount: number, grow: (by: number, why: string) => VoterStep): VoterStep {
   const mayFollow = count % 2 === 1 && count < CONFIG_LIMITS.votersMax && spareCount > 0;
-  return mayFollow ? grow(count === 1 && spareCount > 1 ? 2 : 1, 'another voter is taken out of service') : null;
+  return mayFollow ? grow(count === 1 && spareCount > 1 ? 2 : 1, 'another voter is drained') : null;
 }
 
 /** It goes as soon as the others can decide without it. */
@@ -131,9 +130,9 @@ export function isEligible(member: Candidate | undefined, { scoreMin, ageMs, day
 
 /** Why a voter should not be one any more. */
 function faultOf({ score, steadyMs, awayMs, isLeaving, isVerified }: Candidate, { scoreMin, dayMs }: Circumstances): string | undefined {
-  if (awayMs >= dayMs / 24) return 'has been away for long';
-  if (awayMs > 0 && isLeaving) return 'was switched off while it was taken out of service';
-  return !isVerified && score < Math.min(LIMITS.scoreMin, scoreMin) && score > 0 && steadyMs >= dayMs ? 'is not trusted any longer' : undefined;
+  if (awayMs >= dayMs / 24) return 'has been offline for a long time';
+  if (awayMs > 0 && isLeaving) return 'was switched off while drained';
+  return !isVerified && score < Math.min(LIMITS.scoreMin, scoreMin) && score > 0 && steadyMs >= dayMs ? 'is no longer trusted' : undefined;
 }
 
 /** Prefers machines that stay on, then places without a voter, then higher trust. Ties go to the lower id. */

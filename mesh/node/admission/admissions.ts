@@ -89,7 +89,7 @@ export class Admissions {
     const mesh = this.#node.mesh;
     const { session } = context;
     if (mesh === null) return rejection('MESH_MISMATCH', 'this node is in no mesh');
-    if (!this.mayAdmit) return rejection('QUORUM_UNREACHABLE', 'only a voter that knows the leader can admit');
+    if (!this.mayAdmit) return rejection('QUORUM_UNREACHABLE', 'only a voter connected to the leader can admit nodes');
     const tokenId = session.tokenId;
     const waiting = this.lobby.entries.find((entry) => bytesEqual(entry.aid, peer.aid));
     const decision = decideAdmission(
@@ -175,7 +175,7 @@ export class Admissions {
     const told = context.payload?.name ?? '';
     const sameMachine = known === undefined ? this.lobby.entries.filter(({ machine }) => machine === context.machine).length : 0;
     if (sameMachine >= ADMISSION_LIMITS.lobbyPerMachineMax)
-      return rejection('LOBBY_FULL', `${sameMachine} identities of the machine ${context.machine} already wait`);
+      return rejection('LOBBY_FULL', `${sameMachine} identities from the machine ${context.machine} are already waiting`);
     const request = {
       aid: peer.aid,
       name: known?.name ?? (isNodeName(told) ? told : nodeNameOf(told)),
@@ -185,13 +185,13 @@ export class Admissions {
       capabilities: known?.capabilities ?? new Uint8Array(0),
     };
     const standing = this.lobby.enter(request, this.#node.now);
-    if (standing.kind === 'full') return { ...rejection('LOBBY_FULL', 'too many machines already wait'), retryAfterMs: standing.retryAfterMs };
+    if (standing.kind === 'full') return { ...rejection('LOBBY_FULL', 'too many machines are already waiting'), retryAfterMs: standing.retryAfterMs };
     context.lobby = 'host';
     // One connection per identity, here too: the newest counts, the one before may be dead without our knowing.
     const former = this.lobbySessions.get(peer.text);
     this.lobbySessions.set(peer.text, session);
     if (former !== undefined) {
-      former.refuse(rejection('DUP_CONN', 'it waits over a newer connection'));
+      former.refuse(rejection('DUP_CONN', 'it is waiting on a newer connection'));
       this.#node.touched.add(former);
     }
     const accept: Accept = {
@@ -231,7 +231,7 @@ export class Admissions {
     if (mesh.log.isVoter(self.text) || lobby.entries.length === 0) return;
     for (const { aid } of [...lobby.entries]) lobby.remove(aid);
     for (const session of [...lobbySessions.values()]) {
-      session.refuse(rejection('QUORUM_UNREACHABLE', 'this node is no voter any more'));
+      session.refuse(rejection('QUORUM_UNREACHABLE', 'this node is no longer a voter'));
       this.#node.touched.add(session);
     }
   }
@@ -297,7 +297,7 @@ export class Admissions {
     if (governedAs(change) === null) return this.#deps.proposals.commit(change, (failed) => answer(failed, null));
     // Whoever asks for a voter signs for it.
     if (id < 0 && mesh.electorate.voters.length > 1)
-      return this.#node.refuse(id, 'RN-MESH-030', `an invitation for a voter is made at a voter: run it at ${this.#node.nameOf(this.#node.self.text)}`);
+      return this.#node.refuse(id, 'RN-MESH-030', `only a voter can invite a voter: run the command on ${this.#node.nameOf(this.#node.self.text)}`);
     // A person at another node is none at this one (ADR 0020).
     this.#deps.requests.propose(orderOf(change, 'token-voter'), '', { person: id >= 0, done: answer });
   }
@@ -309,10 +309,10 @@ export class Admissions {
       return this.#node.refuse(
         id,
         'RN-MESH-027',
-        `closing ${old.name} takes the approval of other voters: first \`robonet node close ${old.name} --replaced-by\` with the identity of the machine that waits`,
+        `closing ${old.name} needs the approval of other voters: first run \`robonet node close ${old.name} --replaced-by\` with the identity of the waiting machine`,
       );
     if (old !== null && id < 0)
-      return this.#node.refuse(id, 'RN-MESH-027', `closing ${old.name} is decided at ${this.#node.nameOf(this.#node.self.text)}: approve the machine there`);
+      return this.#node.refuse(id, 'RN-MESH-027', `closing ${old.name} must be done on ${this.#node.nameOf(this.#node.self.text)}: approve the machine there`);
     const closable = old === null ? null : decideClosing(mesh.registry, old.aid, null, this.#node.self.aid);
     if (closable?.kind === 'refuse') return this.#node.refuse(id, 'RN-MESH-027', closable.why);
     const suspended = findSuspended(mesh.registry, typed);
@@ -334,7 +334,7 @@ export class Admissions {
     const decision = this.lobby.approve(typed, mesh.version >= 2 ? by : this.#node.self.aid, this.#node.now);
     if (decision.kind === 'incomplete') return this.#node.refuse(id, 'RN-MESH-026', decision.why);
     if (decision.kind === 'mismatch') {
-      this.#node.event('APPROVAL_MISMATCH', 'warning', `somebody approved ${decision.fingerprint}, but no waiting machine has this fingerprint`, null, null, {
+      this.#node.event('APPROVAL_MISMATCH', 'warning', `${decision.fingerprint} was approved, but no waiting machine has this fingerprint`, null, null, {
         fingerprint: decision.fingerprint,
         waiting: decision.waiting,
       });
@@ -438,7 +438,7 @@ export class Admissions {
     this.#node.event(
       'SYBIL_SUSPECTED',
       'critical',
-      `${identities} strange identities asked to join from ${from}; ${turnedAway} attempts were turned away. None has any right here; approve none whose fingerprint you have not read from its own screen`,
+      `${identities} unknown identities asked to join from ${from}; ${turnedAway} attempts were refused. None was admitted. Approve only a fingerprint that you have read on the machine itself`,
       null,
       addresses[0] ?? null,
       { mac, identities, turnedAway, firstAt: Math.floor(firstAt), lastAt: Math.floor(lastAt), addresses: addresses.join(' ') },
@@ -455,7 +455,7 @@ export class Admissions {
       if (context.lobby === 'host' && context.session.peer !== null) this.lobby.renew(context.session.peer.aid, this.#node.now);
     this.#maybeCloseLobby();
     for (const entry of this.lobby.expire(this.#node.now)) {
-      this.#node.event('ADMIT_EXPIRED', 'notice', `${entry.name} (${entry.fingerprint}) no longer waits`, aidText(entry.aid), entry.address);
+      this.#node.event('ADMIT_EXPIRED', 'notice', `${entry.name} (${entry.fingerprint}) is no longer waiting`, aidText(entry.aid), entry.address);
       this.gossipRequests();
     }
     for (const group of this.#deps.connections.strangers.tick(this.#node.now)) this.#onStrangers(group);

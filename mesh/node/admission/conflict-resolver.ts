@@ -42,7 +42,7 @@ export class ConflictResolver {
       // Its history may be frozen in others' eyes alone, so what this voter sees of it does not matter.
       return this.#decide(id, member, null, null);
     }
-    if (contest === undefined) return this.#node.refuse(id, 'RN-MESH-047', `nobody has seen ${member.name} on two machines`);
+    if (contest === undefined) return this.#node.refuse(id, 'RN-MESH-047', `no node has seen ${member.name} on two machines`);
     const holder = findHolder(contest, copy);
     if (holder === undefined)
       return this.#node.refuse(
@@ -53,7 +53,7 @@ export class ConflictResolver {
     const original = contest.holders.find((other) => other !== holder) ?? holder;
     const machines = { copy: holder.digest, original: original.digest };
     if (member.text === this.#node.self.text && this.#deps.copies.weAre(machines) === 'copy')
-      return this.#node.refuse(id, 'RN-MESH-046', 'this very machine would be the copy; give the command on the machine that is to stay');
+      return this.#node.refuse(id, 'RN-MESH-046', 'this machine would be the copy; run the command on the machine that you want to keep');
     this.#decide(id, member, machines, { name: member.name, copy: bootName(holder.meaning) });
   }
 

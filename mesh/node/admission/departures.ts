@@ -83,7 +83,7 @@ export class Departures {
   bar(id: number, who: string, reason: string, mesh: MeshState): void {
     const member = mesh.find(who);
     const aid = member?.aid ?? parseAid(who.trim());
-    if (aid === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"; an identity that is none is named in full, rn1…`);
+    if (aid === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"; for a non-member, give the full identity (rn1…)`);
     const text = aidText(aid);
     const binding = this.#node.peers.get(text)?.established?.binding;
     this.#deps.requests.decide(
@@ -113,7 +113,7 @@ export class Departures {
       return this.#node.refuse(
         id,
         'RN-MESH-020',
-        barred === undefined ? `nobody called "${who}" is barred` : `${found.length} barred identities are called "${who}"; give a fingerprint`,
+        barred === undefined ? `no barred node is called "${who}"` : `${found.length} barred identities are called "${who}"; give a fingerprint`,
       );
     const value = { aid: aidText(barred.aid), name: barred.name, fingerprint: barred.fingerprint };
     this.#deps.requests.decide(id, { kind: 'unbar', aid: barred.aid, by: this.#node.self.aid, certificate: null }, value);
@@ -125,7 +125,7 @@ export class Departures {
     if (votersLost) return this.#abandon(id, mesh);
     const others = mesh.registry.members.size - 1;
     if (mesh.log.isVoter(this.#node.self.text) && mesh.log.config.voters.length > 1)
-      return this.#node.refuse(id, 'RN-MESH-027', 'this node has a vote; `robonet node drain` hands it on, `robonet voters remove` takes it');
+      return this.#node.refuse(id, 'RN-MESH-027', 'this node is a voter; first run `robonet node drain` or `robonet voters remove` for it');
     if (mesh.log.decides) {
       if (others > 0) return this.#node.refuse(id, 'RN-MESH-027', `this node is the only voter, and ${others} other members remain`);
       return this.#left(id);
@@ -146,9 +146,8 @@ export class Departures {
   /** Nobody there to write it down: we go, and the mesh may see us as down until somebody forgets us. */
   /** A mesh that has lost most of its voters for good can decide nothing, not even who leaves it. */
   #abandon(id: number, mesh: MeshState): void {
-    if (this.#deps.proposals.hasQuorum(mesh))
-      return this.#node.refuse(id, 'RN-MESH-027', 'enough voters can be reached: nothing is lost, leave without `--voters-lost`');
-    this.#leftUnrecorded(id, `the owner says that its voters will not come back (${this.#deps.proposals.noLeaderWords(mesh)})`);
+    if (this.#deps.proposals.hasQuorum(mesh)) return this.#node.refuse(id, 'RN-MESH-027', 'enough voters are reachable; leave without `--voters-lost`');
+    this.#leftUnrecorded(id, `the owner declared its voters lost (${this.#deps.proposals.noLeaderWords(mesh)})`);
   }
 
   /** Nobody there to write it down: we go, and the mesh may see us as down until somebody forgets us. */
@@ -156,7 +155,7 @@ export class Departures {
     this.#node.event(
       'LEFT_UNRECORDED',
       'warning',
-      `left the mesh, but ${why}; the others may list this node until it is forgotten there`,
+      `left the mesh, but ${why}; other members may list this node until you run \`robonet node forget\` there`,
       this.#node.self.text,
       null,
     );
@@ -189,7 +188,7 @@ export class Departures {
     this.#node.setMesh(null);
     this.#node.peers.clear();
     this.#node.health.markStopping();
-    this.#node.event('LEFT', 'notice', 'left the mesh; this machine goes on with a new identity', this.#node.self.text, null);
+    this.#node.event('LEFT', 'notice', 'left the mesh; this machine continues with a new identity', this.#node.self.text, null);
     this.#node.fx.persist({ kind: 'forget-mesh' });
     this.#node.fx.reply({ id, kind: 'done', value: null });
   }

@@ -28,7 +28,7 @@ export class Founding {
 
   found(id: number, options: FoundOptions): void {
     if (this.#node.mesh !== null) return this.#node.refuse(id, 'RN-MESH-004', `this node belongs to the mesh "${this.#node.mesh.mesh.genesis.name}"`);
-    if (this.#deps.joining.joiner !== null) this.#deps.joining.endJoin({ code: 'RN-MESH-032', text: 'a mesh was founded instead' });
+    if (this.#deps.joining.joiner !== null) this.#deps.joining.endJoin({ code: 'RN-MESH-032', text: 'a mesh was created instead' });
     const { self } = this.#node;
     const choices = {
       name: options.name,

@@ -104,11 +104,11 @@ export class HandshakeChecks {
     if (known === undefined) return undefined;
     const where = addressText(session.remote);
     if (known.kind === 'reflected') {
-      this.#node.incident('HANDSHAKE_REFLECTED', 'warning', `${where} sends this node's own handshake back to it; it was refused`, session.source, null);
+      this.#node.incident('HANDSHAKE_REFLECTED', 'warning', `${where} reflected this node's own handshake; it was refused`, session.source, null);
       return rejection('HS_FAIL', 'our own handshake came back to us');
     }
     const { at, source } = known.first;
-    const text = `a handshake that was recorded earlier is replayed from ${where}; it was made with ${source} ${Math.round((this.#node.now.wall - at) / 1_000)} s ago, and was refused now`;
+    const text = `refused a replayed handshake from ${where}; it was first made with ${source} ${Math.round((this.#node.now.wall - at) / 1_000)} s ago`;
     this.#node.incident('HANDSHAKE_REPLAYED', 'warning', text, session.source, null, { firstAt: Math.floor(at), firstSource: source });
     return rejection('HS_FAIL', 'a recorded handshake is replayed');
   }
@@ -120,8 +120,8 @@ export class HandshakeChecks {
     if (local === null || seenAt === undefined || isRelayed(seenAt, local.host) !== true) return null;
     const who = this.#node.nameOf(peer.text);
     const why = session.initiator
-      ? `${who} answered the dial to ${session.remote.host}, but was reached from ${seenAt}, which is not this node (${local.host}): somebody in between passes the handshake on`
-      : `${who} dialled ${seenAt}, which is not this node (${local.host}), and arrives from ${session.remote.host}: somebody in between passes the handshake on`;
+      ? `${who} answered at ${session.remote.host}, but saw the connection come from ${seenAt} instead of this node (${local.host}): something is relaying the handshake`
+      : `${who} dialled ${seenAt} instead of this node (${local.host}), and arrives from ${session.remote.host}: something is relaying the handshake`;
     this.#node.incident('RELAY_SUSPECTED', 'warning', `${why}; the connection was refused`, session.source, peer.text, { seenAt, local: local.host });
     return why;
   }
@@ -136,7 +136,7 @@ export class HandshakeChecks {
     const outdated = this.#checkVersion(session);
     if (outdated !== undefined) return outdated;
     if (hello.mode !== 1) return { kind: 'go', psk: null, answerTag: meshTag };
-    if (!this.#deps.admission.mayAdmit) return rejection('QUORUM_UNREACHABLE', 'an invitation is answered by a voter that knows the leader');
+    if (!this.#deps.admission.mayAdmit) return rejection('QUORUM_UNREACHABLE', 'only a voter connected to the leader can accept an invitation');
     const judged = judgeTokenNumber(mesh.registry, hello.tokenId ?? new Uint8Array(8), this.#node.now.wall);
     if (judged.kind === 'refuse') return rejection(judged.code, judged.why);
     const psk = this.#deps.secrets.of(judged.token.text);
@@ -217,7 +217,7 @@ export class HandshakeChecks {
       this.#node.incident(
         'BARRED_SEEN',
         'critical',
-        `${removal.name}, which is barred, is at ${session.remote.host}: whoever has it is on this network. It was refused; find the machine and take it back, or rotate what it knew`,
+        `refused ${removal.name}, which is barred, at ${session.remote.host}: the machine is on this network. Find it, or rotate the secrets that it had`,
         peer.text,
         peer.text,
       );
@@ -267,14 +267,14 @@ export class HandshakeChecks {
     const standing = this.#node.peers.get(peer.text);
     if (standing?.trust.standing === 'convicted')
       return {
-        ...rejection('EQUIVOCATION', `${this.#node.nameOf(peer.text)} is convicted of saying two things in one place`),
+        ...rejection('EQUIVOCATION', `${this.#node.nameOf(peer.text)} is banned for signing conflicting statements`),
         evidence: this.#deps.evidence.shown(peer.text),
       };
     if (standing?.restriction === 'disconnect') return rejection('RATE_LIMIT', disconnectReason(this.#node.nameOf(peer.text)));
     const pause = (standing?.pausedUntil ?? 0) - this.#node.now.mono;
     if (pause > 0)
       return {
-        ...rejection('RATE_LIMIT', `${this.#node.nameOf(peer.text)} broke the protocol and waits another ${Math.ceil(pause / 1_000)} s`),
+        ...rejection('RATE_LIMIT', `${this.#node.nameOf(peer.text)} broke the protocol and is blocked for another ${Math.ceil(pause / 1_000)} s`),
         retryAfterMs: pause,
       };
     const copy = this.#deps.resolutions.refusalFor(peer);
@@ -282,7 +282,7 @@ export class HandshakeChecks {
     const verdict = judgePresentedRecord(this.#node.crypto, mesh.registry, peer.established, payload.record, voterKeys);
     if (verdict.kind === 'refuse' && verdict.code === 'IDENTITY_STALE') this.#deps.rotations.onOldKey(session, peer.aid, verdict.why);
     if (verdict.kind === 'refuse' && verdict.code === 'NOT_PERMITTED' && !mesh.registry.members.has(this.#node.self.text))
-      return rejection('QUORUM_UNREACHABLE', 'this node does not have the log up to its own admission, and cannot tell who is a member');
+      return rejection('QUORUM_UNREACHABLE', 'this node has not received the log up to its own admission, so it cannot verify members yet');
     if (verdict.kind === 'refuse') return rejection(verdict.code, verdict.why);
     if (verdict.by === 'ledger' || payload.record === null) return undefined;
     const record = verifyMembershipRecord(this.#node.crypto, payload.record, mesh.id, voterKeys);

@@ -126,7 +126,7 @@ export class Joining {
     }
     const { intent } = understood;
     const { mono } = this.#node.now;
-    if (this.#joiner !== null) this.endJoin({ code: 'RN-MESH-032', text: 'replaced by a newer wish to join' });
+    if (this.#joiner !== null) this.endJoin({ code: 'RN-MESH-032', text: 'replaced by a newer join request' });
     this.#node.health.clearRefusal();
     this.#joiner = new Joiner(intent, command, mono + LIMITS.joinMsMax);
     this.#node.fx.persist({ kind: 'document', name: 'intent', record: encodeIntent(options) });
@@ -156,7 +156,7 @@ export class Joining {
   #joinAmbiguous(): void {
     const tags = [...(this.#joiner?.tags ?? [])].sort().join(', ');
     this.#node.dials.clearHints();
-    this.endJoin({ code: 'RN-MESH-012', text: `${this.#joiner?.tags.size ?? 0} meshes are in sight (${tags})` });
+    this.endJoin({ code: 'RN-MESH-012', text: `found ${this.#joiner?.tags.size ?? 0} meshes (${tags})` });
   }
 
   #joinerTick(): void {

@@ -99,7 +99,7 @@ export class LobbyProtocol {
       this.#node.dials.addressOf(peer.text, remote, this.#node.now.mono);
       this.#node.dials.broken(peer.text, this.#node.now.mono);
     } else if (message.kind === 'admit-status' && (message.state === 'denied' || message.state === 'expired')) {
-      const text = message.state === 'denied' ? `the request was denied: ${message.reason ?? 'no reason given'}` : 'the request lapsed';
+      const text = message.state === 'denied' ? `the request was denied: ${message.reason ?? 'no reason given'}` : 'the request expired';
       this.#node.event('APPROVAL_DENIED', 'warning', text, peer.text, context.source);
       this.#node.health.markRefused(text);
       this.#deps.joining.endJoin({ code: 'RN-MESH-013', text });

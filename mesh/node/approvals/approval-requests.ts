@@ -181,8 +181,8 @@ export class ApprovalRequests {
     const able = electorate.voters.filter(({ aid }) => hasSay(order, aid, electorate));
     const up = able.filter(({ aid }) => this.isUp(aid));
     if (operationOf(order.operation)?.own === true || up.length >= needed) return undefined;
-    const without = able.length < voters ? `, ${voters - able.length} of them has no say in it` : '';
-    return `${order.operation} takes ${needed} of ${voters} voters${without}; ${up.length} can be reached now`;
+    const without = able.length < voters ? `, ${voters - able.length} of them cannot vote on it` : '';
+    return `${order.operation} needs ${needed} of ${voters} voters${without}; ${up.length} can be reached now`;
   }
 
   // ---- at the leader ---------------------------------------------------------------------------------------------------
@@ -190,7 +190,7 @@ export class ApprovalRequests {
   /** A member's signed request, at the leader. */
   submit(id: number, body: Uint8Array, mesh: MeshState): void {
     const entry = decodeRequestEntry(this.#node.crypto, body);
-    if (entry === undefined) return this.#node.refuse(id, 'RN-MESH-070', 'the request does not decode; are both of one version?');
+    if (entry === undefined) return this.#node.refuse(id, 'RN-MESH-070', 'the request cannot be read; check that both agents are the same version');
     this.#enter(entry, mesh, (failed) => {
       if (failed !== undefined) this.#node.refuse(id, failed.code, failed.text);
       else this.#node.fx.reply({ id, kind: 'done', value: null });
@@ -258,7 +258,7 @@ export class ApprovalRequests {
   tick(): void {
     for (const [number, { until, stands }] of [...this.#asked])
       if (!stands && this.#node.now.mono >= until)
-        this.#fail(number, 'RN-MESH-037', 'whether the request stands in the log is not known; look with `robonet requests` before you try again');
+        this.#fail(number, 'RN-MESH-037', 'the request may or may not have been recorded; check `robonet requests` before you try again');
   }
 }
 

@@ -152,7 +152,7 @@ export class Approver {
       this.#node.event(
         'APPROVAL_WANTED',
         'warning',
-        `${this.#node.nameOf(aidText(request.initiator))} wants to ${orderWords(mesh.ledger, order)}; a person decides (${why.join('; ')}): \`robonet approve ${requestText(request.id)}\` or \`robonet deny ${requestText(request.id)}\``,
+        `${this.#node.nameOf(aidText(request.initiator))} wants to ${orderWords(mesh.ledger, order)}; manual approval is needed (${why.join('; ')}): \`robonet approve ${requestText(request.id)}\` or \`robonet deny ${requestText(request.id)}\``,
         aidText(request.initiator),
         null,
         { request: number, operation: order.operation },
@@ -269,8 +269,7 @@ export class Approver {
   // ---- telling people --------------------------------------------------------------------------------------------------
 
   #tell(effect: ApprovalEffect, mesh: MeshState): void {
-    if (effect.kind === 'void')
-      return this.#node.event('LEDGER_IGNORED', 'warning', `an entry of the ledger (${effect.entry}) changes nothing: ${effect.why}`, null, null);
+    if (effect.kind === 'void') return this.#node.event('LEDGER_IGNORED', 'warning', `a log entry (${effect.entry}) had no effect: ${effect.why}`, null, null);
     const { request, order, decided } = effect.state;
     const by = aidText(request.initiator);
     // What one voter decides by its own word, or a member of itself, its effect tells.
@@ -287,7 +286,7 @@ export class Approver {
       case 'confirmed':
         return;
       case 'requested':
-        return this.#node.event('COMMAND_REQUESTED', 'notice', `approval is asked for: ${what}`, by, null, data);
+        return this.#node.event('COMMAND_REQUESTED', 'notice', `approval requested: ${what}`, by, null, data);
       case 'certified':
         return this.#node.event('COMMAND_APPROVED', 'notice', `approved by ${names}: ${what}`, by, null, data);
       case 'vetoed':
@@ -321,31 +320,31 @@ export class Approver {
   #answerable(typed: string, approves: boolean, mesh: MeshState): RequestState | Refusal {
     const state = findRequest(mesh.approvals, typed);
     if (state === undefined) return { code: 'RN-MESH-073', text: `no request begins with "${typed}"` };
-    if (state === 'several') return { code: 'RN-MESH-073', text: `several requests begin with "${typed}": type more of it` };
+    if (state === 'several') return { code: 'RN-MESH-073', text: `several requests begin with "${typed}"; give more of the id` };
     const { electorate } = mesh;
     const phase = phaseAt(state, this.#openFor(state.request.id));
     const number = requestText(state.request.id);
     const no = (text: string): Refusal => ({ code: 'RN-MESH-074', text });
-    if (phase !== 'open') return no(`request ${number} is settled: ${PHASE_WORDS[phase]}`);
+    if (phase !== 'open') return no(`request ${number} has ended: ${PHASE_WORDS[phase]}`);
     if (voterOf(electorate, this.#node.self.aid) === undefined)
-      return no(`this node has no vote; answer at ${electorate.voters.map(({ aid }) => this.#node.nameOf(aidText(aid))).join(', ')}`);
-    if (!hasSay(state.order, this.#node.self.aid, electorate)) return no(`request ${number} is against this node, which has no say in it`);
+      return no(`this node is not a voter; answer on ${electorate.voters.map(({ aid }) => this.#node.nameOf(aidText(aid))).join(', ')}`);
+    if (!hasSay(state.order, this.#node.self.aid, electorate)) return no(`request ${number} is against this node, which cannot vote on it`);
     const own = this.#decisionsOn(state, mesh).find(({ voter }) => bytesEqual(voter, this.#node.self.aid));
     if (own === undefined || (own.approves && !approves)) return state;
     if (!own.approves) return no(`request ${number} was denied here already`);
     return no(
       bytesEqual(state.request.host, this.#node.self.aid)
-        ? `request ${number} was asked here, which counts as this node's approval; the others have to come from other voters`
+        ? `request ${number} was made on this node, which counts as its approval; other voters must give the rest`
         : `request ${number} was approved here already`,
     );
   }
 }
 
 const PHASE_WORDS: Readonly<Record<Phase, string>> = {
-  open: 'it waits',
+  open: 'it is pending',
   certified: 'it was approved and is being carried out',
   vetoed: 'it was denied',
   expired: 'it was not approved in time',
   done: 'it was approved and is done',
-  stopped: 'it was approved and ended without being done everywhere',
+  stopped: 'it was approved, but did not complete on every node',
 };

@@ -111,7 +111,7 @@ export class LeaderWatch {
     this.#node.event(
       'LEADER_DISTRUSTED',
       'warning',
-      `${this.#node.nameOf(leader)} leads and keeps what was asked or approved out of the log; this voter does not follow it for ${LIMITS.leaderIgnoredMs / 1_000} s, so that another one can lead`,
+      `the leader ${this.#node.nameOf(leader)} is withholding requests or approvals from the log; this voter ignores it for ${LIMITS.leaderIgnoredMs / 1_000} s so that another can be elected`,
       leader,
       null,
     );

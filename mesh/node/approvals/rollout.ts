@@ -39,7 +39,7 @@ const AFTER = '.after';
 const RESULTS = ['done', 'failed', 'refused'] as const;
 /** How often a step that waits checks whether it can start. */
 const RECHECK_MS = 500;
-const BUSY = 'too many calls are under way here';
+const BUSY = 'too many requests are in progress on this node';
 
 interface Dependencies {
   readonly gossip: GossipRouter;
@@ -133,7 +133,7 @@ export class Rollout {
           ? this.#call(turn.state, AFTER)
           : this.#tell(turn.state, 'failed', 'the node stopped before it was done');
       case 'refuse':
-        this.#node.event('COMMAND_REFUSED', 'warning', `this node does not carry out ${turn.state.order.operation}: ${turn.why}`, self.text, null);
+        this.#node.event('COMMAND_REFUSED', 'warning', `this node refuses to run ${turn.state.order.operation}: ${turn.why}`, self.text, null);
         return this.#tell(turn.state, 'refused', turn.why);
       case 'execute':
         if (runsConcurrently(mesh.electorate) && !this.#isCaughtUp(mesh)) return;
@@ -164,7 +164,7 @@ export class Rollout {
     if (call === undefined) return this.#onActed({ code: 'BUSY', text: BUSY }, BUSY);
     this.#acting = call;
     if (part === '')
-      this.#node.event('COMMAND_TURN', 'notice', `it is this node's turn: ${order.operation}`, this.#node.self.text, null, { request: hex(request.id) });
+      this.#node.event('COMMAND_TURN', 'notice', `starting on this node: ${order.operation}`, this.#node.self.text, null, { request: hex(request.id) });
     this.#node.fx.call({
       call,
       from: aidText(request.initiator),

@@ -22,7 +22,7 @@ import type { IdentityConflicts } from './identity-conflicts.ts';
 import type { KnownCopies } from './known-copies.ts';
 
 /** What `status` shows where nobody can prove it to this machine. */
-const SAID_TO_BE_COPY = 'the others say that the owner has settled that this machine is the copy; if that is so, `robonet leave` makes it a new one';
+const SAID_TO_BE_COPY = 'other members report that the owner declared this machine the copy; if so, run `robonet leave` to give it a new identity';
 
 interface Dependencies {
   readonly access: PeerAccess;
@@ -213,7 +213,7 @@ export class ConflictResolutions {
     if (this.#node.health.stopping) return;
     const peers = [...this.#node.peers.values()].flatMap((peer) => this.#node.dials.addressesOf(peer.text).map(({ host, port }) => `${host}:${port}`));
     const tag = this.#node.mesh === null ? null : hex(this.#node.mesh.tag);
-    this.#node.event('IDENTITY_GIVEN_UP', 'critical', `${why}; it goes on with a new identity and asks to be let in`, this.#node.self.text, null);
+    this.#node.event('IDENTITY_GIVEN_UP', 'critical', `${why}; it continues with a new identity and asks to join`, this.#node.self.text, null);
     for (const { session } of [...this.#node.contexts.values()]) {
       session.disconnected('this machine gives up its identity');
       this.#node.fx.close(session.id);

@@ -135,13 +135,7 @@ export class EvidenceRegistry {
     const verdict = verifyProof(this.#node.crypto, decoded);
     if (verdict.kind === 'refused') {
       if (from !== null)
-        this.#node.incident(
-          'EVIDENCE_REFUSED',
-          'notice',
-          `${this.#node.nameOf(from.text)} brought a proof that proves nothing: ${verdict.why}`,
-          from.text,
-          from.text,
-        );
+        this.#node.incident('EVIDENCE_REFUSED', 'notice', `${this.#node.nameOf(from.text)} sent an invalid proof: ${verdict.why}`, from.text, from.text);
       return false;
     }
     const known = own ? this.#node.self.established : this.#node.peers.get(text)?.established;
@@ -167,7 +161,7 @@ export class EvidenceRegistry {
       this.#node.event(
         'EQUIVOCATION',
         'critical',
-        `${this.#node.nameOf(text)}: ${why} (${told}); its identity is worth nothing any more, and every member refuses it. \`robonet leave\` on that machine makes it a new one`,
+        `${this.#node.nameOf(text)}: ${why} (${told}); every member now refuses this identity. Run \`robonet leave\` on that machine to give it a new one`,
         text,
         null,
         {
@@ -178,7 +172,7 @@ export class EvidenceRegistry {
       );
     if (text === this.#node.self.text) {
       this.#node.health.markRefused(
-        `this identity is convicted: ${why}. A running copy of this machine was restored, or its key is in other hands; \`robonet leave\` makes it a new one`,
+        `this identity is convicted: ${why}. A snapshot of this running machine was restored, or its key was stolen; run \`robonet leave\` to get a new identity`,
       );
       return;
     }

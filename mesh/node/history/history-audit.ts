@@ -73,7 +73,7 @@ export class HistoryAudit {
     this.#node.event(
       'PAST_DAMAGED',
       'critical',
-      `${text}; the file is kept as it was found (statements.journal.corrupt-…), the node goes on without that entry and reports it to its peers, who trust it less (${damageClass(damage.kind)})`,
+      `${text}; the file is kept as statements.journal.corrupt-…; the node continues without that entry and reports it to its peers, which lower its trust (${damageClass(damage.kind)})`,
       self.text,
       null,
       dataOf(damage),
@@ -104,7 +104,7 @@ export class HistoryAudit {
     this.#node.event(
       'LEDGER_CUT',
       'warning',
-      `${name} has come back with ${commit} entries of the mesh's log, and had ${held}: its card was put back, or somebody deleted or edited the log there; it gets the rest again`,
+      `${name} came back with ${commit} log entries, but had ${held}: its card was restored, or its log was deleted or edited; it will fetch the rest again`,
       peer.text,
       null,
       { entries: commit, held, signed: root?.commit ?? null },
@@ -137,7 +137,7 @@ export class HistoryAudit {
     const isFree = peer.newcomer || (breakClass === 'B1' && peer.lossDeclared);
     this.#deps.evidence.keep(breakClass, peer.aid, [object, ...halvesOf(peer, unexplained?.held ?? null)], why, name);
     if (!isFree) this.#deps.penalties.break(peer, breakClass, why);
-    this.#tellOf(peer, breakClass, isFree ? `${why}, which costs it nothing here` : why, { ...dataOf(damage), evidence: name });
+    this.#tellOf(peer, breakClass, isFree ? `${why}; its trust is unaffected` : why, { ...dataOf(damage), evidence: name });
     return true;
   }
 
@@ -174,7 +174,7 @@ export class HistoryAudit {
     this.#node.event(
       'PAST_DAMAGED',
       'critical',
-      `${place} is missing from the own stored history, and ${this.#node.nameOf(by)} holds it; its trust in this node has fallen (B2)`,
+      `${place} is missing from this node's stored history, but ${this.#node.nameOf(by)} has it; its trust in this node has fallen (B2)`,
       self.text,
       null,
       { kind: 'dropped', incarnation: boot.incarnation, number: 0, class: 'B2' },
@@ -196,11 +196,11 @@ export class HistoryAudit {
     const { debtMicros, historyTenths, standing } = BREAK_RULES[breakClass];
     const name = this.#node.nameOf(peer.text);
     const cost = breakClass === 'B1' ? 'a declared loss (B1)' : `${breakClass}: debt +${debtMicros / 1_000_000}, credits ×0.${historyTenths}`;
-    const frozen = standing === 'frozen' ? `; frozen until the owner has looked: robonet identity settle ${name} --restored` : '';
+    const frozen = standing === 'frozen' ? `; frozen until the owner runs: robonet identity settle ${name} --restored` : '';
     this.#node.event(
       'PAST_DAMAGED',
       breakClass === 'B1' ? 'notice' : 'warning',
-      `${name}: ${why} (${cost}; trust is T${this.#deps.access.levelOf(peer)} now${frozen}); what both sides have of it is kept as evidence`,
+      `${name}: ${why} (${cost}; trust is T${this.#deps.access.levelOf(peer)} now${frozen}); both sides' records are kept as evidence`,
       peer.text,
       null,
       { ...data, class: breakClass, level: this.#deps.access.levelOf(peer) },

@@ -208,7 +208,7 @@ export class IdentityConflicts {
       this.#node.event(
         'IDENTITY_CONTESTED',
         'critical',
-        `${describeConflict(this.#node.nameOf(text), contest)}; the owner says which is the copy: ${resolveAdvice(
+        `${describeConflict(this.#node.nameOf(text), contest)}; say which is the copy: ${resolveAdvice(
           this.#node.nameOf(text),
           contest.holders.map(({ meaning }) => bootName(meaning)),
         )}`,

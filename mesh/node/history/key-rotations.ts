@@ -108,11 +108,7 @@ export class KeyRotations {
       case 'conflict':
         return this.#deps.evidence.onEquivocation(session, about.aid, [news.ours, news.theirs], `two different establishment events number ${news.at}`);
       case 'bad':
-        return this.#deps.links.misbehaved(
-          session,
-          'IDENTITY_BAD',
-          `${this.#node.nameOf(peer.text)} shows an establishment log that does not hold: ${news.why}`,
-        );
+        return this.#deps.links.misbehaved(session, 'IDENTITY_BAD', `${this.#node.nameOf(peer.text)} presented an invalid establishment log: ${news.why}`);
     }
   }
 
@@ -153,7 +149,7 @@ export class KeyRotations {
     this.#node.event(
       'OLD_KEY_REFUSED',
       'critical',
-      `somebody at ${session.source} holds an old key of ${this.#node.nameOf(text)}: ${why}; refused, and nothing has to be done. If that machine is yours, its card was put back: \`robonet leave\` there makes it a new one`,
+      `a machine at ${session.source} has an old key of ${this.#node.nameOf(text)}: ${why}; it was refused. If that machine is yours, its card was restored: run \`robonet leave\` there to give it a new identity`,
       text,
       session.source,
     );
@@ -188,7 +184,7 @@ export class KeyRotations {
     if ((this.#told.get(peer.text) ?? 0) >= rotation) return;
     this.#told.set(peer.text, rotation);
     const cause = event === null ? null : (decodeRotation(event.body)?.cause ?? null);
-    const how = cause === 'recovery' ? 'took its identity back with its next key' : 'has a new key';
+    const how = cause === 'recovery' ? 'recovered its identity with its next key' : 'has a new key';
     this.#node.event(
       'KEY_ROTATED',
       cause === 'recovery' ? 'warning' : 'notice',
@@ -234,7 +230,7 @@ export class KeyRotations {
     if (this.#superseded !== null) return this.#superseded;
     const { mesh } = this.#node;
     if (mesh === null || this.#asked || mesh.members().every((member) => member.text === this.#node.self.text)) return undefined;
-    return 'no member has been reached since this node started, so it cannot know whether its identity has been rotated already';
+    return 'no member has been reached since this node started, so it cannot check whether its identity was already rotated';
   }
 
   /** A member has judged our log, and it is not older than what that member knows; or it is, and the member shows what replaced it. */

@@ -289,11 +289,11 @@ export class LinkHistory {
     const frozen = peer.trust.standing === 'frozen';
     const cost = frozen
       ? `it used an incarnation twice, so its trust is frozen until the owner settles it: robonet identity settle ${name} --restored`
-      : 'it costs some trust, nothing else; nothing has to be done';
+      : 'it loses some trust; no action is needed';
     this.#node.event(
       'ROLLED_BACK',
       frozen ? 'warning' : 'notice',
-      `${name}: benign rollback; it went on as incarnation ${identity.boot.incarnation} from ${place}. ${cost}`,
+      `${name}: benign rollback; it continued as incarnation ${identity.boot.incarnation} from ${place}. ${cost}`,
       peer.text,
       null,
       {

@@ -77,7 +77,7 @@ export class RecordRecheck {
     this.#node.event(
       'RECORD_UNSOUND',
       'warning',
-      `the own record of ${this.#node.nameOf(peer.text)} does not hold: ${fault}; the common history goes on where ${this.#node.nameOf(peer.text)} says, and nothing is held against it. Look at this node's card and memory`,
+      `this node's record of ${this.#node.nameOf(peer.text)} is inconsistent: ${fault}; the shared history continues from the position that ${this.#node.nameOf(peer.text)} reports, without a penalty. Check this node's card and memory`,
       peer.text,
       null,
       { fault },

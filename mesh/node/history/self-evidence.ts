@@ -148,7 +148,7 @@ export class SelfEvidence {
     this.#node.event(
       'STATE_RESTORED',
       'warning',
-      `benign rollback: a member holds our own signature of incarnation ${shown}, this disk knew less; this node goes on as ${atLeast} from the last common entry`,
+      `benign rollback: a member has this node's signature of incarnation ${shown}, which is newer than this disk; this node continues as ${atLeast} from the last common entry`,
       this.#node.self.text,
       null,
     );

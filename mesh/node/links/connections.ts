@@ -105,7 +105,7 @@ export class Connections {
     });
     for (const id of chooseToShed(holders, this.#inboundBytes - max)) {
       const session = node.contexts.get(id)?.session;
-      session?.refuse(rejection('RATE_LIMIT', `unfinished frames of all connections together hold more than ${max} bytes; the least trusted go first`));
+      session?.refuse(rejection('RATE_LIMIT', `partial frames on all connections exceed ${max} bytes; the least trusted connections are closed first`));
       if (session !== undefined) node.touched.add(session);
     }
   }
@@ -165,7 +165,7 @@ export class Connections {
     const refusal = this.#node.gate.arrive({ source, machine, known: this.#node.isKnownHost(remote.host) }, this.#node.now.mono);
     if (refusal === undefined) return true;
     this.strangers.turnedAway({ key: machine, mac, address: remote.host }, this.#node.now);
-    this.#node.incident('RATE_LIMIT', 'warning', `a connection from ${addressText(remote)} was turned away: ${refusal}`, source, null);
+    this.#node.incident('RATE_LIMIT', 'warning', `a connection from ${addressText(remote)} was refused: ${refusal}`, source, null);
     this.#node.fx.abort(id);
     return false;
   }
@@ -271,7 +271,7 @@ export class Connections {
         context.renewWanted = false;
         session.close('RENEW');
       }
-      if (this.#node.now.mono >= context.aliveBy) this.#node.giveUp(session, 'what was asked over it was not answered');
+      if (this.#node.now.mono >= context.aliveBy) this.#node.giveUp(session, 'a request on this connection was not answered');
       // What we do not read, the peer may well have said.
       const unread = context.paused && session.peer !== null ? this.#node.peers.get(session.peer.text) : undefined;
       if (unread?.session === session) this.#deps.presence.onHeard(unread);

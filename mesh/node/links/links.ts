@@ -200,7 +200,8 @@ export class Links {
     this.ended.emit(context);
     if (context.counted === 'half-open') this.#node.gate.abandoned(context);
     if (context.counted === 'open') this.#node.gate.closed();
-    for (const { command } of context.pings.values()) if (command !== null) this.#node.refuse(command, 'RN-MESH-023', 'the link broke before the answer came');
+    for (const { command } of context.pings.values())
+      if (command !== null) this.#node.refuse(command, 'RN-MESH-023', 'the connection was lost before the response arrived');
     const peer = session.peer === null ? undefined : this.#node.peers.get(session.peer.text);
     if (peer?.session === session) return this.#onLinkEnded(peer, session, ending);
     this.#onOpeningEnded(context, ending);
@@ -288,7 +289,7 @@ export class Links {
     this.#nextPing += 1;
     if (context.pings.size > 64) {
       for (const { command: asked } of context.pings.values())
-        if (asked !== null) this.#node.refuse(asked, 'RN-MESH-021', `${this.#node.nameOf(session.peer?.text ?? '')} answers no ping`);
+        if (asked !== null) this.#node.refuse(asked, 'RN-MESH-021', `${this.#node.nameOf(session.peer?.text ?? '')} does not answer pings`);
       context.pings.clear();
     }
     context.pings.set(id, { at: this.#node.now.mono, command });

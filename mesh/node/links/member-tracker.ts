@@ -124,7 +124,7 @@ export class MemberTracker {
     const about = claimed === undefined ? undefined : decodePeerRecord(claimed.body)?.aid;
     const whom = about === undefined ? 'a peer' : this.#node.nameOf(aidText(about));
     const name = `record-${hex(crypto.sha256(record))}`;
-    const text = `the stored record of ${whom} was edited (its checksum holds, this node's signature does not); trust in ${whom} begins at 0 again`;
+    const text = `the stored record of ${whom} was edited (valid checksum, invalid signature); trust in ${whom} restarts at 0`;
     this.#node.health.markDegraded(text);
     this.#node.fx.persist({ kind: 'evidence', name, record });
     this.#node.event('PAST_DAMAGED', 'critical', `${text}; it is kept as evidence/${name}`, self.text, null, { kind: 'edited', evidence: name });

@@ -159,8 +159,9 @@ export class Presence {
 
   #onStability(id: string, unstable: boolean): void {
     const name = this.#node.nameOf(id);
-    if (unstable) this.#node.event('MEMBER_UNSTABLE', 'warning', `${name} comes and goes; this is told once, until it has been steady for a minute`, id, null);
-    else this.#node.event('MEMBER_STEADY', 'info', `${name} has been steady for a minute`, id, null);
+    if (unstable)
+      this.#node.event('MEMBER_UNSTABLE', 'warning', `${name} is flapping; further changes are not reported until it has been stable for a minute`, id, null);
+    else this.#node.event('MEMBER_STEADY', 'info', `${name} has been stable for a minute`, id, null);
   }
 }
 

@@ -59,7 +59,8 @@ export class Rpc {
     deps.links.messages.handle('cancel', (message, peer) => this.table.cancel(peer.text, message.id));
     deps.links.messages.handle('err', ({ id, code, text }, peer) => this.#onError(peer, id, code, text));
     deps.links.closing.on(({ text }) => {
-      for (const request of this.table.drop(text)) this.#fail(request, 'RN-MESH-023', `the link to ${this.#node.nameOf(text)} broke before the answer came`);
+      for (const request of this.table.drop(text))
+        this.#fail(request, 'RN-MESH-023', `the connection to ${this.#node.nameOf(text)} was lost before the response arrived`);
     });
   }
 
@@ -108,7 +109,7 @@ export class Rpc {
     peer.usedAt = this.#node.now.mono;
     const isOwn = this.#isOwnMethod(method);
     // What takes approval is called by this node itself, when the mesh has approved it.
-    const text = isOwn ? (method.startsWith(ROLLOUT_METHOD_PREFIX) ? `${method} takes the approval of the mesh` : null) : this.#refusal(session, peer, method);
+    const text = isOwn ? (method.startsWith(ROLLOUT_METHOD_PREFIX) ? `${method} needs the approval of the mesh` : null) : this.#refusal(session, peer, method);
     if (text !== null) {
       if (isOwn) peer.traffic.malformed += 1;
       else if (peer.restriction === null) peer.traffic.refused += 1;
@@ -117,7 +118,7 @@ export class Rpc {
     }
     if (isOwn) return this.#handlers.get(method)?.(session, peer, id, record.subarray(start, end));
     const call = this.table.serve({ connection: session.id, peer: peer.text, caller: peer, wireId: id, key: null });
-    if (call === undefined) session.send({ kind: 'err', id, code: 'BUSY', text: `${peer.served} calls of this node are under way here, and those of others` });
+    if (call === undefined) session.send({ kind: 'err', id, code: 'BUSY', text: `too many requests are in progress (${peer.served} from this node)` });
     else this.#node.fx.call({ call, from: peer.text, verb: method, record, start, end });
   }
 
@@ -130,7 +131,7 @@ export class Rpc {
     if (session === undefined || session.state !== 'open') return;
     const tooLarge = session.answer(serving.wireId, shape, answer);
     if (tooLarge > 0) {
-      const text = `the answer has ${tooLarge} bytes; this node accepts ${this.#node.messageBytesMax(session)} in one message`;
+      const text = `the response has ${tooLarge} bytes; this node accepts ${this.#node.messageBytesMax(session)} in one message`;
       session.send({ kind: 'err', id: serving.wireId, code: 'TOO_LARGE', text });
     }
     this.#leave(session);

@@ -76,7 +76,7 @@ export class CommandForwarder {
       this.#deps.partitions.onRefused(command.kind);
       return this.#node.refuse(id, 'RN-MESH-019', this.#deps.proposals.noLeaderWords(mesh));
     }
-    if (this.#asked.size >= LIMITS.decisionsMax) return this.#node.refuse(id, 'RN-MESH-019', `${this.#asked.size} commands wait for an answer already`);
+    if (this.#asked.size >= LIMITS.decisionsMax) return this.#node.refuse(id, 'RN-MESH-019', `${this.#asked.size} commands are already waiting for a response`);
     const until = this.#node.now.mono + LIMITS.decisionMsMax;
     this.#asked.set(id, { command, until, key: this.#deps.proposals.nextKey(), term: mesh.log.term, call: null, lost: false });
     this.#ask(id, mesh);
@@ -182,7 +182,7 @@ export class CommandForwarder {
         if (!lost) this.#deps.partitions.onRefused(command.kind);
         this.#answer(id, {
           code: lost ? 'RN-MESH-037' : 'RN-MESH-019',
-          text: lost ? `whether it was decided is not known (${this.#words(mesh)}); look before you try again` : this.#words(mesh),
+          text: lost ? `the outcome is unknown (${this.#words(mesh)}); check before you try again` : this.#words(mesh),
         });
       }
     }
@@ -191,14 +191,14 @@ export class CommandForwarder {
   #words(mesh: MeshState): string {
     const words = this.#deps.proposals.noLeaderWords(mesh);
     const { leader } = mesh.log;
-    return leader !== null && !words.startsWith('read-only') ? `${this.#node.nameOf(leader)} leads, and is not reachable from here` : words;
+    return leader !== null && !words.startsWith('read-only') ? `the leader, ${this.#node.nameOf(leader)}, is unreachable from this node` : words;
   }
 
   /** An answer to a call of ours: whether it was to a command, and then it is passed on. */
   #onAnswer(id: number, body: Uint8Array): boolean {
     if (!this.#asked.delete(id)) return false;
     const answer = readAnswer(body);
-    if (answer === undefined) this.#node.refuse(id, 'RN-MESH-022', 'the voter answered something that is not understood; look before you try again');
+    if (answer === undefined) this.#node.refuse(id, 'RN-MESH-022', "the voter's response cannot be read; check the result before you try again");
     else this.#node.fx.reply({ id, kind: 'done', value: answer.value });
     return true;
   }
@@ -232,14 +232,14 @@ export class CommandForwarder {
     if (refusal !== null) return refuse('RN-MESH-030', refusal);
     peer.commands ??= new TokenBucket(LIMITS.commandsPerMinute / 60, LIMITS.commandsBurst, this.#node.now.mono);
     if (!peer.commands.take(1, this.#node.now.mono))
-      return refuse('RN-MESH-019', `${this.#node.nameOf(peer.text)} asks for too much at a time; try again in a minute`);
+      return refuse('RN-MESH-019', `${this.#node.nameOf(peer.text)} is sending too many commands; try again in a minute`);
     const forwarded = readForwarded(body, peer.aid);
-    if (forwarded === undefined) return refuse('RN-MESH-030', 'the command is not understood here; are both of one version?');
+    if (forwarded === undefined) return refuse('RN-MESH-030', 'the leader cannot read this command; check that both agents are the same version');
     const { command, key, term } = forwarded;
     // Carried out again it would be answered with what the log does not have: another invitation, for one (C-63).
     const index = mesh.log.indexOf(key);
     if (index !== undefined) return refuse('RN-MESH-038', decidedAs(command, index).text);
-    if (this.#deps.proposals.isWaiting(key)) return refuse('RN-MESH-019', 'it was asked for before, and waits for a quorum');
+    if (this.#deps.proposals.isWaiting(key)) return refuse('RN-MESH-019', 'the command was already submitted and is waiting for a quorum');
     if (term !== mesh.log.term) return refuse('RN-MESH-036', 'another leader was elected meanwhile');
     // During an election the caller tries again.
     if (!mesh.log.proposes) return refuse(this.#deps.proposals.hasQuorum(mesh) ? 'RN-MESH-036' : 'RN-MESH-019', this.#deps.proposals.noLeaderWords(mesh));
@@ -265,5 +265,5 @@ export class CommandForwarder {
 }
 
 function decidedAs({ kind }: GovernedCommand, index: number): Refusal {
-  return { code: 'RN-MESH-038', text: `${kind} was decided as entry ${index}` };
+  return { code: 'RN-MESH-038', text: `${kind} was committed as entry ${index}` };
 }

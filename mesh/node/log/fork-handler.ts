@@ -68,7 +68,7 @@ export class ForkHandler {
     const name = this.#node.nameOf(from);
     const ours = mesh.log.commitIndex - common;
     const differences = registryDifference(mesh.registry, mesh.folded(common, theirs), this.#node.now.wall);
-    const what = differences.length === 0 ? 'nothing that people would notice differs' : `by that one ${differences.join(', ')}`;
+    const what = differences.length === 0 ? 'there is no visible difference' : `by that one ${differences.join(', ')}`;
     const { why, next } = this.#wayOut(mesh, from);
     return {
       with: name,
@@ -77,7 +77,7 @@ export class ForkHandler {
       ours,
       differences,
       text: `${name} holds another history of the mesh than this node, from entry ${common + 1} on (${theirs.length} entries there, ${ours} here); ${why}; ${what}`,
-      next: `${next} The other one is then dropped everywhere.`,
+      next: `${next} The other history is then discarded on all nodes.`,
     };
   }
 
@@ -86,8 +86,8 @@ export class ForkHandler {
     if (voters.length < 2) {
       const machine = this.#node.nameOf(voters[0] ?? from);
       return {
-        why: `both are signed by ${machine}, whose disk was copied or put back`,
-        next: `Say on ${machine} that its own history counts: \`robonet identity settle ${machine} --restored\`, or \`--copy BOOT\` where it is on two machines.`,
+        why: `both are signed by ${machine}, whose disk was cloned or restored`,
+        next: `To keep the history of ${machine}, run there: \`robonet identity settle ${machine} --restored\`, or use \`--copy BOOT\` if it runs on two machines.`,
       };
     }
     const doubtful = voters.filter((voter) => this.#hooks.isDisputed(voter)).map((voter) => this.#node.nameOf(voter));
@@ -95,22 +95,22 @@ export class ForkHandler {
       .filter((voter) => voter !== this.#node.self.text && this.#node.peers.get(voter)?.session == null)
       .map((voter) => this.#node.nameOf(voter));
     return {
-      why: `enough of the ${voters.length} voters speak for neither`,
+      why: `neither has a quorum of the ${voters.length} voters`,
       next:
         doubtful.length > 0
-          ? `Where ${doubtful.join(' and ')} is on two machines, run \`robonet identity rotate\` on the one that is to stay: its history counts.`
-          : `Bring back the voters that are away (${away.join(', ')}): what most of them hold counts.`,
+          ? `If ${doubtful.join(' and ')} runs on two machines, run \`robonet identity rotate\` on the one you want to keep: its history wins.`
+          : `Bring the offline voters back (${away.join(', ')}): the majority's history wins.`,
     };
   }
 
   /** Called before what replaces it is believed. */
   #onReplaced({ common, dropped }: Replaced, before: Registry, mesh: MeshState): void {
     const differences = registryDifference(before, mesh.registry, this.#node.now.wall);
-    const what = differences.length === 0 ? 'nobody notices anything of it' : differences.join(', ');
+    const what = differences.length === 0 ? 'no visible effect' : differences.join(', ');
     this.#node.event(
       'LEDGER_REPLACED',
       'warning',
-      `${mesh.log.config.voters.length > 1 ? 'enough voters hold the other' : 'the owner has said which'} of two histories of the mesh: ${dropped.length} entries that this node held from ${common + 1} on are gone (${what})`,
+      `${mesh.log.config.voters.length > 1 ? 'enough voters hold the other' : 'the owner chose it'} of two histories of the mesh: ${dropped.length} entries that this node held from ${common + 1} on are gone (${what})`,
       null,
       null,
       { entry: common + 1, dropped: dropped.length },

@@ -165,7 +165,7 @@ export class LogReplica {
     const before = mesh.registry;
     mesh.restore(state);
     this.restored.emit(before, mesh);
-    this.#node.event('LEDGER_RESTORED', 'notice', `this node was behind; it goes on from a snapshot of the mesh's log at entry ${state.index}`, null, null, {
+    this.#node.event('LEDGER_RESTORED', 'notice', `this node was behind; it continues from a snapshot of the mesh log at entry ${state.index}`, null, null, {
       entry: state.index,
     });
   }

@@ -52,7 +52,7 @@ export class MembershipChanges {
         return this.#node.event(
           'TOKEN_ISSUED',
           'info',
-          `invitation ${effect.token.text} for ${effect.token.label ?? 'whoever holds it'}: ${effect.token.uses} use${effect.token.uses === 1 ? '' : 's'}`,
+          `invitation ${effect.token.text} for ${effect.token.label ?? 'any holder'}: ${effect.token.uses} use${effect.token.uses === 1 ? '' : 's'}`,
           null,
           null,
           { tokenId: effect.token.text },
@@ -87,7 +87,7 @@ export class MembershipChanges {
         this.#node.event(
           'IDENTITY_UNBARRED',
           'notice',
-          `${effect.removed.name} (${effect.removed.fingerprint}) may come back; it begins at trust 0`,
+          `${effect.removed.name} (${effect.removed.fingerprint}) may rejoin, starting at trust 0`,
           aidText(effect.removed.aid),
           null,
         );
@@ -97,7 +97,7 @@ export class MembershipChanges {
       case 'void':
         // The genesis is what a registry begins with; it has nothing to add.
         if (index === 1) return;
-        return this.#node.event('LEDGER_IGNORED', 'warning', `ledger entry ${index} (${effect.change}) changes nothing: ${effect.why}`, null, null);
+        return this.#node.event('LEDGER_IGNORED', 'warning', `log entry ${index} (${effect.change}) had no effect: ${effect.why}`, null, null);
       case 'setting':
         for (const peer of this.#node.peers.values()) this.#deps.access.applyLevel(peer);
         return;
@@ -135,7 +135,7 @@ export class MembershipChanges {
       this.#node.event(
         'MEMBER_SUSPENDED',
         'critical',
-        `${member.name} (${member.fingerprint}) may do nothing until an operator confirms it with \`robonet approve ${member.fingerprint}\``,
+        `${member.name} (${member.fingerprint}) is suspended until an operator runs \`robonet approve ${member.fingerprint}\``,
         member.text,
         null,
       );

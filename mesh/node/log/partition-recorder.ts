@@ -102,7 +102,7 @@ export class PartitionRecorder {
     this.#node.event(
       'SPLIT_HEALED',
       'notice',
-      `this node was apart from ${names} for ${seconds} s; decided meanwhile: ${decided.count}, refused: ${refused.count}, dropped: ${dropped.count}. \`robonet heal-report\` says what each side did`,
+      `this node was partitioned from ${names} for ${seconds} s; committed meanwhile: ${decided.count}, refused: ${refused.count}, dropped: ${dropped.count}. \`robonet heal-report\` shows what each side did`,
       null,
       null,
       { apart: apart.length, seconds, decided: decided.count, refused: refused.count, dropped: dropped.count },

@@ -44,7 +44,7 @@ function fullness(mesh: MeshState | null, kind: string): Refusal | undefined {
   const mib = Math.round(bytes / 2 ** 20);
   return {
     code: 'RN-MESH-085',
-    text: `the log of this mesh has ${mib} MiB; ${isFederation ? 'nothing more of other meshes goes into it' : 'only who votes is still decided'}`,
+    text: `the log of this mesh has ${mib} MiB; ${isFederation ? 'it accepts no more federation messages' : 'it accepts only voter changes'}`,
   };
 }
 
@@ -153,8 +153,8 @@ export class Proposals {
     if (superseded !== null) return forbidden(superseded);
     const behind = this.#behind(mesh);
     if (behind !== undefined) return undecided(behind);
-    if (this.#node.health.contested !== null && !despiteConflict) return forbidden(`the identity of this voter is contested: ${this.#node.health.contested}`);
-    if (this.#waiting.size >= LIMITS.decisionsMax) return undecided(`${this.#waiting.size} decisions wait for a quorum already`);
+    if (this.#node.health.contested !== null && !despiteConflict) return forbidden(`this voter has an identity conflict: ${this.#node.health.contested}`);
+    if (this.#waiting.size >= LIMITS.decisionsMax) return undecided(`${this.#waiting.size} changes are already waiting for a quorum`);
     return undefined;
   }
 
@@ -166,14 +166,14 @@ export class Proposals {
   #behind(mesh: MeshState): string | undefined {
     if (mesh.log.config.voters.length > 1) return undefined;
     const { mono } = this.#node.now;
-    if (mesh.log.commitIndex === 0) return 'this voter has no ledger yet; the other members give it back when they are reached';
+    if (mesh.log.commitIndex === 0) return 'this voter has no log yet; it fetches it when it reaches another member';
     if (this.#node.health.degraded.length > 0 && mono < this.#node.startedAt + LIMITS.catchUpMs)
-      return 'this voter starts with damaged state and asks the others first; try again in some seconds';
+      return 'this voter started with damaged state and is checking with the others; try again in a few seconds';
     for (const { session, payload } of this.#node.contexts.values()) {
       const told = payload?.ledger.commit ?? 0;
       const fresh = mono < session.openedAt + LIMITS.catchUpMs;
       if (session.state === 'open' && fresh && told > mesh.log.commitIndex)
-        return `this voter fetches ${told - mesh.log.commitIndex} entries that others hold; try again in some seconds`;
+        return `this voter is catching up on ${told - mesh.log.commitIndex} entries; try again in a few seconds`;
     }
     return undefined;
   }
@@ -197,8 +197,8 @@ export class Proposals {
     if (!this.hasQuorum(mesh)) return `read-only: ${this.#votersUp(mesh)} of ${mesh.log.config.voters.length}, need ${mesh.log.quorum}`;
     const { leader } = mesh.log;
     return leader === null || leader === this.#node.self.text
-      ? 'no leader is elected at the moment; try again in some seconds'
-      : `only ${this.#node.nameOf(leader)} can decide`;
+      ? 'no leader is elected at the moment; try again in a few seconds'
+      : `only ${this.#node.nameOf(leader)} can commit this change`;
   }
 
   // ---- what became of it -----------------------------------------------------------------------------------------------
@@ -208,7 +208,7 @@ export class Proposals {
     this.#settle(key, refused === undefined ? undefined : forbidden(refused));
     for (const waiting of [...this.#waiting.values()])
       if (waiting.term < term)
-        this.#settle(waiting.key, { code: 'RN-MESH-036', text: 'it was not applied: another leader was elected before it was decided; try again' });
+        this.#settle(waiting.key, { code: 'RN-MESH-036', text: 'it was not applied: the leader changed before it was committed; try again' });
   }
 
   #onAnswer(answer: Answer): void {
@@ -250,8 +250,7 @@ export class Proposals {
     const words = mesh === null ? 'no mesh' : this.noLeaderWords(mesh);
     const isHopeless = mesh !== null && mesh.log.isStranded(now) && !this.hasQuorum(mesh);
     for (const { key, until } of [...this.#waiting.values()])
-      if (isHopeless || now.mono >= until)
-        this.#settle(key, { code: 'RN-MESH-037', text: `whether it was decided is not known (${words}); look before you try again` });
+      if (isHopeless || now.mono >= until) this.#settle(key, { code: 'RN-MESH-037', text: `the outcome is unknown (${words}); check before you try again` });
   }
 
   /** Commit and answer. */
@@ -267,7 +266,7 @@ export class Proposals {
     const text = aidText(aid);
     const established = text === this.#node.self.text ? this.#node.self.established : this.#node.peers.get(text)?.established;
     const known = mesh.registry.voterLogs.get(text);
-    const unknown: Refusal = { code: 'RN-MESH-027', text: `the keys of ${this.#node.nameOf(text)} are not known here; is it linked?` };
+    const unknown: Refusal = { code: 'RN-MESH-027', text: `the keys of ${this.#node.nameOf(text)} are unknown here; check that it is online` };
     if (established == null) return done(known === undefined ? unknown : undefined);
     if (known !== undefined && bytesEqual(known.head, established.head)) return done(undefined);
     this.commit({ kind: 'voter', aid, events: established.events }, done);

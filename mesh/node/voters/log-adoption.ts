@@ -52,7 +52,7 @@ export class LogAdoption {
   follow(id: number, who: string, plan: string | null, mesh: MeshState): void {
     const peer = this.#node.findPeer(who);
     if (mesh.find(who)?.text === this.#node.self.text)
-      return this.#node.refuse(id, 'RN-MESH-020', 'that is this node; say it on the machines that are to follow it');
+      return this.#node.refuse(id, 'RN-MESH-020', 'that is this node; run the command on the nodes that should follow it');
     if (peer === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no other member is called "${who}"`);
     const from = peer.text;
     const name = this.#node.nameOf(from);
@@ -61,8 +61,7 @@ export class LogAdoption {
       const standing = answers.get(from);
       if (standing === undefined) return this.#node.refuse(id, 'RN-MESH-023', `${name} does not answer`);
       if (this.#deps.conflicts.isDisputed(from)) return refuse(`${name} is on two machines`);
-      if (!this.#deps.fence.isApart(from) && !mesh.log.covered.has(from))
-        return refuse(`${name} goes by the same log as this node: there is nothing to follow`);
+      if (!this.#deps.fence.isApart(from) && !mesh.log.covered.has(from)) return refuse(`${name} has the same log as this node: there is nothing to follow`);
       if (this.#copying !== null) return refuse(`the log of ${this.#node.nameOf(this.#copying.from)} is being fetched`);
       this.#begin({ from, standing, mesh, command: { id, plan } });
     });
@@ -76,7 +75,7 @@ export class LogAdoption {
     if (host === from && this.#copying === null) this.#begin({ from, standing, mesh, command: null });
     if (host !== undefined || this.#told.has(from)) return;
     this.#told.add(from);
-    const text = `${this.#node.nameOf(from)} says that the quorum was repaired at ${this.#node.nameOf(aidText(repair.heir))}; nothing changes here without the owner: see \`robonet status\``;
+    const text = `${this.#node.nameOf(from)} reports that the quorum was repaired at ${this.#node.nameOf(aidText(repair.heir))}; this node changes nothing until the owner confirms: see \`robonet status\``;
     this.#node.event('REPAIR_OFFERED', 'warning', text, from, null);
   }
 
@@ -117,12 +116,12 @@ export class LogAdoption {
     const copying = this.#copying;
     if (copying === null || this.#node.now.mono < copying.until) return;
     if (copying.tries < LIMITS.fetchTriesMax) this.#ask(copying, copying.tries + 1);
-    else this.#fail(copying, 'it sends no more of it; try again in a minute');
+    else this.#fail(copying, 'it stopped sending; try again in a minute');
   }
 
   #fail({ from, command }: Copying, why: string): void {
     this.#copying = null;
-    const text = `the log of ${this.#node.nameOf(from)} was not taken over: ${why}`;
+    const text = `the log of ${this.#node.nameOf(from)} was not adopted: ${why}`;
     if (command !== null) this.#node.refuse(command.id, 'RN-MESH-055', text);
     else this.#node.incident('CONSENSUS_REFUSED', 'warning', text, from, from);
   }
@@ -138,22 +137,22 @@ export class LogAdoption {
     const { id } = command;
     const plan = this.#plan(copying, next);
     if (command.plan === null) return fx.reply({ id, kind: 'done', value: plan });
-    if (command.plan !== plan.id) return this.#node.refuse(id, 'RN-MESH-056', `it is plan ${plan.id} now, not ${command.plan}`);
+    if (command.plan !== plan.id) return this.#node.refuse(id, 'RN-MESH-056', `the plan is now ${plan.id}, not ${command.plan}`);
     this.#deps.replica.exchange(mesh, copy);
     this.#told.clear();
-    const text = `on its owner's word this node goes by the log of ${plan.from}: ${[`voters are ${plan.voters.join(', ')}`, ...plan.differences].join('; ')}`;
+    const text = `at the owner's request this node follows the log of ${plan.from}: ${[`voters are ${plan.voters.join(', ')}`, ...plan.differences].join('; ')}`;
     this.#node.event('LEDGER_FOLLOWED', 'warning', text, from, null, { repair: plan.repair?.id ?? null });
     fx.reply({ id, kind: 'done', value: { ...plan, done: true } });
   }
 
   #faultOf({ from, standing: { repair }, mesh, command }: Copying, next: MeshState): string | undefined {
-    if (mesh !== this.#node.mesh || (command === null && this.#hostOf(mesh) !== from)) return 'this node has gone on meanwhile';
+    if (mesh !== this.#node.mesh || (command === null && this.#hostOf(mesh) !== from)) return "this node's log has changed meanwhile";
     const newest = next.log.repairs.at(-1);
     const isAsSaid =
       repair === null ? newest === undefined : newest !== undefined && bytesEqual(newest.digest, repair.digest) && bytesEqual(newest.entry.voter, repair.heir);
-    if (!isAsSaid) return 'its newest repair is not the one that it has told of';
-    if (!next.log.config.voters.every((voter) => next.isVoter(voter))) return 'somebody votes by it who may not';
-    return next.registry.members.has(this.#node.self.text) ? undefined : 'this node is no member by it; `robonet leave`, and join again';
+    if (!isAsSaid) return 'its latest repair is not the one that it announced';
+    if (!next.log.config.voters.every((voter) => next.isVoter(voter))) return 'it lists a voter that may not vote';
+    return next.registry.members.has(this.#node.self.text) ? undefined : 'this node is not a member in that log; run `robonet leave` and join again';
   }
 
   #plan({ from, mesh }: Copying, next: MeshState): FollowPlan {

@@ -24,7 +24,7 @@ import type { RepairAdvice, RepairPlan } from '#mesh/node/state/repair-views.ts'
 
 type Answers = ReadonlyMap<AidText, Standing>;
 
-const STALLED = 'enough voters can be reached, and they have elected nobody for long: too few of them count, or agree about who votes';
+const STALLED = 'enough voters are reachable, but they have long failed to elect a leader: too few are eligible, or they disagree on the voter list';
 
 interface Dependencies {
   readonly presence: Presence;
@@ -60,11 +60,11 @@ export class QuorumRepair {
       if (unfit !== undefined) return node.refuse(id, 'RN-MESH-054', unfit);
       const plan = this.#plan(mesh, ledger, lost, answers);
       if (confirmed === null) return node.fx.reply({ id, kind: 'done', value: plan });
-      if (confirmed !== plan.id) return node.refuse(id, 'RN-MESH-056', `it is plan ${plan.id} now, not ${confirmed}`);
+      if (confirmed !== plan.id) return node.refuse(id, 'RN-MESH-056', `the plan is now ${plan.id}, not ${confirmed}`);
       const sealed = sealEntry(node.crypto, node.self.signKey, entry);
       const repair = hex(sealed.digest.subarray(0, 16));
       this.#deps.replica.exchange(mesh, { ...stored, entries: [...stored.entries, sealed] });
-      const text = `on its owner's word this node is the only voter from entry ${entry.index} on (${plan.why}); repair ${repair.slice(0, 8)}`;
+      const text = `at the owner's request this node is the only voter from entry ${entry.index} on (${plan.why}); repair ${repair.slice(0, 8)}`;
       node.event('QUORUM_REPAIRED', 'critical', text, node.self.text, null, { repair, entry: entry.index });
       this.#deps.rotations.sealKnown();
       this.#deps.bans.banConvicted();
@@ -88,7 +88,7 @@ export class QuorumRepair {
     if (reached >= quorumOf(appended) && !this.#isStalled(mesh))
       return `${reached} of ${appended.voters.length} voters can be reached, and ${quorumOf(appended)} are enough`;
     const [led] = [...answers].find(([peer, { isLed, commit }]) => isLed && commit >= commitIndex && !this.#isLost(peer, answers)) ?? [];
-    if (led !== undefined) return `${this.#node.nameOf(led)} says that it has a leader: the mesh decides, out of this node's reach`;
+    if (led !== undefined) return `${this.#node.nameOf(led)} reports a leader: the mesh has quorum, but this node cannot reach it`;
     const isFresh = now.mono - startedAt < LIMITS.startElections * this.#deps.replica.rulesOf(mesh.mesh).timing.electionMsMax;
     return isFresh ? 'this node has just started, and is still looking for the voters' : undefined;
   }
@@ -121,8 +121,8 @@ export class QuorumRepair {
   }
 
   #entryFault(ledger: Ledger, entry: LogEntry): string | undefined {
-    if (entry.index === 1) return "this node has nothing of the mesh's log";
-    if (entry.body.length > LOG_LIMITS.bodyBytesMax) return 'this node has had more keys than fit into an entry';
+    if (entry.index === 1) return 'this node has no copy of the mesh log';
+    if (entry.body.length > LOG_LIMITS.bodyBytesMax) return 'this node has rotated its key too often to fit into a log entry';
     return applyToLedger(this.#node.crypto, ledger, entry).refused;
   }
 
@@ -175,12 +175,12 @@ export class QuorumRepair {
     const hasQuorum = (by: Configuration): boolean => by.voters.length - lostOf(by).length >= quorumOf(by);
     if (hasQuorum(appended))
       return [
-        { kind: 'stalled', nodes: [], text: STALLED, next: 'See to what else is said of the voters here. Where that does not help: `robonet voters repair`.' },
+        { kind: 'stalled', nodes: [], text: STALLED, next: 'Fix the other voter problems listed here. If that does not help, run `robonet voters repair`.' },
       ];
     if (!hasQuorum(config)) return [];
     const nodes = lostOf(appended).map((voter) => this.#node.nameOf(voter));
-    const text = `the voters were being changed when ${nodes.join(', ')} fell silent: nothing can be decided until that change is`;
-    return [{ kind: 'stalled', nodes, text, next: 'Bring a voter back. Where they are gone for good: `robonet voters repair`.' }];
+    const text = `${nodes.join(', ')} went offline during a voter change; the mesh is read-only until that change commits`;
+    return [{ kind: 'stalled', nodes, text, next: 'Bring a voter back online. If they are lost permanently, run `robonet voters repair`.' }];
   }
 }
 
@@ -188,8 +188,8 @@ function offered(repair: string, heir: string, nodes: readonly string[]): Repair
   return {
     kind: 'offered',
     nodes,
-    text: `by the word of ${nodes.join(', ')} the quorum was repaired at ${heir} (${repair}); this node still goes by the voters of before, and nothing that those decide counts there`,
-    next: `If that was you: \`robonet voters follow ${nodes.includes(heir) ? heir : (nodes[0] ?? heir)}\`. If not, do not: whoever says so is in other hands (\`robonet node bar\`).`,
+    text: `according to ${nodes.join(', ')}, the quorum was repaired at ${heir} (${repair}); this node still follows the previous voters, whose changes do not apply there`,
+    next: `If you ran the repair: \`robonet voters follow ${nodes.includes(heir) ? heir : (nodes[0] ?? heir)}\`. If not, the reporting node is compromised: ban it with \`robonet node bar\`.`,
   };
 }
 
@@ -197,7 +197,7 @@ function unfollowed(self: string, nodes: readonly string[]): RepairAdvice {
   return {
     kind: 'unfollowed',
     nodes,
-    text: `the repair of the quorum was not followed yet at ${nodes.join(', ')}: nothing that is decided gets there`,
+    text: `the quorum repair has not been adopted on ${nodes.join(', ')}, so changes do not arrive there`,
     next: `On each of them: \`robonet voters follow ${self}\`.`,
   };
 }
@@ -206,7 +206,7 @@ function forked(self: string, nodes: readonly string[]): RepairAdvice {
   return {
     kind: 'forked',
     nodes,
-    text: `another history of the mesh is held at ${nodes.join(', ')}; the two part before what either has at hand`,
-    next: `Where this one is to count, there: \`robonet voters follow ${self}\`. Else here: \`robonet voters follow ${nodes[0] ?? ''}\`.`,
+    text: `the mesh history on ${nodes.join(', ')} diverged from this node's, before the oldest entry that either still has`,
+    next: `To keep this node's history, run there: \`robonet voters follow ${self}\`. Otherwise run here: \`robonet voters follow ${nodes[0] ?? ''}\`.`,
   };
 }

@@ -60,8 +60,8 @@ export class VoterChanges {
       return refuse(`the mesh has ${config.voters.length} voters; it can have 1 to ${CONFIG_LIMITS.votersMax}`);
     if (effectiveRole(member) === 'quarantine' || member.role === 'observer') return refuse(`${member.name} is ${effectiveRole(member)}, which never votes`);
     if (member.text !== this.#node.self.text && this.#deps.presence.livenessOf(member.text) !== 'up')
-      return refuse(`${member.name} cannot be reached now; a voter that is away only takes away`);
-    if (this.#deps.fence.isApart(member.text)) return refuse(`${member.name} goes by other voters; \`robonet status\` there says what to do`);
+      return refuse(`${member.name} cannot be reached now; an offline voter would weaken the quorum`);
+    if (this.#deps.fence.isApart(member.text)) return refuse(`${member.name} follows a different set of voters; run \`robonet status\` there for the fix`);
     // The mesh would move a plain vote away from a machine that sleeps.
     const capabilities = member.text === this.#node.self.text ? this.#node.facts.capabilities : this.#node.peers.get(member.text)?.capabilities;
     this.#order(id, 'voter-add', writeVoteArgs(witness || capabilities?.sleeps === true), member);
@@ -71,9 +71,9 @@ export class VoterChanges {
     const member = mesh.find(who);
     if (member === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
     const { voters } = mesh.log.config;
-    if (!mesh.log.isServer(member.text)) return this.#node.refuse(id, 'RN-MESH-027', `${member.name} has no vote`);
+    if (!mesh.log.isServer(member.text)) return this.#node.refuse(id, 'RN-MESH-027', `${member.name} is not a voter`);
     if (voters.length === 1 && voters[0] === member.text)
-      return this.#node.refuse(id, 'RN-MESH-027', `${member.name} is the only voter: without it nothing could be decided any more`);
+      return this.#node.refuse(id, 'RN-MESH-027', `${member.name} is the only voter: the mesh would be read-only without it`);
     // A person takes it for good: the mesh does not give it back by itself (C-39).
     this.#order(id, 'voter-remove', writeVoteArgs(true), member);
   }
@@ -145,7 +145,7 @@ export class VoterChanges {
         return this.#node.event(
           'VOTER_DAMAGED',
           'critical',
-          `this node lost what it had promised to keep, and does not vote until the mesh has seen to it: ${event.why}`,
+          `this node lost durable consensus state and does not vote until the mesh restores it: ${event.why}`,
           this.#node.self.text,
           null,
         );
@@ -153,7 +153,7 @@ export class VoterChanges {
         return this.#node.event(
           'VOTER_RESTORED',
           'notice',
-          'the mesh has given this node the log anew; it votes again once it has caught up',
+          "the mesh has restored this node's log; it votes again once it has caught up",
           this.#node.self.text,
           null,
         );
@@ -161,7 +161,7 @@ export class VoterChanges {
         return this.#node.event(
           'LEDGER_DISCARDED',
           'warning',
-          `entries ${event.from} to ${event.through} were never committed and are gone: another leader has decided otherwise`,
+          `uncommitted entries ${event.from} to ${event.through} were replaced by a new leader`,
           null,
           null,
           {
@@ -172,12 +172,12 @@ export class VoterChanges {
       case 'voted-twice':
         return this.#onVotedTwice(event.voter, event.votes);
       case 'peer-misbehaved':
-        return this.#node.incident('CONSENSUS_REFUSED', 'warning', `${name(event.from)}: ${event.why}; nothing was changed by it`, event.from, event.from);
+        return this.#node.incident('CONSENSUS_REFUSED', 'warning', `${name(event.from)}: ${event.why}; it was ignored`, event.from, event.from);
       case 'release-reserve':
         return this.#node.event(
           'VOTER_DISK_FULL',
           'critical',
-          "this node's disk is full: it neither leads nor votes until there is room, because it could not remember what it promises",
+          "this node's disk is full: it cannot lead or vote until space is freed",
           this.#node.self.text,
           null,
         );
@@ -187,7 +187,7 @@ export class VoterChanges {
         return this.#node.event(
           'LEDGER_FORKED',
           'critical',
-          `${name(event.from)} holds another history of the mesh than this node, and they part before what either has at hand. Say on the machine that is to give way: \`robonet voters follow NODE\`, with the name of the other one`,
+          `${name(event.from)} holds another history of the mesh, which diverged before the oldest entry that either node still has. On the node whose history should be discarded, run \`robonet voters follow NODE\` with the name of the other`,
           event.from,
           null,
         );
@@ -195,7 +195,7 @@ export class VoterChanges {
         return this.#node.event(
           'LEDGER_DIVERGED',
           'critical',
-          `what this node has made of the mesh's log up to entry ${event.index} is not what most voters have made of it; restart it, and if it says so again, replace its memory`,
+          `this node's state at log entry ${event.index} differs from the majority's; restart it, and if this recurs, replace its memory`,
           null,
           null,
           { entry: event.index },
@@ -211,7 +211,7 @@ export class VoterChanges {
 
   /** A leader offers it again with every heartbeat; it is told once. */
   #onSnapshotRefused(entry: number, why: string): void {
-    const text = `a snapshot of the mesh's log at entry ${entry} was not taken over: ${why}`;
+    const text = `a snapshot of the mesh log at entry ${entry} was rejected: ${why}`;
     if (text !== this.#lastRefusal) this.#node.event('SNAPSHOT_REFUSED', 'warning', text, null, null, { entry });
     this.#lastRefusal = text;
   }

@@ -101,11 +101,11 @@ export class VoterSelection {
   }
 
   #told({ text, name }: Member, { kind, why }: NonNullable<VoterStep>, failed: Refusal | undefined, dayMs: Millis): void {
-    const what = kind === 'give' ? 'gets a vote' : 'has no vote any more';
+    const what = kind === 'give' ? 'becomes a voter' : 'is no longer a voter';
     if (failed === undefined) return this.#node.event('VOTERS_CHOSEN', 'notice', `${name} ${what}: ${why}`, text, null);
     // Who said no is not asked again at once.
     this.#nextAt = this.#node.now.mono + (failed.code === 'RN-MESH-072' ? dayMs / 24 : 2 * LIMITS.growthMs);
-    this.#node.event('VOTERS_WAIT', 'notice', `${name} does not get its vote changed now (${why}): ${failed.text}`, text, null);
+    this.#node.event('VOTERS_WAIT', 'notice', `the voter change for ${name} is postponed (${why}): ${failed.text}`, text, null);
   }
 
   /** Whether this voter would give a member a vote without a person's word. */

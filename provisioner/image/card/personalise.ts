@@ -26,7 +26,7 @@ export async function planCard(partition: BootPartition, seed: Seed): Promise<Ca
   // Only the 32-bit Raspberry Pi OS brings these kernels; it has the 64-bit one as well.
   if (names.some((name) => /^kernel(7l?)?\.img$/.test(name)))
     throw new Fault('RN-PROV-073', 'the image is a 32-bit system, on which the agent does not run', {
-      next: 'Take the 64-bit Raspberry Pi OS; it needs a Pi 3, a Zero 2 W or newer.',
+      next: 'Use 64-bit Raspberry Pi OS; it needs a Pi 3, a Zero 2 W or newer.',
     });
   if (names.includes('user-data') && names.includes('meta-data')) {
     const { files, hostname } = await raspberryPiOsChanges(partition, seed);

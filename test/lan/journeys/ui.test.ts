@@ -83,7 +83,7 @@ test('a viewer on a phone, over HTTPS, sees a request and cannot answer it; the 
   await exposePort(laptop, 7481, socket);
   const phone = (await open(new URL(command.stdout().split('\n')[0]), socket, { ...PHONE, ignoreHTTPSErrors: true })).page;
   const asking = sh(PIS[1], 'robonet policy admission token');
-  await eventually('the voters ask for a person', async () => (await sh(PIS[0], 'robonet events')).includes('a person decides'));
+  await eventually('the voters ask for a person', async () => (await sh(PIS[0], 'robonet events')).includes('manual approval is needed'));
   await go('Approvals', phone);
   await shows('admission: token', phone);
   expect(await phone.getByRole('button', { name: /^(Approve|Deny) / }).count()).toBe(0);

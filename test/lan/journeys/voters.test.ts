@@ -68,7 +68,7 @@ test('the laptop hands its vote to a third machine, and its user still confirms 
   const laptop = lan.host('laptop');
   await provisionUntilVoters(['c'], 'a b c');
   await robonetOk(laptop, ['drill'], asUser);
-  expect(await laptop.check(['robonet', 'audit'], asUser)).toMatch(/admin \(laptop\) +hold a drill/);
+  expect(await laptop.check(['robonet', 'audit'], asUser)).toMatch(/admin \(laptop\) +run a drill/);
   expect((await eventsOf(lan.host('b'))).filter(({ code, text }) => code === 'COMMAND_TURN' && text.includes('reboot'))).toEqual([]);
 });
 

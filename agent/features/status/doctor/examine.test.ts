@@ -29,7 +29,7 @@ const healthy: Examination = {
   selfName: 'a',
   verdicts: [
     { name: 'eth0', used: true, reason: null, text: 'used, with 10.0.0.1/24', mac: null, ipv4: [{ address: '10.0.0.1', prefix: 24 }] },
-    { name: 'docker0', used: false, reason: 'bridge', text: 'passed over: a bridge', mac: null, ipv4: [] },
+    { name: 'docker0', used: false, reason: 'bridge', text: 'skipped: a bridge', mac: null, ipv4: [] },
   ],
   probe: { interfaces: [{ name: 'eth0', looped: true, heard: 1 }], answered: [sighting] },
   attempts: [attempt],
@@ -70,7 +70,7 @@ describe('doctor', () => {
   });
 
   it('names each interface and why it was passed over', () => {
-    expect(texts({}, 'interface')).toEqual(['ok: used, with 10.0.0.1/24', 'ok: passed over: a bridge']);
+    expect(texts({}, 'interface')).toEqual(['ok: used, with 10.0.0.1/24', 'ok: skipped: a bridge']);
   });
 
   it('says when no usable interface is left', () => {
