@@ -52,7 +52,7 @@ export function reasonToWait(memory: Memory, key: string, now: number): string |
   if (known === undefined) return undefined;
   if (known.wasMember) return 'it was removed from the mesh; run `provision HOST` to add it again';
   return known.nextAt > now && known.nextAt - now <= 2 * PAUSE_MS_MAX
-    ? `it refused${known.refusals > 1 ? ` ${String(known.refusals)} times` : ''} and is skipped for now`
+    ? `it refused${known.refusals > 1 ? ` ${String(known.refusals)} times` : ''}, and is skipped for now`
     : undefined;
 }
 
