@@ -197,10 +197,7 @@ export class EffectLoop {
     const reader = new RmpReader(record, start, end);
     const answer = pending.verb?.response.read(reader);
     if (answer !== undefined && reader.atEnd) pending.resolve(answer as never);
-    else
-      pending.reject(
-        new Fault('RN-MESH-022', `the response to ${pending.verb?.name ?? 'a request'} cannot be read; check that both agents are the same version`),
-      );
+    else pending.reject(new Fault('RN-MESH-022', 'the response cannot be read; check that both agents are the same version'));
   }
 
   /** Calls that came together are answered together: at once where that is all there is, else with what their promises bring. */

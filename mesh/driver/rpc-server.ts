@@ -51,7 +51,7 @@ export class RpcServer {
     const question = verb.request.read(reader);
     if (question === undefined || !reader.atEnd) {
       this.#port.onInvalid(from, null);
-      return this.#refuse(call, 'MALFORMED', `the request ${name} is malformed; check that both agents are the same version`);
+      return this.#refuse(call, 'MALFORMED', 'the request is malformed; check that both agents are the same version');
     }
     let answer: unknown;
     try {

@@ -225,7 +225,7 @@ describe('MESH-09: the quorum of a class of commands', () => {
     world.runUntil(() => one!.swarm!.status().nodes.filter(({ liveness }) => liveness === 'down').length === 2, 60_000);
     expect(refusalTo(world, one!, world.command(one!, { kind: 'forget', who: 'node-5' }))).toMatch(/RN-MESH-0(71|27) /);
     expect(refusalTo(world, one!, world.command(one!, { kind: 'bar', who: `rn1${'a'.repeat(52)}`, reason: 'x' }))).toMatch(
-      /RN-MESH-071 member-bar takes 5 of 5 voters; 3 can be reached now/,
+      /RN-MESH-071 member-bar needs 5 of 5 voters; 3 can be reached now/,
     );
   });
 });
