@@ -135,8 +135,8 @@ describe('verbs', () => {
     expect(await Promise.all([ask('double', number, number, 300), ask('later', number, number, 7)])).toEqual([600, 8]);
     const refusal = (words: string): unknown => expect.objectContaining({ code: 'RN-MESH-022', message: expect.stringContaining(words) });
     await expect(ask('double', text, number, 'three hundred')).rejects.toEqual(refusal('the request is malformed'));
-    await expect(ask('double', number, text, 300)).rejects.toEqual(refusal('the answer to double is not understood'));
-    await expect(ask('bytes', number, BYTES, 300_000)).rejects.toEqual(refusal('the answer has 300'));
+    await expect(ask('double', number, text, 300)).rejects.toEqual(refusal('the response cannot be read'));
+    await expect(ask('bytes', number, BYTES, 300_000)).rejects.toEqual(refusal('the response has 300'));
     // Nothing of what was refused is left in a frame that follows.
     expect(await ask('double', number, number, 1)).toBe(2);
   });
