@@ -55,6 +55,6 @@ test('the member in use loses power: another one answers, and shutdown --all sto
     const { mesh, nodes } = await status();
     return ![null, 'a'].includes(mesh.leader) && nodes.find(({ name }) => name === 'a').liveness !== 'up';
   });
-  expect((await typed('robonet shutdown --all')).match(/shutting down/g)).toHaveLength(2);
+  expect((await typed('robonet shutdown --all')).match(/: shutting down$/gm)).toHaveLength(2);
   expect(await Promise.all(['b', 'c'].map((name) => lan.host(name).followDown(60_000)))).toEqual(['off', 'off']);
 });
