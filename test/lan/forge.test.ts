@@ -68,7 +68,7 @@ test('llama-server continues a partial answer with only the rest', async () => {
 });
 
 test("llama-server accepts the schema of a sentence's plan", async () => {
-  expect(await sh('! robonet do "who is sweating?" --plan 2>&1')).toMatch(/tiny did not help: its (answer is no plan|plan)/);
+  expect(await sh('! robonet do "who is sweating?" --plan 2>&1')).toMatch(/tiny did not help: its (answer is not a plan|plan)/);
 });
 
 test('tools, a JSON schema and embeddings work with the official client', async () => {

@@ -181,8 +181,8 @@ table inet wall {\n chain in {\n type filter hook input priority 0\n tcp dport 2
     await shed!.check(['/usr/sbin/sshd', '-p', '2222', '-o', 'PidFile=none']);
     const { anomalies } = await robonetOk<SentenceDocument>(attic!, ['do', 'scan the ports of the mesh and report anomalies']);
     expect(anomalies).toEqual([
-      { name: 'shed', text: 'tcp 2222: something listens, and others do not get through' },
-      { name: 'shed', text: 'tcp 4444: open, and the machine itself knows of nothing that listens there' },
+      { name: 'shed', text: 'tcp 2222: a process listens, but other nodes cannot connect' },
+      { name: 'shed', text: 'tcp 4444: open, but no local listener is known' },
     ]);
     // It asks itself too: another one has to look at it.
     const ports = await robonetOk<AnswersDocument>(attic!, ['ask', 'ports']);

@@ -121,7 +121,7 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'restore',
         summary: 'give a re-flashed board its old name, labels and settings',
-        description: 'The board is recognised by its MAC addresses. Its former identity is closed for good; trust and secrets do not carry over.',
+        description: 'The board is recognised by its MAC addresses. Its former identity is permanently closed; trust and secrets do not carry over.',
         arguments: [nodeArgument],
         options: operationOptions,
         examples: [['robonet node restore raspberrypi', 'when `robonet status` offers it']],

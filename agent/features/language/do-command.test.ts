@@ -79,10 +79,10 @@ describe('robonet do', () => {
   it.each([
     [
       'which nodes are hot and low on disk?',
-      /targets +attic, cellar, shed, of these those that fit\n +cost +6 questions, which take up to 2.*s\n +risk +none\n/,
+      /targets +attic, cellar, shed, if they match\n +cost +6 queries, which take up to 2.*s\n +risk +none\n/,
       { questionCount: 6 },
     ],
-    ['reboot the hottest node', /cost +3 questions.*; work for up to 1 machine\n +risk +service\n/, { turnCountMax: 1, risk: 'service' }],
+    ['reboot the hottest node', /cost +3 queries.*; work for up to 1 machine\n +risk +service\n/, { turnCountMax: 1, risk: 'service' }],
     ['show the load of nodes with skill shed-work', /targets +shed\n/, { targets: ['shed'] }],
   ])('shows targets, cost and risk, and asks nobody for them: %s (K-14)', async (sentence, shown, outlook) => {
     expect((await said('--plan', sentence)).out).toMatch(shown);
@@ -278,7 +278,7 @@ describe('a language model (K-33)', () => {
     ['data that outsiders can influence', [...asking('logs'), over('logs', 'count'), act('reboot')]],
     ['is not a systemd unit name', [all, act('restart-service', '--force')]],
     ['needs nodes with skill=sweating', [all, act('run-skill', 'sweating')]],
-    ['which nobody has said', [all, act('push-file', '/etc/shadow', '/tmp/a')]],
+    ['which is not in the sentence', [all, act('push-file', '/etc/shadow', '/tmp/a')]],
     ['fails the type check', [all, { ...act('reboot'), risk: 'none' }]],
   ])('has its graph refused: %s', async (why, steps) => {
     expect(await withModel(plan(...steps), 'who is sweating?')).toMatchObject({ code: 65, out: '', err: expect.stringContaining(why) });

@@ -65,7 +65,7 @@ async function runNow(
 ): Promise<ExitCode> {
   const { output, signal } = context;
   const stages = stagesOf(plan.steps);
-  const heading = `plan ${plan.id}: ${stepOf(plan.steps, 'act') === undefined ? 'reads only, changes nothing' : 'has machines do something'}`;
+  const heading = `plan ${plan.id}: ${stepOf(plan.steps, 'act') === undefined ? 'reads only, changes nothing' : 'changes nodes'}`;
   const stepLines = (stage: Graph): readonly string[] => stage.map((step) => `  ${stepWords(step)}`);
   let targets: readonly (readonly string[])[];
   try {
@@ -78,10 +78,7 @@ async function runNow(
   const isNarrowed = (stage: Graph): boolean => stage.some((step) => step.kind === 'filter' || (step.kind === 'rank' && step.of === undefined));
   const lines = [
     heading,
-    ...stages.flatMap((stage, at) => [
-      ...stepLines(stage),
-      `  targets     ${someNames(targets[at] ?? [])}${isNarrowed(stage) ? ', of these those that fit' : ''}`,
-    ]),
+    ...stages.flatMap((stage, at) => [...stepLines(stage), `  targets     ${someNames(targets[at] ?? [])}${isNarrowed(stage) ? ', if they match' : ''}`]),
     `  cost        ${costWords(outlook)}`,
     `  risk        ${outlook.risk}`,
   ].map(printable);

@@ -54,7 +54,7 @@ async function fetchAll(ordered: Ordered, context: VerbContext): Promise<ExitCod
   const files = ordered.nodes.map(({ name }) => ({ node: name, path, to: `${encodeURIComponent(name)}-${basename(path)}` }));
   // Nobody has typed these names.
   const taken = files.find(({ to }) => existsSync(to));
-  if (taken !== undefined) throw new Fault('RN-FILE-004', `${taken.to} is here already, and a sentence replaces no file here`);
+  if (taken !== undefined) throw new Fault('RN-FILE-004', `${taken.to} already exists, and a sentence never overwrites a local file`);
   const steps = files.map(({ node, to }) => `fetch ${path} from ${node} into ${to}`);
   if (!(await isWanted(ordered, steps, context))) return EXIT.ok;
   const failed: Missing[] = [];

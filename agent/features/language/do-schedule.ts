@@ -32,14 +32,14 @@ export async function keepSchedule({ client, sentence, id, steps }: ScheduledPla
     return EXIT.ok;
   }
   if (invocation.flag('dryRun')) {
-    sayWould(context, `keep this here and run it next at ${localTime(draft.nextAt)}: ${planWords(steps)}`);
+    sayWould(context, `save this schedule and run it next at ${localTime(draft.nextAt)}: ${planWords(steps)}`);
     return EXIT.ok;
   }
   output.note(...lines.map(output.notePalette.dim));
   await confirmed('schedule', id, invocation, context);
   const kept = await client.call('schedule-add', { sentence, steps }, { signal });
   output.document('schedule', kept);
-  output.line(`kept as ${id.slice(0, 8)}: ${kept.when}, next at ${localTime(kept.nextAt)}. \`robonet schedule\` says how it goes.`);
+  output.line(`Scheduled as ${id.slice(0, 8)}: ${kept.when}, next at ${localTime(kept.nextAt)}. See its results with \`robonet schedule\`.`);
   return EXIT.ok;
 }
 
@@ -51,17 +51,17 @@ function isOften(steps: Graph): boolean {
 
 function draftLines(id: string, steps: Graph, { nextAt, targets, risk, needed, voters, asksOthers }: Draft): readonly string[] {
   const isOrder = stepOf(steps, 'act') !== undefined;
-  const each = `${String(needed)} of ${String(voters)} voters must approve each run anew`;
-  const approval = needed === null ? 'too few voters for it now' : asksOthers ? each : 'this node decides that alone: nobody is asked then';
+  const each = `${String(needed)} of ${String(voters)} voters must approve each run`;
+  const approval = needed === null ? 'the mesh has too few voters to approve it' : asksOthers ? each : 'no further approval is needed';
   return [
-    `plan ${id}: ${isOrder ? 'has machines do something, again and again' : 'reads only, changes nothing'}`,
+    `plan ${id}: ${isOrder ? 'changes nodes on a schedule' : 'reads only, changes nothing'}`,
     ...steps.map((step) => `  ${stepWords(step)}`),
     `  cost        each time ${costWords(outlookOf(steps, [targets]))}`,
     `  next        ${localTime(nextAt)}`,
-    `  targets     ${someNames(targets)}${stepOf(steps, 'filter') === undefined && stepOf(steps, 'rank') === undefined ? '' : ', of these those that fit then'}`,
-    `  risk        ${risk}${isOrder ? `; ${approval}` : ': it only asks'}`,
+    `  targets     ${someNames(targets)}${stepOf(steps, 'filter') === undefined && stepOf(steps, 'rank') === undefined ? '' : ', if they match at that time'}`,
+    `  risk        ${risk}${isOrder ? `; ${approval}` : ': read-only'}`,
     ...(isOrder && asksOthers && isOften(steps)
-      ? [`              voters let ${String(APPROVAL_LIMITS.approvedPerHourMax)} commands pass in an hour by themselves: for more, a person is asked each time`]
+      ? [`              voters approve ${String(APPROVAL_LIMITS.approvedPerHourMax)} commands an hour automatically; further ones need manual approval`]
       : []),
   ].map(printable);
 }

@@ -6,15 +6,15 @@ import { count, documentOf, flag, millis, name, text, wall } from '#agent/platfo
 export const documents = {
   sentence: documentOf('sentence', {
     sentence: text,
-    id: text.describe('of the plan: the same sentence has the same one on every node'),
+    id: text.describe('the plan ID; the same sentence has the same ID on every node'),
     steps: steps.describe('the plan'),
     outlook: z
       .strictObject({
-        targets: z.array(name).describe('nodes that are meant now, before any condition'),
-        questionCount: count.describe('questions to all of them together'),
-        tookMsMax: millis.describe('what the slowest question may take'),
-        turnCountMax: count.describe('machines that may have to do something'),
-        risk: text.describe('class of that; `none` where it only asks'),
+        targets: z.array(name).describe('the currently selected nodes, before any condition'),
+        questionCount: count.describe('total number of queries'),
+        tookMsMax: millis.describe('timeout of the slowest query'),
+        turnCountMax: count.describe('nodes that may be changed'),
+        risk: text.describe('the risk class; `none` if read-only'),
       })
       .optional()
       .describe('`--plan` without a schedule'),
@@ -27,11 +27,11 @@ export const documents = {
     draft: z
       .strictObject({
         nextAt: wall.describe('when it would run first'),
-        targets: z.array(name).describe('nodes that are meant now'),
-        risk: text.describe('class of what machines are to do; `none` where it only asks'),
-        needed: count.nullable().describe('approvals that each run takes'),
+        targets: z.array(name).describe('the currently selected nodes, before any condition'),
+        risk: text.describe('the risk class; `none` if read-only'),
+        needed: count.nullable().describe('approvals needed for each run'),
         voters: count,
-        asksOthers: flag.describe('somebody else than this node has to agree each time'),
+        asksOthers: flag.describe('true if each run needs approval from another node'),
       })
       .optional()
       .describe('`--plan` with a schedule'),
@@ -43,11 +43,11 @@ export const documents = {
         name: text,
         kind: z.enum(['question', 'order']),
         summary: text,
-        input: text.nullable().describe('what it is told besides the nodes'),
+        input: text.nullable().describe('its arguments'),
         output: text,
         needs: text.describe('what a machine must have'),
-        risk: text.describe('its class'),
-        approval: text.nullable().describe('its command in `robonet policy`; null where the mesh is not asked'),
+        risk: text.describe('its risk class'),
+        approval: text.nullable().describe('its command in `robonet policy`; null if it needs no approval'),
       }),
     ),
   }).describe('`verbs`'),

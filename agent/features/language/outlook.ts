@@ -50,7 +50,7 @@ export function outlookOf(graph: Graph, targets: readonly (readonly string[])[],
 
 /** "6 questions, which take up to 2 s; work for up to 3 machines". */
 export function costWords({ questionCount, tookMsMax, turnCountMax }: Outlook): string {
-  const asked = `${String(questionCount)} ${questionCount === 1 ? 'question, which takes' : 'questions, which take'} up to ${formatDuration(tookMsMax)}`;
+  const asked = `${String(questionCount)} ${questionCount === 1 ? 'query, which takes' : 'queries, which take'} up to ${formatDuration(tookMsMax)}`;
   const done = `work for up to ${String(turnCountMax)} machine${turnCountMax === 1 ? '' : 's'}`;
   return [...(questionCount > 0 ? [asked] : []), ...(turnCountMax > 0 ? [done] : [])].join('; ');
 }

@@ -40,12 +40,12 @@ export function briefingOf({ names, skills }: Surroundings): string {
 /** The graph in an answer, written as the grammar would: the same plan has the same number. */
 export function proposalOf(answer: string, sentence: string): Proposal {
   const steps = jsonOf(answer.trim().replaceAll(/^```(?:json)?|```$/g, ''));
-  if (!Array.isArray(steps) || steps.length === 0) return { kind: 'none', why: 'its answer is no plan' };
+  if (!Array.isArray(steps) || steps.length === 0) return { kind: 'none', why: 'its answer is not a plan' };
   const read = checkedGraph.safeParse(steps, { error: describeIssue });
   if (!read.success) return { kind: 'none', why: `its plan fails the type check: ${read.error.issues[0]?.message ?? ''}` };
   const said = tokenize(sentence, () => false).map(({ raw }) => raw);
   const invented = stepOf(read.data, 'act')?.words.find((word) => !said.includes(word));
-  if (invented !== undefined) return { kind: 'none', why: `its plan names "${invented}", which nobody has said` };
+  if (invented !== undefined) return { kind: 'none', why: `its plan names "${invented}", which is not in the sentence` };
   return { kind: 'graph', graph: read.data.map((step) => (step.kind === 'query' ? { ...step, needs: step.needs.toSorted(), on: step.on.toSorted() } : step)) };
 }
 

@@ -88,7 +88,7 @@ function runStages({ sentence, reading, mesh, platform, context }: Run, report: 
       const omitted = [...offline.map((name) => ({ name, why: 'offline' })), ...left, ...conclusion.unknown, ...conclusion.silent, ...conclusion.failed];
       const what = summaryOf([queryOf(stage), act], [targets.map(({ name }) => name)], verbs).slice(0, -1);
       report({
-        answer: `Requested: ${what.charAt(0).toLowerCase()}${what.slice(1)}${omitted.length === 0 ? '' : `; left out: ${listOf(omitted.map(({ name }) => name))}`}.`,
+        answer: `Requested: ${what.charAt(0).toLowerCase()}${what.slice(1)}${omitted.length === 0 ? '' : `; skipped: ${listOf(omitted.map(({ name }) => name))}`}.`,
         rows: [...omitted.map(({ name, why }) => ({ node: name, note: why })), ...targets.map(({ name, text }) => ({ node: name, note: text }))],
         request,
       });

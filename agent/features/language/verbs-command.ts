@@ -8,7 +8,7 @@ export function listVerbs({ output }: VerbContext): undefined {
   for (const verb of verbs)
     output.line(
       `${verb.name}: ${verb.summary}`,
-      `  takes  ${verb.input ?? 'nothing but the nodes'}`,
+      `  takes  ${verb.input ?? 'no arguments'}`,
       `  gives  ${verb.output}`,
       `  needs  ${verb.needs}`,
       `  risk   ${verb.risk}${verb.approval === null ? '' : `; the mesh approves it as ${verb.approval}`}`,

@@ -54,7 +54,7 @@ const verbs: readonly VerbSpec[] = [
     name: 'rm',
     summary: 'delete an object; it can be restored for 30 days',
     arguments: [name],
-    options: [recursive('delete a folder'), { flags: '--purge', text: 'delete all versions for good, and free their space' }, acceptRisk, dryRunOption],
+    options: [recursive('delete a folder'), { flags: '--purge', text: 'permanently delete all versions and free their space' }, acceptRisk, dryRunOption],
     examples: [['robonet store rm -r photos', 'delete a folder']],
     exits: [notFound, agentSilent, tooFew],
     run: async (invocation, context) => (await import('./change-command.ts')).remove(invocation, context),

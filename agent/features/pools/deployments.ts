@@ -111,7 +111,7 @@ export class Deployments {
     const launch = launchInSandbox(await (await this.#platform.use('tasks')).sandbox(), deployment);
     const executor = jsonLines
       ? new LineExecutor(launch, command, {
-          stray: (line) => log('debug', `the worker of pool ${pool} wrote a line that is no reply: ${printable(line.slice(0, 200))}`),
+          stray: (line) => log('debug', `the worker of pool ${pool} wrote a line that is not a valid reply: ${printable(line.slice(0, 200))}`),
           failedAtStart: (reason) => log('warning', `the worker of pool ${pool} ${printable(reason)}`),
         })
       : commandExecutor(launch, command);

@@ -31,7 +31,7 @@ export function packAnswer(rows: readonly Row[], bytesMax: number): Uint8Array {
 /** The counterpart of {@link packAnswer}; a fault where it is no answer to this question. */
 export function unpackAnswer(question: Question, packed: Uint8Array): AnswerRows {
   const read = schema.safeParse(unpacked(packed));
-  if (!read.success) throw new Fault('RN-TASK-003', `its answer to "${question.name}" is not understood; are both of one version?`);
+  if (!read.success) throw new Fault('RN-TASK-003', `its response to "${question.name}" cannot be decoded; check that both nodes run the same version`);
   const rows = read.data.rows.map((row) => Object.fromEntries(question.columns.map(({ name, unit }) => [name, valueOf(row[name], unit === 'text')])));
   return { rows, left: read.data.left };
 }

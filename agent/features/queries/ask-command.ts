@@ -42,7 +42,7 @@ async function installedQuestion(name: string, client: AgentClient, signal: Abor
   if (found !== undefined) return found;
   const names = [...QUESTIONS, ...installed].map((question) => question.name);
   const near = nearest(name, names);
-  throw new Fault('RN-CLI-001', `there is no question '${name}'${near === undefined ? '' : ` (did you mean ${near}?)`}`, {
+  throw new Fault('RN-CLI-001', `unknown query '${name}'${near === undefined ? '' : ` (did you mean ${near}?)`}`, {
     next: `Choose from ${names.join(', ')}.`,
   });
 }
@@ -96,7 +96,7 @@ export function tellOutcomes(question: Question, outcomes: readonly Outcome[], {
   if (shown === 'anomalies') output.line(...anomalyLines(anomalies, answers.length, output.palette.warn));
   if (shown === 'answers') output.line(...answerLines(question, answers, output.palette.dim));
   const cut = answers.filter(({ left }) => left > 0).map(({ name, left }) => `${name} (${String(left)})`);
-  if (cut.length > 0) output.note(`rows left out, because these nodes may not say so much yet: ${printable(cut.join(', '))}`);
+  if (cut.length > 0) output.note(`some rows were omitted, because a response has a size limit (lower for untrusted nodes): ${printable(cut.join(', '))}`);
   return reportMissing(output, answers.length, (failed ?? []).map(missing), (silent ?? []).map(missing));
 }
 
@@ -108,8 +108,8 @@ export function missing(outcome: Outcome): { readonly aid: string; readonly name
 /** What sets nodes apart, or why that cannot be said. */
 export function anomalyLines(anomalies: readonly Anomaly[], count: number, paint: (text: string) => string): readonly string[] {
   const lines = anomalies.map(({ name, text }) => `${paint(printable(name))}: ${printable(text)}`);
-  if (count < COMPARED_MIN) return [...lines, `${String(count)} answered: of fewer than ${String(COMPARED_MIN)} nobody can say what sets one apart`];
-  return lines.length === 0 ? [`nothing sets any of ${String(count)} nodes apart`] : lines;
+  if (count < COMPARED_MIN) return [...lines, `only ${String(count)} responded; finding anomalies needs at least ${String(COMPARED_MIN)} nodes`];
+  return lines.length === 0 ? [`no anomalies among ${String(count)} nodes`] : lines;
 }
 
 /** Equal answers in one row; a matrix where every node tells one value of each of the others. */

@@ -12,28 +12,33 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 'ask',
-        summary: 'ask all nodes the same about themselves',
-        description: `Questions: ${QUESTIONS.map(({ name, summary }) => `${name} (${summary})`).join('; ')}.`,
+        summary: 'query all nodes for disk, memory, services and more',
+        description: `Queries: ${QUESTIONS.map(({ name, summary }) => `${name} (${summary})`).join('; ')}.`,
         arguments: [
           {
             form: '<question>',
-            text: 'one of the questions above, or a query of a plugin',
+            text: "one of the queries above, or a plugin's query",
             complete: () => Promise.resolve(QUESTIONS.map(({ name }) => name)),
           },
         ],
         options: [
-          { flags: '--needs <list>', text: 'only nodes that have this, as with `run` (repeatable)', repeatable: true },
+          { flags: '--needs <list>', text: 'only nodes that meet these requirements, as in `run` (repeatable)', repeatable: true },
           { flags: '--on <node>', text: 'only this node (repeatable)', repeatable: true, complete: nodeNames },
-          { flags: '--timeout <duration>', text: 'who has not answered by then is named as silent (default: by question)', parse: parseDuration },
-          { flags: '--anomalies', text: 'only what sets a node apart from the others' },
-          { flags: '--follow', text: 'each answer as it comes, instead of equal ones together; anomalies and who is missing at the end' },
+          { flags: '--timeout <duration>', text: 'report nodes that have not responded by then (default: depends on the query)', parse: parseDuration },
+          { flags: '--anomalies', text: 'show only how a node differs from the others' },
+          { flags: '--follow', text: 'print each response as it arrives, ungrouped; anomalies and missing nodes come last' },
         ],
         examples: [
-          ['robonet ask disk', 'equal answers stand together'],
+          ['robonet ask disk', 'identical responses are grouped'],
           ['robonet ask temperature --needs room=attic', 'nodes with a label'],
-          ['robonet ask security --anomalies', 'what one node has and the others have not: ports, risky files, settings'],
+          ['robonet ask security --anomalies', 'ports, risky files and settings that only one node has'],
         ],
-        exits: [[EXIT.ok, 'all answered'], [EXIT.partlyFailed, 'some refused'], [EXIT.tryAgain, 'some were silent, none refused'], noSuitableNode],
+        exits: [
+          [EXIT.ok, 'all nodes responded'],
+          [EXIT.partlyFailed, 'some nodes refused'],
+          [EXIT.tryAgain, 'some nodes did not respond, and none refused'],
+          noSuitableNode,
+        ],
         run: async (invocation, context) => (await import('./ask-command.ts')).askNodes(invocation, context),
       },
     ],

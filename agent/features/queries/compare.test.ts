@@ -48,7 +48,7 @@ describe('what is odd by itself', () => {
 
   it('is told also where nobody can compare, and once', () => {
     const hidden = { name: 'shed', rows: [port('open, not listed')] };
-    const told = 'shed: tcp 4444: open, and the machine itself knows of nothing that listens there';
+    const told = 'shed: tcp 4444: open, but no local listener is known';
     expect(odd(ports, [hidden])).toEqual([told]);
     expect(odd(ports, [hidden, ...names.slice(0, 3).map((name) => ({ name, rows: [] }))])).toEqual([told]);
   });

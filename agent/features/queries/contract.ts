@@ -24,7 +24,7 @@ export const contract = {
         needs: z.string().max(1_000),
         on: z.array(nodeReference).max(1_000),
         deadlineMs: z.int().min(1).max(QUESTION_LIMITS.deadlineMsMax),
-        subject: z.string().max(64).optional().describe('only rows about this are wanted'),
+        subject: z.string().max(64).optional().describe('return only rows about this subject'),
       }),
       output: z.custom<readonly Outcome[]>(),
     },

@@ -4,14 +4,14 @@ import { answerRows, party } from '#agent/platform/documents/results.ts';
 import { count, documentOf, name, text } from '#agent/platform/documents/shared.ts';
 
 export const documents = {
-  'node-answer': documentOf('node-answer', { question: text, ...party.shape, rows: answerRows, left: count.describe('rows left out') }).describe(
+  'node-answer': documentOf('node-answer', { question: text, ...party.shape, rows: answerRows, left: count.describe('rows omitted') }).describe(
     '`ask --follow`: one for each node that answers, then `answers`',
   ),
   answers: documentOf('answers', {
     question: text,
-    answers: z.array(z.strictObject({ ...party.shape, rows: answerRows, left: count.describe('rows left out') })),
-    failed: z.array(z.strictObject({ ...party.shape, why: text })).describe('who refused'),
-    silent: z.array(z.strictObject({ ...party.shape, why: text })).describe('who did not answer in time'),
-    anomalies: z.array(z.strictObject({ name, text })).describe('what sets a node apart; empty where fewer than three answered'),
+    answers: z.array(z.strictObject({ ...party.shape, rows: answerRows, left: count.describe('rows omitted') })),
+    failed: z.array(z.strictObject({ ...party.shape, why: text })).describe('nodes that refused'),
+    silent: z.array(z.strictObject({ ...party.shape, why: text })).describe('nodes that did not respond in time'),
+    anomalies: z.array(z.strictObject({ name, text })).describe('how a node differs from the others; empty if fewer than three responded'),
   }).describe('`ask`'),
 } as const;

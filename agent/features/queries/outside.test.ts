@@ -106,7 +106,7 @@ describe('ports of a node (K-24)', () => {
           .get('attic')!
           .ask({ ...request, on: ['attic'] })
       )[0];
-    expect(await why(['attic'], [])).toMatchObject({ kind: 'failed', why: 'nobody can say how its ports look from outside: no other member is here' });
+    expect(await why(['attic'], [])).toMatchObject({ kind: 'failed', why: 'no node can scan its ports: no other member is online' });
     expect(await why(['attic', 'shed'], ['shed'])).toMatchObject({ kind: 'failed', why: expect.stringContaining('shed: it needs trust level T1 here') });
   });
 });

@@ -61,7 +61,7 @@ export class Outside {
   /** Knock at the member who asks, and at nobody else. One at a time for each, and never more than half of the time. */
   async answer(body: Uint8Array, from: string): Promise<Uint8Array> {
     const question = decodeMessage(wanted, body);
-    if (this.#served.has(from)) throw new Fault('RN-TASK-002', 'it has knocked there just now; ask again in a moment');
+    if (this.#served.has(from)) throw new Fault('RN-TASK-002', 'it has just scanned that node; try again in a moment');
     this.#served.add(from);
     const beganAt = performance.now();
     try {
@@ -73,7 +73,7 @@ export class Outside {
 
   async #knock(aid: string, tried: readonly number[]): Promise<Omit<Seen, 'by'>> {
     const host = this.#mesh.linkedHost(aid);
-    if (host === null) throw new Fault('RN-MESH-023', 'there is no link on which one could see where it is');
+    if (host === null) throw new Fault('RN-MESH-023', 'it has no link to that node, so the address is unknown');
     const open = await Promise.all(tried.map((port) => this.#places.use(async () => ((await answersAt(host, port)) ? [port] : []))));
     return { host, open: open.flat() };
   }
@@ -93,8 +93,8 @@ export class Outside {
         if (!isFault(error)) throw error;
         refusals.push(error.message.startsWith(`${name}: `) ? error.message : `${name}: ${error.message}`);
       }
-    const why = refusals.length === 0 ? 'no other member is here' : refusals.join('; ');
-    throw new Fault('RN-TASK-010', `nobody can say how its ports look from outside: ${why}`);
+    const why = refusals.length === 0 ? 'no other member is online' : refusals.join('; ');
+    throw new Fault('RN-TASK-010', `no node can scan its ports: ${why}`);
   }
 }
 

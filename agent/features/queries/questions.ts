@@ -93,8 +93,8 @@ export class Questions {
     if (verb === KNOCK_VERB) return this.#outside.answer(body, from);
     const { name, bytesMax, subject } = decodeMessage(asked, body);
     const question = questionOf(name);
-    if (question === undefined) throw new Fault('RN-TASK-003', `this node knows no question "${name}"`);
-    if (question.isPrivate && verb === PUBLIC_VERB) throw new Fault('RN-TASK-003', `"${name}" is answered only to members that may start work`);
+    if (question === undefined) throw new Fault('RN-TASK-003', `this node does not support the query "${name}"`);
+    if (question.isPrivate && verb === PUBLIC_VERB) throw new Fault('RN-TASK-003', `"${name}" is available only to members that may start work`);
     return packAnswer(await this.#own(question, subject), bytesMax);
   }
 
@@ -160,5 +160,5 @@ export class Questions {
 function unknownQuestion(typed: string): never {
   const names = QUESTIONS.map(({ name }) => name);
   const near = nearest(typed, names);
-  throw new Fault('RN-TASK-003', `there is no question '${typed}'${near === undefined ? `; there are ${names.join(', ')}` : ` (did you mean ${near}?)`}`);
+  throw new Fault('RN-TASK-003', `unknown query '${typed}'${near === undefined ? `; the queries are ${names.join(', ')}` : ` (did you mean ${near}?)`}`);
 }

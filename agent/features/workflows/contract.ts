@@ -70,7 +70,7 @@ export type Outcome = z.output<typeof outcome>;
 /** `handle` is the id of the task or the high-risk request. */
 export type AttemptReport = z.output<typeof attemptReport>;
 
-const scheduleNumber = z.string().regex(/^[0-9a-f]{4,16}$/, { error: 'expected the 16 digits of a schedule, or the first of them' });
+const scheduleNumber = z.string().regex(/^[0-9a-f]{4,16}$/, { error: 'expected a 16-digit schedule ID or a prefix of one' });
 
 export const contract = {
   errors,

@@ -6,22 +6,22 @@ import { approvalView, logView, runView, workflowView } from './contract.ts';
 import { runRecord } from './records.ts';
 
 const scheduleFields = {
-  id: text.describe('the number of its plan'),
-  sentence: text.describe('as it was said; what runs are the steps'),
+  id: text.describe('its plan ID'),
+  sentence: text.describe('the original sentence; the steps are what runs'),
   steps,
-  when: text.describe('in words, by the time zone in which it was added'),
+  when: text.describe('as text, in the time zone in which it was added'),
   nextAt: wall,
   running: flag,
   last: z
     .strictObject({
-      state: z.enum(['well', 'told', 'failed']).describe('`told`: what it is to tell of has happened'),
+      state: z.enum(['well', 'told', 'failed']).describe('`told`: its notification condition is met'),
       text,
-      nodes: z.array(name).describe('whom that is about'),
+      nodes: z.array(name).describe('the nodes concerned'),
       at: wall,
       tookMs: millis,
     })
     .nullable(),
-  told: z.strictObject({ since: wall, text }).nullable().describe('stands in `robonet status` until a run ends well or `schedule dismiss`'),
+  told: z.strictObject({ since: wall, text }).nullable().describe('shown in `robonet status` until a run finds nothing, or `schedule dismiss`'),
 };
 
 export const documents = {

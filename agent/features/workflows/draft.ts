@@ -20,13 +20,10 @@ export function draftOf(steps: Graph, mesh: Pick<MeshNode, 'status' | 'policy'>,
   if (nextAt === Infinity) throw new Fault('RN-TASK-007', 'that time has passed');
   const targets = selectNodes(status, stepOf(steps, 'query') ?? { kind: 'query', needs: [], on: [] }).map(({ name }) => name);
   if (stepOf(steps, 'synthesize')?.as === 'anomalies' && targets.length < COMPARED_MIN)
-    throw new Fault(
-      'RN-TASK-007',
-      `${targets.join(' and ')} alone cannot be compared: of fewer than ${String(COMPARED_MIN)} nodes nobody can say which is odd`,
-    );
+    throw new Fault('RN-TASK-007', `${targets.join(' and ')} cannot be compared: finding anomalies needs at least ${String(COMPARED_MIN)} nodes`);
   if (act === undefined) return { nextAt, targets, risk: 'none', needed: null, voters: 0, asksOthers: false };
   const action = actionOf(act.action);
-  const fault = action === undefined ? `nobody knows ${act.action}` : wordsFault(action, act.words);
+  const fault = action === undefined ? `unknown action ${act.action}` : wordsFault(action, act.words);
   if (action === undefined || fault !== undefined) throw new Fault('RN-TASK-003', fault ?? '');
   const { commands, voters } = mesh.policy();
   const { needed = null } = commands.find(({ name }) => name === action.operation) ?? {};

@@ -24,10 +24,10 @@ export function judge(steps: Graph, gathered: Gathered): RunEnd {
   const count = Math.max(0, ...answered.map(({ answers }) => answers.length));
   if (tell?.if === 'failed' && absent.length > 0) return ended('told', absentWords(absent), absent);
   // Nobody knows whether there is anything to tell.
-  if (count === 0) return ended('failed', `nobody answered: ${absentWords(absent)}`, absent);
+  if (count === 0) return ended('failed', `no node responded: ${absentWords(absent)}`, absent);
   const more = absent.length === 0 ? '' : `; no answer from ${absentWords(absent)}`;
   if (anomalies !== null && count < COMPARED_MIN)
-    return ended('failed', `${String(count)} answered: of fewer than ${String(COMPARED_MIN)} nobody can say which is odd${more}`, absent);
+    return ended('failed', `only ${String(count)} responded; finding anomalies needs at least ${String(COMPARED_MIN)} nodes${more}`, absent);
   if (anomalies !== null && anomalies.length > 0)
     return ended(tell?.if === 'odd' ? 'told' : 'well', `${anomalies.map(({ name, text }) => `${name}: ${text}`).join('; ')}${more}`, anomalies);
   if (tell?.if === 'any') {
@@ -36,7 +36,7 @@ export function judge(steps: Graph, gathered: Gathered): RunEnd {
   }
   if (found !== null)
     return ended('well', `${String(found.length)} of ${String(count)} nodes${found.length === 0 ? '' : `: ${foundWords(found)}`}${more}`, found);
-  return ended('well', `${String(count)} node${count === 1 ? '' : 's'} answered${anomalies === null ? '' : ', nothing sets one apart'}${more}`, absent);
+  return ended('well', `${String(count)} node${count === 1 ? '' : 's'} answered${anomalies === null ? '' : ', no anomalies'}${more}`, absent);
 }
 
 /** What is to be told about holds of the nodes that are left, and of nobody else. */

@@ -46,7 +46,7 @@ export async function followRequest({ node, api, signal }: Platform, { request, 
       const nodes = view.targets.map(({ name }) => name);
       if (view.phase === 'done') {
         const done = view.outcomes.map(({ name, why }) => `${name}: ${why === '' ? 'done' : why}`).join('; ');
-        return { output: { nodes, skipped, summary: skipped.length === 0 ? done : `${done}; left out: ${absentWords(skipped)}` } };
+        return { output: { nodes, skipped, summary: skipped.length === 0 ? done : `${done}; skipped: ${absentWords(skipped)}` } };
       }
       if (!isPending(view)) return { error: failureWords(view), output: { nodes, skipped } };
       if (stop.aborted && !isCancelled) await api.call('approvals.cancel', { request });

@@ -48,10 +48,10 @@ describe('a sentence with a schedule', () => {
     await start();
     const { out } = await agent.robonet(['do', '--plan', sentence]);
     expect(out).toContain('schedule    every day at 03:00\n');
-    expect(out).toContain('next        Sat 2026-05-02 03:00\n  targets     attic\n  risk        service; 2 of 3 voters must approve each run anew\n');
+    expect(out).toContain('next        Sat 2026-05-02 03:00\n  targets     attic\n  risk        service; 2 of 3 voters must approve each run\n');
     const { id } = JSON.parse((await agent.robonet(['do', '--plan', sentence, '--json'])).out) as { readonly id: string };
     expect((await agent.robonet(['do', sentence, '--dry-run'])).out).toMatch(
-      /^would keep this here and run it next at Sat 2026-05-02 03:00: schedule every day at 03:00; query attic; act/,
+      /^would save this schedule and run it next at Sat 2026-05-02 03:00: schedule every day at 03:00; query attic; act/,
     );
     expect(await agent.robonet(['do', sentence])).toMatchObject({ code: 77, err: expect.stringContaining(`--confirm ${id}`) });
     expect(await agent.robonet(['do', sentence, '--confirm', '0'.repeat(16)])).toMatchObject({ code: 77 });
@@ -73,10 +73,10 @@ describe('robonet schedule', () => {
       last: { state: 'told', text: 'shed (temperature 82 °C)', nodes: ['shed'], at, tookMs: 900 },
       told: { since: at, text: 'shed (temperature 82 °C)' },
     }));
-    expect((await agent.robonet(['schedule'])).out).toMatch(/01234567 {2}Sat 2026-05-02 03:00 {2}something to tell/);
+    expect((await agent.robonet(['schedule'])).out).toMatch(/01234567 {2}Sat 2026-05-02 03:00 {2}notification/);
     for (const words of [['show'], ['run']]) {
       const { code, out } = await agent.robonet(['schedule', ...words, '0123']);
-      expect([code, out]).toEqual([1, expect.stringMatching(/to tell +shed \(temperature 82 °C\)[^]*NODE +BECAUSE\nshed +temperature 82 °C/)]);
+      expect([code, out]).toEqual([1, expect.stringMatching(/notification +shed \(temperature 82 °C\)[^]*NODE +BECAUSE\nshed +temperature 82 °C/)]);
     }
     expect(JSON.parse((await agent.robonet(['schedule', 'show', '0123', '--json'])).out)).toMatchObject({ nodes: [{ name: 'shed' }] });
     for (const verb of ['run', 'remove', 'dismiss']) expect((await agent.robonet(['schedule', verb, '0123', '--dry-run'])).out).toMatch(/^would /);

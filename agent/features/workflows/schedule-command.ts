@@ -37,7 +37,7 @@ export async function listSchedules(invocation: Invocation, { output, signal }: 
 function table(schedules: readonly ScheduleView[], dim: (text: string) => string): readonly string[] {
   const rows = schedules.map(({ id, sentence, nextAt, running, last }) => [
     id.slice(0, 8),
-    running ? 'runs now' : localTime(nextAt),
+    running ? 'running' : localTime(nextAt),
     last === null ? '-' : `${STATES[last.state]}, ${formatRelative(last.at, Date.now())}`,
     printable(sentence),
   ]);
@@ -48,7 +48,7 @@ function table(schedules: readonly ScheduleView[], dim: (text: string) => string
   );
 }
 
-const STATES = { well: 'well', told: 'something to tell', failed: 'failed' } as const;
+const STATES = { well: 'well', told: 'notification', failed: 'failed' } as const;
 
 /** `robonet schedule show`. */
 export async function showSchedule(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
@@ -63,9 +63,9 @@ function tell({ schedule, answers }: Awaited<ReturnType<typeof read>>, context: 
     ...renderPairs([
       ['schedule', schedule.id],
       ['sentence', printable(schedule.sentence)],
-      ['when', `${schedule.when}; ${schedule.running ? 'it runs now' : `next at ${localTime(schedule.nextAt)}`}`],
+      ['when', `${schedule.when}; ${schedule.running ? 'running now' : `next at ${localTime(schedule.nextAt)}`}`],
       ['last run', lastWords(schedule.last)],
-      ...(schedule.told === null ? [] : [['to tell', printable(`${schedule.told.text} (since ${localTime(schedule.told.since)})`)] as const]),
+      ...(schedule.told === null ? [] : [['notification', printable(`${schedule.told.text} (since ${localTime(schedule.told.since)})`)] as const]),
     ]),
     ...schedule.steps.map((step) => printable(`  ${stepWords(step)}`)),
   );
@@ -92,8 +92,7 @@ export async function runSchedule(invocation: Invocation, context: VerbContext):
     return EXIT.ok;
   }
   await clientFor(invocation).call('schedule-run', { schedule: schedule.id }, { signal: context.signal });
-  if (schedule.steps.some(({ kind }) => kind === 'act'))
-    context.output.note('the mesh is asked; `robonet requests` at a voter shows it where a person has to say yes');
+  if (schedule.steps.some(({ kind }) => kind === 'act')) context.output.note('approval requested; `robonet requests` shows whether it needs a manual approval');
   for (;;) {
     const now = await read(invocation, context);
     if (!now.schedule.running) return tell(now, context);
@@ -108,10 +107,10 @@ export async function changeSchedule(how: 'remove' | 'dismiss', invocation: Invo
   if (invocation.flag('dryRun'))
     return sayWould(
       context,
-      how === 'remove' ? `forget schedule ${id.slice(0, 8)}, "${sentence}"` : `take what schedule ${id.slice(0, 8)} tells out of the status`,
+      how === 'remove' ? `remove schedule ${id.slice(0, 8)}, "${sentence}"` : `clear the notification of schedule ${id.slice(0, 8)} from the status`,
     );
   const changed = await clientFor(invocation).call(`schedule-${how}`, { schedule: id }, { signal: context.signal });
   context.output.document('schedule', changed);
-  context.output.line(printable(how === 'remove' ? `removed: "${sentence}"` : 'dismissed: it is told again when a run finds it again'));
+  context.output.line(printable(how === 'remove' ? `removed: "${sentence}"` : 'dismissed; it returns if a later run finds the same'));
   return undefined;
 }

@@ -6,9 +6,9 @@ import { type ArgumentSpec, dryRunOption, type VerbSpec } from '#core/node/comma
 
 const scheduleNumbers = completer(async (client) => (await client.call('schedules', {}, COMPLETION)).map(({ id }) => id.slice(0, 8)));
 
-const scheduleArgument: ArgumentSpec = { form: '<schedule>', text: 'its number, or the beginning of it', complete: scheduleNumbers };
+const scheduleArgument: ArgumentSpec = { form: '<schedule>', text: 'its ID or a unique prefix', complete: scheduleNumbers };
 const unknown = [EXIT.badInput, 'no such schedule'] as const;
-const notWell = [EXIT.failed, 'the last run failed, or has something to tell'] as const;
+const notWell = [EXIT.failed, 'the last run failed, or raised a notification'] as const;
 
 export const scheduleVerb: VerbSpec = {
   name: 'schedule',
@@ -52,7 +52,7 @@ export const scheduleVerb: VerbSpec = {
       summary: 'remove it; an action that has begun finishes',
       arguments: [scheduleArgument],
       options: [dryRunOption],
-      examples: [['robonet schedule remove 3fa9c2d1', 'the same sentence makes it again, with the same number']],
+      examples: [['robonet schedule remove 3fa9c2d1', 'the same sentence recreates it with the same ID']],
       exits: [unknown, agentSilent],
       run: async (invocation, context) => (await import('./schedule-command.ts')).changeSchedule('remove', invocation, context),
     },

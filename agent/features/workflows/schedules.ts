@@ -98,7 +98,7 @@ export class Schedules {
   find(prefix: string): Located {
     const [found, ...others] = this.#all().filter(({ schedule }) => schedule.id.startsWith(prefix));
     if (found === undefined || others.length > 0)
-      throw new Fault('RN-TASK-011', `${found === undefined ? 'no schedule has' : 'several schedules have'} a number that begins with "${prefix}"`);
+      throw new Fault('RN-TASK-011', `${found === undefined ? 'no schedule has' : 'several schedules have'} an ID that starts with "${prefix}"`);
     return found;
   }
 

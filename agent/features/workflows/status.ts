@@ -59,7 +59,8 @@ function queryEnd(records: Records, { told, last }: Status): RunEnd {
   if (query?.state !== 'succeeded' || output === undefined) return ended('failed', query?.note ?? 'the answers were too large', named(output?.concerns));
   // A node that was too hot and is silent now has not cooled down.
   const silent = output.unreachable.filter(({ name }) => told !== null && last?.nodes.includes(name) === true);
-  if (!output.alert && silent.length > 0) return ended('failed', `it is unknown whether it is over: no answer from ${absentWords(silent)}`, silent);
+  if (!output.alert && silent.length > 0)
+    return ended('failed', `cannot tell whether the condition has cleared: no answer from ${absentWords(silent)}`, silent);
   return ended(output.alert ? 'told' : 'well', output.summary, named(output.concerns));
 }
 

@@ -17,7 +17,7 @@ export function journalMessage(line: string): LogMessage | undefined {
 
 /** Programs that write JSON, as this agent does, say it in one of its fields. */
 function wordsIn(text: string | undefined): string {
-  if (text?.startsWith('{') !== true) return text ?? '(a message that is too long)';
+  if (text?.startsWith('{') !== true) return text ?? '(message too long)';
   const { text: said, msg = said, message = msg } = fieldsOf(text);
   return typeof message === 'string' ? message : text;
 }

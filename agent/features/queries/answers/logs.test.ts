@@ -75,7 +75,7 @@ describe('what a system writes down', () => {
     expect(read({ MESSAGE: ['no', 'yes'], SYSLOG_IDENTIFIER: undefined, _COMM: 'sshd' })).toEqual(message);
     expect(read({ MESSAGE: '{"level":"warning","text":"no"}' })).toEqual(message);
     expect(read({ MESSAGE: '{no' })).toMatchObject({ text: '{no' });
-    expect(read({ MESSAGE: null })).toMatchObject({ text: '(a message that is too long)' });
+    expect(read({ MESSAGE: null })).toMatchObject({ text: '(message too long)' });
     for (const line of ['{"MESSAGE":"cut o', '{}', '7', 'null', '[]']) expect(journalMessage(line)).toBeUndefined();
   });
 

@@ -5,13 +5,13 @@ import { phrases, type Question } from '#agent/features/queries/declarations/que
 export const MACHINE_QUESTIONS = [
   {
     name: 'inventory',
-    summary: 'what the machine is',
-    needs: 'nothing but the agent',
+    summary: 'hardware, operating system and agent version',
+    needs: 'only the agent',
     columns: [
-      { name: 'model', unit: 'text', text: "the board's or machine's own name" },
+      { name: 'model', unit: 'text', text: 'the model name of the board or machine' },
       { name: 'arch', unit: 'text', text: '`arm64`, `x64`' },
       { name: 'cores', unit: 'count', text: 'processors' },
-      { name: 'memory', unit: 'bytes', text: 'all of it' },
+      { name: 'memory', unit: 'bytes', text: 'total size' },
       { name: 'os', unit: 'text', text: 'system' },
       { name: 'kernel', unit: 'text', text: 'its release' },
       { name: 'agent', unit: 'text', text: 'version of the agent' },
@@ -28,12 +28,12 @@ export const MACHINE_QUESTIONS = [
   },
   {
     name: 'health',
-    summary: 'what is wrong with it now',
-    needs: 'nothing but the agent',
+    summary: 'current health problems',
+    needs: 'only the agent',
     columns: [
-      { name: 'condition', unit: 'text', text: '`hot`, `under-voltage`, …; no row where there is none', isSubject: true },
+      { name: 'condition', unit: 'text', text: '`hot`, `under-voltage`, …; no row if healthy', isSubject: true },
       { name: 'severity', unit: 'text', text: '`notice`, `warning`, `critical`' },
-      { name: 'cause', unit: 'text', text: 'in words, with the value' },
+      { name: 'cause', unit: 'text', text: 'a description, with the value' },
     ],
     isPrivate: false,
     tookMsMax: 2 * SECOND,
@@ -60,9 +60,9 @@ export const MACHINE_QUESTIONS = [
   },
   {
     name: 'temperature',
-    summary: 'how hot its processor is',
+    summary: 'CPU temperature',
     needs: 'a sensor; without one the value is empty',
-    columns: [{ name: 'temperature', unit: 'celsius', text: 'the hottest sensor; empty where there is none' }],
+    columns: [{ name: 'temperature', unit: 'celsius', text: 'the hottest sensor; empty without one' }],
     isPrivate: false,
     tookMsMax: 2 * SECOND,
     speech: {

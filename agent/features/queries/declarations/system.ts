@@ -5,7 +5,7 @@ import { SECOND } from '#core/time/time.ts';
 export const SYSTEM_QUESTIONS = [
   {
     name: 'services',
-    summary: 'its running and failed systemd services',
+    summary: 'running and failed systemd services',
     needs: 'systemd; without it the values are empty',
     columns: [
       { name: 'service', unit: 'text', text: 'the unit, without `.service`', isSubject: true },
@@ -34,7 +34,7 @@ export const SYSTEM_QUESTIONS = [
   },
   {
     name: 'addresses',
-    summary: 'its IP and MAC addresses',
+    summary: 'IP and MAC addresses',
     needs: 'a network interface',
     columns: [
       { name: 'interface', unit: 'text', text: '`eth0`', isSubject: true },

@@ -5,12 +5,12 @@ import { phrases, type Question } from '#agent/features/queries/declarations/que
 export const USAGE_QUESTIONS = [
   {
     name: 'disk',
-    summary: 'how full its disks are',
+    summary: 'disk usage',
     needs: 'a mounted file system',
     columns: [
-      { name: 'mount', unit: 'text', text: 'where the file system is', isSubject: true },
-      { name: 'size', unit: 'bytes', text: 'all of it' },
-      { name: 'free', unit: 'bytes', text: 'what is left' },
+      { name: 'mount', unit: 'text', text: 'the mount point', isSubject: true },
+      { name: 'size', unit: 'bytes', text: 'total size' },
+      { name: 'free', unit: 'bytes', text: 'free space' },
       { name: 'used', unit: 'percent', text: 'share in use' },
     ],
     isPrivate: false,
@@ -30,11 +30,11 @@ export const USAGE_QUESTIONS = [
   },
   {
     name: 'memory',
-    summary: 'how much memory is in use',
+    summary: 'memory usage',
     needs: '/proc/meminfo',
     columns: [
-      { name: 'size', unit: 'bytes', text: 'all of it' },
-      { name: 'free', unit: 'bytes', text: 'what programs can still have' },
+      { name: 'size', unit: 'bytes', text: 'total size' },
+      { name: 'free', unit: 'bytes', text: 'memory available to programs' },
       { name: 'used', unit: 'percent', text: 'share in use' },
     ],
     isPrivate: false,
@@ -48,11 +48,11 @@ export const USAGE_QUESTIONS = [
   },
   {
     name: 'load',
-    summary: 'how busy it is, and since when it runs',
+    summary: 'load, CPU use and uptime',
     needs: '/proc/loadavg',
     columns: [
-      { name: 'busy', unit: 'percent', text: 'processes that want a processor, as a share of the processors; last minute' },
-      { name: 'uptime', unit: 'seconds', text: 'since its last start' },
+      { name: 'busy', unit: 'percent', text: 'one-minute load average as a share of the cores' },
+      { name: 'uptime', unit: 'seconds', text: 'time since boot' },
       { name: 'cpu', unit: 'percent', text: 'share of processor time in use now' },
     ],
     isPrivate: false,
@@ -84,12 +84,12 @@ export const USAGE_QUESTIONS = [
   },
   {
     name: 'processes',
-    summary: 'its largest programs',
+    summary: 'the processes that use the most memory',
     needs: '/proc',
     columns: [
       { name: 'program', unit: 'text', text: 'name', isSubject: true },
       { name: 'count', unit: 'count', text: 'processes of that name' },
-      { name: 'memory', unit: 'bytes', text: 'what they hold together' },
+      { name: 'memory', unit: 'bytes', text: 'their total memory' },
     ],
     isPrivate: true,
     tookMsMax: 5 * SECOND,

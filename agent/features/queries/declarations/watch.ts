@@ -8,11 +8,11 @@ const PENDING_UPDATES = { column: 'count', is: 'exists', value: 0, match: { find
 export const WATCH_QUESTIONS = [
   {
     name: 'ping',
-    summary: 'how fast it reaches each of the others',
+    summary: 'round-trip time to each other node',
     needs: 'links to other members',
     columns: [
       { name: 'to', unit: 'text', text: 'the other node', isSubject: true },
-      { name: 'time', unit: 'ms', text: 'there and back over the link; empty where there is none' },
+      { name: 'time', unit: 'ms', text: 'round-trip time; empty without a link' },
     ],
     matrix: { by: 'to', value: 'time' },
     isPrivate: false,
@@ -29,7 +29,7 @@ export const WATCH_QUESTIONS = [
   },
   {
     name: 'security',
-    summary: 'what could be used against it: open ports, risky files, weak SSH settings, failed logins, outdated packages',
+    summary: 'open ports, risky files, weak SSH settings, failed logins and outdated packages',
     needs: '/proc; for outdated packages, apt',
     columns: [
       {
@@ -39,7 +39,7 @@ export const WATCH_QUESTIONS = [
         isSubject: true,
       },
       { name: 'what', unit: 'text', text: 'which', isSubject: true },
-      { name: 'count', unit: 'count', text: 'how many; empty for one thing' },
+      { name: 'count', unit: 'count', text: 'a count; empty for a single item' },
     ],
     subjects: [OUTDATED],
     isPrivate: true,
@@ -61,21 +61,21 @@ export const WATCH_QUESTIONS = [
   },
   {
     name: 'ports',
-    summary: 'which TCP ports others really reach there: knocked at from outside, and compared with what the machine knows of',
-    needs: 'a link to a member that knocks',
+    summary: 'TCP ports that another node can reach, compared with the local listeners',
+    needs: 'a link to a member that runs the scan',
     columns: [
       { name: 'port', unit: 'text', text: '`tcp 22`', isSubject: true },
-      { name: 'service', unit: 'text', text: 'what usually listens there' },
+      { name: 'service', unit: 'text', text: 'the usual service on this port' },
       {
         name: 'state',
         unit: 'text',
-        text: '`open`; `closed from outside`: something listens, and a firewall or the like keeps others away; `open, not listed`: it answers, and the machine itself knows of no listener',
+        text: '`open`; `closed from outside`: a process listens, but a firewall blocks it; `open, not listed`: it accepts connections, but no local listener is known',
         odd: {
-          'closed from outside': 'something listens, and others do not get through',
-          'open, not listed': 'open, and the machine itself knows of nothing that listens there',
+          'closed from outside': 'a process listens, but other nodes cannot connect',
+          'open, not listed': 'open, but no local listener is known',
         },
       },
-      { name: 'from', unit: 'text', text: 'the node that has knocked', isSource: true },
+      { name: 'from', unit: 'text', text: 'the node that ran the scan', isSource: true },
     ],
     isPrivate: true,
     tookMsMax: 120 * SECOND,
@@ -87,19 +87,19 @@ export const WATCH_QUESTIONS = [
   },
   {
     name: 'logs',
-    summary: 'warnings and worse in its system log in the last hour',
+    summary: 'warnings and errors in the system log in the last hour',
     needs: "the journal, syslog's files, or the kernel's log",
     columns: [
       {
         name: 'severity',
         unit: 'text',
-        text: '`critical`, `error`, `warning`; empty where the log does not say, and the words are those of trouble',
+        text: '`critical`, `error`, `warning`; empty if the log has no level and the text suggests a problem',
         order: ['critical', 'error', 'warning'],
       },
-      { name: 'count', unit: 'count', text: 'how often; messages that differ only in numbers, times and addresses count as one' },
-      { name: 'ago', unit: 'seconds', text: 'since it was last said' },
-      { name: 'program', unit: 'text', text: 'who says so', isSubject: true },
-      { name: 'message', unit: 'text', text: 'the last of them', isSubject: true, isSentence: true },
+      { name: 'count', unit: 'count', text: 'occurrences; messages that differ only in numbers, times and addresses count as one' },
+      { name: 'ago', unit: 'seconds', text: 'time since the last occurrence' },
+      { name: 'program', unit: 'text', text: 'the program that logged it', isSubject: true },
+      { name: 'message', unit: 'text', text: 'the latest message', isSubject: true, isSentence: true },
     ],
     isPrivate: true,
     tookMsMax: 15 * SECOND,
