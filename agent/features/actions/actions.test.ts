@@ -67,7 +67,7 @@ describe('the registry', () => {
     await expect(act(actions, 'service-restart')).rejects.toThrow('takes <service>');
     await expect(act(actions, 'service-restart', ['nginx', 'ssh'])).rejects.toThrow('takes one <service>, not 2 arguments');
     await expect(act(actions, 'reboot', ['now'])).rejects.toThrow('takes no arguments');
-    await expect(act(actions, 'wipe')).rejects.toThrow('nobody knows wipe here');
+    await expect(act(actions, 'wipe')).rejects.toThrow('this agent does not support wipe');
     expect(ran).toEqual([]);
   });
 });

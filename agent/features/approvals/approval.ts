@@ -138,7 +138,7 @@ export function commandTable(commands: readonly CommandView[], dim: (text: strin
     view.phase === 'open' ? formatRelative(view.expiresAt, Date.now()) : printable(view.waitingFor == null ? 'runs' : `waiting for ${view.waitingFor}`),
   ]);
   return renderTable(
-    ['REQUEST', 'COMMAND', 'ASKED BY', 'NODES', 'APPROVALS', 'EXPIRES'].map((heading) => ({ heading })),
+    ['REQUEST', 'COMMAND', 'REQUESTED BY', 'NODES', 'APPROVALS', 'EXPIRES'].map((heading) => ({ heading })),
     rows,
     dim,
   );

@@ -138,7 +138,7 @@ describe('an answer on the wire', () => {
     const disk = questionOf('disk')!;
     expect(() => unpackAnswer(disk, new Uint8Array([1, 2, 3]))).toThrow('cannot be decoded');
     const long = deflateRawSync(JSON.stringify({ rows: [{ mount: 'x'.repeat(500_000) }], left: 0 }));
-    expect(() => unpackAnswer(disk, long)).toThrow('is not understood');
+    expect(() => unpackAnswer(disk, long)).toThrow('cannot be decoded');
     expect(unpackAnswer(disk, packAnswer([{ mount: 7, used: 'much', evil: 'x' }], 9_999)).rows).toEqual([{ mount: null, size: null, free: null, used: null }]);
   });
 });

@@ -28,7 +28,7 @@ export async function runDoctorVerb(invocation: Invocation, { output, signal }: 
   const bad = report.findings.filter((finding) => finding.level !== 'ok');
   output.document('doctor', { findings: report.findings, tookMs: report.tookMs, healthy: !bad.some((finding) => finding.level === 'critical') });
   output.line(...report.findings.flatMap((finding) => findingLines(finding, output)));
-  const worst = bad.length === 0 ? 'no problems found' : `${String(bad.length)} problem${bad.length === 1 ? '' : 's'} found`;
+  const worst = bad.length === 0 ? 'no problems found' : `${String(bad.length)} finding${bad.length === 1 ? '' : 's'} to review`;
   output.line('', `${worst} (${String(report.findings.length)} checks)`);
   return bad.some((finding) => finding.level === 'critical') ? EXIT.failed : EXIT.ok;
 }

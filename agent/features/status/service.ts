@@ -47,7 +47,7 @@ export async function start(platform: Platform): Promise<Service<'status'>> {
           portDefault: settings.port,
           stateDirectory,
           board: { facts, runDirectory: platform.runDirectory },
-          binding: `identity ${node.status().self.fingerprint} is bound to ${kind}: ${reason}; profile: ${watch.profileReason}`,
+          binding: `identity ${node.status().self.fingerprint}, binding ${kind} (${reason}); profile: ${watch.profileReason}`,
         });
       },
     },

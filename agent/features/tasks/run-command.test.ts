@@ -177,7 +177,7 @@ describe('tasks', () => {
   it('are listed with where they ran and how they ended, and can be ended', async () => {
     expect((await (await agentWith()).robonet(['tasks'])).out).toMatch(/0123456789abcdef +exit 3 +cellar +attic .* 400 ms +sh -c exit 3/);
     expect((await agent.robonet(['task', 'cancel', '0123'])).out).toBe('cancelled: sh -c exit 3 on cellar\n');
-    expect((await agent.robonet(['task', 'cancel', '0123', '--dry-run'])).out).toContain('would end sh -c exit 3 on cellar');
+    expect((await agent.robonet(['task', 'cancel', '0123', '--dry-run'])).out).toContain('would stop sh -c exit 3 on cellar');
     expect(agent.calls.filter(([method]) => method === 'task-cancel')).toHaveLength(1);
   });
 });

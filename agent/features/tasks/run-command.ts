@@ -194,7 +194,7 @@ export async function listTasks(invocation: Invocation, { output, signal }: Verb
   ]);
   output.line(
     ...renderTable(
-      ['TASK', 'STATE', 'NODE', 'ASKED BY', 'STARTED', 'TOOK', 'COMMAND'].map((heading) => ({ heading })),
+      ['TASK', 'STATE', 'NODE', 'SUBMITTED ON', 'STARTED', 'TOOK', 'COMMAND'].map((heading) => ({ heading })),
       rows,
       output.palette.dim,
     ),
