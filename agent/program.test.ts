@@ -643,7 +643,9 @@ describe('closed identities', () => {
     await robonet('approve', 'CCCC-CCCC-CCCC-CCCC', '--replaces', 'attic');
     expect(calls.at(-1)).toEqual(['approve', { fingerprint: 'CCCC-CCCC-CCCC-CCCC', replaces: 'attic' }]);
     view = { ...member, requests: [waiting] };
-    expect((await robonet('approve', 'CCCC-CCCC-CCCC-CCCC', '--replaces', 'attic', '--dry-run')).out).toContain('would permanently close the identity of attic');
+    expect((await robonet('approve', 'CCCC-CCCC-CCCC-CCCC', '--replaces', 'attic', '--dry-run')).out).toContain(
+      'would permanently close the identity of attic',
+    );
   });
 
   it('where several vote, a machine takes the place of a voter once the others agree, however its fingerprint is typed', async () => {

@@ -12,9 +12,9 @@ const EXAMPLES: Readonly<Partial<Record<ActionName, NonNullable<VerbSpec['exampl
     ['robonet reboot --all --dry-run', 'show the nodes, their order and the approvals needed'],
   ],
   shutdown: [['robonet shutdown --on shed-pi --reason "moves to the garage"', 'an admin, or a person on another voter, must approve it']],
-  'restart-service': [['on every node with this label that runs nginx', 'on all with this label that run it']],
+  'restart-service': [['robonet restart-service nginx --needs room=kitchen', 'on every node with this label that runs nginx']],
   'update-packages': [
-    ['one node at a time; stops at the first failure', 'everywhere, one after the other; a node that fails stops the rest'],
+    ['robonet update-packages --all', 'one node at a time; stops at the first failure'],
     ['robonet update-packages openssl --on attic-pi', 'one package'],
   ],
 };

@@ -86,7 +86,7 @@ function overview(commands: readonly CommandView[], dim: (text: string) => strin
     view.phase,
   ]);
   return renderTable(
-    ['REQUEST', 'ASKED', 'BY', 'COMMAND', 'ENDED'].map((heading) => ({ heading })),
+    ['REQUEST', 'REQUESTED', 'BY', 'COMMAND', 'ENDED'].map((heading) => ({ heading })),
     rows,
     dim,
   );

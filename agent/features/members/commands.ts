@@ -130,7 +130,7 @@ export const commands: readonly CommandGroup[] = [
         examples: [
           ['robonet join', 'request to join the only mesh on this LAN; approve it on a member'],
           ['ssh attic robonet invite | robonet join --token-file - --wait 30s', 'join with an invitation; no approval is needed'],
-          ["join through a given address and check the member's fingerprint", 'through one typed address, to one known member'],
+          ['robonet join home --peer 192.168.1.7 --expect ABCD-EFGH-IJKL-MNOP', "join through a given address and check the member's fingerprint"],
         ],
         exits: [agentSilent, refused, [EXIT.tryAgain, 'not a member within --wait'], [EXIT.badInput, 'the invitation cannot be read']],
         run: async (invocation, context) => (await import('./join-command.ts')).joinMesh(invocation, context),

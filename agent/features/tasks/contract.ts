@@ -27,7 +27,7 @@ export interface DrainView {
   readonly account: DrainAccount | null;
 }
 
-const taskNumber = z.string().regex(/^[0-9a-f]{4,16}$/, { error: 'expected a 16-digit task ID or a prefix of one' });
+const taskNumber = z.string().regex(/^[0-9a-f]{4,16}$/, { error: 'expected a 16-digit task ID or at least its first 4 digits' });
 
 export interface TasksInterface {
   /** Adds skills that are not commands from the configuration. The providing feature announces them. */

@@ -117,7 +117,7 @@ function chosenByPerson(members: readonly NodeView[], on: string, request: Reque
   const misses = missesOf({ ...node, trusted: true, troubles: [] }, request.needs);
   if (misses.length > 0) throw new Fault('RN-TASK-001', `${node.name} cannot run it: ${misses.join(', ')}`);
   const { ranked } = choose([{ ...node, trusted: true, troubles: [] }], request);
-  return { ranked, fitting: 1, deciding: 'selected with --on', misses: [] };
+  return { ranked, fitting: 1, deciding: 'selected by name', misses: [] };
 }
 
 /** See {@link PlacementView}. */

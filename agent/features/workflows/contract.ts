@@ -70,7 +70,7 @@ export type Outcome = z.output<typeof outcome>;
 /** `handle` is the id of the task or the high-risk request. */
 export type AttemptReport = z.output<typeof attemptReport>;
 
-const scheduleNumber = z.string().regex(/^[0-9a-f]{4,16}$/, { error: 'expected a 16-digit schedule ID or a prefix of one' });
+const scheduleNumber = z.string().regex(/^[0-9a-f]{4,16}$/, { error: 'expected a 16-digit schedule ID or at least its first 4 digits' });
 
 export const contract = {
   errors,
