@@ -49,8 +49,11 @@ export interface Choice {
   readonly misses: readonly Miss[];
 }
 
+/** The value of `deciding` when the caller's preference chose the node. */
+export const DECIDED_BY_PREFERENCE = 'matches the preference';
+
 const WORDS: Readonly<Record<keyof Merits, string>> = {
-  preferences: 'matches the preference',
+  preferences: DECIDED_BY_PREFERENCE,
   health: 'healthy',
   load: 'less busy',
   trust: 'trusted more',

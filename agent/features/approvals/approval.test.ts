@@ -145,7 +145,7 @@ describe('audit', () => {
       expect(err).toContain(words);
     }
     writeFileSync(file, '{}');
-    expect((await agent.robonet(['audit', '--verify', file])).err).toContain('is no exported log');
+    expect((await agent.robonet(['audit', '--verify', file])).err).toContain('is not an exported log');
     expect(readFileSync(file, 'utf8')).toBe('{}');
   });
 });

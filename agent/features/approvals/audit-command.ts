@@ -64,7 +64,7 @@ function readLog(file: string): readonly string[] {
     throw new Fault('RN-AGENT-012', `${where} is not JSON: ${messageOf(error)}`, { cause: error });
   }
   const log = check(exportedLog, value, 'file');
-  if (log.kind === 'invalid') throw new Fault('RN-AGENT-012', `${where} is no exported log: ${log.problem}`);
+  if (log.kind === 'invalid') throw new Fault('RN-AGENT-012', `${where} is not an exported log: ${log.problem}`);
   return log.value.entries;
 }
 

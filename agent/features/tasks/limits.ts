@@ -35,7 +35,7 @@ export const TASK_LIMITS = {
   /** Nodes that are asked how busy they are before one is chosen, the best, and how long that may take. */
   askedMax: 8,
   askedMsMax: 500,
-  /** The same time for a node that leads by what was preferred. */
+  /** The same time for a node that ranks first because of a preference. */
   preferredMsMax: 3 * SECOND,
   /** How often a node that did not answer an order is asked whether it has it, as long after each other, before it counts as begun. */
   askAgainMax: 8,

@@ -1,7 +1,7 @@
 /** Where a command goes: the nodes of a status as the routing engine sees them, then the best of them asked how busy they are. */
 import { factsOf, findMember, membersOf, nobodyFits, termsOf } from '#agent/platform/peers/selection.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { type Choice, choose, chooseSet, missesOf, type Request } from '#mesh/routing/choose.ts';
+import { type Choice, choose, chooseSet, DECIDED_BY_PREFERENCE, missesOf, type Request } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
 import type { Term } from '#mesh/routing/terms.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
@@ -62,7 +62,7 @@ export async function place(status: StatusView, constraints: PlacementConstraint
   if (constraints.on !== null) return first;
   const best = first.ranked.slice(0, LIMITS.askedMax).map(({ node }) => node);
   // No load outweighs a preference, and so a slow moment must not either.
-  const patience = (at: number): number => (at === 0 && first.deciding === 'what was preferred' ? LIMITS.preferredMsMax : LIMITS.askedMsMax);
+  const patience = (at: number): number => (at === 0 && first.deciding === DECIDED_BY_PREFERENCE ? LIMITS.preferredMsMax : LIMITS.askedMsMax);
   const asked = await Promise.all(best.map(async (node, at) => ({ ...node, busyPercent: await askBusy(node, patience(at)) })));
   const willing = asked.filter(({ busyPercent }) => busyPercent !== null);
   if (willing.length === 0) throw new Fault('RN-TASK-002', `${asked.map(({ name }) => name).join(', ')}: not accepting work from this node now`);
