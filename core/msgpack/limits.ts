@@ -1,9 +1,6 @@
-/**
- * Bounds of RMP, the restricted msgpack. Bytes beyond any of them are refused before a decoder or an
- * allocator sees them.
- */
+/** Limits of RMP, the restricted MessagePack. Input beyond them is refused before decoding or allocation. */
 
-/** Containers inside containers; a scalar has depth 0. */
+/** Nesting depth of containers; a scalar has depth 0. */
 export const DEPTH_MAX = 16;
 /** Values in one document, keys not counted. */
 export const NODES_MAX = 4_096;

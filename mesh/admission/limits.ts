@@ -1,86 +1,86 @@
-/** Named bounds of admission, each with what happens at it (docs/LIMITS.md). */
+/** Limits of admission. */
 import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 
 export const ADMISSION_LIMITS = {
-  /** Characters of a mesh's name; a longer one is refused with its length. */
+  /** Characters of a mesh name; a longer one is refused. */
   meshNameCharactersMax: 48,
-  /** Characters of a node's name; longer ones are cut, the suffix that makes them unique included. */
+  /** Characters of a node name, including the suffix that makes it unique; a longer one is truncated. */
   nodeNameCharactersMax: 63,
   /** Founders of one mesh, all of them voters; more are refused. */
   foundersMax: 7,
-  /** Bytes of a signed genesis; it must fit into one ledger entry and into one frame to a stranger. */
+  /** Bytes of a signed genesis; it must fit into one log entry and one frame at trust level T0. */
   genesisBytesMax: 2_560,
   /** Bytes of a signed membership record; larger ones are refused before they are decoded. */
   recordBytesMax: 1_024,
-  /** Bytes of one ledger entry's body (22); larger ones are not entries. */
+  /** Bytes of a log entry's body; a larger one is invalid. */
   entryBytesMax: 65_536,
   /** Characters of a token; a longer text is refused unread. */
   tokenCharactersMax: 2_048,
-  /** Identities that a token pins; more are refused when it is made. */
+  /** Identities that a token pins; more are refused when it is created. */
   tokenPinsMax: 8,
   /** Addresses that a token carries; further ones are left out. */
   tokenPeersMax: 4,
   /** Characters of one address or hardware hint in a token. */
   tokenTextCharactersMax: 64,
-  /** Uses of one token; more are refused when it is made. */
+  /** Uses of one token; more are refused when it is created. */
   tokenUsesMax: 1_000,
-  /** How long a new invitation may be open; anything else is refused where it is asked for. */
+  /** Range of validity that can be requested for an invitation; other values are refused. */
   invitationMsMin: SECOND,
   invitationMsMax: 366 * DAY,
   /** Shortest validity of a token. */
   tokenLifeMsMin: MINUTE,
   /** Longest validity of a token. */
   tokenLifeMsMax: 30 * DAY,
-  /** Tokens that are neither used up nor expired nor revoked; a further one is refused (revoke some). */
+  /** Open tokens (not used up, expired or revoked); a further one is refused. */
   tokensOpenMax: 256,
-  /** Tokens remembered in all; the oldest closed ones are forgotten, after which their reuse is merely unknown. */
+  /** Tokens remembered in total. The oldest closed ones are forgotten, and their reuse is then reported as an unknown token. */
   tokensKeptMax: 1_024,
-  /** Characters of a token's label; longer ones are cut. */
+  /** Characters of a token's label; a longer one is truncated. */
   labelCharactersMax: 64,
-  /** Rotations that one ledger entry seals; more take further entries. */
+  /** Key rotations in one log entry; more use further entries. */
   rotationsPerEntryMax: 8,
-  /** Characters of the reason for a bar; longer ones are cut. */
+  /** Characters of the reason for a ban; a longer one is truncated. */
   reasonCharactersMax: 160,
-  /** Bytes of the approvals behind a decision; larger ones are not entries. */
+  /** Bytes of the approvals for one decision; a larger certificate is invalid. */
   certificateBytesMax: 16_384,
-  /** Machines of settled identities, by the boot event they were seen with; the oldest is forgotten. */
+  /** Machines remembered from resolved identity conflicts, by boot event; the oldest is forgotten. */
   settledMax: 2_048,
-  /** Members whose scores one ledger entry has; more take further entries. */
+  /** Members' scores in one log entry; more use further entries. */
   scoresPerEntryMax: 48,
-  /** A voter puts a score into the log when it has moved by so much, in ten-thousandths. */
+  /** Change in a score, in ten-thousandths, at which a voter writes it to the log. */
   scoreStep: 500,
   /** Members of one mesh; further machines are refused. */
   membersMax: 1_024,
-  /** Identities that were ever members, removed ones included; they are never forgotten, so further machines are refused. */
+  /** Identities ever admitted, including removed ones; further machines are refused. */
   identitiesMax: 8_192,
-  /** Token holders whose admission one voter has not finished; further ones are told when to retry. */
+  /** Token admissions in progress on one voter; further machines get a retry-after. */
   concurrentAdmissionsMax: 8,
-  /** Machines that wait in the lobby at once; a further one is refused (`LOBBY_FULL`). */
+  /** Machines waiting for approval; a further one is refused (`LOBBY_FULL`). */
   lobbyEntriesMax: 16,
-  /** Of those, machines behind one hardware or source address; a further one is refused (`LOBBY_FULL`), so that one host cannot fill the list. */
+  /** Waiting machines per hardware or source address, so that one host cannot fill the lobby; more are refused (`LOBBY_FULL`). */
   lobbyPerMachineMax: 4,
-  /** Strange identities of one machine from which on it is an alert. */
+  /** Unknown identities from one machine that raise an alert. */
   strangerIdentitiesSuspect: 5,
-  /** The one alert comes so long after that, and then knows most of it. */
+  /** Delay of that alert, so that it covers most of the burst. */
   strangerAlertDelayMs: 5 * SECOND,
-  /** Strange identities are counted together while no longer than this passes between two. */
+  /** Longest gap between unknown identities that are counted together. */
   strangerWindowMs: 10 * MINUTE,
-  /** An alert is shown in `status` for so long after the last of them. */
+  /** How long `status` shows the alert after the last attempt. */
   strangerAlertKeptMs: DAY,
-  /** Machines watched; the one with the fewest identities is forgotten. */
+  /** Machines tracked for this alert; the one with the fewest identities is forgotten. */
   strangerMachinesMax: 64,
-  /** Identities and addresses remembered of one machine; further ones are not counted. */
+  /** Identities and addresses tracked per machine; further ones are not counted. */
   strangerIdentitiesMax: 256,
   strangerAddressesMax: 16,
-  /** A machine that has not shown itself for so long no longer waits. */
+  /** A waiting machine that is silent for this long leaves the lobby. */
   lobbyMsMax: 10 * MINUTE,
-  /** Frames per second from a machine in the lobby; more is back-pressure. */
+  /** Frames per second from a machine in the lobby; more are throttled. */
   lobbyFramesPerSecond: 2,
-  /** A denied machine is refused at once for so long. */
+  /** How long a denied machine is refused without review. */
   denialMs: 10 * MINUTE,
   /** Denials remembered; the oldest is forgotten. */
   denialsMax: 64,
-  /** Bytes of what a waiting machine says it can do; larger statements are dropped. */
+  /** Bytes of a waiting machine's capabilities; larger ones are dropped. */
   lobbyCapabilitiesBytesMax: 3_072,
   /** Time between two promotions out of quarantine in an `open` mesh. */
   promotionMsMin: HOUR,

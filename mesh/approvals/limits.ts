@@ -1,35 +1,35 @@
-/** Named bounds of approvals, each with what happens at it (docs/LIMITS.md). */
+/** Limits of approvals. */
 import { HOUR, MINUTE } from '#core/time/time.ts';
 
 export const APPROVAL_LIMITS = {
-  /** A request that is not certified within so long of its entry has expired; nothing runs. */
+  /** A request that is not approved within this time expires without running. */
   validityMs: 10 * MINUTE,
-  /** … nor one that is not certified within so many entries of the log. */
+  /** A request also expires after this many log entries. */
   validityEntries: 1_000,
   /** The same from mesh version 2 on, where the store may write thousands of entries a second. */
   validityEntriesBusy: 10_000_000,
-  /** A machine that has not begun within so long of the certificate does not begin any more; the command ends there. */
+  /** A node that has not started within this time of the approval does not start, and the rollout ends. */
   executeMsMax: HOUR,
-  /** Targets of one request; more take several requests, each approved by itself. */
+  /** Targets of one request; more need separate requests and approvals. */
   targetsMax: 48,
-  /** Bytes of a command's arguments; larger ones are refused when it is asked. */
+  /** Bytes of a command's arguments; larger ones are refused. */
   argsBytesMax: 512,
   /** Bytes of the arguments of a feature's operation; larger ones are refused. */
   featureArgsBytesMax: 2_048,
   /** Operators of one mesh; a further one is refused. */
   operatorsMax: 64,
-  /** Bytes of the reason given with a request or a decision; longer ones are cut. */
+  /** Bytes of the reason for a request or decision; a longer one is truncated. */
   reasonBytesMax: 160,
-  /** Requests of one member that wait at once; a further one changes nothing. */
+  /** Pending requests per member; a further one has no effect. */
   pendingPerMemberMax: 3,
-  /** Requests that wait in all; a further one changes nothing. */
+  /** Pending requests in total; a further one has no effect. */
   pendingMax: 16,
-  /** A voter approves nothing by itself while more than so many other requests wait. */
+  /** A voter approves nothing automatically while more requests than this are pending. */
   pendingApproveMax: 3,
-  /** … nor more than so many in an hour; a person still can. */
+  /** Automatic approvals per voter and hour; manual approval still works beyond it. */
   approvedPerHourMax: 10,
-  /** Settled requests whose details are kept; of older ones only the log knows. */
+  /** Finished requests whose details are kept; older ones remain only in the log. */
   settledMax: 256,
-  /** Voters of one mesh, and so decisions on one request. */
+  /** Voters of one mesh, and therefore decisions per request. */
   votersMax: 7,
 } as const;

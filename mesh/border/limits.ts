@@ -1,40 +1,43 @@
-/** Named bounds of a border, each with what happens at it (docs/LIMITS.md). */
+/** Limits of connections to federated meshes. */
 import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 
 export const BORDER_LIMITS = {
-  /** Connections of strangers and sites together; more are closed at once. */
+  /** Federation connections, authenticated or not; more are closed at once. */
   linesMax: 64,
-  /** From the first byte until both sides have shown who stands behind them; then the connection is closed. */
+  /** Time from the first byte to mutual authentication; then the connection is closed. */
   meetingMsMax: 20 * SECOND,
-  /** A line is closed after so long, and both sides show again who stands behind them. */
+  /** Age at which a connection is closed and authenticated again. */
   lineMsMax: HOUR,
-  /** Between attempts to reach a site; it doubles from the first to the second. */
+  /** First and longest delay between connection attempts; it doubles each time. */
   redialMsMin: SECOND,
   redialMsMax: MINUTE,
-  /** A site that refuses us is not asked again before as many steps of that. */
+  /** After a site refuses a connection, the backoff starts at this many doublings. */
   refusalsMin: 3,
-  /** Letters that are not confirmed within so long are sent again. */
+  /** Unacknowledged messages are resent after this time. */
   mailMsMax: 15 * SECOND,
-  /** Letters of one site that go into our log, which is kept for ever: so many a second where something is allowed to it, else an hour; `messagesWaitingMax` at once. Others wait there. */
+  /**
+   * Messages from one site written to the log: per second if the site has any permission, otherwise per hour, in bursts of `messagesWaitingMax`. The rest
+   * stay queued at the sender.
+   */
   messagesPerSecond: 1,
   messagesPerHourOfStrangers: 6,
-  /** How far the other side has read is written down with the next entry, or after so long. */
+  /** The peer's read position is recorded with the next entry, or after this time. */
   readMsMax: 10 * SECOND,
-  /** What this mesh can do is told again at most so often. */
+  /** Shortest interval between announcements of this mesh's capabilities. */
   newsMsMin: 5 * SECOND,
-  /** A line on which nothing was heard for so long is closed. */
+  /** A connection that is silent for this long is closed. */
   silentMsMax: 45 * SECOND,
   pingMs: 15 * SECOND,
-  /** The trust history of a site is written down when its level changes, and after so long. */
+  /** A site's trust history is saved when its level changes, and at this interval. */
   trustMsMax: 6 * HOUR,
-  /** A frame of a line. */
+  /** Payload of one frame. */
   payloadBytesMax: 65_536,
-  /** Meshes that asked to federate and are not known here; the oldest is forgotten. An event tells of one of them at most so often: anybody can be many. */
+  /** Unknown meshes that asked to federate; the oldest is forgotten. The second value is the shortest interval between events about them. */
   applicantsMax: 8,
   applicantsToldMs: MINUTE,
-  /** Meshes behind one neighbour that are remembered; more are not taken. */
+  /** Routes remembered per neighbouring mesh; more are ignored. */
   routesMax: 64,
   skillsMax: 32,
-  /** All that one neighbour is told at once; the farthest meshes are left out. */
+  /** Bytes of one announcement to a neighbour; the farthest meshes are left out. */
   newsBytesMax: 32_768,
 } as const;

@@ -1,4 +1,4 @@
-/** Bounds of the log. */
+/** Limits of the mesh log. */
 import { JOURNAL_BYTES_MAX } from '#core/journal/limits.ts';
 
 export const LOG_LIMITS = {
@@ -6,30 +6,30 @@ export const LOG_LIMITS = {
   bodyBytesMax: 3_072,
   /** Body of one entry of the key-value store, which holds many transactions. */
   storeBodyBytesMax: 131_072,
-  /** Bytes of entries kept in front of a snapshot for nodes that are a little behind. */
+  /** Bytes of entries kept before a snapshot, for nodes that lag slightly. */
   keptBytesMax: 2_097_152,
-  /** One entry with everything around its body; a longer one does not decode. */
+  /** One entry including its envelope; a longer one does not decode. */
   entryBytesMax: 3_400,
   /**
-   * The log with its snapshot, where none can be taken any more: from here on nothing but who votes is decided, and from half of it on nothing goes to or comes from other meshes. A node
-   * whose journal is larger than `JOURNAL_BYTES_MAX` does not start.
+   * Size of the log and its snapshot if compaction fails. At half of it federation stops; at all of it only voter changes are accepted. A node whose
+   * journal exceeds `JOURNAL_BYTES_MAX` does not start.
    */
   logBytesMax: JOURNAL_BYTES_MAX - 8 * 1024 * 1024,
   /** Entries in one message; the rest is fetched. */
   appendEntriesMax: 64,
-  /** Bytes of a leader's reason for not taking a proposal; a longer one is cut. */
+  /** Bytes of a leader's reason for refusing a proposal; a longer one is truncated. */
   refusalBytesMax: 512,
   /** Proposals remembered for idempotence; the oldest are forgotten. */
   proposalsMax: 4_096,
-  /** An unanswered fetch may be repeated after so long. */
+  /** Delay before an unanswered fetch is repeated. */
   fetchMsMin: 2_000,
-  /** Another history that a peer holds is asked for, piece by piece; who has not answered by then may be overtaken by somebody else's. */
+  /** Time for a peer to send the next part of a divergent history; then another peer's history may be fetched instead. */
   otherMsMax: 10_000,
-  /** Where too few voters speak for either of two histories for so long, somebody has to be told. */
+  /** If neither of two histories has a quorum for this long, the owner is alerted. */
   undecidedMsMax: 10_000,
-  /** Who has not heard enough of the voters that it knows for so long takes the word of as many who vote by the log that it is shown. */
+  /** A node that has not heard a quorum of its known voters for this long accepts as many voters of the log that it is offered. */
   aloneMsMin: 600_000,
-  /** One link is sent the log twice over and this much more in such a time; further fetches are not answered. */
+  /** Per period, one link is sent twice the log plus this many bytes; further fetches are not answered. */
   servedBytesMin: 65_536,
   servedMs: 60_000,
 } as const;

@@ -1,41 +1,41 @@
-/** Bounds of the driver: files, periods and budgets. */
+/** Limits of the driver: files, intervals and budgets. */
 import { MINUTE, SECOND } from '#core/time/time.ts';
 
 export const DRIVER_LIMITS = {
-  /** `events.jsonl` is rotated to `events.1.jsonl` at this size; older lines are gone. */
+  /** `events.jsonl` is rotated to `events.1.jsonl` at this size; older lines are deleted. */
   eventFileBytesMax: 1024 * 1024,
   /** Events kept in memory for `recentEvents`. */
   eventsRecentMax: 1_000,
-  /** Peer records are flushed this often at the latest; an idle node stretches it. */
+  /** Interval for flushing peer records; an idle node lengthens it. */
   flushMs: MINUTE,
   flushIdleMs: 5 * MINUTE,
   /** A journal is rewritten at this size. */
   journalBytesMax: 4 * 1024 * 1024,
-  /** Evidence files altogether. */
+  /** Total size of evidence files. */
   evidenceBytesMax: 16 * 1024 * 1024,
-  /** One piece of evidence; larger files are not ours. */
+  /** One evidence file; a larger one is ignored. */
   evidenceFileBytesMax: 65_536,
-  /** The event loop's own lateness from which on it is reported to the membership. */
+  /** Event loop lag that is reported to the failure detector. */
   lagMsMin: 200,
-  /** How long a stop waits for farewells to be written. */
+  /** How long a shutdown waits for its BYE messages to be written. */
   stopMsMax: 1_000,
-  /** How long a member is waited for that is asked what it did in a split. */
+  /** Timeout for a member's report of what it did during a partition. */
   accountMsMax: 3 * SECOND,
-  /** A TCP connection attempt is given up after so long. */
+  /** Timeout of a TCP connection attempt. */
   dialMsMax: 4 * SECOND,
-  /** Connections of other meshes that one machine leads to the gateway; more are closed. */
+  /** Federation connections that one node forwards to the gateway; more are closed. */
   ledMax: 32,
-  /** Arrivals that wait at a gateway for its lease; whoever knocks then is turned away, and dials again. */
+  /** Inputs that a gateway holds while it waits for its lease; further callers are refused and redial. */
   heldMax: 128,
-  /** What the machines of the mesh can do in all is summed again after so long. */
+  /** Interval for recomputing the summary of the mesh's capabilities. */
   summaryMs: 30 * SECOND,
-  /** A voter was away or behind when those who speak for the mesh had to change: it is tried again, after a time that doubles from the first to the second. */
+  /** First and longest delay before a change of site signing keys is retried because a voter was offline or behind; it doubles each time. */
   siteKeyRetryMsMin: SECOND,
   siteKeyRetryMsMax: 30 * SECOND,
-  /** The room on the disk is looked at this often. */
+  /** Interval for checking free disk space. */
   diskLookMs: 30 * SECOND,
-  /** Kept free for the last writes of a full disk, and for the next start on it; of a small disk a 128th part. */
+  /** Space reserved for the last writes and the next start on a full disk; at most 1/128 of the disk. */
   diskReserveBytes: 256 * 1_024,
-  /** Share of one core that strangers' handshakes may cost, in percent. */
+  /** Percent of one core that handshakes with unknown peers may use. */
   handshakeCpuPercent: 10,
 } as const;

@@ -1,27 +1,27 @@
-/** Named bounds of federation, each with what happens at it (docs/LIMITS.md). */
+/** Limits of federation. */
 export const FEDERATION_LIMITS = {
-  /** Sites that one mesh federates with; a further one is refused when it is asked for. */
+  /** Sites that one mesh federates with; a further one is refused. */
   sitesMax: 32,
   /** Addresses of one site. */
   endpointsMax: 4,
   endpointBytesMax: 80,
   nameBytesMax: 48,
-  /** What one site is allowed: jobs by name, and the two words `capability` and `transit`. */
+  /** Permissions of one site: job names, `capability` and `transit`. */
   exportsMax: 16,
-  /** Borders that a request may cross; longer ways are neither told nor taken. */
+  /** Meshes that a request may cross; longer routes are neither announced nor used. */
   hopsMax: 4,
-  /** Requests and answers that wait for one site; a further request is refused, and none is taken from the site while so many wait for it. */
+  /** Messages queued for one site. When the queue is full, requests to and from that site are refused. */
   messagesWaitingMax: 64,
   /** Arguments of a job, or its result. */
   messageBodyBytesMax: 2_048,
-  /** Letters in one entry of the log. */
+  /** Federation messages in one log entry. */
   messagesPerEntryMax: 8,
-  /** All of them together: an entry takes 3 072 bytes (`LOG_LIMITS.bodyBytesMax`). */
+  /** Total bytes of those messages; an entry holds 3,072 bytes (`LOG_LIMITS.bodyBytesMax`). */
   messagesBytesMax: 2_816,
-  /** Requests of this mesh whose answers are kept; of older ones only the log knows. */
+  /** Outgoing requests whose responses are kept; older ones remain only in the log. */
   askedMax: 256,
-  /** How often the keys that speak for a site can change; after that it needs a new identity. */
+  /** Changes of a site's signing keys; after that it needs a new identity. */
   siteKeyChangesMax: 64,
-  /** Voters of a mesh, and so keys that speak for it. */
+  /** Signing keys of a site, one per voter. */
   siteKeysMax: 7,
 } as const;

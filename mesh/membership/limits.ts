@@ -1,25 +1,25 @@
-/** Every bound and period of membership, with what happens there (docs/LIMITS.md repeats them). */
+/** Limits of membership and dialling. */
 import { MINUTE, SECOND } from '#core/time/time.ts';
 
 export const MEMBERSHIP_LIMITS = {
   /** The node with the higher AID waits this long for the other one's dial. */
   higherDialDelayMs: 1 * SECOND,
-  /** First and longest wait between two dials to one member; doubled each time, ±25 % jitter. Short, as a healed network is found by it. */
+  /** First and longest delay between dials to one member; it doubles each time, with ±25% jitter. It is short so that a healed network is noticed quickly. */
   backoffMsMin: 1 * SECOND,
   backoffMsMax: 5 * SECOND,
-  /** … to one that turns us away, or to a place where nobody has been authenticated yet. */
+  /** Longest delay between dials to a peer that refuses, or to an unauthenticated address. */
   refusedBackoffMsMax: 30 * SECOND,
-  /** Members that were not reached so often in a row are dialled one at a time, one in each such period, however many are away. */
+  /** Members with this many consecutive failed dials are dialled one at a time, one per period. */
   absentFailures: 3,
   absentPeriodMs: 1 * SECOND,
-  /** Targets that nobody has authenticated yet (hints) are given up after so many failed dials in a row. */
+  /** Consecutive failed dials after which an unauthenticated address (a hint) is dropped. */
   hintFailuresMax: 5,
-  /** Addresses kept per member and hints kept altogether; the oldest go first. */
+  /** Addresses kept per member, and hints in total; the oldest are dropped first. */
   addressesPerMemberMax: 6,
   hintsMax: 512,
-  /** A hint is forgotten when nobody repeats it for this long. */
+  /** A hint that is not repeated for this long is forgotten. */
   hintAgeMsMax: 10 * MINUTE,
-  /** Dials under way at one time; the others wait their turn. */
+  /** Concurrent dials; the rest queue. */
   dialsMax: 16,
   /** A call waits this long at most for a link that is dialled on demand; then it fails. */
   demandMsMax: 10 * SECOND,

@@ -1,30 +1,30 @@
-/** Bounds of work that waits until a node has room for it. */
+/** Limits of the task queue. */
 import { DAY, MINUTE, SECOND } from '#core/time/time.ts';
 
 export const QUEUE_LIMITS = {
-  /** Tasks that wait at one node, and what their orders take; more are refused, with the time after which to try again. */
+  /** Queued tasks on one node, and their total bytes; more are refused with a retry-after. */
   waitingMax: 2_000,
   waitingBytesMax: 16 * 1024 * 1024,
-  /** Of these, the most that one person may have. */
+  /** Queued tasks per user. */
   waitingPerOwnerMax: 1_000,
-  /** Tasks of one person that run at one time, wherever, where the configuration (`tasks_per_user`) says nothing else; further ones wait. */
+  /** Running tasks per user across the mesh, unless `tasks_per_user` is set; further ones queue. */
   runningPerOwnerMax: 64,
-  /** Tasks for which a node is looked for at the same time. */
+  /** Tasks being placed at the same time. */
   beginningMax: 4,
-  /** Where nobody had room, it is tried again after so long, or as soon as something has ended. */
+  /** When all nodes are busy, placement is retried after this time, or as soon as a task ends. */
   retryMs: SECOND,
-  /** The least and the most that somebody is told to wait who found the queue full. */
+  /** Range of the retry-after for a full queue. */
   retryAfterMsMin: SECOND,
   retryAfterMsMax: MINUTE,
-  /** How often it is looked who is there, while that matters. */
+  /** Interval for checking which nodes are online while that affects a task. */
   lookMs: SECOND / 2,
-  /** A node that is not there for so long has lost what may be repeated; it begins again elsewhere. */
+  /** Repeatable tasks restart elsewhere when their node has been offline for this long. */
   goneMsMax: 2 * SECOND,
-  /** The same after a start of this node, which has to find the others first. */
+  /** The same right after this node starts, while it is still finding the others. */
   goneMsMaxAtStart: 10 * SECOND,
-  /** So often is a task begun at most; a command that brings nodes down does not get all of them. */
+  /** Attempts per task, so that a command that crashes nodes cannot crash all of them. */
   attemptsMax: 5,
-  /** A node that was given up is told so again until it has heard it, at most for so long. */
+  /** Interval, and total time, for telling a node that its task was reassigned until it confirms. */
   dismissAgainMs: 5 * SECOND,
   dismissMsMax: DAY,
 } as const;

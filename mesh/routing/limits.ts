@@ -1,10 +1,10 @@
-/** Bounds of choosing nodes for work. */
+/** Limits of task placement. */
 
 export const ROUTING_LIMITS = {
   /** Needs and preferences in one request; more are refused. */
   termsMax: 32,
-  /** Candidates that are ranked and shown, the best; the others are only counted. */
+  /** Best candidates that are ranked and shown; the rest are only counted. */
   rankedMax: 16,
-  /** Nodes whose nearest miss is told where none fits, the nearest first. */
+  /** Nodes listed with their unmet requirement when none fits, closest first. */
   missesMax: 64,
 } as const;

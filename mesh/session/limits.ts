@@ -1,70 +1,70 @@
-/** Every bound of a connection, with what happens there; docs/LIMITS.md repeats them. */
+/** Limits of a connection. */
 import { DAY, MINUTE, SECOND } from '#core/time/time.ts';
 import { LEVEL_PERMISSIONS } from '#mesh/trust/permissions.ts';
 
 export const SESSION_LIMITS = {
-  /** Accept to HS3, in total, not per read; then REJECT `HS_TIMEOUT`. */
+  /** Total time from accept to HS3; then REJECT `HS_TIMEOUT`. */
   handshakeMsMax: 5 * SECOND,
-  /** Payload before authentication; above: `FRAME_SIZE` before a byte of it is buffered. */
+  /** Payload before authentication; a larger one is refused with `FRAME_SIZE` before it is buffered. */
   preAuthBytesMax: 2_048,
   helloBytesMax: 256,
-  /** Establishment events in one EST during a handshake; a longer log takes more of them (`RATE_LIMIT`, `HS_TIMEOUT`). */
+  /** Bytes of establishment events in one EST during a handshake; a longer log uses more messages (`RATE_LIMIT`, `HS_TIMEOUT`). */
   logPieceBytesMax: 1_800,
-  /** The lobby may send this many frames per second. */
+  /** Frames per second from a machine in the lobby. */
   lobbyFramesPerSecond: 2,
-  /** Header after its first byte, payload after its header; or this rate. Then `SLOW_PEER`. */
+  /** Time for a header after its first byte, and for a payload after its header unless it keeps the minimum rate; then `SLOW_PEER`. */
   headerMsMax: 5 * SECOND,
   payloadMsMax: 10 * SECOND,
   payloadBytesPerSecondMin: 16_384,
-  /** Unsent bytes to one peer: drop gossip from half of it on, hold back bulk from three quarters on, close `SLOW_CONSUMER` at all of it. */
+  /** Unsent bytes to one peer. At half, gossip is dropped; at three quarters, bulk data waits; at the limit, the link closes with `SLOW_CONSUMER`. */
   outboundBytesMax: 8 * 1024 * 1024,
-  /** Unfinished frames of all connections together; beyond it connections are closed (`RATE_LIMIT`), strangers first, then by trust. */
+  /** Partial frames on all connections; beyond it connections are closed (`RATE_LIMIT`), unauthenticated ones first, then by trust. */
   inboundBytesMax: 64 * 1024 * 1024,
-  /** Messages of one turn in one frame, and their bytes. */
+  /** Messages from one event-loop turn in one frame, and their bytes. */
   batchEntriesMax: 256,
   batchBytesMax: 65_536,
-  /** So many calls of one turn go out before it ends, while the peer's frame rate has room. */
+  /** Calls after which a frame is sent before the turn ends, if the peer's frame rate allows. */
   earlyEntries: 32,
-  /** A checkpoint goes out at each slot, after so many frames or bytes, and in BYE. */
+  /** A checkpoint is sent every slot, after this many frames or bytes, and in BYE. */
   slotMs: MINUTE,
   checkpointFrames: 1_024,
   checkpointBytes: 16 * 1024 * 1024,
-  /** A direction is re-keyed after so many frames that are checkpoints, one of which goes out each slot: 15 min. */
+  /** Checkpoints after which a direction is re-keyed: 15 min at one per slot. */
   rekeyCheckpoints: 15,
-  /** Age of a session; then BYE `RENEW` and a whole new handshake. */
+  /** Age of a session; then BYE `RENEW` and a new handshake. */
   sessionMsMax: DAY,
-  /** Handshakes remembered by the keys drawn for them, so that a replay is called one; the oldest is forgotten. */
+  /** Handshakes remembered by ephemeral key, to detect replays; the oldest is forgotten. */
   handshakesRememberedMax: 2_048,
-  /** A link must have been resumed (VOID) this soon after ACCEPT. */
+  /** Time after ACCEPT within which a link must be resumed (VOID). */
   resumeMsMax: 10 * SECOND,
 } as const;
 
 export const GATE_LIMITS = {
-  /** Half-open connections altogether and per source; more are closed at once with `RATE_LIMIT`. */
+  /** Half-open connections in total and per source; more are closed at once with `RATE_LIMIT`. */
   halfOpenMax: 64,
   halfOpenPerSourceMax: 4,
-  /** The same for one machine behind several addresses, known by its hardware address. */
+  /** Half-open connections of one machine with several addresses, identified by its hardware address. */
   halfOpenPerMachineMax: 16,
-  /** Such a machine may make so many times the new connections of one source. */
+  /** Factor by which such a machine may exceed one source's rate of new connections. */
   connectionsPerMachineFactor: 4,
   /** New connections per source. */
   connectionsPerMinute: 10,
   connectionBurst: 10,
-  /** Full handshakes per second; half of them kept for addresses where members were last seen. */
+  /** Full handshakes per second; half are reserved for addresses where members were last seen. */
   handshakesPerSecond: 20,
-  /** Longest retry-after given to a caller that found no budget. */
+  /** Longest retry-after sent to a caller when the handshake budget is used up. */
   retryAfterMsMax: 20 * SECOND,
-  /** Established connections altogether. */
+  /** Established connections in total. */
   connectionsMax: 256,
   /** Sources remembered; the longest idle is forgotten. */
   sourcesMax: 4_096,
-  /** Event lines caused by one source per second; the rest is counted. */
+  /** Event lines per second caused by one source; the rest are only counted. */
   logLinesPerSecond: 10,
-  /** … and by all sources together. */
+  /** Event lines per second caused by all sources. */
   logLinesPerSecondTotal: 50,
 } as const;
 
-/** What one level may send to us per second; exceeding it is back-pressure, never a break. */
+/** What a peer of one trust level may send per second; more is throttled without a penalty. */
 export interface LevelRate {
   readonly framesPerSecond: number;
   readonly bytesPerSecond: number;
@@ -82,5 +82,5 @@ export const LEVEL_RATES: readonly LevelRate[] = LEVEL_PERMISSIONS.map((level) =
 /** For verified and invited members: more than any link carries, as numbers that ACCEPT can state to every release. */
 export const FULL_SPEED: LevelRate = { framesPerSecond: 1e9, bytesPerSecond: 1e12 };
 
-/** How many seconds' worth a bucket holds. */
+/** Seconds of traffic that a rate bucket holds. */
 export const RATE_BURST_SECONDS = 15;

@@ -1,4 +1,4 @@
-/** Bounds of the transport. */
+/** Limits of the transport. */
 
 /** Unsent bytes beyond which `write` asks the sender to wait; nothing is dropped here, the session decides. */
 export const WRITABLE_BYTES_HIGH = 65_536;

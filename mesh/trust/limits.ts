@@ -1,20 +1,20 @@
-/** Named bounds of the trust score, each with what happens at it (docs/LIMITS.md). */
+/** Limits of the trust score. */
 import { DAY, MINUTE } from '#core/time/time.ts';
 
 export const TRUST_LIMITS = {
-  /** τ: credit is given slot by slot. */
+  /** τ: the interval in which credit is earned. */
   slotMs: MINUTE,
-  /** A slot never counts for more time than this, however it was measured. */
+  /** Most time that one slot can count for. */
   slotMsMax: 1.5 * MINUTE,
   /** Frames of one slot that count; more earn nothing. */
   slotFramesMax: 8,
-  /** Credits stop growing at so many times their scale, so that long service does not become unloseable. */
+  /** Credits are capped at this multiple of their scale, so that long-standing trust can still be lost. */
   capScales: 4,
-  /** Debt halves every so much credited time. */
+  /** Half-life of debt, in credited time. */
   debtHalfLifeMs: 7 * DAY,
-  /** Absence that costs nothing. */
+  /** Absence that costs no trust. */
   absenceGraceMs: 7 * DAY,
-  /** Beyond the grace, credits halve every so much absence. */
+  /** Half-life of credits during absence beyond the grace period. */
   absenceHalfLifeMs: 30 * DAY,
   /** Events of one history; above it the older half is folded into the base. */
   historyEventsMax: 512,

@@ -1,7 +1,4 @@
-/**
- * Every number the wire format is bounded by. Reaching one closes the connection with a code of
- * `refusal.ts`; nothing is buffered, decoded or allocated beyond it. docs/internals/protocols/wire.md repeats the table.
- */
+/** Limits of the wire format. Exceeding one closes the connection with a code from `refusal.ts`, before anything is buffered, decoded or allocated. */
 
 /** Bytes in front of every payload. */
 export const HEADER_BYTES = 24;
@@ -10,9 +7,9 @@ export const HEADER_BYTES_COVERED = 20;
 /** Bytes that authenticated encryption adds to a payload. */
 export const TAG_BYTES = 16;
 
-/** Wire payload of a HELLO, in plaintext and from anybody. */
+/** Payload of a HELLO, which is plaintext and unauthenticated. */
 export const HELLO_BYTES_MAX = 256;
-/** Wire payload before the peer has proved who it is. */
+/** Payload before the peer has authenticated. */
 export const PAYLOAD_BYTES_MAX_PRE_AUTH = 2_048;
 /** Wire payload in the lobby and at trust level T0. */
 export const PAYLOAD_BYTES_MAX_STRANGER = 4_096;
@@ -29,10 +26,10 @@ export function payloadBytesMaxAt(level: 0 | 1 | 2 | 3 | 4): number {
 
 /** Messages in one BATCH frame. */
 export const BATCH_ENTRIES_MAX = 256;
-/** A batch under construction is closed when it would exceed this, so that one frame never delays the others for long. */
+/** Size at which a batch is closed, so that one frame never delays others for long. */
 export const BATCH_BYTES_MAX = 65_536;
 
-/** Data of one BULK_CHUNK, ever. */
+/** Data in one BULK_CHUNK. */
 export const CHUNK_BYTES_MAX = 1_048_576;
 /** Chunks described by one BULK_OFFER; with the largest chunk this is a transfer of 4 GiB. */
 export const CHUNKS_MAX = 4_096;
@@ -49,5 +46,5 @@ export const EVIDENCE_ITEMS_MAX = 16;
 export const VERSIONS_OFFERED_MAX = 8;
 /** UTF-8 bytes of short names on the wire: methods, roles, node names, transfer kinds, error codes. */
 export const NAME_BYTES_MAX = 64;
-/** UTF-8 bytes of sentences for people: reasons and error texts. */
+/** UTF-8 bytes of reasons and error texts. */
 export const TEXT_BYTES_MAX = 512;

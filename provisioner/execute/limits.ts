@@ -1,27 +1,27 @@
-/** Bounds of the execution on one host (docs/LIMITS.md). */
+/** Limits of provisioning one host. */
 
-/** How often the staging area is told that we are still here. */
+/** Interval for renewing the lease on the staging folder. */
 export const leaseIntervalMs = 4_000;
-/** Seconds of silence after which the target takes everything back by itself. */
+/** Seconds without a renewal after which the host rolls back by itself. */
 export const guardPatienceSeconds = 25;
-/** How long a run waits for the traces of an interrupted one to vanish: patience, the taking back, and some room. */
+/** How long a run waits for an interrupted run to be rolled back. */
 export const leftoverWaitMs = 60_000;
-/** Longest first pause after two runs met on a host; it doubles until this is passed, and then the run gives up. */
+/** Longest first pause after two runs collide on a host; it doubles until this is passed, and then the run fails. */
 export const collisionPauseMs = 2_000;
 export const collisionPauseMsMax = 16_000;
-/** Sending the agent; a 100 Mbit/s link needs 4 s for it, a bad Wi-Fi some minutes. */
+/** Timeout for uploading the agent: 4 s at 100 Mbit/s, minutes on poor Wi-Fi. */
 export const pushTimeoutMs = 600_000;
-/** Reading the copy back on a slow card. */
+/** Timeout for verifying the upload on a slow card. */
 export const verifyTimeoutMs = 180_000;
-/** `robonet agent install`, including the start of the agent. */
+/** Timeout for `robonet agent install`, including the start of the agent. */
 export const serviceTimeoutMs = 90_000;
-/** What the joining agent is told to wait, and what we wait for it. */
+/** How long the joining agent waits for admission, and the timeout for that command. */
 export const joinWaitSeconds = 45;
 export const joinTimeoutMs = 75_000;
-/** Until both ends must show each other. */
+/** Timeout for the host and the inviting member to confirm each other. */
 export const confirmTimeoutMs = 40_000;
 export const confirmIntervalMs = 700;
-/** Taking back on the target, when we still can reach it. */
+/** Timeout for a rollback while the host is still reachable. */
 export const rollbackTimeoutMs = 60_000;
-/** After a failed join the host tries the sponsor's port for this long; silence then counts as a firewall. */
+/** After a failed join, the host probes the inviting member's port for this long; no reply counts as a firewall. */
 export const portProbeSeconds = 4;

@@ -1,15 +1,15 @@
-/** Every bound of the SSH layer, with what happens there (docs/LIMITS.md). */
+/** Limits of the SSH layer. */
 
 /** TCP connection to a target; after it the host counts as unreachable. */
 export const connectTimeoutMs = 10_000;
-/** Key exchange and login, not counting the time a person thinks. */
+/** Key exchange and login, excluding time spent at prompts. */
 export const handshakeTimeoutMs = 20_000;
-/** Silence after which a probe is sent over an open connection, and how many may go unanswered: 3 × 5 s is "lost". */
+/** Interval between keepalives on an idle connection, and how many may go unanswered before it counts as lost. */
 export const keepaliveIntervalMs = 5_000;
 export const keepaliveCountMax = 3;
-/** A command that says nothing about its time gets this. */
+/** Default timeout of a command. */
 export const commandTimeoutMsDefault = 60_000;
-/** A host waits so long for the password of sudo; then the command ends there by itself, and sudo was never started. */
+/** How long a host waits for the sudo password; then the command exits without starting sudo. */
 export const sudoPasswordSecondsMax = 25;
 /** Output kept per stream; the rest is dropped. */
 export const outputBytesMaxDefault = 1_048_576;

@@ -1,13 +1,13 @@
-/** Bounds of a configuration. */
+/** Limits of a Raft configuration. */
 export const CONFIG_LIMITS = {
   /** Voters of one mesh; a further one is refused. */
   votersMax: 7,
-  /** Learners that get the log pushed; further machines follow by fetching. */
+  /** Learners to which the leader pushes the log; further nodes fetch it. */
   learnersMax: 16,
-  /** Bytes of a server's text form. */
+  /** Bytes of a server id. */
   idBytesMax: 80,
-  /** A learner is promoted when it has been at most so many entries behind … */
+  /** Entries that a learner may lag and still be promoted. */
   promoteEntriesMax: 64,
-  /** … for so long. */
+  /** How long a learner must stay within that lag before promotion. */
   promoteMs: 10_000,
 } as const;

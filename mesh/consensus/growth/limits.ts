@@ -1,7 +1,7 @@
-/** Bounds of the growth of the electorate. */
+/** Limits of automatic voter selection. */
 export const GROWTH_LIMITS = {
-  /** Voters that a mesh gives itself, by how many machines could vote; more are given by command. */
+  /** Voter counts that a mesh reaches automatically as eligible nodes join; add more with `robonet voters add`. */
   steps: [1, 3, 5],
-  /** Mesh score, in ten-thousandths, below which a vote is taken back. */
+  /** Mesh score, in ten-thousandths, below which a voter is demoted. */
   scoreMin: 4_000,
 } as const;

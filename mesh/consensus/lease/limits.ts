@@ -1,11 +1,11 @@
-/** Bounds of the lease, and of the disk that it needs. */
+/** Limits of the leader lease and of disk space. */
 export const LEASE_LIMITS = {
-  /** Heartbeats whose sending time is remembered; an answer to an older one gives no lease. */
+  /** Heartbeats whose send time is remembered; a reply to an older one does not extend the lease. */
   roundsMax: 256,
-  /** A disk of which so much is free is not full, whatever its size; the node votes on. */
+  /** With this much free space a disk never counts as full, and the node keeps voting. */
   fullBytesMax: 256 * 1024 * 1024,
-  /** … nor nearly full; snapshots are taken. */
+  /** With this much free space a disk never counts as nearly full, and snapshots are taken. */
   highBytesMax: 1024 * 1024 * 1024,
-  /** A stall extends a voter's timeouts for so long. */
+  /** How long a stall extends a voter's timeouts. */
   stallMemoryMs: 600_000,
 } as const;

@@ -1,4 +1,4 @@
-/** Bounds of the consensus machine. */
+/** Limits of Raft. */
 export const RAFT_LIMITS = {
   /** Unanswered append messages to one server; further entries wait for an answer. */
   inflightMessagesMax: 8,
@@ -6,13 +6,13 @@ export const RAFT_LIMITS = {
   appendBytesMax: 32_768,
   /** Entries that are proposed and not yet committed; further proposals are refused (`busy`). */
   uncommittedEntriesMax: 512,
-  /** Entries kept in front of a snapshot for servers that are a little behind; others get the snapshot. */
+  /** Entries kept before a snapshot for servers that lag slightly; others get the snapshot. */
   keptEntriesMax: 256,
-  /** Every so many entries the state is captured and its digest committed. */
+  /** Entries between state captures, whose digest is committed. */
   captureEntries: 1_000,
   /** Entries between a snapshot and the one that names its digest; with more the snapshot is not used. */
   proofEntriesMax: 256,
-  /** Bytes of one piece of a snapshot. */
+  /** Bytes of one snapshot chunk. */
   snapshotPieceBytes: 32_768,
   /** Bytes of a snapshot, and of all its pieces; a larger state is not captured, and the log is kept. */
   snapshotBytesMax: 16_777_216,

@@ -1,13 +1,13 @@
-/** Bounds of the repair of a lost quorum. */
+/** Limits of quorum repair. */
 export const REPAIR_LIMITS = {
-  /** Voters that reach each other and have had no leader for so many of the longest election timeouts have lost their quorum all the same. */
+  /** Connected voters without a leader for this many maximum election timeouts count as having lost quorum. */
   stalledElections: 10,
-  /** For so many of them after its start a node takes nobody for lost. */
+  /** Election timeouts after startup during which a node considers no voter lost. */
   startElections: 3,
-  /** Members have so many of them to say where they stand, and to send the next part of their log; then they are asked again. */
+  /** Election timeouts for a member to report its position or send the next part of its log; then it is asked again. */
   answerElections: 1,
-  /** A log is given up whose holder was asked so often in a row in vain. */
+  /** Consecutive unanswered requests after which fetching a log is abandoned. */
   fetchTriesMax: 5,
-  /** A repair skips so many terms: what the lost voters have ordered last stays before what is ordered after it. */
+  /** Terms that a repair skips, so that the lost voters' last commands are ordered before later ones. */
   termsSkipped: 1_000,
 } as const;

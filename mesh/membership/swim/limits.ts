@@ -1,84 +1,84 @@
-/** Every bound and period of SWIM, with what happens there (docs/LIMITS.md repeats them). */
+/** Limits of the SWIM failure detector. */
 import { MINUTE, SECOND } from '#core/time/time.ts';
 
 export const SWIM_LIMITS = {
-  /** Up to so many members everybody is linked with everybody; above, links follow the rings. */
+  /** Up to this size all members are linked to each other; in larger meshes links follow the rings. */
   fullViewMembersMax: 16,
   /** Up to this size every member probes a suspect itself, dialling it if needed; in larger meshes only its neighbours do. */
   allVerifyMembersMax: 32,
-  /** Rings of the directory: above {@link fullViewMembersMax} each member has so many successors and as many predecessors. */
+  /** Rings in the directory. Above `fullViewMembersMax`, each member has this many successors and predecessors. */
   rings: 5,
   /** Steps along a ring in search of a member that is not down. */
   ringWalkMax: 32,
   /** One member is probed this often; lengthened by poor local health. */
   probePeriodMs: 1 * SECOND,
-  /** A probe asks again after each such step: directly, directly, with helpers, with helpers; then it has failed. */
+  /** Interval between a probe's attempts: two direct and two indirect, after which it fails. */
   probeStepMs: 250,
-  /** Members asked to probe on our behalf, each time. */
+  /** Members asked to probe indirectly, per attempt. */
   helpersMax: 3,
-  /** Probes under way at one time; further confirmations wait for the round to reach their member. */
+  /** Concurrent probes; further confirmations wait for their member's turn in the round. */
   roundsMax: 32,
-  /** Probes made for others at one time; above, the question goes unanswered. */
+  /** Concurrent probes on behalf of others; further requests are ignored. */
   relaysMax: 64,
-  /** Who heard a member directly so recently takes no other's word that it is gone. */
+  /** A node that heard a member directly within this time ignores reports that it is down. */
   heardMs: 3 * SECOND,
-  /** Who was cut off accuses nobody for so long after the first word that it hears again: links take their time to come back. */
+  /** After a partition ends, a node suspects no member for this long, while its links reconnect. */
   returnMs: 10 * SECOND,
-  /** A suspicion with all confirmations lasts so long per doubling of the mesh. */
+  /** Duration of a fully confirmed suspicion, per doubling of the mesh size. */
   suspicionMsPerDoubling: 250,
-  /** … and never shorter than so: the member must have time to contradict. */
+  /** Shortest suspicion, so that the member has time to refute it. */
   suspicionMsMin: 1_500,
-  /** … and without any, so many times as long. */
+  /** Factor by which an unconfirmed suspicion lasts longer. */
   suspicionSpread: 4,
-  /** Confirmations after which a suspicion is not shortened further; more are not passed on. */
+  /** Confirmations that shorten a suspicion; more are not forwarded. */
   confirmationsMax: 3,
-  /** Accusers that a judgement on hearsay needs. */
+  /** Accusers needed to declare a member down without probing it. */
   accusersMin: 2,
-  /** Connection broken, redial refused, and another member says the same: down after so long. */
+  /** A member is down after this time if its connection broke, the redial was refused and another member confirms it. */
   refusedMs: 200,
-  /** Worst local health; all waiting takes (1 + health) times as long. */
+  /** Worst local health score; timeouts are multiplied by (1 + health). */
   healthMax: 8,
-  /** Refutations within {@link unstableMs} that make a member unstable, and the calm that ends it. */
+  /** Refutations within `unstableMs` that mark a member unstable; the mark ends after a quiet period of that length. */
   unstableRefutations: 3,
   unstableMs: 1 * MINUTE,
-  /** An answer is late beyond twice the quickest and so much; TCP repeats what was lost after 200 ms at the earliest. */
+  /** A reply is late beyond twice the fastest one plus this time; TCP retransmits after 200 ms at the earliest. */
   lateMs: 150,
-  /** So many late ones of the last {@link lateWindow} make a bad line. */
+  /** Late replies among the last `lateWindow` that mark a link as poor. */
   lateMin: 4,
   lateWindow: 8,
-  /** … which is said again this often while it lasts. */
+  /** Interval for reporting a poor link again. */
   shakyMs: 30 * SECOND,
-  /** Suspicions of an unstable member last so many times as long. */
+  /** Factor by which suspicions of an unstable member last longer. */
   unstablePatience: 3,
-  /** News goes to so many links at once, and again after {@link newsPeriodMs} while some is left. */
+  /** Links that receive gossip at once; it is repeated every `newsPeriodMs` while any is queued. */
   newsFanout: 3,
   newsPeriodMs: 500,
-  /** Contradictions of members that were suspected go to all links at once, and again after so long. */
+  /** Refutations go to all links at once, and again after this time. */
   contradictionPeriodMs: 200,
-  /** News is passed on so many times per doubling of the mesh, never twice on one link. */
+  /** Retransmissions of an update per doubling of the mesh size, never twice on one link. */
   newsRepeatsPerDoubling: 3,
-  /** News waiting; above, what was told most often goes. */
+  /** Queued updates; beyond it the most often sent are dropped. */
   newsMax: 256,
-  /** News in one message. */
+  /** Updates in one message. */
   newsPerMessageMax: 16,
-  /** Two members compare what they know this often, one pair at a time per node. */
+  /** Interval at which a node compares its member table with one peer. */
   syncPeriodMs: 15 * SECOND,
-  /** … and this often while they find differences. */
+  /** That interval while the tables differ. */
   syncCatchUpMs: 200,
-  /** Rows of members in one message, and parts of the table in one comparison. */
+  /** Member rows in one message, and table segments in one comparison. */
   syncRowsMax: 64,
   syncBucketsPerTime: 2,
   syncBucketsMax: 512,
-  /** Largest rise of an incarnation or a counter that is believed on hearsay: so no liar can exhaust a number. */
+  /** Largest increase of an incarnation or counter accepted from a third party, so that a malicious node cannot exhaust it. */
   riseMax: 65_536,
-  /** … and the largest incarnation believed of a member of whom nothing was heard yet. */
+  /** Largest incarnation accepted for a member that is not known yet. */
   incarnationMax: 2 ** 40,
-  /** The largest counter there is; a word with a larger one is none, so that whoever is accused can always go above it. */
+  /** Largest counter. Updates with a larger one are ignored, so that a suspected member can always refute. */
   counterMax: 2 ** 40,
-  /** Accusers named in one row; so many suffice for any judgement. */
+  /** Accusers named in one row; enough for any decision. */
   rowAccusersMax: 4,
   /** Bytes of one message; a body that is longer is dropped before it is read. */
   messageBytesMax: 16_384,
-  /** Comparisons are answered no more often than this. */
+  /** Shortest interval between replies to comparisons. */
   syncAnswerMsMin: 20,
 } as const;
