@@ -103,7 +103,7 @@ async function serve(request: IncomingMessage, response: ServerResponse, options
   const route = method === undefined ? undefined : await options.route(method);
   if (route === undefined)
     throw new Fault('RN-AGENT-008', 'the running agent does not support this request', {
-      next: 'Compare the versions in `robonet version` and `robonet status`, and upgrade the older one. Programs: check the route in docs/reference/api.md.',
+      next: 'Compare the versions in `robonet version` and `robonet status -v`, and upgrade the older one. Programs: check the route in docs/reference/api.md.',
     });
   const caller = callers.get(request.socket);
   authorize(caller, route.spec);

@@ -135,13 +135,16 @@ export function requestFault(
     return operation.targets === 'some' ? 'it names no target' : 'this command has no targets';
   if (new Set(order.targets.map(aidText)).size < order.targets.length) return 'a target is named twice';
   if (operation.own)
-    return order.targets.length === 1 && order.targets.every((target) => bytesEqual(target, request.initiator)) ? undefined : 'nobody asks this for another';
-  if (neededFor(approvals, order, voters) === null) return `${voters} voter${voters === 1 ? '' : 's'} cannot approve what no machine can undo: it takes two`;
+    return order.targets.length === 1 && order.targets.every((target) => bytesEqual(target, request.initiator))
+      ? undefined
+      : 'only the node itself can request this';
+  if (neededFor(approvals, order, voters) === null)
+    return `an irreversible command needs two voters, and the mesh has ${voters} voter${voters === 1 ? '' : 's'}`;
   const open = openRequests(approvals);
-  if (open.length >= LIMITS.pendingMax) return `${open.length} requests wait already; ${LIMITS.pendingMax} are allowed`;
+  if (open.length >= LIMITS.pendingMax) return `${open.length} requests are already pending; the limit is ${LIMITS.pendingMax}`;
   const own = open.filter((state) => bytesEqual(state.request.initiator, request.initiator)).length;
   if (own >= LIMITS.pendingPerMemberMax)
-    return `${own} requests of ${fingerprintOf(request.initiator)} wait already; ${LIMITS.pendingPerMemberMax} are allowed`;
+    return `${own} requests of ${fingerprintOf(request.initiator)} are already pending; the limit is ${LIMITS.pendingPerMemberMax}`;
   return argsFault(approvals, order, electorate);
 }
 

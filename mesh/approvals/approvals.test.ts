@@ -45,7 +45,7 @@ describe('the quorum', () => {
   test('Q-4, Q-6: one voter approves what the log carries out, what machines do by a person, and nothing that nobody can undo', () => {
     const log = new ApprovalLog(electorateOf(['ada'], ['bob']));
     expect(log.ask(requestOf('ada', { ...restartOf('bob'), operation: 'wipe' }))).toEqual([
-      'void: 1 voter cannot approve what no machine can undo: it takes two',
+      'void: an irreversible command needs two voters, and the mesh has 1 voter',
     ]);
     const restart = requestOf('ada', restartOf('bob'));
     expect(log.ask(restart)).toEqual(['requested']);
@@ -284,7 +284,7 @@ describe('a certificate', () => {
   test('Q-20: who leaves says so itself, and needs nobody’s approval', () => {
     const log = new ApprovalLog(electorateOf(THREE, ['dee']));
     const leave = (by: string, who: string) => requestOf(by, { operation: 'member-leave', args: Uint8Array.of(0xc0), targets: [aidOf(who)] });
-    expect(log.ask(leave('ada', 'dee'))).toEqual(['void: nobody asks this for another']);
+    expect(log.ask(leave('ada', 'dee'))).toEqual(['void: only the node itself can request this']);
     expect(log.ask(leave('dee', 'dee'))).toEqual(['requested', 'done']);
     expect(new ApprovalLog(electorateOf(['ada'], ['dee'])).ask(leave('dee', 'dee'))).toEqual(['requested', 'done']);
   });
@@ -295,7 +295,7 @@ describe('a certificate', () => {
     const asks = names.flatMap((name) => [1, 2, 3].map((number) => requestOf(name, restartOf('bob'), {}, `${name} ${number}`)));
     const effects = asks.map((entry) => log.ask(entry)[0]);
     expect(effects.filter((effect) => effect === 'requested')).toHaveLength(LIMITS.pendingMax);
-    expect(effects.at(-1)).toContain('16 requests wait already');
+    expect(effects.at(-1)).toContain('16 requests are already pending');
     const few = new ApprovalLog(electorateOf(THREE));
     expect([1, 2, 3, 4].map((number) => few.ask(requestOf('ada', restartOf('bob'), {}, `${number}`))[0])[3]).toContain('3 requests of');
   });

@@ -76,7 +76,9 @@ export const CERTIFICATE_CHECKS: readonly CertificateCheck[] = [
     rule: 'Q-4',
     code: 'one-voter',
     fault: ({ needed, electorate }) =>
-      needed === null ? `${electorate.voters.length} voter${electorate.voters.length === 1 ? '' : 's'} cannot approve what no machine can undo` : undefined,
+      needed === null
+        ? `an irreversible command needs two voters, and the mesh has ${electorate.voters.length} voter${electorate.voters.length === 1 ? '' : 's'}`
+        : undefined,
   },
   {
     rule: 'Q-1',

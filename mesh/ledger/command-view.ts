@@ -126,7 +126,7 @@ export function orderWords(ledger: Ledger, order: Order): string {
 /** The arguments in words; null where the command's name and targets say it all. */
 function detailOf(ledger: Ledger, order: Order): string | null {
   const quorum = order.operation === 'quorum-set' ? readQuorumArgs(order.args) : undefined;
-  if (quorum !== undefined) return `${quorum.command}: ${quorum.quorum ?? 'as many as the mesh asks for by itself'}`;
+  if (quorum !== undefined) return `${quorum.command}: ${quorum.quorum ?? 'the default'}`;
   const site = order.operation === 'federation-create' || order.operation === 'federation-delete' ? readSiteOrder(order.args) : undefined;
   if (site !== undefined) return siteWords(site);
   const pushed = order.operation === 'agent-push' ? readPushArgs(order.args) : undefined;

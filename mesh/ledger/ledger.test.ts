@@ -55,7 +55,7 @@ describe('Q-21: a leader alone', () => {
   test.each(GOVERNED)('%s: that changes nothing, on no node; two of three voters can', (_, change, effect) => {
     const mesh = meshWithGuest(THREE);
     const before = mesh.ledger.registry;
-    expect(mesh.decide(change)).toMatch(/^void: it takes the approval of 2 of 3 voters/);
+    expect(mesh.decide(change)).toMatch(/^void: it needs the approval of 2 of 3 voters/);
     expect({ ...mesh.ledger.registry, index: before.index }).toEqual(before);
     if (effect === '') return;
     expect(mesh.certify('ada', change, ['ada'])).toBe('void: 1 of 2 approvals');
@@ -77,7 +77,7 @@ describe('Q-21: a leader alone', () => {
     mesh.vote(['ada', 'bob']);
     mesh.vote(['ada']);
     expect(mesh.approvers).toEqual(THREE);
-    expect(mesh.decide(forget('dee'))).toMatch(/^void: it takes the approval of 2 of 3/);
+    expect(mesh.decide(forget('dee'))).toMatch(/^void: it needs the approval of 2 of 3/);
     expect(mesh.certify('ada', forget('dee'), ['ada'])).toBe('void: 1 of 2 approvals');
   });
 
@@ -132,7 +132,7 @@ describe('a certified decision', () => {
     mesh.introduce('dee');
     const leave = { kind: 'remove', aid: aidOf('dee'), how: 'leave', by: aidOf('dee') } as const;
     mesh.ask('ada', orderOf(leave, 'member-leave'));
-    expect(mesh.said).toBe('void: nobody asks this for another');
+    expect(mesh.said).toBe('void: only the node itself can request this');
     mesh.ask('dee', orderOf(leave, 'member-leave'));
     expect(mesh.said).toBe('removed, requested, done');
   });

@@ -158,7 +158,7 @@ function applyOwn(crypto: CryptoPort, ledger: Ledger, entry: LedgerEntry): Carri
   const operation = change === undefined || approvers.heard.size <= 1 ? null : governedAs(change);
   if (change !== undefined && operation !== null) {
     const voters = electorateOf(ledger).voters.length;
-    const why = `it takes the approval of ${approvalsFor(undefined, voters) ?? 2} of ${voters} voters (${operation}), and came without`;
+    const why = `it needs the approval of ${approvalsFor(undefined, voters) ?? 2} of ${voters} voters (${operation}), and has none`;
     return refused(change.kind, why);
   }
   const applied = applyEntry(crypto, registry, entry);
@@ -178,7 +178,7 @@ function carryOut(crypto: CryptoPort, ledger: Ledger, { order }: RequestState, e
   if (order.operation === 'voter-add') {
     // It may have got there while the request waited (C-62).
     const held = names.flatMap((text) => ledger.registry.members.get(text) ?? []).find((member) => effectiveRole(member) === 'quarantine');
-    if (held !== undefined) return { ledger, effect: { kind: 'void', change: 'setting', why: `${held.name} is in quarantine, where nobody gets a vote` } };
+    if (held !== undefined) return { ledger, effect: { kind: 'void', change: 'setting', why: `${held.name} is in quarantine and cannot become a voter` } };
     const voters: readonly AidText[] = votersOf(ledger.registry).map(({ text }) => text);
     return { ledger: { ...ledger, approvers: grantApprovers(ledger.approvers, names, voters, isSpecialVote(order.args)) }, effect: null };
   }
@@ -186,7 +186,7 @@ function carryOut(crypto: CryptoPort, ledger: Ledger, { order }: RequestState, e
     const approvers = silence(ledger.approvers, names, isSpecialVote(order.args));
     // The last voters may resign at the same time.
     if (approvers.heard.size === 0 && ledger.version >= 2)
-      return { ledger, effect: { kind: 'void', change: 'setting', why: 'the last vote cannot be removed' } };
+      return { ledger, effect: { kind: 'void', change: 'setting', why: 'the last voter cannot be removed' } };
     return { ledger: { ...ledger, approvers }, effect: null };
   }
   if (order.operation.startsWith('operator-')) {

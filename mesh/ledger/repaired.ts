@@ -31,7 +31,7 @@ export function repaired(
   const member = memberOf(sealed.registry, heir.aid);
   if (member === undefined || !bytesEqual(member.establishment, heir.head)) return 'who repairs is no member, or not with these keys';
   const role = effectiveRole(member);
-  if (role !== 'member' && role !== 'voter') return `${member.name} is ${role}, which never votes`;
+  if (role !== 'member' && role !== 'voter') return `${member.name} is ${role} and cannot vote`;
   const { text } = member;
   let { approvals } = before;
   for (const state of before.approvals.requests.values())

@@ -120,7 +120,7 @@ describe('B5: a proof of equivocation', () => {
     const { exported } = reply(kitchen, world.command(kitchen, { kind: 'explain-trust', who: 'founder' })) as { exported: unknown };
     const verdict = checkTrustExport(crypto, JSON.parse(JSON.stringify(exported)));
     expect(verdict).toMatchObject({ kind: 'consistent', score: 0, level: 0, verified: { proofs: 1 } });
-    expect(verdict.kind === 'consistent' ? verdict.lines.join(' ') : '').not.toContain('rests on the word');
+    expect(verdict.kind === 'consistent' ? verdict.lines.join(' ') : '').not.toContain("observer's claim");
   });
 
   it('H-43: reaches who was away, and convicts from the evidence store alone', () => {

@@ -57,7 +57,7 @@ export const loginOptions: readonly OptionSpec[] = [
 
 export const viaOption: OptionSpec = {
   flags: '--via <host>',
-  text: 'create the invitations on this member, over SSH; in a mesh that is only hours old, name a voter',
+  text: 'create the invitations on this member, over SSH; use a voter if the mesh is only hours old',
   conflicts: ['found'],
 };
 

@@ -76,6 +76,7 @@ test('mistakes are refused before anything runs', async () => {
   expect(await refusal('worker', 'start', 'a/b', '--', 'true')).toMatch(/invalid pool/);
   expect(await refusal('map', '--', 'bash', '-ec', 'echo {}')).toMatch(/^65 .*shell text[^]*"\$1"/);
   expect(await refusal('worker', 'start', 'p', '--all', '--', 'fator')).toMatch(/^69 .*shed: it has no program 'fator'/);
+  expect(await refusal('map', '--timeout', '8d', '--', 'true')).toMatch(/^64 robonet: --timeout must be at most 7d\n[^]*Correct --timeout/);
   expect(await refusal('pool', 'cancel', 'p')).toMatch(/^64 .*--all/);
   pipeIn('{"a":1}\n{a:2}\n');
   expect(await refusal('pool', 'submit', 'p', '--json-input')).toMatch(/^65 .*input 2 is not JSON/);

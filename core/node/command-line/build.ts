@@ -62,7 +62,7 @@ export function buildCommand(spec: ProgramSpec, choose: (chosen: Chosen) => void
   fill(root, spec, choose);
   root.addHelpText('before', () => (spec.everyday === undefined ? '' : ['Everyday commands:', ...exampleLines(spec.everyday), ''].join('\n')));
   for (const option of globalOptions) addOption(root, option);
-  root.helpCommand('help [verb]', 'show help for a command');
+  root.helpCommand('help [command]', 'show help for a command');
   root.version(spec.version, '-V, --version', 'print the version');
   return root;
 }

@@ -169,7 +169,7 @@ export function changeNow(
   key: ProposalKey | null = null,
 ): { readonly code: 'not-ready' | 'change-pending' | 'bad-change'; readonly why: string } | undefined {
   const { leading } = node;
-  if (leading === null || !isReady(node)) return { code: 'not-ready', why: 'this leader has not committed anything of its own term yet' };
+  if (leading === null || !isReady(node)) return { code: 'not-ready', why: 'the leader has not committed an entry in its term yet' };
   if (node.configs.newest.index > node.commit) return { code: 'change-pending', why: `the change at entry ${node.configs.newest.index} is not committed yet` };
   const id = change.kind === 'set-quorum' ? null : change.id;
   const progress = id === null ? undefined : leading.progress.get(id);
@@ -177,7 +177,7 @@ export function changeNow(
   const verdict = changeConfiguration(node.config, change, progress?.incarnation ?? 0);
   if (verdict.kind === 'bad') return { code: 'bad-change', why: verdict.why };
   const present = valuesOf(node, leading, verdict.config, 1, ({ heardAt }) => (node.now.mono - heardAt < node.timing.electionMsMin ? 1 : 0));
-  if (reachedBy(quorumOf(verdict.config), present) === 0) return { code: 'bad-change', why: 'those that would be left have no quorum that can be reached now' };
+  if (reachedBy(quorumOf(verdict.config), present) === 0) return { code: 'bad-change', why: 'the remaining voters would have no reachable quorum' };
   appendOwn(node, ENTRY_KINDS.config, encodeConfiguration(verdict.config), key);
   syncProgress(node);
   spread(node);

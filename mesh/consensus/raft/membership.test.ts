@@ -146,13 +146,13 @@ describe('C-42: a witness', () => {
     expect(other.view.commit).toBeGreaterThan(commit);
   });
 
-  test('somebody has to lead', () => {
+  test('at least one voter must not be a witness', () => {
     const group = new Group(['ada', 'bob'], { witnesses: ['bob'] });
     const leader = group.elect();
     expect(leader.name).toBe('ada');
     expect(change(group, leader, { kind: 'remove', id: leader.id })).toMatchObject({
       kind: 'refused',
-      refusal: { why: expect.stringContaining('somebody has to lead') },
+      refusal: { why: expect.stringContaining('at least one voter must not be a witness') },
     });
   });
 });

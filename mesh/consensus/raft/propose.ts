@@ -40,7 +40,8 @@ export function onPropose(node: RaftNode, proposal: Proposal, importance: Propos
 function refusalOf(node: RaftNode, { kind, body }: Proposal, importance: ProposalClass): Refusal | null {
   if (body.length > bodyBytesMaxOf(kind)) return no(node, 'too-large', `${body.length} bytes are more than ${bodyBytesMaxOf(kind)}`);
   if (kind.startsWith('raft-')) return no(node, 'bad-change', `entries of the kind ${kind} are made by the log itself`);
-  if (importance === 'bulk' && node.storage.fullness !== 'ample') return no(node, 'disk-full', 'the disk of the leader is nearly full: nothing bulky is taken');
+  if (importance === 'bulk' && node.storage.fullness !== 'ample')
+    return no(node, 'disk-full', 'the disk of the leader is nearly full, so large entries are refused');
   return null;
 }
 
@@ -58,7 +59,7 @@ export function onRead(node: RaftNode, id: number): void {
   const { leading } = node;
   const refuse = (code: Refusal['code'], why: string): void => node.answer({ kind: 'unreadable', id, refusal: no(node, code, why) });
   if (leading === null) return refuse('not-leader', node.leader === null ? 'there is no leader at the moment' : `${node.leader} leads`);
-  if (!isReady(node)) return refuse('not-ready', 'this leader has not committed anything of its own term yet');
+  if (!isReady(node)) return refuse('not-ready', 'the leader has not committed an entry in its term yet');
   if (leading.reads.length >= node.limits.readsMax) return refuse('busy', `${leading.reads.length} reads wait already`);
   if (leaseAt(node, node.now) !== null) leading.reads.push({ id, round: 0, index: node.commit });
   else {

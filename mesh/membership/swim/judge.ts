@@ -198,7 +198,7 @@ export class Judge {
       if (direct) row.heardAt = now;
       // Nobody raises its counter unless it was accused, whether we saw that or not.
       if (sameRun) this.#countRefutation(id, row, now);
-      this.#become(id, row, 'up', now, contradicted && sameRun ? 'it contradicts' : 'heard of');
+      this.#become(id, row, 'up', now, contradicted && sameRun ? 'it refuted the suspicion' : 'heard of');
     });
     return true;
   }
@@ -222,7 +222,7 @@ export class Judge {
         this.#watched.add(id);
         return;
       }
-      this.#suspect(id, row, now, 'other members do not reach it');
+      this.#suspect(id, row, now, 'other members cannot reach it');
     });
     return true;
   }
@@ -243,7 +243,7 @@ export class Judge {
       else {
         row.accusers = [...new Set([...row.accusers, from])];
         this.#verdicts.lookInto.push(id);
-        this.#suspect(id, row, now, 'another member says that it said goodbye');
+        this.#suspect(id, row, now, 'another member reports that it shut down');
       }
     });
     return news;

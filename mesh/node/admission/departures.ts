@@ -169,7 +169,7 @@ export class Departures {
     const refuse = (code: string, text: string): void => void session.send({ kind: 'err', id: wireId, code, text });
     if (mesh === null || !mesh.log.decides) return refuse('QUORUM_UNREACHABLE', 'no leader is ready to record the departure; try again in a few seconds');
     if (entry?.order.operation !== 'member-leave' || !bytesEqual(entry.request.initiator, peer.aid))
-      return refuse('NOT_PERMITTED', 'a departure is signed by who leaves');
+      return refuse('NOT_PERMITTED', 'a departure must be signed by the node that leaves');
     session.send({ kind: 'res', id: wireId, body: new Uint8Array(0) });
     session.flush(this.#node.now.mono);
     this.#deps.requests.take(entry, mesh);

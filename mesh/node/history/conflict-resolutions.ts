@@ -56,13 +56,13 @@ export class ConflictResolutions {
     const { text, name } = member;
     this.#deps.conflicts.over(text);
     if (machines !== null && text === this.#node.self.text && this.#deps.copies.weAre(machines) === 'copy')
-      return this.#giveUp(`the owner settled that this machine is the copy of ${name}`, 'copy');
+      return this.#giveUp(`the owner declared this machine the copy of ${name}`, 'copy');
     this.#node.event(
       'IDENTITY_SETTLED',
       'notice',
       machines === null
-        ? `the owner settled that ${name} is one machine; its trust grows again`
-        : `the owner settled which machine ${name} is; the copy gives the identity up`,
+        ? `the owner confirmed that ${name} is one machine; its trust grows again`
+        : `the owner resolved the identity conflict of ${name}; the copy gives up the identity`,
       text,
       null,
     );
@@ -164,7 +164,7 @@ export class ConflictResolutions {
     this.#deps.conflicts.over(peer.text);
     const { session } = known;
     if (session !== null && session.peer !== null && !bytesEqual(session.peer.boot.nonce, peer.boot.nonce)) {
-      session.refuse(rejection('IDENTITY_CONTESTED', 'the owner has said that another machine of this identity stays'));
+      session.refuse(rejection('IDENTITY_CONTESTED', 'the owner chose another machine to keep this identity'));
       this.#node.touched.add(session);
     }
     known.forgetTheirSide();
@@ -176,7 +176,7 @@ export class ConflictResolutions {
     const { mesh, self } = this.#node;
     if (mesh === null) return false;
     const isSettled = this.#isCopyBy(this.#machinesIn(objects, self.aid, mesh)) || this.#isVouchedFor(by, objects, mesh);
-    if (isSettled) this.#giveUp('the owner settled that this machine is the copy', 'copy');
+    if (isSettled) this.#giveUp('the owner declared this machine the copy', 'copy');
     return isSettled;
   }
 

@@ -107,7 +107,7 @@ export class LinkHistory {
       // restarted. A copy that lives will dial again, and that connection is later than the session.
       const present = this.#node.contexts.get(peer.session.id)?.openedAt ?? 0;
       if (context.openedAt < present && identity.boot.incarnation < peer.session.peer.boot.incarnation)
-        return rejection('DUP_CONN', 'a later life of this node has connected meanwhile');
+        return rejection('DUP_CONN', 'a newer incarnation of this node has connected meanwhile');
       const question = this.#deps.links.ping(peer.session, null);
       context.probe = { until: this.#node.now.mono + LIMITS.conflictProbeMs, peer: identity, block, question };
       this.#node.touched.add(peer.session);

@@ -58,7 +58,7 @@ export class VoterChanges {
     if (mesh.log.isVoter(member.text) && mesh.ledger.approvers.heard.has(member.text)) return refuse(`${member.name} is a voter already`);
     if (!mesh.log.isVoter(member.text) && config.voters.length >= CONFIG_LIMITS.votersMax)
       return refuse(`the mesh has ${config.voters.length} voters; it can have 1 to ${CONFIG_LIMITS.votersMax}`);
-    if (effectiveRole(member) === 'quarantine' || member.role === 'observer') return refuse(`${member.name} is ${effectiveRole(member)}, which never votes`);
+    if (effectiveRole(member) === 'quarantine' || member.role === 'observer') return refuse(`${member.name} is ${effectiveRole(member)} and cannot vote`);
     if (member.text !== this.#node.self.text && this.#deps.presence.livenessOf(member.text) !== 'up')
       return refuse(`${member.name} cannot be reached now; an offline voter would weaken the quorum`);
     if (this.#deps.fence.isApart(member.text)) return refuse(`${member.name} follows a different set of voters; run \`robonet status\` there for the fix`);

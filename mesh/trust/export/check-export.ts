@@ -92,7 +92,7 @@ function numbers(score: Score, level: number, standing: string): string {
 
 /** What the document says and does not prove. */
 function wordOnly(standing: string, proofs: number): readonly string[] {
-  return standing === 'convicted' && proofs === 0 ? ['It is convicted, but no proof of it is in the document: that rests on the word of the observer.'] : [];
+  return standing === 'convicted' && proofs === 0 ? ["It is convicted, but the document contains no proof; this is only the observer's claim."] : [];
 }
 
 function sum(counts: readonly number[]): number {

@@ -326,8 +326,8 @@ describe('the proofs in an export', () => {
       const verdict = checkTrustExport(crypto, JSON.parse(JSON.stringify(exportTrust(crypto, source))));
       return verdict.kind === 'consistent' ? verdict.lines.join('\n') : verdict.why;
     };
-    expect(convicted([])).toContain('rests on the word of the observer');
-    expect(convicted([proofs[0]!])).not.toContain('rests on the word');
+    expect(convicted([])).toContain("only the observer's claim");
+    expect(convicted([proofs[0]!])).not.toContain("observer's claim");
   });
 });
 
