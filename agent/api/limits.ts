@@ -1,4 +1,4 @@
-/** Limits of the local API; what happens at each is said beside it (docs/LIMITS.md). */
+/** Limits of the local API. */
 
 /** Largest request body; more is refused with 413. */
 export const BODY_BYTES_MAX = 1024 * 1024;

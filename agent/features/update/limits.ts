@@ -1,4 +1,4 @@
-/** Limits of updates; what happens at each is said beside it (docs/LIMITS.md). */
+/** Limits of updates. */
 import { MINUTE, SECOND } from '#core/time/time.ts';
 
 /** Largest executable of a release; more is refused. */

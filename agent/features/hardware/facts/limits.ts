@@ -1,4 +1,4 @@
-/** The named limits of the hardware readers; listed in docs/HARDWARE.md and docs/LIMITS.md. */
+/** Limits of the hardware readers. */
 export const limits = {
   /** Bytes read of one fact file; longer files are cut (a device tree or `/proc/cpuinfo` of 256 cores fits). */
   factFileBytesMax: 256 * 1024,

@@ -1,4 +1,4 @@
-/** Limits of reports; what happens at each is said beside it (docs/LIMITS.md). */
+/** Limits of reports. */
 import { MINUTE } from '#core/time/time.ts';
 
 /** Longest report; more is cut off. */
