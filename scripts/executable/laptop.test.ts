@@ -11,11 +11,11 @@ const root = join(import.meta.dirname, '..', '..');
 
 describe('what goes into an executable', () => {
   test('takes no options from the environment and opens no debugger', () => {
-    const settings = seaSettings({ pieces: new Map(), assets: new Map([['a.gz', '/x/a.gz']]), heapMebibytesMax: 96 }, ['main.js']);
+    const settings = seaSettings({ pieces: new Map(), assets: new Map([['a.gz', '/x/a.gz']]), heapMebibytesMax: 96 });
     expect(settings).toMatchObject({
       execArgvExtension: 'none',
       execArgv: ['--disable-sigusr1', '--no-concurrent-array-buffer-sweeping', '--max-old-space-size=96'],
-      assets: { 'a.gz': '/x/a.gz', './main.js': 'pieces/main.js' },
+      assets: { 'a.gz': '/x/a.gz' },
     });
   });
 

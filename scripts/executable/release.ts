@@ -10,7 +10,7 @@ import { type Bundle, bundle, pieces } from '#scripts/executable/bundle.ts';
 import { gzipIncrementally, zstdIncrementally } from '#scripts/executable/compress.ts';
 import { type NodePackage, nodeBase, pinnedNodePackage } from '#scripts/executable/node-base.ts';
 import { pageLayouts } from '#scripts/executable/page-layout.ts';
-import { type Program, executableTemplate, writeExecutable, writeProgramBlob } from '#scripts/executable/single-executable.ts';
+import { type Program, executableTemplate, programPayload, writeExecutable } from '#scripts/executable/single-executable.ts';
 import { type Made, inputKey, madeFrom } from '#scripts/executable/stamp.ts';
 
 /** The processors we build for. */
@@ -92,13 +92,8 @@ async function executable(options: ReleaseOptions, recipe: string, program: Prog
   return await madeFrom(output, key, async () => {
     options.progress(`building ${name}`);
     const generator = await generatorFor(options, base);
-    const blob = `${output}.blob-${process.pid}`;
-    try {
-      await writeProgramBlob(program, generator, architecture === process.arch, blob);
-      await writeExecutable(await executableTemplate(base, options.progress), blob, output);
-    } finally {
-      await rm(blob, { force: true });
-    }
+    const payload = await programPayload(program, generator, architecture === process.arch);
+    await writeExecutable(await executableTemplate(base, options.progress), payload, output);
     if (architecture === 'arm64') await checkPages(output);
   });
 }

@@ -4,7 +4,7 @@
  */
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { chmod, copyFile, mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,6 +13,7 @@ import { transform } from 'esbuild';
 import { cutElf } from '#scripts/executable/cut-elf.ts';
 import { findDataPackage, isNeeded, slimDataPackage } from '#scripts/executable/icu-data.ts';
 import { cacheFolder, nodeBase, type NodePackage } from '#scripts/executable/node-base.ts';
+import { archivePieces, type PieceIndex } from '#scripts/executable/piece-archive.ts';
 import { PLACEHOLDER_BLOB, replaceBlob } from '#scripts/executable/replace-blob.ts';
 import { inputKey, madeFrom } from '#scripts/executable/stamp.ts';
 import { stripElf } from '#scripts/executable/strip-elf.ts';
@@ -31,8 +32,7 @@ export interface Program {
   readonly heapMebibytesMax?: number;
 }
 
-/** The fixed settings of every executable of ours; `pieces` are the names of what lies in the folder of that name. */
-export function seaSettings(program: Program, pieces: readonly string[]): Record<string, unknown> {
+export function seaSettings(program: Program): Record<string, unknown> {
   const heap = program.heapMebibytesMax === undefined ? [] : [`--max-old-space-size=${program.heapMebibytesMax}`];
   return {
     // Relative on purpose: the path is stored in the result, which must not depend on the folder.
@@ -44,31 +44,35 @@ export function seaSettings(program: Program, pieces: readonly string[]): Record
     execArgv: ['--disable-sigusr1', ...ENGINE_FLAGS, ...heap],
     // The default, "env", would let NODE_OPTIONS=--require run foreign code inside the program.
     execArgvExtension: 'none',
-    assets: Object.fromEntries([...program.assets, ...pieces.map((name) => [`./${name}`, join('pieces', name)])]),
+    assets: Object.fromEntries(program.assets),
   };
 }
 
-/** The text that loads the pieces. */
-async function starter(): Promise<string> {
+async function starter(index: PieceIndex): Promise<string> {
   const source = await readFile(join(import.meta.dirname, 'start.ts'), 'utf8');
-  return (await transform(source, { loader: 'ts', format: 'cjs', platform: 'node', target: 'node24', minify: true })).code;
+  const define = { PIECE_INDEX: JSON.stringify(index) };
+  return (await transform(source, { loader: 'ts', format: 'cjs', platform: 'node', target: 'node24', minify: true, define })).code;
 }
 
-/**
- * Write the blob, which makes a Node binary into our program. `generator` is a Node for this machine; where the program is for the same processor
- * (`isNative`) its pieces are compiled ahead, which only that processor can.
- */
-export async function writeProgramBlob(program: Program, generator: string, isNative: boolean, output: string): Promise<void> {
+/** What turns a Node binary into our program. */
+export interface Payload {
+  readonly blob: Buffer;
+  readonly archive: Buffer;
+}
+
+/** `generator` is a Node for this machine. Only a program for the same processor (`isNative`) gets a code cache. */
+export async function programPayload(program: Program, generator: string, isNative: boolean): Promise<Payload> {
   const folder = await mkdtemp(join(tmpdir(), 'robonet-build-'));
   const pieces = join(folder, 'pieces');
   try {
-    await writeFile(join(folder, 'program.cjs'), await starter());
     await mkdir(pieces);
     for (const [name, text] of program.pieces) await writeFile(join(pieces, name), text);
     if (isNative) await run(generator, ['--random-seed=1', join(import.meta.dirname, 'compile.ts'), pieces]);
-    await writeFile(join(folder, 'sea.json'), JSON.stringify(seaSettings(program, (await readdir(pieces)).sort())));
+    const { archive, index } = archivePieces(program.pieces, (name) => (isNative ? readFileSync(join(pieces, `${name}.compiled`)) : Buffer.alloc(0)));
+    await writeFile(join(folder, 'program.cjs'), await starter(index));
+    await writeFile(join(folder, 'sea.json'), JSON.stringify(seaSettings(program)));
     await run(generator, ['--experimental-sea-config', 'sea.json'], { cwd: folder });
-    await copyFile(join(folder, 'program.blob'), output);
+    return { blob: await readFile(join(folder, 'program.blob')), archive };
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
@@ -85,10 +89,10 @@ export function withoutLanguages(executable: Buffer): Buffer {
 }
 
 /** Write the executable, whole or not at all. */
-export async function writeExecutable(template: string, blob: string, output: string): Promise<void> {
+export async function writeExecutable(template: string, { blob, archive }: Payload, output: string): Promise<void> {
   const part = `${output}.part-${process.pid}`;
   try {
-    await writeFile(part, replaceBlob(readFileSync(template), readFileSync(blob)));
+    await writeFile(part, [...replaceBlob(readFileSync(template), blob), archive]);
     await chmod(part, 0o755);
     await rename(part, output);
   } finally {

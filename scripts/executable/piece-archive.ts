@@ -1,0 +1,19 @@
+/**
+ * The program's pieces, appended to the executable. As SEA assets they would be mapped, and looking one up would make all of them resident;
+ * start.ts reads only those that it runs.
+ */
+
+/** By `./name`: the distance of the piece from the end of the file, the length of its text, and that of the code cache that follows the text. */
+export type PieceIndex = Readonly<Record<string, readonly [number, number, number]>>;
+
+export function archivePieces(pieces: ReadonlyMap<string, string>, codeCacheOf: (name: string) => Buffer): { archive: Buffer; index: PieceIndex } {
+  const entries = [...pieces].map(([name, text]) => ({ name, text: Buffer.from(text), cache: codeCacheOf(name) }));
+  const archive = Buffer.concat(entries.flatMap(({ text, cache }) => [text, cache]));
+  const index: Record<string, PieceIndex[string]> = {};
+  let distance = archive.length;
+  for (const { name, text, cache } of entries) {
+    index[`./${name}`] = [distance, text.length, cache.length];
+    distance -= text.length + cache.length;
+  }
+  return { archive, index };
+}
