@@ -3,6 +3,7 @@
  * same fault it was there. Never touches the agent's state itself.
  */
 import { type Agent, type ClientRequest, type IncomingMessage, request } from 'node:http';
+import { connect, type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import type { ApiCaller, CallOptions } from '#agent/platform/contract.ts';
 import { Fault, faultFromReport, isFault } from '#core/errors/fault.ts';
@@ -15,6 +16,8 @@ import { encodeField, ERROR_TRAILER, INPUT_HEADER, STREAM_TYPES } from './protoc
 
 /** Where the agent listens unless told otherwise. */
 export const SOCKET_PATH = '/run/robonet/agent.sock';
+
+const READ_BYTES = 512 * 1024;
 
 export interface ClientOptions extends CallOptions {
   /** 0 waits without limit, which is the default for streams and uploads. */
@@ -78,7 +81,7 @@ async function* exchange(
 ): AsyncIterable<unknown> {
   const remote = await target.remote();
   if (remote !== undefined && signal?.aborted === true) throw new Fault('RN-CLI-003', 'interrupted');
-  const via = remote === undefined ? { socketPath: target.path, agent: false } : { agent: remote.agent };
+  const via = remote === undefined ? { createConnection: () => connectLocal(target.path) } : { agent: remote.agent };
   // Keep-alive lets the agent refuse an upload half-way without resetting the connection.
   const headers = body === undefined ? { 'content-type': 'application/json' } : { [INPUT_HEADER]: encodeField(input), connection: 'keep-alive' };
   const sent = request({ ...via, path: url, method: input === undefined ? 'GET' : 'POST', headers });
@@ -109,6 +112,16 @@ async function* exchange(
     signal?.removeEventListener('abort', interrupt);
     sent.destroy();
   }
+}
+
+/** Node's own reads are at most 64 kB, which triples the CPU time of a download. */
+function connectLocal(path: string): Socket {
+  const buffer = Buffer.allocUnsafeSlow(READ_BYTES);
+  const callback = (length: number): boolean => {
+    return socket.push(Buffer.from(buffer.subarray(0, length)));
+  };
+  const socket: Socket = connect({ path, onread: { buffer, callback } });
+  return socket;
 }
 
 async function upload(body: AsyncIterable<Uint8Array>, sent: ClientRequest): Promise<void> {

@@ -19,6 +19,8 @@ import { type Entry, matches } from './listing.ts';
 import { Retry } from './retry.ts';
 
 const WILDCARD = /[*?][^/]*$/;
+/** The disk works during the download, so that the final sync is short. */
+const SYNC_BYTES = 32 * 1024 * 1024;
 
 interface Copy {
   readonly node: string;
@@ -135,6 +137,8 @@ async function save(client: AgentClient, { node, path, to, mode = 0 }: Copy, con
   try {
     // The link authenticates every byte, so the digest is only needed for the JSON document.
     const hash = output.json ? createHash('sha256') : null;
+    let unsyncedBytes = 0;
+    let syncing: Promise<void> = Promise.resolve();
     await download((chunk) => {
       hash?.update(chunk);
       try {
@@ -142,7 +146,13 @@ async function save(client: AgentClient, { node, path, to, mode = 0 }: Copy, con
       } catch (error) {
         unusable(error);
       }
+      unsyncedBytes += chunk.length;
+      if (unsyncedBytes < SYNC_BYTES) return;
+      unsyncedBytes = 0;
+      syncing = syncing.then(() => file.datasync());
+      syncing.catch(() => undefined); // reported below
     });
+    await syncing.catch(unusable);
     await file.chmod((0o666 | (mode & 0o111)) & ~process.umask());
     await file.sync();
     await rename(part, to).catch(unusable);
