@@ -95,8 +95,9 @@ export class DialPlan {
     this.#queuedAt = { key, until: this.#queuedAt?.until ?? now + LIMITS.queuedDialPeriodMs };
   }
 
-  leaveQueue(): void {
-    this.#queuedAt = null;
+  /** With `key`, only if the queue is at that hint. */
+  leaveQueue(key?: string): void {
+    if (key === undefined || key === this.#queuedAt?.key) this.#queuedAt = null;
   }
 
   /** No longer a member. */

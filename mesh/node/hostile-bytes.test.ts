@@ -92,6 +92,18 @@ describe('hostile bytes before HELLO', () => {
     expect(founder.codes).toContain('HS_TIMEOUT');
   });
 
+  it('a node whose own event loop is late waits longer for a handshake, but at most 20 s', () => {
+    const { world, founder } = founded();
+    const stranger = world.stranger(founder);
+    for (let second = 0; second < 24; second += 1) {
+      world.run(1_000);
+      world.input(founder, { kind: 'stalled', lagMs: 900 });
+    }
+    expect(stranger.isClosed()).toBe(false);
+    world.run(1_500);
+    expect(rejected(stranger.received)).toBe('HS_TIMEOUT');
+  });
+
   it('silence ends after 5 s', () => {
     const { world, founder } = founded();
     const stranger = world.stranger(founder);

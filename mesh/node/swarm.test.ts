@@ -210,6 +210,23 @@ describe('joining by invitation', () => {
     expect(founder.codes).toContain('TOKEN_BAD');
   });
 
+  it('a join keeps waiting while new members are announced, but not for repeated announcements', () => {
+    const world = new World(crypto);
+    const founder = found(world);
+    const { token } = invite(world, founder);
+    const [device, other] = [world.add('device'), world.add('other')];
+    const tag = tagOf(founder);
+    for (const node of [founder, other]) world.kill(node);
+    const id = joinByToken(world, device, token);
+    for (let round = 0; round < 2; round += 1) {
+      world.run(20_000);
+      world.hint(device, other, tag);
+    }
+    expect(device.replies.has(id)).toBe(false);
+    world.run(11_000);
+    expect(refusalOf(device, id)).toBe('RN-MESH-011');
+  });
+
   it('nobody there within 30 s is reported, and the machine goes on looking', () => {
     const world = new World(crypto);
     const founder = found(world);

@@ -225,6 +225,7 @@ export class Swarm {
         if (this.#node.mesh !== null) this.#layers.replica.onLog(this.#node.mesh.log.persisted(input.ticket, now));
         break;
       case 'stalled':
+        for (const { session } of this.#node.contexts.values()) session.stalled(input.lagMs);
         this.#layers.presence.onStalled(input.lagMs);
         break;
       case 'rotated':

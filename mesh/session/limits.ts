@@ -5,6 +5,8 @@ import { LEVEL_PERMISSIONS } from '#mesh/trust/permissions.ts';
 export const SESSION_LIMITS = {
   /** Total time from accept to HS3; then REJECT `HS_TIMEOUT`. */
   handshakeMsMax: 5 * SECOND,
+  /** How much longer a handshake may take while this node's own event loop is late. */
+  handshakeGraceMsMax: 20 * SECOND,
   /** Payload before authentication; a larger one is refused with `FRAME_SIZE` before it is buffered. */
   preAuthBytesMax: 2_048,
   helloBytesMax: 256,

@@ -52,6 +52,7 @@ export class Session implements SessionHandle, OpeningPort {
   #closeWanted = false;
   #now: Millis;
   #handshakeUntil: Millis;
+  #handshakeGraceMs: Millis = LIMITS.handshakeGraceMsMax;
   #partialSince: Millis = NEVER;
   #frames: TokenBucket;
   #bytes: TokenBucket;
@@ -204,6 +205,13 @@ export class Session implements SessionHandle, OpeningPort {
   /** Whether messages wait for {@link flush}. */
   get hasUnflushed(): boolean {
     return this.#batch.size > 0;
+  }
+
+  /** This node's event loop was late. The peer is often just as busy, and a retry would cost both a whole new handshake. */
+  stalled(lagMs: Millis): void {
+    const graceMs = Math.min(2 * lagMs, this.#handshakeGraceMs);
+    this.#handshakeGraceMs -= graceMs;
+    this.#handshakeUntil += graceMs;
   }
 
   /** Time passed. */

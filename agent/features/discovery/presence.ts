@@ -17,6 +17,8 @@ import type { AdvertisedState, PendingProperties } from '#provisioner/discover/m
 const PROTOCOL_VERSION = 1;
 /** While somebody is missing, what is known of addresses is handed on this often, and the LAN is asked by one of all who miss it. */
 const SEEK_MS = 5 * SECOND;
+/** Every agent answers a query and reads every answer, so a large LAN is asked less often. */
+const SEEK_MS_PER_AGENT = SECOND / 2;
 
 export interface PresenceOptions {
   readonly node: MeshNode;
@@ -118,7 +120,7 @@ export class Presence {
     if (this.#missesNobody()) return;
     this.#hintConfigured();
     this.discovery.hintAgain();
-    this.discovery.askUnlessAsked(SEEK_MS);
+    this.discovery.askUnlessAsked(Math.max(SEEK_MS, this.discovery.agents().length * SEEK_MS_PER_AGENT));
   }
 
   #missesNobody(): boolean {

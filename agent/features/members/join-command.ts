@@ -18,14 +18,16 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { printable } from '#core/terminal/table.ts';
 import { meshNameFault } from '#mesh/admission/names.ts';
 import { ADMISSION_MODES, TIMINGS, TRUST_PROFILES, defaultTiming } from '#mesh/admission/roles.ts';
+import { SWARM_LIMITS } from '#mesh/node/state/limits.ts';
 import type { FoundOptions, JoinOptions } from '#mesh/node/state/views.ts';
 
 const TOKEN_BYTES_MAX = 4_096;
 /** An invitation may stand in a mail; more than that is another file. */
 const TOKEN_FILE_BYTES_MAX = 65_536;
 const POLL_MS = 300;
-/** A join with a token is answered within this, unless --wait says otherwise. */
-const JOIN_MS_DEFAULT = 60_000;
+const LEAVE_MS_MAX = 60_000;
+/** The agent gives up first, and says why. */
+const JOIN_MS_DEFAULT = SWARM_LIMITS.joinMsMax + SWARM_LIMITS.joinQueueMsMax + 30_000;
 
 /** `robonet init NAME`. */
 export async function initMesh(invocation: Invocation, context: VerbContext): Promise<undefined> {
@@ -207,7 +209,7 @@ export async function leaveMesh(invocation: Invocation, context: VerbContext): P
     return undefined;
   }
   if (plan !== null) await handOver(client, before, context);
-  const status = await client.call('leave', { votersLost }, { signal: context.signal, timeoutMs: JOIN_MS_DEFAULT });
+  const status = await client.call('leave', { votersLost }, { signal: context.signal, timeoutMs: LEAVE_MS_MAX });
   context.output.line(`Left the mesh ${printable(name ?? '')}.`);
   if (votersLost)
     context.output.note(

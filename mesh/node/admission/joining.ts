@@ -38,7 +38,7 @@ export class Joining {
   /** Hints that came before anybody asked to join. */
   readonly #tagsInSight = new Map<string, { readonly address: Address; readonly at: Millis }>();
   #lobbyMesh: { readonly name: string; readonly member: string; readonly firstUse: boolean } | null = null;
-  #awaitsLedger: { readonly command: number; readonly until: Millis } | null = null;
+  #awaitsLedger: { readonly command: number | null; readonly until: Millis } | null = null;
 
   constructor(node: NodeContext, deps: Dependencies) {
     this.#node = node;
@@ -48,7 +48,11 @@ export class Joining {
       if (context.lobby === 'guest' && this.#joiner !== null) this.#joiner.lobby = null;
       if (session.initiator && target !== null) this.#joinAttemptEnded(context, target, ending, code);
     });
-    deps.connections.dialFailed.on((target, refusal) => this.#joinFailed(target, refusal, false));
+    deps.connections.reached.on((address) => this.#queueAt(addressText(address)));
+    deps.connections.dialFailed.on((target, refusal) => {
+      if (target.kind === 'hint') node.dials.leaveQueue(target.key);
+      this.#joinFailed(target, refusal, false);
+    });
     deps.connections.hinted.on((address, meshTag) => this.#onHint(address, meshTag));
     deps.replica.idle.on(() => this.#maybeAnswerJoin());
     deps.links.peerBusy.on((address) => this.#onBusy(addressText(address)));
@@ -103,10 +107,9 @@ export class Joining {
       mesh: hex(verdict.mesh.id),
     });
     // Who asked wants to see itself in the list: answered when the ledger has arrived.
-    if (joiner.command !== null) this.#awaitsLedger = { command: joiner.command, until: this.#node.now.mono + LIMITS.firstLedgerMsMax };
+    this.#awaitsLedger = { command: joiner.command, until: this.#node.now.mono + LIMITS.firstLedgerMsMax };
     this.#joiner = null;
     this.#lobbyMesh = null;
-    this.#node.dials.leaveQueue();
     return undefined;
   }
 
@@ -115,7 +118,10 @@ export class Joining {
     if (waiting === null) return;
     if (this.#node.mesh?.registry.members.has(this.#node.self.text) !== true && this.#node.now.mono < waiting.until) return;
     this.#awaitsLedger = null;
-    this.#node.fx.reply({ id: waiting.command, kind: 'done', value: null });
+    // A member of a partial mesh dials only the members that it needs.
+    if (this.#node.mesh?.isPartial === true) this.#node.dials.clearHints();
+    else this.#node.dials.leaveQueue();
+    if (waiting.command !== null) this.#node.fx.reply({ id: waiting.command, kind: 'done', value: null });
   }
 
   startJoin(command: number | null, options: JoinOptions): void {
@@ -145,7 +151,7 @@ export class Joining {
     this.#queueAt(where);
   }
 
-  /** Anybody can seem busy, so only an address from the invitation or the user slows the search. */
+  /** While an address from the invitation or the user is answering, other members are dialled slowly. Any other host could stall on purpose. */
   #queueAt(where: string): void {
     const joiner = this.#joiner;
     if (joiner === null) return;
@@ -181,7 +187,7 @@ export class Joining {
     if (joiner === null) return;
     const typed = target.kind === 'hint' && joiner.intent.options.peers.some((text) => addressTextOf(text, this.#node.options.port) === target.key);
     const where = addressText(context.session.remote);
-    if (code === 'HS_TIMEOUT') this.#queueAt(where);
+    if (code !== 'HS_TIMEOUT') this.#node.dials.leaveQueue(where);
     if (code === null) return this.#joinFailed(target, { code: 'RN-MESH-035', text: `${where} closed the connection: ${ending.why}` }, false);
     const known = JOIN_REFUSALS[code] ?? { code: 'RN-MESH-035' as const, final: false };
     // Before both ends have keys anybody who answers may say anything: such a word counts only where a person typed the
@@ -238,6 +244,7 @@ export class Joining {
     if (this.#joiner?.wants(meshTag) === true) {
       if (this.#joiner.isAmbiguous) return this.#joinAmbiguous();
       if (this.#joiner.rejected.has(addressText(address))) return;
+      this.#joiner.onSighted(addressText(address), mono);
       this.#node.dials.addHint(address, mono);
     } else if (meshTag !== null) this.#tagsInSight.set(meshTag, { address, at: mono });
     if (meshTag === null && this.#joiner === null) this.#tagsInSight.set(addressText(address), { address, at: mono });

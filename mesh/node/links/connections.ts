@@ -17,6 +17,7 @@ import type { HelloMode } from '#mesh/wire/message.ts';
 import type { Links } from './links.ts';
 import type { Presence } from './presence.ts';
 import type { Rpc } from './rpc.ts';
+import type { MeshState } from '#mesh/node/state/mesh-state.ts';
 import { chooseToShed, type Holder } from './shed.ts';
 
 /** How the runner says that the host is there and nobody listens. */
@@ -37,6 +38,8 @@ interface Hooks {
 
 export class Connections {
   readonly dialFailed = new Signal<[target: DialTarget, refusal: Refusal]>();
+  /** A dial was accepted, and the handshake starts. */
+  readonly reached = new Signal<[address: Address]>();
   /** An address was discovered while this node has no mesh. */
   readonly hinted = new Signal<[address: Address, meshTag: string | null]>();
   /** Machines that come with one strange identity after another. */
@@ -186,6 +189,7 @@ export class Connections {
       return;
     }
     this.onConnection(id, { remote: { host: remote.host, port: dial.address.port }, local, mac: null }, { target: dial.target, mode: dial.mode });
+    this.reached.emit(dial.address);
   }
 
   /** As what this node dials now; null where it has no reason to. */
@@ -235,11 +239,17 @@ export class Connections {
     if (this.#node.mesh !== null) {
       if (meshTag !== null && meshTag !== hex(this.#node.mesh.tag)) return;
       if (this.#isKnownAddress(address)) return;
-      // Voters pass on every member's address, so dialling each announcement would only rebuild the full mesh.
-      const { isPartial, log } = this.#node.mesh;
-      if (origin === 'mdns' && isPartial && log.config.voters.every((voter) => this.#node.peers.get(voter)?.session != null)) return;
+      if (origin === 'mdns' && this.#learnsFromVoters(this.#node.mesh)) return;
       this.#node.dials.addHint(address, mono);
     } else this.hinted.emit(address, meshTag);
+  }
+
+  /** Voters of a partial mesh pass on every member's address, so dialling each announcement would only rebuild the full mesh. */
+  #learnsFromVoters(mesh: MeshState): boolean {
+    const { self, peers } = this.#node;
+    const isReached = (voter: string): boolean => voter === self.text || peers.get(voter)?.session != null;
+    const { voters } = mesh.log.config;
+    return mesh.isPartial && (mesh.isVoter(self.text) ? voters.every(isReached) : voters.some(isReached));
   }
 
   /** Ours, or a member's: members are dialled as such, with their back-off, and not again for every sighting. */

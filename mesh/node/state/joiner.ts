@@ -10,6 +10,7 @@ import { listField, mapOf, strField, strOf } from '#core/msgpack/fields.ts';
 import type { Millis } from '#core/time/time.ts';
 import { parseToken, type Token, tokenPsk } from '#mesh/admission/token.ts';
 import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
+import { MEMBERSHIP_LIMITS } from '#mesh/membership/limits.ts';
 import type { HelloMode } from '#mesh/wire/message.ts';
 import { SWARM_LIMITS as LIMITS } from './limits.ts';
 import type { Refusal } from './step.ts';
@@ -75,6 +76,7 @@ export class Joiner {
   command: number | null;
   until: Millis;
   readonly #untilMax: Millis;
+  readonly #sighted = new Set<string>();
   /** The most telling refusal so far, for the report at the end. */
   refusal: Refusal | null = null;
   /** {@link refusal} is for good, as far as whoever said it is to be believed: only another member's yes counts more. */
@@ -97,8 +99,19 @@ export class Joiner {
 
   /** A voter asked this node to retry later, so the command keeps waiting. */
   onBusy(where: string, now: Millis): void {
-    this.until = Math.min(this.#untilMax, now + LIMITS.joinMsMax);
+    this.#extend(now);
     this.refusal ??= { code: 'RN-MESH-035', text: `${where} is busy admitting other machines; this node keeps trying` };
+  }
+
+  /** A member was announced. While new ones appear, the mesh is admitting others, so the command keeps waiting. */
+  onSighted(where: string, now: Millis): void {
+    if (this.#sighted.has(where) || this.#sighted.size >= MEMBERSHIP_LIMITS.hintsMax) return;
+    this.#sighted.add(where);
+    this.#extend(now);
+  }
+
+  #extend(now: Millis): void {
+    this.until = Math.min(this.#untilMax, now + LIMITS.joinMsMax);
   }
 
   get mode(): HelloMode {
