@@ -10,6 +10,7 @@ import { PID_PATH, supervisorPid } from '#agent/service/supervisor-pid.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { gateScript } from '#provisioner/plan/gate.ts';
+import { MALLOC_ENVIRONMENT } from '#provisioner/plan/unit.ts';
 
 const RESTART_MS_MIN = 1_000;
 const RESTART_MS_MAX = 60_000;
@@ -69,7 +70,7 @@ export async function supervise({ command, gate, pidPath, logDirectory, signal }
 function runOnce(command: readonly string[], signal: AbortSignal, log: (text: Buffer) => void): Promise<number | null> {
   const [program = '', ...words] = command;
   return new Promise((resolve) => {
-    const child = spawn(program, [...words], { stdio: ['ignore', 'ignore', 'pipe'] });
+    const child = spawn(program, [...words], { stdio: ['ignore', 'ignore', 'pipe'], env: { ...MALLOC_ENVIRONMENT, ...process.env } });
     const stop = (): void => {
       child.kill('SIGTERM');
       setTimeout(() => child.kill('SIGKILL'), KILL_MS).unref();

@@ -14,6 +14,9 @@ export const WATCHDOG_SECONDS = 120;
 /** Lights by their names in the kernel, the best one first: Raspberry Pis call theirs ACT (led0 on older kernels) and PWR. */
 export const LIGHTS = ['ACT', 'led0', 'green:status', 'status', 'sys_led', 'power', 'PWR', 'led1'] as const;
 
+/** By default glibc raises both thresholds as the agent runs, and then keeps about 4 MB that the JIT compiler has freed. */
+export const MALLOC_ENVIRONMENT = { MALLOC_TRIM_THRESHOLD_: '131072', MALLOC_MMAP_THRESHOLD_: '1048576' } as const;
+
 /** Variables that would let a stranger change what runs inside the sealed executable. */
 const UNSET = [
   'NODE_OPTIONS',
@@ -62,6 +65,9 @@ RuntimeDirectoryMode=0751
 RuntimeDirectoryPreserve=yes
 ${groups.map((group) => `SupplementaryGroups=${group}\n`).join('')}UMask=0077
 UnsetEnvironment=${UNSET.join(' ')}
+Environment=${Object.entries(MALLOC_ENVIRONMENT)
+    .map(([name, value]) => `${name}=${value}`)
+    .join(' ')}
 MemoryMax=512M
 TasksMax=256
 # The light by which people find a board; where it has none of these nothing is opened.

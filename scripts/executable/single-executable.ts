@@ -41,7 +41,8 @@ export function seaSettings(program: Program): Record<string, unknown> {
     disableExperimentalSEAWarning: true,
     useCodeCache: false,
     useSnapshot: false,
-    execArgv: ['--disable-sigusr1', ...ENGINE_FLAGS, ...heap],
+    // Each of V8's worker threads keeps a malloc arena of its own.
+    execArgv: ['--disable-sigusr1', '--v8-pool-size=1', ...ENGINE_FLAGS, ...heap],
     // The default, "env", would let NODE_OPTIONS=--require run foreign code inside the program.
     execArgvExtension: 'none',
     assets: Object.fromEntries(program.assets),
