@@ -36,9 +36,10 @@ async function enter(run: HostRun, argv: readonly string[], manifest: Manifest |
   const staging = stagingOf(run);
   if (manifest !== null) await mustRun(run, 'saving the manifest', depositScript, [staging, 'manifest.complete'], { stdin: `${JSON.stringify(manifest)}\n` });
   const result = await runScript(run, joinScript, [staging, agentCommand, manifestPath, ...argv], { stdin, timeoutMs: joinTimeoutMs });
+  const reply = readReply(result, statusSchema);
+  run.reported = reply.kind === 'reply' ? reply : null;
   if (result.exitCode !== 0) {
     await checkSponsorPort(run);
-    const reply = readReply(result, statusSchema);
     const said = reply.kind === 'refused' ? `${reply.code === null ? '' : `${reply.code}: `}${reply.message}` : lastWords(result);
     throw new Fault('RN-PROV-024', `${run.label} was not admitted: ${said}`, reply.kind === 'refused' && reply.next !== null ? { next: reply.next } : {});
   }
@@ -49,7 +50,9 @@ export async function confirmMembership(run: HostRun): Promise<void> {
   const deadline = performance.now() + confirmTimeoutMs;
   let last = 'no response from the host or the inviting member';
   while (performance.now() < deadline) {
-    const reply = readReply(await run.target.run({ argv: [agentCommand, 'status', '--json'], timeoutMs: 30_000, signal: run.signal }), statusSchema);
+    const reply =
+      run.reported ?? readReply(await run.target.run({ argv: [agentCommand, 'status', '--json'], timeoutMs: 30_000, signal: run.signal }), statusSchema);
+    run.reported = null;
     if (reply.kind === 'refused') last = `the host reports: ${reply.message}`;
     else if (reply.value.state !== 'member' || reply.value.mesh === null) last = `the host is ${reply.value.state}`;
     else {
@@ -64,7 +67,7 @@ export async function confirmMembership(run: HostRun): Promise<void> {
           'RN-PROV-025',
           `${run.label} is in the mesh ${mesh.name} (${mesh.id.slice(0, 16)}), but the inviting member is in ${run.sponsor.meshName} (${run.sponsor.meshId.slice(0, 16)})`,
         );
-      const seen = await run.sponsor.sees(self.fingerprint, run.signal);
+      const seen = await run.sponsor.sees(self.fingerprint);
       if (seen?.liveness === 'up') {
         run.confirmedName = seen.name;
         // The fingerprint came over SSH, so it is this host's even if the token was intercepted.

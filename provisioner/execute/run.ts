@@ -7,7 +7,7 @@ import { Fault } from '#core/errors/fault.ts';
 import type { Collected } from '#provisioner/escrow/collect.ts';
 import type { EscrowStore } from '#provisioner/escrow/escrow-store.ts';
 import type { AgentImage, Step } from '#provisioner/plan/step.ts';
-import type { AgentInvitation } from '#provisioner/sponsor/agent-replies.ts';
+import type { AgentInvitation, AgentStatus, Reply } from '#provisioner/sponsor/agent-replies.ts';
 import type { Sponsor } from '#provisioner/sponsor/sponsor.ts';
 import type { Command, CommandResult, Session } from '#provisioner/ssh/session.ts';
 
@@ -42,7 +42,9 @@ export interface HostRun {
   staging: string | null;
   /** Set by make-invitation, cleared by join-mesh: a token that was used needs no revoking. */
   invitation: AgentInvitation | null;
-  /** Set by join-mesh and found-mesh. */
+  /** What join-mesh or found-mesh printed, which saves confirm-membership a command. */
+  reported: Reply<AgentStatus> | null;
+  /** Set by confirm-membership. */
   joined: { readonly fingerprint: string; readonly meshId: string; readonly meshName: string } | null;
   /** Set by confirm-membership. */
   confirmedName: string | null;

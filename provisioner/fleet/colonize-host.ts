@@ -95,6 +95,7 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
       warnings: verdict.kind === 'fit' ? [...verdict.warnings] : [],
       staging: null,
       invitation: null,
+      reported: null,
       joined: null,
       confirmedName: null,
       escrowed: null,

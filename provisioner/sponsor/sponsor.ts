@@ -13,6 +13,8 @@ import { invitationSchema, nodesSchema, readReply, statusSchema, type AgentInvit
 /** How long an invitation lives; the run itself takes about a minute. */
 const invitationMsDefault = HOUR;
 
+type NodesReply = Reply<z.infer<typeof nodesSchema>>;
+
 export class Sponsor {
   readonly where: string;
   readonly status: AgentStatus;
@@ -22,6 +24,8 @@ export class Sponsor {
   readonly #session: Session;
   readonly #program: string;
   #isUnattended = false;
+  #listing: Promise<unknown> = Promise.resolve();
+  #nextListing: Promise<NodesReply> | null = null;
 
   private constructor(session: Session, program: string, status: AgentStatus, address: string | null, port: number) {
     this.where = session.where;
@@ -90,8 +94,8 @@ export class Sponsor {
   }
 
   /** How the member with this fingerprint is seen from here; null when it is not listed. */
-  async sees(fingerprint: string, signal?: AbortSignal): Promise<{ readonly name: string; readonly liveness: string } | null> {
-    const reply = await this.#ask(['nodes'], nodesSchema, signal);
+  async sees(fingerprint: string): Promise<{ readonly name: string; readonly liveness: string } | null> {
+    const reply = await this.#listNodes();
     if (reply.kind === 'refused') throw new Fault('RN-PROV-022', `${this.where} could not list its members: ${reply.message}`);
     return reply.value.nodes.find((node) => node.fingerprint === fingerprint) ?? null;
   }
@@ -116,6 +120,16 @@ export class Sponsor {
   async forget(name: string): Promise<boolean> {
     const result = await this.#session.run({ argv: [this.#program, 'node', 'forget', name, '--json'], timeoutMs: 20_000 });
     return result.exitCode === 0;
+  }
+
+  /** One command at a time; hosts that ask meanwhile share the next one. */
+  #listNodes(): Promise<NodesReply> {
+    this.#nextListing ??= this.#listing.then(() => {
+      this.#nextListing = null;
+      return this.#ask(['nodes'], nodesSchema);
+    });
+    this.#listing = this.#nextListing.catch(() => undefined);
+    return this.#nextListing;
   }
 
   async #ask<Value>(argv: readonly string[], schema: z.ZodType<Value>, signal?: AbortSignal): Promise<Reply<Value>> {
