@@ -62,7 +62,8 @@ export class Presence {
     await this.discovery.start();
     this.#hintConfigured();
     // What is advertised changes only when something has happened in the mesh.
-    this.#unsubscribe = this.#options.node.onEvent(() => {
+    this.#unsubscribe = this.#options.node.onEvent(({ code }) => {
+      if (code === 'TASK_STARTED') return;
       this.#refresh ??= setImmediate(() => {
         this.#refresh = undefined;
         this.refreshAdvertisement();
