@@ -140,9 +140,9 @@ class RunningNode extends MeshCommands implements MeshNode {
   }
 
   status(): StatusView {
-    const swarm = this.#loop.swarm;
-    if (swarm === null) throw new Fault('RN-MESH-032', 'the node is not running');
-    return swarm.status();
+    const status = this.#lifecycle.status();
+    if (status === undefined) throw new Fault('RN-MESH-032', 'the node is not running');
+    return status;
   }
 
   leaseMs(): Millis {

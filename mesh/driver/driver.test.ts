@@ -174,4 +174,17 @@ describe('a node on TCP and disk', () => {
     await until(() => device.status().state === 'unjoined', 30_000);
     expect(device.status().self.aid).not.toBe(before);
   });
+
+  it('the status can be read while a node that has left creates its new identity', async () => {
+    const founder = await start('founder');
+    await founder.found({ name: 'attic', admission: 'approve', trustProfile: 'home' });
+    const device = await start('device', { binding: () => new Promise((resolve) => setTimeout(resolve, 100, soft('1'))) });
+    await device.join({ mode: 'request', mesh: null, expect: null, peers: [`127.0.0.1:${founder.port}`] });
+    await founder.approve(device.status().self.fingerprint);
+    await until(() => device.status().nodes.length === 2, 30_000);
+    const left = device.leave();
+    while (device.status().state !== 'unjoined') await new Promise(setImmediate);
+    await left;
+    expect(device.status().mesh).toBeNull();
+  });
 });

@@ -9,6 +9,7 @@ import { parseAddress } from '#mesh/membership/address-policy.ts';
 import type { Persist, SelfFacts } from '#mesh/node/state/step.ts';
 import type { Swarm } from '#mesh/node/swarm.ts';
 import { DiskSpaceMonitor } from './disk-space.ts';
+import type { StatusView } from '#mesh/node/state/views.ts';
 import { EffectLoop } from './effect-loop.ts';
 import { type Environment, wordsOf } from './environment.ts';
 import { measureHandshakeBudget } from './handshake-budget.ts';
@@ -38,6 +39,7 @@ export class NodeLifecycle {
   #failed = false;
   #handshakesPerSecond = 2;
   #restarting: Promise<void> | null = null;
+  #statusBeforeRestart: StatusView | undefined;
 
   constructor(env: Environment, observer: Observer) {
     const { options } = env;
@@ -107,6 +109,7 @@ export class NodeLifecycle {
     this.#restarting = (async () => {
       await Promise.resolve(); // what this turn still has to say goes out first
       if (fresh === null) this.loop.input({ kind: 'stop' });
+      this.#statusBeforeRestart = this.loop.swarm?.status();
       this.loop.swarm = null;
       this.loop.pool.drop();
       this.loop.rejectPending('the node began a new incarnation before the answer came');
@@ -126,6 +129,11 @@ export class NodeLifecycle {
         this.#fail(error);
       },
     );
+  }
+
+  /** Between incarnations it is the last one's, because features read it from timers, where an error would end the agent. */
+  status(): StatusView | undefined {
+    return this.loop.swarm?.status() ?? (this.#restarting === null ? undefined : this.#statusBeforeRestart);
   }
 
   persist(records: readonly Persist[]): void {
