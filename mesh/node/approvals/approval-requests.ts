@@ -151,7 +151,8 @@ export class ApprovalRequests {
     // Our own key may not stand in the log yet; the leader sees to that.
     const { keyOf, ...rest } = mesh.electorate;
     const electorate: Electorate = { ...rest, keyOf: (aid) => (bytesEqual(aid, self.aid) ? self.signKey.publicKey : keyOf(aid)) };
-    const fault = requestFault(crypto, mesh.approvals, electorate, entry, mesh.log.commitIndex + 1);
+    // The basis is ahead of our own log while that catches up.
+    const fault = requestFault(crypto, mesh.approvals, electorate, entry, entry.request.basis + 1);
     if (fault !== undefined) return invalid(fault);
     const missing = this.#shortfall(mesh, electorate, entry);
     if (missing !== undefined) return { code: 'RN-MESH-071', text: missing };
