@@ -33,6 +33,14 @@ export async function grantRun(
   return (await runOperation(invocation, context, { name: 'tasks.grant-run', input, nodes: idsOf(nodes), what })) === null ? null : grantToken;
 }
 
+/** The best candidate that can read every --secret. If none can, the best one says which secret it lacks. */
+export async function chooseNode(invocation: Invocation, { signal }: VerbContext, candidates: readonly Party[]): Promise<string> {
+  const wanted = Object.values(variablesOf(invocation, 'secret'));
+  const secrets = wanted.length === 0 ? [] : await clientFor(invocation).call('secrets.list', {}, { signal });
+  const canRead = ({ name }: Party): boolean => secrets.every((secret) => !wanted.includes(secret.name) || secret.nodes.includes(name));
+  return (candidates.find(canRead) ?? candidates[0])?.aid ?? '';
+}
+
 export async function grantSkill(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const input = { skill: invocation.argument(0) ?? '', ...privilegesOf(invocation) };
   const text = describeGrant(input.grant, input.secrets);
