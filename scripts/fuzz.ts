@@ -14,6 +14,10 @@ import { fuzzTargets } from '#test/fuzz/targets.ts';
 const names = fuzzTargets.map(({ name }) => name);
 
 async function main(): Promise<number> {
+  if (process.argv.includes('--help')) {
+    process.stdout.write('usage: npm run fuzz -- [--target NAME[,NAME]] [--seconds N] [--seed S] [--save] [--list]\nExample: npm run fuzz -- --seconds 60\n');
+    return 0;
+  }
   const options = readOptions();
   if (isWrong(options)) {
     process.stderr.write(`fuzz: ${options.wrong}\n`);

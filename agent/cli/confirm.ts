@@ -13,7 +13,7 @@ export async function confirmed(action: string, id: string, invocation: Invocati
   const lines = createInterface({ input: process.stdin, output: process.stderr });
   try {
     const typed = await lines.question(`Type "${action}" to continue, or anything else to cancel: `, { signal });
-    if (typed.trim() !== action) throw new Fault('RN-ACT-005', 'cancelled at the prompt');
+    if (typed.trim() !== action) throw new Fault('RN-ACT-005', 'cancelled at the prompt', { next: `To go ahead, run it again and type "${action}".` });
   } finally {
     lines.close();
   }

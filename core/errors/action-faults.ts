@@ -39,7 +39,7 @@ export const actionFaults = {
     title: 'the command was not confirmed',
     why: 'A change requested with `robonet do`, or a quorum repair, needs a typed confirmation or the plan number.',
     effect: 'Nothing was changed.',
-    next: 'Read the plan, then add --confirm with its number.',
+    next: 'Read the plan, then add --confirm with its ID.',
     retry: 'never',
     exit: EXIT.notPermitted,
   },

@@ -15,7 +15,7 @@ export const taskFaults = {
     title: 'no node accepts the task now',
     why: 'The suitable nodes do not run tasks for others, do not trust this node enough yet, or (with --all) are busy. The message says which.',
     effect: 'Nothing was run.',
-    next: 'Try again in a moment, or name another node with --on.',
+    next: 'Name another node with --on. If the nodes are busy, try again in a moment; if they do not trust this one, run `robonet node verify NODE`.',
     retry: 'later',
     exit: EXIT.tryAgain,
   },

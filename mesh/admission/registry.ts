@@ -161,7 +161,7 @@ export function predecessorOf(registry: Registry, aid: Aid): RemovedIdentity | u
 export function removalWords(removed: RemovedIdentity): string {
   if (removed.how === 'leave') return 'has left the mesh';
   if (removed.how === 'forget') return 'was removed from the mesh';
-  if (removed.bar !== null) return `is barred (${removed.bar.reason})`;
+  if (removed.bar !== null) return `is banned (${removed.bar.reason})`;
   return removed.successor === null ? 'is closed' : `is closed; ${fingerprintOf(removed.successor)} has taken its place`;
 }
 

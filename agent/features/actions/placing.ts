@@ -107,7 +107,7 @@ export function placeFile({ run, hasSystemd }: Machine, staging: StagingArea): P
       const { code, text } = await withRights([path, mode, staging.pathOf(digest, from), digest, how], PLACE_MS_MAX);
       if (code !== 0) throw new Fault('RN-ACT-003', lastLine(text));
       staging.remove(digest, from);
-      return `${path} already exists`;
+      return `wrote ${path}`;
     },
   };
 }

@@ -20,6 +20,8 @@ import { auditLog, type AuditVerdict } from '#mesh/ledger/audit.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 
 const LOG_BYTES_MAX = 64 * 1024 * 1024;
+/** In the table; `robonet audit REQUEST` shows all of it. */
+const WHAT_CHARACTERS_MAX = 60;
 const exportedLog = z.looseObject({ type: z.literal('robonet-log'), v: z.literal(1), entries: z.array(z.string()) });
 
 /** `robonet audit [REQUEST]`. */
@@ -82,7 +84,7 @@ function overview(commands: readonly CommandView[], dim: (text: string) => strin
     shortId(view),
     formatTimestamp(view.since),
     printable(view.operators.length === 0 ? view.by.name : `${view.operators.join(', ')} (${view.by.name})`),
-    printable(view.what),
+    printable(view.what.length > WHAT_CHARACTERS_MAX ? `${view.what.slice(0, WHAT_CHARACTERS_MAX - 1)}…` : view.what),
     view.phase,
   ]);
   return renderTable(

@@ -152,7 +152,10 @@ async function planRollout(platform: Platform, { staged }: ChangeRequest, { edit
   });
   const canary = staged?.canary === undefined ? undefined : platform.members.find(staged.canary);
   if (canary !== undefined && !affected.some(({ aid }) => aid === canary.aid))
-    throw invalid(`${canary.name} cannot be the canary: it is offline, or the change does not affect it`, 'Choose another node, or leave out --canary.');
+    throw invalid(
+      `${canary.name} cannot be the canary: ${locals.get(`node:${canary.aid}`) === undefined ? 'it is offline' : 'the change does not affect it, because it has this value or overrides it'}`,
+      'Choose another node, or leave out --canary.',
+    );
   // The nodes that the mesh and this command depend on go last.
   const rank = ({ aid, self, leader, voter }: NodeView): number => (aid === canary?.aid ? -1 : Number(voter) + Number(leader) + 2 * Number(self));
   const order = affected.toSorted((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name));

@@ -46,7 +46,7 @@ const federationVerb: VerbSpec = {
       summary: "print this mesh's card for the owner of another mesh",
       description:
         'The card contains no secret. One of the two meshes needs an endpoint (--door) that the other can reach; forward that port to any node. Every node listens on it once a card has been created.',
-      options: [doorOption],
+      options: [doorOption, dryRunOption],
       examples: [
         ['robonet federation card', 'this mesh connects to the other one'],
         ['robonet federation card --door home.example.net', 'the other mesh can also connect to this one'],

@@ -38,7 +38,7 @@ export async function showFederation(invocation: Invocation, { output, signal }:
       '',
     ]),
   ]);
-  const headings = ['MESH', 'LINE', 'TRUST', 'CAPACITY', 'MAY USE HERE', 'WAITING'].map((heading) => ({ heading }));
+  const headings = ['MESH', 'LINK', 'TRUST', 'CAPACITY', 'MAY USE HERE', 'WAITING'].map((heading) => ({ heading }));
   output.line('', ...renderTable(headings, rows, output.palette.dim));
   return undefined;
 }
@@ -61,8 +61,11 @@ function capabilityWords(capability: NonNullable<Site['live']>['capability']): s
 }
 
 /** `robonet federation card`. */
-export async function showCard(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+export async function showCard(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
   const doors = invocation.texts('door');
+  if (invocation.flag('dryRun'))
+    return sayWould(context, "print this mesh's card; the first card creates its federation identity and makes every node listen for other meshes");
   const answer = await clientFor(invocation).call('federation-card', { doors }, { signal });
   output.document('federation-card', answer);
   output.line(answer.card);

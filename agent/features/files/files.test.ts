@@ -130,7 +130,7 @@ describe('a file that is brought (Q-28)', () => {
     writeFileSync(staging.pathOf('f'.repeat(64), 'rn1shed'), 'forged');
     await expect(performer.act([other, 'f'.repeat(64), '0755'], 'rn1shed')).rejects.toThrow('the checksum is another one');
     expect(readFileSync(other, 'utf8')).toBe('old');
-    expect(await performer.act([place, digest, '0755'], 'rn1shed')).toBe(`${place} already exists`);
+    expect(await performer.act([place, digest, '0755'], 'rn1shed')).toBe(`wrote ${place}`);
     expect([readFileSync(place).equals(data), statSync(place).mode & 0o777, existsSync(staging.pathOf(digest, 'rn1shed'))]).toEqual([true, 0o755, false]);
     staging.take({ digest, size: 1_000, offset: 0, data }, 'rn1shed');
     await performer.act([other, digest, '0755'], 'rn1shed');

@@ -93,6 +93,7 @@ export async function restoreBackup(invocation: Invocation, context: VerbContext
   });
   if (isDryRun) {
     sayWould(context, ...would, ...report.failed.map(({ name, error }) => `fail to restore ${name}: ${error}`));
+    if (would.length + report.failed.length === 0) output.note('Nothing to restore: the backup is intact, and the store has all of its objects.');
     return report.failed.length > 0 ? EXIT.partlyFailed : EXIT.ok;
   }
   output.line(

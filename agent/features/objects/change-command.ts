@@ -29,7 +29,7 @@ export async function remove(invocation: Invocation, context: VerbContext): Prom
   await forEachLimited(names, DELETIONS_AT_ONCE, async (name) => void (await client.call('objects.remove', { name, purge, acceptRisk }, patient(context))));
   output.document('store-remove', { removed: names });
   output.line(printable(`${purge ? 'purged' : 'deleted'} ${what}`));
-  if (!purge) output.note(`undo it with \`robonet store restore ${isRecursive ? '-r ' : ''}NAME\``);
+  if (!purge) output.note(printable(`undo it with \`robonet store restore ${isRecursive ? '-r ' : ''}${typed}\``));
 }
 
 export async function restore(invocation: Invocation, context: VerbContext): Promise<number | undefined> {

@@ -21,7 +21,7 @@ export async function showRole(invocation: Invocation, { output, signal }: VerbC
   const reports = here === 'off' ? [] : lastReports();
   output.document('colonize', { nodes, here, options, reports });
   const lines = [
-    `nodes that provision new machines: ${nodes.join(', ') || 'no node'}`,
+    `nodes that provision new machines: ${nodes.join(', ') || 'none'}`,
     `this node: ${HERE[here]}`,
     ...(here === 'off' ? [] : [`command: provision --watch ${options ?? ''}`, '', ...reports]),
   ];

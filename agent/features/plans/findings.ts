@@ -37,10 +37,13 @@ export function findingsOf(graph: Graph, gathered: Gathered): readonly Found[] {
 /** Nodes that answered every query, but without a value that decides whether they match. */
 export function unknownOf(graph: Graph, gathered: Gathered): readonly { readonly aid: string; readonly name: string; readonly why: string }[] {
   const used = [...conditionsOf(graph), ...graph.filter((step) => step.kind === 'rank')];
-  const why = `no value for ${[...new Set(used.map(({ question }) => question))].join(' or ')}`;
+  const whyFor = (aid: string): string => {
+    const missing = used.filter((step) => !('is' in step) || verdictOf(step, answerOf(gathered, step.question, aid)) === 'unknown');
+    return `no value for ${[...new Set(missing.map(({ question }) => question))].join(' or ')}`;
+  };
   return verdictsOf(graph, gathered)
     .filter(({ aid, verdict }) => verdict === 'unknown' && [...gathered.keys()].every((question) => answerOf(gathered, question, aid) !== undefined))
-    .map(({ aid, name }) => ({ aid, name, why }));
+    .map(({ aid, name }) => ({ aid, name, why: whyFor(aid) }));
 }
 
 export function rankRows(rows: readonly Row[], { column, order, count }: Pick<Rank, 'column' | 'order' | 'count'>): readonly Row[] {

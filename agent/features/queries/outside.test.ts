@@ -119,10 +119,10 @@ describe('a member that is asked to knock', () => {
     const [first, second] = await Promise.allSettled([knock([server.port]), knock([server.port])]);
     expect([first.status, second.status]).toEqual(['fulfilled', 'rejected']);
     expect(members.knocked).toEqual(['attic at shed']);
-    await expect(members.get('attic')!.answer(encodeMessage({ ports: [1], host: '10.0.0.1' }), KNOCK_VERB, 'rn1x')).rejects.toThrow('not understood');
+    await expect(members.get('attic')!.answer(encodeMessage({ ports: [1], host: '10.0.0.1' }), KNOCK_VERB, 'rn1x')).rejects.toThrow('cannot read');
     await expect(
       members.get('attic')!.answer(encodeMessage({ ports: Array.from({ length: LIMITS.portsMax + 1 }, () => 1) }), KNOCK_VERB, 'rn1y'),
-    ).rejects.toThrow('not understood');
+    ).rejects.toThrow('cannot read');
   });
 });
 

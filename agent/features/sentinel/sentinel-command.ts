@@ -76,7 +76,7 @@ export async function setMode(invocation: Invocation, context: VerbContext): Pro
 
 function seen({ finding, messages }: PeerView): string {
   if (finding !== null) return describeFinding(finding);
-  if (messages.learningMinutesLeft > 0) return `hard rules only; learning its baseline for ${messages.learningMinutesLeft} more min`;
+  if (messages.learningMinutesLeft > 0) return `fixed limits only; learning its baseline for ${messages.learningMinutesLeft} more min`;
   return describeFinding({ measure: 'messages', rule: 'statistical', ...messages });
 }
 

@@ -35,7 +35,7 @@ test('SECU-08 ordered calls, writes and pings are not counted', async () => {
   const { traffic } = attic.node.monitor.sample().peers.find(({ name }) => name === 'shed');
   expect(traffic).toMatchObject({ refused: 0, malformed: 0, unknownMethods: [] });
   expect(traffic.messages).toBeLessThan(100);
-  expect(await robonet(laptop, 'sentinel status')).toMatch(/shed +normal +hard rules only/);
+  expect(await robonet(laptop, 'sentinel status')).toMatch(/shed +normal +fixed limits only/);
   await robonet(laptop, 'sentinel status --json');
   expect((await laptop.robonet(['sentinel', 'explain', 'laptop'])).err).toContain('on another node');
 });

@@ -97,7 +97,7 @@ async function settled(client: AgentClient, node: NodeView, { output, signal }: 
 }
 
 function heldLines({ stage, account }: DrainView): readonly string[] {
-  if (account === null) return ['  its remaining work is not known on this node'];
+  if (account === null) return ['  it has not reported its remaining work'];
   const { running, results, more, vote, stored } = account;
   const isGone = stage === 'cut-short';
   return [
@@ -106,7 +106,7 @@ function heldLines({ stage, account }: DrainView): readonly string[] {
     ...(more === 0 ? [] : [`  ${String(more)} more tasks`]),
     ...storedWords(stored).map((text) => `  ${text}`),
     ...(vote === 'none' ? [] : [vote === 'only' ? '  it is the only voter' : '  it is a voter']),
-    ...(running.length + results.length + more === 0 && vote === 'none' && stored === undefined ? ['  nothing'] : []),
+    ...(running.length + results.length + more === 0 && vote === 'none' && stored === undefined ? ['  no tasks or results'] : []),
   ];
 }
 

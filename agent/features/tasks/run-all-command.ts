@@ -90,7 +90,7 @@ async function runWaves(
     progress = { results: [...progress.results, ...results], refused: [...progress.refused, ...refused], held: [] };
     const failed = progress.results.filter(({ task }) => !isWell(task)).length + progress.refused.filter(({ isSilent }) => !isSilent).length;
     output.note(
-      output.notePalette.dim(`${String(at + 1)} of ${String(waves.length)}: ${someNames(wave.map(({ name }) => name))}; ${String(failed)} failed so far`),
+      output.notePalette.dim(`batch ${String(at + 1)} of ${String(waves.length)}: ${someNames(wave.map(({ name }) => name))}; ${String(failed)} failed so far`),
     );
     // A canary that has said nothing has not done well, either.
     const missed = care.canary !== null && at === 0 ? wave.length - results.filter(({ task }) => isWell(task)).length : failed;

@@ -165,7 +165,10 @@ function namesOf(holders: Candidate['holders']): readonly string[] {
 }
 
 async function previous(executable: string): Promise<Found> {
-  if (!takePrevious(executable)) throw new Fault('RN-AGENT-027', 'there is no previous release on this machine');
+  if (!takePrevious(executable))
+    throw new Fault('RN-AGENT-027', 'there is no previous release on this machine', {
+      next: 'Install the release that you want with `robonet update --file FILE`.',
+    });
   return { release: await askRelease(freshPath(executable), 'the previous release'), comment: null, neighbours: [], source: null };
 }
 

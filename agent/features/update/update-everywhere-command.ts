@@ -33,7 +33,7 @@ export async function updateEverywhere(invocation: Invocation, context: VerbCont
   if (targets.length === 0)
     throw new Fault('RN-AGENT-028', `no node can be updated to ${what} now`, {
       effect: 'Nothing was changed.',
-      next: 'Update one node with --file first.',
+      next: 'If the nodes do not run it already, update one of them with --file first; the others then fetch it from there.',
     });
   if (invocation.flag('dryRun'))
     return dryRun(

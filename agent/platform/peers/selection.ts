@@ -20,7 +20,9 @@ export function findMember(members: readonly NodeView[], typed: string): NodeVie
     typed,
     members.map(({ name }) => name),
   );
-  throw new Fault('RN-AGENT-019', `no node is called '${typed}'${near === undefined ? '' : ` (did you mean ${near}?)`}`);
+  throw new Fault('RN-AGENT-019', `no node is called '${typed}'${near === undefined ? '' : ` (did you mean ${near}?)`}`, {
+    next: 'Check the name with `robonet node NAME`. A node declares its own under `skills` and `labels` in /etc/robonet/config.yaml.',
+  });
 }
 
 /** Members by name, or all of them, that have what is needed; whether they can be reached is another question. */

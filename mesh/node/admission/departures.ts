@@ -113,7 +113,7 @@ export class Departures {
       return this.#node.refuse(
         id,
         'RN-MESH-020',
-        barred === undefined ? `no barred node is called "${who}"` : `${found.length} barred identities are called "${who}"; give a fingerprint`,
+        barred === undefined ? `no banned node is called "${who}"` : `${found.length} banned identities are called "${who}"; give a fingerprint`,
       );
     const value = { aid: aidText(barred.aid), name: barred.name, fingerprint: barred.fingerprint };
     this.#deps.requests.decide(id, { kind: 'unbar', aid: barred.aid, by: this.#node.self.aid, certificate: null }, value);

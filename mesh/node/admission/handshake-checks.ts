@@ -217,7 +217,7 @@ export class HandshakeChecks {
       this.#node.incident(
         'BARRED_SEEN',
         'critical',
-        `refused ${removal.name}, which is barred, at ${session.remote.host}: the machine is on this network. Find it, or rotate the secrets that it had`,
+        `refused ${removal.name}, which is banned, at ${session.remote.host}: the machine is on this network. Find it, or rotate the secrets that it had`,
         peer.text,
         peer.text,
       );

@@ -68,7 +68,7 @@ export class MemberTracker {
     if (session === null) return;
     // Who leaves in order is bidden farewell; the ledger may bring the news before its own farewell does.
     if (how === 'leave') session.close('LEAVE');
-    else session.refuse(rejection('IDENTITY_BARRED', how === 'bar' ? 'it is barred' : 'it is no longer a member'));
+    else session.refuse(rejection('IDENTITY_BARRED', how === 'bar' ? 'it is banned' : 'it is no longer a member'));
     this.#node.touched.add(session);
   }
 

@@ -113,12 +113,12 @@ export class MembershipChanges {
   #onBanned(member: Member | null, removed: RemovedIdentity): void {
     const text = aidText(removed.aid);
     const { bar } = removed;
-    const hardware = bar?.binding == null ? '' : `; its machine is barred with it (${bar.binding.kind})`;
+    const hardware = bar?.binding == null ? '' : `; its hardware is banned too (${bar.binding.kind})`;
     this.#node.event('IDENTITY_BARRED', 'critical', `${removed.name} (${removed.fingerprint}) ${removalWords(removed)}${hardware}`, text, null, {
       cause: bar?.cause ?? null,
       proof: bar?.evidence == null ? null : hex(bar.evidence),
     });
-    if (text === this.#node.self.text) this.#node.health.markRefused(`this node is barred from the mesh: ${bar?.reason ?? ''}`);
+    if (text === this.#node.self.text) this.#node.health.markRefused(`this node is banned from the mesh: ${bar?.reason ?? ''}`);
     else if (member !== null) this.#deps.members.unwatch(member.text, 'bar');
   }
 

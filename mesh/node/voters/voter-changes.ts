@@ -71,7 +71,12 @@ export class VoterChanges {
     const member = mesh.find(who);
     if (member === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
     const { voters } = mesh.log.config;
-    if (!mesh.log.isServer(member.text)) return this.#node.refuse(id, 'RN-MESH-027', `${member.name} is not a voter`);
+    if (!mesh.log.isServer(member.text))
+      return this.#node.fx.reply({
+        id,
+        kind: 'refused',
+        refusal: { code: 'RN-MESH-027', text: `${member.name} is not a voter`, next: '`robonet voters` lists the voters.' },
+      });
     if (voters.length === 1 && voters[0] === member.text)
       return this.#node.refuse(id, 'RN-MESH-027', `${member.name} is the only voter: the mesh would be read-only without it`);
     // A person takes it for good: the mesh does not give it back by itself (C-39).

@@ -26,7 +26,7 @@ export function strictMechanism(): Mechanism | MissingMechanism {
     return {
       kind: 'none',
       why: `no control group can limit ${missing.join(' and ')}`,
-      next: 'Mount /sys/fs/cgroup writable, with these controllers, and restart the agent.',
+      next: 'Mount /sys/fs/cgroup writable, with the cpu and pids controllers, and restart the agent.',
     };
   return here.kind === 'systemd' ? here : { kind: 'bubblewrap', places: here.places, hasMemoryController: has('memory') };
 }
