@@ -174,7 +174,7 @@ export const meshFaults = {
   'RN-MESH-022': {
     title: 'the peer refused the request',
     why: "The other node returned an error, or the request exceeds its limits for this node's trust level.",
-    effect: 'The request was not completed.',
+    effect: 'The request may have taken effect, unless the message says that it was refused.',
     next: 'Fix the cause in the message. `robonet events` on the other node may have details.',
     retry: 'never',
     exit: EXIT.failed,
@@ -437,7 +437,7 @@ export const meshFaults = {
   },
   'RN-MESH-074': {
     title: 'this node cannot approve or deny the request',
-    why: 'The request has ended, this node has already answered it, or this node may not vote on it.',
+    why: 'The request is no longer open, this node has already answered it, or this node may not vote on it.',
     effect: 'Nothing was changed.',
     next: 'If `robonet requests` still lists it, answer it on another voter.',
     retry: 'never',

@@ -293,7 +293,7 @@ export const provisionFaults = {
   },
   'RN-PROV-035': {
     title: 'a choice is needed, but there is no terminal',
-    why: '`provision` cannot prompt without a terminal, or the prompt was cancelled.',
+    why: '`provision` cannot prompt without a terminal, or when prompts are disabled.',
     effect: 'Nothing was changed.',
     next: 'Name the hosts, or add --yes to select all candidates.',
     retry: 'never',

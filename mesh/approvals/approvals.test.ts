@@ -416,7 +416,7 @@ describe('a voter’s own check', () => {
   test('Q-15: who is gone is removed without a person, who is still there is not', () => {
     const remove = requestOf('ada', { ...restartOf('dee'), operation: 'member-remove' });
     expect(judge(remove, THREE, ['dee']).says).toBe('approve');
-    expect(judge(remove, THREE, ['dee'], { isUp: () => true })).toEqual({ says: 'ask', why: ['removing an online member needs manual approval'] });
+    expect(judge(remove, THREE, ['dee'], { isUp: () => true })).toEqual({ says: 'ask', why: ['a command against an online member needs manual approval'] });
     expect(judge(one, THREE, [], { isUp: () => true }).says).toBe('approve');
   });
 

@@ -91,7 +91,7 @@ function whyPerson(approvals: Approvals, electorate: Electorate, { order, reques
   if (order.targets.length > allowed)
     ask.push(`it affects ${order.targets.length} of ${electorate.memberCount} members; more than ${allowed} need manual approval`);
   const alive = operation?.against === true ? order.targets.filter((target) => !bytesEqual(target, request.initiator) && knows.isUp(target)).length : 0;
-  if (alive > 0) ask.push('removing an online member needs manual approval');
+  if (alive > 0) ask.push('a command against an online member needs manual approval');
   if (order.operation === 'policy-set') ask.push('admission changes need manual approval');
   if (order.operation === 'quorum-set' && adminsNeeded(approvals) > 1) ask.push('one admin cannot change the approval policy');
   if (order.operation === 'voter-add' && !order.targets.every(knows.mayVote)) ask.push('adding a voter with this little trust needs manual approval');

@@ -303,7 +303,7 @@ export class BorderKeeper {
       .then(async (answer) => {
         await this.#port.enter({ kind: 'site-answer', from: site, id: letter.id, content: answer });
         const name = this.#port.sites()?.known.get(from)?.name ?? from;
-        const text = `${name} asked for ${content.job}: ${answer.kind === 'done' ? 'done' : 'no node in that mesh could run it'}`;
+        const text = `${name} asked for ${content.job}: ${answer.kind === 'done' ? 'done' : 'no node in this mesh could run it'}`;
         this.#port.event({ code: 'SITE_WORKED', severity: 'info', text, site: from });
       })
       .then(

@@ -66,7 +66,7 @@ describe('TASK-08: a high-risk command in a mesh of several voters', () => {
     world.runUntil(() => nodes.every((node) => [denied, withdrawn].every((request) => view(node, request).phase === 'vetoed')), 10_000);
     world.run(60_000);
     expect(nodes.flatMap(turns)).toEqual([]);
-    expect(refusalTo(world, two!, answer(world, two!, denied))).toMatch(/^RN-MESH-074 request .* has ended: it was denied/);
+    expect(refusalTo(world, two!, answer(world, two!, denied))).toMatch(/^RN-MESH-074 request .* is no longer open: it was denied/);
   });
 
   test('nothing runs where the quorum is lost, nor later when it is back', () => {
@@ -181,7 +181,7 @@ describe('removing members', () => {
     world.runUntil(() => two!.swarm!.status().nodes.length === 4, 5_000);
     expect(view(two!, lost)).toMatchObject({ phase: 'done', by: { name: 'node-4' }, needed: 2 });
     const present = ask(world, one!, { kind: 'forget', who: 'node-4' });
-    expect(view(two!, present)).toMatchObject({ phase: 'open', given: 1, asksHere: ['removing an online member needs manual approval'] });
+    expect(view(two!, present)).toMatchObject({ phase: 'open', given: 1, asksHere: ['a command against an online member needs manual approval'] });
     valueOf(two!, answer(world, two!, present), world);
     world.runUntil(() => [one!, two!].every((node) => node.swarm!.status().nodes.length === 3), 5_000);
   });
@@ -201,7 +201,7 @@ describe('removing members', () => {
     expect(view(one!, request)).toMatchObject({
       phase: 'open',
       needed: 1,
-      asksHere: [expect.stringContaining('removing an online member needs manual approval')],
+      asksHere: [expect.stringContaining('a command against an online member needs manual approval')],
     });
     valueOf(one!, answer(world, one!, request), world);
     expect(one!.swarm!.status().nodes).toHaveLength(2);

@@ -67,7 +67,7 @@ test('PHYS-10 unplugged too early: every node lists exactly the tasks that were 
   const task = await begin(laptop!, '/srv/never');
   await robonetOk(laptop!, ['node', 'drain', 'pi', '--no-wait']);
   for (const observer of [laptop!, shed!]) expect((await stageSeenBy(observer, 'tasks')).account?.running.map(({ id }) => id)).toEqual([task]);
-  expect((await robonetRefused(shed!, ['run', '--on', 'pi', 'true'])).message).toContain('is drained');
+  expect((await robonetRefused(shed!, ['run', '--on', 'pi', 'true'])).message).toContain('is out of service');
   await pi!.powerCut();
   for (const observer of [laptop!, shed!]) {
     const { account } = await stageSeenBy(observer, 'cut-short');

@@ -116,7 +116,7 @@ async function lookAt(
   } catch (error) {
     if (!isFault(error)) throw error;
     // One that does not know this node well yet keeps silent, and can do it all the same: it believes the mesh.
-    return { can: true, text: `did not respond (${error.message})` };
+    return { can: true, text: `could not be checked (${error.message})` };
   }
 }
 

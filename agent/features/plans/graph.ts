@@ -122,7 +122,7 @@ export function stepWords(step: Step): string {
     case 'synthesize':
       return `synthesize  ${step.as}`;
     case 'act':
-      return `act         ${[step.action, ...step.words].join(' ')} on these${named(BUILT_IN.orders, step.action)?.operation === null ? ' (sandboxed)' : ', one at a time (needs approval)'}`;
+      return `act         ${[step.action, ...step.words].join(' ')} on these${named(BUILT_IN.orders, step.action)?.operation === null ? ' (unprivileged)' : ', one at a time (needs approval)'}`;
     case 'tell':
       return `tell        ${TOLD[step.if]}${step.conditions.length > 0 ? `: ${conditionWords(step.conditions)}` : ''}`;
   }

@@ -88,7 +88,7 @@ export const contract = {
     UNJOINED: 'this node belongs to no mesh',
     WAITING_FOR_APPROVAL: 'this node is waiting for approval to join a mesh',
     REQUESTS_WAITING: 'machines are waiting for you to compare their fingerprints and approve them',
-    REFUSED: "the mesh refused this node's request to join",
+    REFUSED: 'the mesh refuses this node: it was denied, removed or banned, or its key or identity is no longer valid',
   },
 } as const satisfies Contract;
 

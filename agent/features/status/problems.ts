@@ -145,7 +145,7 @@ function nodeProblems(node: NodeView, now: Millis): readonly Problem[] {
         'IDENTITY_CONTESTED',
         'notice',
         `${node.contest.observers.join(', ')} reports: ${node.contest.text}. No other node has confirmed this, so no action was taken`,
-        `No action is needed. If no disk was copied, check ${node.contest.observers.join(', ')}.`,
+        `If a disk was copied, stop the copy. Otherwise check ${node.contest.observers.join(', ')}.`,
       ),
     );
   else if (!node.self && node.contest !== null)
@@ -220,7 +220,7 @@ function isGone({ liveness }: NodeView): boolean {
 
 function settleWords(node: NodeView, lead: string): string {
   const [first, second] = node.contest?.holders ?? [];
-  return `${lead}\`robonet identity settle ${node.name} --copy ${second?.boot ?? 'BOOT'}\` if the newer machine is the copy${first === undefined ? '' : `, \`--copy ${first.boot}\` if the older one is`}.`;
+  return `${lead}\`robonet identity settle ${node.name} --copy ${second?.boot ?? 'BOOT'}\` if the machine that appeared later is the copy${first === undefined ? '' : `, \`--copy ${first.boot}\` if the first one is`}.`;
 }
 
 function waiting({ requests }: StatusView): readonly Problem[] {

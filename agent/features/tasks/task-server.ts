@@ -169,7 +169,7 @@ export class TaskServer {
   }
 
   #refuseWhileDraining(): void {
-    if (this.#parts.isDraining()) throw new Fault('RN-TASK-002', 'this node is drained (`robonet node drain NODE --undo` returns it to service)');
+    if (this.#parts.isDraining()) throw new Fault('RN-TASK-002', 'this node is out of service (`robonet node drain NODE --undo` returns it to service)');
   }
 
   #party(aid: string): Party {

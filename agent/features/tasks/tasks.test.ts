@@ -245,8 +245,8 @@ describe('a node that is taken out of service', () => {
   it('begins nothing new, whoever asks (K-20)', async () => {
     draining.add('cellar');
     expect((await at('attic').run({ ...order, prefers: 'cores=4' })).task?.node.name).not.toBe('cellar');
-    await expect(at('attic').run({ ...order, needs: 'cores=4' })).rejects.toThrow('cellar: drained');
-    for (const asker of ['attic', 'cellar'] as const) await expect(at(asker).run({ ...order, on: 'cellar' })).rejects.toThrow('is drained');
+    await expect(at('attic').run({ ...order, needs: 'cores=4' })).rejects.toThrow('cellar: out of service');
+    for (const asker of ['attic', 'cellar'] as const) await expect(at(asker).run({ ...order, on: 'cellar' })).rejects.toThrow('is out of service');
     expect((await at('cellar').run(order)).task?.node.name).not.toBe('cellar');
   });
 

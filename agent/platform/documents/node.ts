@@ -67,7 +67,7 @@ const contest = z.strictObject({
         macs: z.array(text),
       }),
     )
-    .describe('the two machines, the older one first'),
+    .describe('the two machines, in the order in which they appeared'),
   text,
 });
 

@@ -56,7 +56,7 @@ export function factsOf({ aid, name, self, liveness, trust, access, capabilities
     trusted: self || trust?.may.includes('receive-workloads') === true,
     remedy: access?.remedy ?? null,
     troubles: [
-      ...(capabilities?.drain === undefined ? [] : [{ kind: 'drained', critical: true }]),
+      ...(capabilities?.drain === undefined ? [] : [{ kind: 'out of service', critical: true }]),
       ...conditions.flatMap(({ kind, severity, until }) => (until !== null || severity === 'notice' ? [] : [{ kind, critical: severity === 'critical' }])),
     ],
     busyPercent: null,

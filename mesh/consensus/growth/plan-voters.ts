@@ -72,7 +72,7 @@ export function planVoters(members: readonly Candidate[], circumstances: Circums
   };
   const count = ids.length;
   const leaving = voters.find(({ isLeaving, awayMs }) => isLeaving && awayMs === 0);
-  const handOver = leaving === undefined ? null : (successorOf(count, spares.length, grow) ?? farewellOf(leaving, voters, circumstances, 'it is drained'));
+  const handOver = leaving === undefined ? null : (successorOf(count, spares.length, grow) ?? farewellOf(leaving, voters, circumstances, 'it is draining'));
   if (handOver !== null) return handOver;
   const alwaysOn = spares.filter(({ sleeps }) => !sleeps);
   const relief = replaceSleeper(voters, alwaysOn, circumstances);
@@ -111,7 +111,7 @@ function replaceSleeper(voters: readonly Candidate[], alwaysOn: readonly Candida
 /** An odd number can lose more than the even one below it: where somebody can follow, the successor votes first. */
 function successorOf(count: number, spareCount: number, grow: (by: number, why: string) => VoterStep): VoterStep {
   const mayFollow = count % 2 === 1 && count < CONFIG_LIMITS.votersMax && spareCount > 0;
-  return mayFollow ? grow(count === 1 && spareCount > 1 ? 2 : 1, 'another voter is drained') : null;
+  return mayFollow ? grow(count === 1 && spareCount > 1 ? 2 : 1, 'another voter is draining') : null;
 }
 
 /** It goes as soon as the others can decide without it. */
@@ -131,7 +131,7 @@ export function isEligible(member: Candidate | undefined, { scoreMin, ageMs, day
 /** Why a voter should not be one any more. */
 function faultOf({ score, steadyMs, awayMs, isLeaving, isVerified }: Candidate, { scoreMin, dayMs }: Circumstances): string | undefined {
   if (awayMs >= dayMs / 24) return 'has been offline for a long time';
-  if (awayMs > 0 && isLeaving) return 'was switched off while drained';
+  if (awayMs > 0 && isLeaving) return 'was switched off while out of service';
   return !isVerified && score < Math.min(LIMITS.scoreMin, scoreMin) && score > 0 && steadyMs >= dayMs ? 'is no longer trusted' : undefined;
 }
 

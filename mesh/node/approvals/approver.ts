@@ -325,7 +325,7 @@ export class Approver {
     const phase = phaseAt(state, this.#openFor(state.request.id));
     const number = requestText(state.request.id);
     const no = (text: string): Refusal => ({ code: 'RN-MESH-074', text });
-    if (phase !== 'open') return no(`request ${number} has ended: ${PHASE_WORDS[phase]}`);
+    if (phase !== 'open') return no(`request ${number} is no longer open: ${PHASE_WORDS[phase]}`);
     if (voterOf(electorate, this.#node.self.aid) === undefined)
       return no(`this node is not a voter; answer on ${electorate.voters.map(({ aid }) => this.#node.nameOf(aidText(aid))).join(', ')}`);
     if (!hasSay(state.order, this.#node.self.aid, electorate)) return no(`request ${number} is against this node, which cannot vote on it`);

@@ -110,7 +110,7 @@ export class ForkHandler {
     this.#node.event(
       'LEDGER_REPLACED',
       'warning',
-      `${mesh.log.config.voters.length > 1 ? 'enough voters hold the other' : 'the owner chose it'} of two histories of the mesh: ${dropped.length} entries that this node held from ${common + 1} on are gone (${what})`,
+      `${mesh.log.config.voters.length > 1 ? 'enough voters hold the other' : 'the owner chose the other'} of two histories of the mesh: ${dropped.length} entries that this node held from ${common + 1} on are gone (${what})`,
       null,
       null,
       { entry: common + 1, dropped: dropped.length },

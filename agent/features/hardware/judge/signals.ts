@@ -43,7 +43,7 @@ const throttled: Judge = (facts, profile) => {
   if (facts.throttled === true)
     return now('warning', `the CPU is throttled ${cause}`, facts.temperatureCelsius, facts.temperatureCelsius === null ? null : '°C');
   if (facts.throttledSinceBoot !== true) return null;
-  return { severity: 'notice', text: `the CPU has been throttled since boot. ${profile.cooling}`, value: null, unit: null, past: true };
+  return { severity: 'notice', text: `the CPU was throttled at some point since boot. ${profile.cooling}`, value: null, unit: null, past: true };
 };
 
 const hot: Judge = (facts, profile, open) => {
