@@ -89,7 +89,7 @@ export function placeFile({ run, hasSystemd }: Machine, staging: StagingArea): P
   };
   const faultOf = ([path = '', digest = '', mode = '']: readonly string[]): string | undefined =>
     !PATH.test(path) || path.split('/').some((name) => name === '.' || name === '..')
-      ? `'${path}' is not an absolute path`
+      ? `'${path}' is not an absolute path without . or ..`
       : /^[0-9a-f]{64}$/.test(digest) && (/^0[0-7]{3}$/.test(mode) || BUNDLE_MODE.test(mode))
         ? undefined
         : 'checksum or rights are of another form';

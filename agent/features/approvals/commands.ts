@@ -89,7 +89,7 @@ export const commands: readonly CommandGroup[] = [
       },
       {
         name: 'audit',
-        summary: 'show every approved or denied command, verified from the signed log',
+        summary: 'show every command that needed approval, verified from the signed log',
         description:
           'Reads the mesh log from the first entry and checks every signature. Every node has the whole log, including entries about removed nodes. An exported log can be verified without a node.',
         arguments: [{ form: '[request]', text: 'show one request in detail' }],

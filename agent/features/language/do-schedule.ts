@@ -39,7 +39,7 @@ export async function keepSchedule({ client, sentence, id, steps }: ScheduledPla
   await confirmed('schedule', id, invocation, context);
   const kept = await client.call('schedule-add', { sentence, steps }, { signal });
   output.document('schedule', kept);
-  output.line(`Scheduled as ${id.slice(0, 8)}: ${kept.when}, next at ${localTime(kept.nextAt)}. See its results with \`robonet schedule\`.`);
+  output.line(`Scheduled as ${kept.id.slice(0, 8)}: ${kept.when}, next at ${localTime(kept.nextAt)}. See its results with \`robonet schedule\`.`);
   return EXIT.ok;
 }
 

@@ -119,7 +119,7 @@ export async function listRequests(invocation: Invocation, { output, signal }: V
   if (pending.length > 0) output.line('', 'Discovered, but not requesting to join:', ...pending.map(pendingLine));
   if (cards.length > 0)
     output.line('', 'Cards written, but not seen yet:', ...cards.map(({ tokenId, name, text }) => printable(`  ${tokenId}  ${name ?? '-'}  ${text}`)));
-  if (rows.length === 0) output.note('No pending requests.');
+  if (rows.length === 0) output.note('No machine is waiting to join.');
   else output.note('Compare each fingerprint with `robonet identity show` on that machine, then run `robonet approve FINGERPRINT`.');
   return undefined;
 }

@@ -48,7 +48,7 @@ export const commands: readonly CommandGroup[] = [
           {
             name: 'close',
             summary: 'close the identity of a member that lost its keys',
-            description: 'Run this on a voter. Every node then refuses the identity and lists it as closed, with the date and its replacement.',
+            description: 'Run this on a voter. Every node then refuses the identity, and lists the date and its replacement.',
             arguments: [nodeArgument],
             options: [{ flags: '--replaced-by <node>', text: 'the member that replaced it' }, dryRunOption],
             examples: [

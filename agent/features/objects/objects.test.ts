@@ -146,7 +146,14 @@ test('versions are restored, and purging frees their chunks', async () => {
 });
 
 test('a scrub names the disk of a damaged copy, which is then replaced', async () => {
-  const [chunk] = chunkFiles(b);
+  // An older chunk may belong to a purged version that b has yet to collect.
+  const earlier = chunkFiles(b);
+  await put(b, 'scrubbed', randomBytes(5_000));
+  const chunk = await eventually(() => {
+    const added = chunkFiles(b).filter((name) => !earlier.includes(name));
+    expect(added).toHaveLength(1);
+    return added[0];
+  });
   const intact = readFileSync(chunk);
   writeFileSync(chunk, intact.subarray(1));
   expect(await json(a, 'scrub')).toMatchObject({ damaged: [{ node: 'b', disk: storeFolder(b), copies: 1 }], unavailable: [] });

@@ -160,6 +160,7 @@ export class QuorumRepair {
     const offers = new Map<string, { readonly heir: string; readonly nodes: readonly string[] }>();
     const behind: string[] = [];
     for (const { peer, repair } of this.#deps.fence.apart()) {
+      if (mesh.registry.removed.has(peer)) continue;
       if (repair === null || mesh.log.repairs.some(({ digest }) => bytesEqual(digest, repair.digest))) behind.push(name(peer));
       else offers.set(hex(repair.digest), { heir: name(aidText(repair.heir)), nodes: [...(offers.get(hex(repair.digest))?.nodes ?? []), name(peer)] });
     }
