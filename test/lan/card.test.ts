@@ -98,7 +98,7 @@ test('an image that is cut or altered is told to its writer and to the mesh', as
   expect((await write(reader, 'porch', 'cut.img')).stderr).toMatch(/failure was reported to the mesh[^]*the image is truncated/);
   await serverHears(/for porch: the image is truncated/);
   expect((await write(reader, 'porch', 'altered.img')).stderr).toContain('truncated, corrupted or modified');
-  await serverHears(/for porch: altered.img is not what/);
+  await serverHears(/for porch: altered.img does not match/);
   expect((await write(reader, 'porch', 'typo.img')).stderr).toContain('there is no image');
   expect((await textsAt('laptop', 'CARD_FAILED')).join(), 'a mistyped name is not').not.toContain('typo.img');
 });
@@ -137,5 +137,5 @@ test('the mesh speaks for a silent card, until its board says without an agent t
   for (const level of ['1', '0'])
     await waitFor('its light flashes', { ...patiently, everyMs: 50 }, async () => (await board.readFile('/srv/lights/ACT/brightness')) === level);
   await waitFor('it is silent no more', patiently, async () => !(await isSilent()));
-  expect(await textsAt('laptop', 'CARD_SILENT')).toEqual([expect.stringContaining('the card for attic, which boots only a 64-bit PC (amd64)')]);
+  expect(await textsAt('laptop', 'CARD_SILENT')).toEqual([expect.stringContaining('the card for attic has not been seen; it boots only a 64-bit PC (amd64)')]);
 });

@@ -52,6 +52,8 @@ test('STOR-01 a file is readable on every node, and `where` states the real redu
   await waitForMembers(lan.host('a'), FIRST);
   for (const host of FIRST) await until(`${host} reads it`, () => expectIntact(host, 'first').then(() => true));
   await healthy();
+  // b learns only in its next sync that the other new nodes have the version's record.
+  await until('b knows of three copies', async () => (await json('b', 'store where first')).object.copies === 3);
   const { object, holders } = await json('b', 'store where first');
   expect([object.copies, holders.reduce((sum, { bytes }) => sum + bytes, 0)]).toEqual([3, 9_000_000]);
 });
