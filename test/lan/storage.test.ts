@@ -107,6 +107,8 @@ test('STOR-06 after a split, every node shows the same winner and keeps the lose
   for (const host of FIRST) {
     const { value: copy } = await until('the conflict is listed', async () => (await json(host, 'store conflicts')).objects[0]);
     expect(copy.name).toMatch(/^notes\.conflict-a-\w+\.txt$/);
+    // The conflict copy is pushed to the peers, so it can arrive before the winner, which they fetch in their next sync.
+    await until(`${host} has the winner`, async () => (await sh(host, 'robonet store get notes.txt -')) === 'from c');
     expect(await sh(host, `robonet store get notes.txt -; robonet store get ${copy.name} -`)).toBe('from c\nfrom a');
   }
   await healthy();
