@@ -114,12 +114,10 @@ async function* exchange(
   }
 }
 
-/** Node's own reads are at most 64 kB, which triples the CPU time of a download. */
+/** Node's own reads are at most 64 kB; larger ones save CPU time in a download. */
 function connectLocal(path: string): Socket {
   const buffer = Buffer.allocUnsafeSlow(READ_BYTES);
-  const callback = (length: number): boolean => {
-    return socket.push(Buffer.from(buffer.subarray(0, length)));
-  };
+  const callback = (length: number): boolean => socket.push(Buffer.from(buffer.subarray(0, length)));
   const socket: Socket = connect({ path, onread: { buffer, callback } });
   return socket;
 }

@@ -7,7 +7,7 @@ export const fileFaults = {
     title: 'the node does not serve this file',
     why: 'A node serves only world-readable files, and does not follow symbolic links. The message has the cause.',
     effect: 'Nothing was written here.',
-    next: 'Give the real absolute path, or make the file world-readable: chmod o+r on the file, o+x on its folders.',
+    next: 'Check the absolute path. If the file exists, make it world-readable: chmod o+r on the file, o+x on its folders.',
     retry: 'never',
     exit: EXIT.badInput,
   },

@@ -20,9 +20,7 @@ export function findMember(members: readonly NodeView[], typed: string): NodeVie
     typed,
     members.map(({ name }) => name),
   );
-  throw new Fault('RN-AGENT-019', `no node is called '${typed}'${near === undefined ? '' : ` (did you mean ${near}?)`}`, {
-    next: 'Check the name with `robonet node NAME`. A node declares its own under `skills` and `labels` in /etc/robonet/config.yaml.',
-  });
+  throw new Fault('RN-AGENT-019', `no node is called '${typed}'${near === undefined ? '' : ` (did you mean ${near}?)`}`);
 }
 
 /** Members by name, or all of them, that have what is needed; whether they can be reached is another question. */
@@ -71,7 +69,9 @@ export function termsOf(text: string, nodes: readonly NodeFacts[]): readonly Ter
   for (const term of terms.value) {
     if (RESOURCES.some((resource) => resource === term.what) || known.has(term.text)) continue;
     const near = nearest(term.text, [...known, ...RESOURCES]) ?? nearest(term.what, RESOURCES);
-    throw new Fault('RN-TASK-001', `no node has the skill or label '${term.text}'${near === undefined ? '' : ` (did you mean ${near}?)`}`);
+    throw new Fault('RN-TASK-001', `no node has the skill or label '${term.text}'${near === undefined ? '' : ` (did you mean ${near}?)`}`, {
+      next: 'Check the spelling, or add it under `skills` or `labels` in /etc/robonet/config.yaml on a node.',
+    });
   }
   return terms.value;
 }
