@@ -9,7 +9,7 @@ import { Lab } from '#test/lan/lab/lab.ts';
 import { waitFor } from '#test/lan/lab/wait-for.ts';
 import { statusOf } from '#test/lan/stage/documents.ts';
 import { serveUi } from '#test/lan/stage/ui.ts';
-import { startHosts, USER } from './hosts.ts';
+import { enableControllers, startHosts, USER } from './hosts.ts';
 import { note, perform, step, strong } from './screen.ts';
 
 const { values } = parseArgs({
@@ -43,7 +43,8 @@ async function demonstrate(): Promise<void> {
 
   process.stdout.write(`\n${strong('Done.')} ${values.keep ? '' : 'To explore this mesh from a shell: npm start -- --keep'}\n`);
   if (!values.keep) return;
-  if (!laptop.isOn) await laptop.powerOn();
+  if (!laptop.isOn) await laptop.powerOn().then(() => enableControllers(laptop));
+  for (const host of pis) host.followReboots(() => enableControllers(host)).catch((error: unknown) => note(`${host.name} did not boot: ${String(error)}`));
   if (values.socket !== undefined && values.port !== undefined) await offerPage(laptop, values.socket, values.port);
   await keep(laptop);
 }
@@ -86,7 +87,7 @@ async function show(host: Host, ...argv: readonly string[]): Promise<void> {
 /** Leaves the LAN up: a shell on the laptop, or without a terminal until a signal comes. */
 async function keep(laptop: Host): Promise<void> {
   if (process.stdin.isTTY) {
-    process.stdout.write(`\nThis is a shell on the laptop. The LAN stays up until you leave it (exit, or Ctrl-D).\n`);
+    process.stdout.write(`\nThis is a shell on the laptop. The LAN stays up until you leave it (exit, or Ctrl-D). To log in to a Pi: ssh pi-attic.local\n`);
     isInShell = true;
     await perform(laptop, ['bash', '-i'], { isSilent: true });
     isInShell = false;

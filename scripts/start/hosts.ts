@@ -15,8 +15,14 @@ export async function startHosts(lab: Lab): Promise<{ readonly laptop: Host; rea
     { name: 'pi-shed', kind: 'booted', maker: 'raspberry-pi-zero', alterations: [announcingServices] },
     { name: 'pi-garage', kind: 'booted', maker: 'raspberry-pi' },
   ]);
+  await Promise.all([laptop, ...pis].map(enableControllers));
   const neighbour = await lab.addHost({ name: 'next-door', maker: 'intel', programs: { robonet: robonetProgram() } });
   await neighbour.check(['robonet', 'init', 'neighbours']);
   await lab.blockTcp(laptop, await lab.addHost({ name: 'locked-box', maker: 'raspberry-pi-400' }), 22);
   return { laptop, pis };
+}
+
+/** Plugins need these controllers. */
+export async function enableControllers(host: Host): Promise<void> {
+  await host.enableControllers(['cpu', 'cpuacct', 'pids', 'memory']);
 }

@@ -30,11 +30,8 @@ export async function preparePluginMesh({ lab }: { readonly lab: Lab }): Promise
     ([, point, type, options]) => `mkdir -p ${point}; mount -t ${type} ${type === 'cgroup' ? `-o ${options}` : ''} cgroup ${point}`,
   );
   await shell(box, ['mount -t tmpfs cgroups /sys/fs/cgroup', ...mounting].join('; '));
-  // A booted host gets those of version 1 read-only.
-  const enable = (names: string): string =>
-    `for name in ${names}; do [ ! -d /sys/fs/cgroup/$name ] || mount -o remount,bind,rw /sys/fs/cgroup/$name; done; systemctl daemon-reexec`;
-  await shell(pi, enable('cpu cpuacct pids'));
-  await shell(nas, enable('cpu cpuacct pids memory'));
+  await pi.enableControllers(['cpu', 'cpuacct', 'pids']);
+  await nas.enableControllers(['cpu', 'cpuacct', 'pids', 'memory']);
   await found(laptop);
   await adopt(laptop, [pi, nas, box]);
   await waitForMembers(laptop, ['laptop', ...PLUGIN_NODES]);

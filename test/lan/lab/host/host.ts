@@ -2,6 +2,7 @@
  * One machine on the virtual LAN, as a test handles it: switch it on and off, pull its cable, run commands and read files
  * in it, look at what was changed. The programs under test see an ordinary Debian machine.
  */
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { appendFile, mkdir, readFile, readdir, readlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -127,6 +128,21 @@ export class Host {
     await dropNamespace(this.description.namespace, this.description.cards);
     if (how === 'reboot') await this.powerOn();
     return how;
+  }
+
+  /** Boots the host again after each reboot, until it powers off. `afterBoot` runs after each of those boots. */
+  async followReboots(afterBoot: () => Promise<void>): Promise<void> {
+    for (;;) {
+      await once(this.#running().launcher, 'exit');
+      if (!this.isOn || (await this.followDown(1_000)) === 'off') return;
+      await afterBoot();
+    }
+  }
+
+  /** systemd-nspawn mounts version 1 control groups read-only. This makes them writable until the next boot, as on a real machine. */
+  async enableControllers(controllers: readonly string[]): Promise<void> {
+    const remount = '[ ! -d /sys/fs/cgroup/$name ] || mount -o remount,bind,rw /sys/fs/cgroup/$name';
+    await this.check(['sh', '-ec', `for name; do ${remount}; done; systemctl daemon-reexec`, 'sh', ...controllers]);
   }
 
   /** Ends the host and forgets everything about it. */
