@@ -35,14 +35,3 @@ export function variablesOf(invocation: Invocation, option: 'env' | 'secret'): R
     }),
   );
 }
-
-/** For example "user pi, device /dev/video0". */
-export function describeGrant({ user, devices = [], write = [], workdir }: Grant = {}, secrets: Readonly<Record<string, string>> = {}): string {
-  return [
-    ...(user === undefined ? [] : [`user ${user}`]),
-    ...devices.map((device) => `device ${device}`),
-    ...write.map((folder) => `write access to ${folder}`),
-    ...(workdir === undefined ? [] : [`working directory ${workdir}`]),
-    ...Object.values(secrets).map((name) => `secret ${name}`),
-  ].join(', ');
-}

@@ -11,6 +11,7 @@ import type { Decision } from '#mesh/approvals/decision.ts';
 import { decodeFeatureArgs } from '#mesh/approvals/feature-args.ts';
 import { decodeOperator } from '#mesh/approvals/operators.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
+import { featureText, storeWriteText, wordsText } from '#mesh/approvals/order-text.ts';
 import { readQuorumArgs } from '#mesh/approvals/quorum-args.ts';
 import type { Order } from '#mesh/approvals/request.ts';
 import { readWords } from '#mesh/approvals/word-args.ts';
@@ -116,7 +117,8 @@ export function phaseAt({ phase }: RequestState, openMs: Millis): Phase {
 export function orderWords(ledger: Ledger, order: Order): string {
   const targets = order.targets.map((aid) => knownAs(ledger, aid)).join(', ');
   const feature = order.operation.startsWith('feature-') ? decodeFeatureArgs(order.args) : undefined;
-  if (feature !== undefined) return `run ${feature.name} ${feature.input} on ${targets}`;
+  if (feature !== undefined) return featureText(feature, targets);
+  if (order.operation === 'store-write') return storeWriteText(readWords(order.args)?.[0] ?? '');
   const operator = order.operation.startsWith('operator-') ? decodeOperator(order.args) : undefined;
   if (operator !== undefined) return `${operationOf(order.operation)?.what ?? ''}: ${operator.name} (${operator.role}, ${fingerprintOf(operator.key)})`;
   const detail = detailOf(ledger, order);
@@ -131,9 +133,8 @@ function detailOf(ledger: Ledger, order: Order): string | null {
   if (site !== undefined) return siteWords(site);
   const pushed = order.operation === 'agent-push' ? readPushArgs(order.args) : undefined;
   if (pushed !== undefined) return `release ${pushed.version}, ${pushed.build}`;
-  if (order.operation === 'store-write') return readWords(order.args)?.[0] ?? null;
   if (order.operation === 'voter-add') return isSpecialVote(order.args) ? 'as witness' : null;
-  if (operationOf(order.operation)?.runs === 'in-turn') return readWords(order.args)?.join(' ') || null;
+  if (operationOf(order.operation)?.runs === 'in-turn') return wordsText(order.operation, readWords(order.args) ?? []) || null;
   const change = changeOf(order);
   switch (change?.kind) {
     case 'bar':

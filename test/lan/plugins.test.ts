@@ -134,7 +134,7 @@ test('PLUG-06 a raw script runs only where it is allowed, needs approval for sev
   const kept = await Promise.all(results.map(async ({ id }) => JSON.parse(await sh(`robonet task ${id} --json`))));
   expect(kept).toMatchObject(results.map(({ node }) => ({ node, command: ['raw-script', 'echo $((6 * 7))\n'], stdout: '42\n' })));
   expect(results.map(({ node }) => node.name).sort()).toEqual(NODES);
-  expect(await sh('robonet audit')).toContain('plugins.run-script');
+  expect(await sh('robonet audit')).toContain('run the script');
 });
 
 test('PLUG-07 an upgrade under load fails no task, and one command returns to the old version', async () => {

@@ -4,6 +4,7 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { operationOf } from '#mesh/approvals/catalogue.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
+import { wordsText } from '#mesh/approvals/order-text.ts';
 import { WHOLE_MESH } from '#mesh/approvals/rollout.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -78,7 +79,7 @@ export async function order(mesh: Mesh, actions: Actions, { action: typed, words
   const plan = {
     ...(wholeMesh && { wholeMesh }),
     action: action.name,
-    what: words.length === 0 ? what : `${what} (${words.join(' ')})`,
+    what: words.length === 0 ? what : `${what} (${wordsText(action.operation, words)})`,
     risk,
     targets: targets.map(({ node: { aid, name, voter }, text }) => ({ aid, name, voter, text })),
     left,

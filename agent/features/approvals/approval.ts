@@ -9,7 +9,7 @@ import { printable, renderTable } from '#core/terminal/table.ts';
 import { isPending } from '#mesh/approvals/state.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
-import { failureWords, nextOf } from './command-words.ts';
+import { commandText, failureWords, nextOf } from './command-words.ts';
 import { compareOrder, describeOrder } from './intent.ts';
 import { type Admin, currentAdmin, predatesOperators, sign } from './signing.ts';
 
@@ -131,8 +131,8 @@ function progressWords(view: CommandView): string {
 export function commandTable(commands: readonly CommandView[], dim: (text: string) => string): readonly string[] {
   const rows = commands.map((view) => [
     shortId(view),
-    printable(view.what),
-    printable(`${view.by.name}${view.reason === '' ? '' : `: ${view.reason}`}`),
+    commandText(view),
+    printable(view.by.name),
     view.targets.length === 0 ? '-' : `${String(view.targets.length)} of ${String(view.members)}`,
     `${String(view.given)} of ${String(view.needed)}`,
     view.phase === 'open' ? formatRelative(view.expiresAt, Date.now()) : printable(view.waitingFor == null ? 'runs' : `waiting for ${view.waitingFor}`),

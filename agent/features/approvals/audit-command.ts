@@ -4,7 +4,7 @@
  */
 import { writeFileSync } from 'node:fs';
 import * as z from 'zod';
-import { failureWords } from '#agent/features/approvals/command-words.ts';
+import { commandText, failureWords } from '#agent/features/approvals/command-words.ts';
 import { shortId } from '#agent/features/approvals/approval.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -21,7 +21,7 @@ import type { CommandView } from '#mesh/ledger/command-view.ts';
 
 const LOG_BYTES_MAX = 64 * 1024 * 1024;
 /** In the table; `robonet audit REQUEST` shows all of it. */
-const WHAT_CHARACTERS_MAX = 60;
+const WHAT_CHARACTERS_MAX = 72;
 const exportedLog = z.looseObject({ type: z.literal('robonet-log'), v: z.literal(1), entries: z.array(z.string()) });
 
 /** `robonet audit [REQUEST]`. */
@@ -84,7 +84,7 @@ function overview(commands: readonly CommandView[], dim: (text: string) => strin
     shortId(view),
     formatTimestamp(view.since),
     printable(view.operators.length === 0 ? view.by.name : `${view.operators.join(', ')} (${view.by.name})`),
-    printable(view.what.length > WHAT_CHARACTERS_MAX ? `${view.what.slice(0, WHAT_CHARACTERS_MAX - 1)}…` : view.what),
+    shortened(commandText(view)),
     view.phase,
   ]);
   return renderTable(
@@ -92,6 +92,10 @@ function overview(commands: readonly CommandView[], dim: (text: string) => strin
     rows,
     dim,
   );
+}
+
+function shortened(text: string): string {
+  return text.length > WHAT_CHARACTERS_MAX ? `${text.slice(0, WHAT_CHARACTERS_MAX - 1)}…` : text;
 }
 
 /** The path of one command: asked, approved, done. */

@@ -2,7 +2,12 @@
 import { printable } from '#core/terminal/table.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 
-/** Whose turn it is. */
+/** The command with the requester's reason, which may repeat it. */
+export function commandText({ what, reason }: CommandView): string {
+  return printable(reason.startsWith(what) ? reason : reason === '' ? what : `${what}: ${reason}`);
+}
+
+/** The node that acts next. */
 export function nextOf({ targets, outcomes }: CommandView): string | undefined {
   return targets.find(({ aid }) => !outcomes.some((outcome) => outcome.aid === aid))?.name;
 }

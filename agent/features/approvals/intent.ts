@@ -1,9 +1,10 @@
 /** The agent builds a request, so the client compares it with the call that asked for it before it signs. */
 import type { SentCall } from '#agent/api/client.ts';
 import { bytesEqual } from '#core/bytes/bytes.ts';
-import type { OperationName } from '#mesh/approvals/catalogue.ts';
+import { type OperationName, operationOf } from '#mesh/approvals/catalogue.ts';
 import { decodeFeatureArgs, encodeFeatureArgs } from '#mesh/approvals/feature-args.ts';
 import { decodeOperator } from '#mesh/approvals/operators.ts';
+import { featureText, storeWriteText, wordsText } from '#mesh/approvals/order-text.ts';
 import { readQuorumArgs } from '#mesh/approvals/quorum-args.ts';
 import type { Order } from '#mesh/approvals/request.ts';
 import { stopsMesh } from '#mesh/approvals/rollout.ts';
@@ -85,9 +86,11 @@ function hasOnlyNamedTargets({ targets }: Order, { on, nodes, node }: Input): bo
 
 /** Describes an order from its own bytes, without relying on the agent. */
 export function describeOrder({ operation, args, targets }: Order): string {
-  const operator = decodeOperator(args);
+  const nodes = targets.map(fingerprintOf).join(', ');
   const feature = operation.startsWith('feature-') ? decodeFeatureArgs(args) : undefined;
-  const words = operator === undefined ? (readWords(args) ?? []) : [operator.name, operator.role, formatPublicKey(operator.key)];
-  const what = feature === undefined ? [operation, ...(operation === 'store-write' ? words.slice(0, 1) : words)] : [feature.name, feature.input];
-  return [...what, ...(targets.length === 0 ? [] : ['on', targets.map(fingerprintOf).join(', ')])].join(' ');
+  if (feature !== undefined) return featureText(feature, nodes);
+  if (operation === 'store-write') return storeWriteText(readWords(args)?.[0] ?? '');
+  const operator = decodeOperator(args);
+  const detail = operator === undefined ? wordsText(operation, readWords(args) ?? []) : `${operator.name}, ${operator.role}, ${formatPublicKey(operator.key)}`;
+  return `${operationOf(operation)?.what ?? operation}${nodes === '' ? '' : `: ${nodes}`}${detail === '' ? '' : ` (${detail})`}`;
 }

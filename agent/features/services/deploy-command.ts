@@ -1,6 +1,7 @@
 /** `robonet service run` and `update`. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { describeGrant, grantOf, variablesOf } from '#agent/cli/workload-options.ts';
+import { grantOf, variablesOf } from '#agent/cli/workload-options.ts';
+import { describeGrant } from '#agent/platform/sandbox/grant.ts';
 import { approved } from '#agent/features/approvals/approval.ts';
 import { confirm } from '#agent/features/approvals/run-operation.ts';
 import { Fault } from '#core/errors/fault.ts';

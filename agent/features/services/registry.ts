@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Api, ParsedInputOf } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
+import { describeGrant } from '#agent/platform/sandbox/grant.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { parseTerms } from '#mesh/routing/terms.ts';
@@ -55,7 +56,7 @@ export class Registry {
         ...this.#unusedApprovals(name, version),
         { kind: 'put', key: `${KEYS.approvals}${name}/${version}`, value: true },
       ];
-      const summary = `service ${name} with ${JSON.stringify({ ...spec.grant, ...spec.secrets })}: ${spec.command.join(' ')}`;
+      const summary = `with ${describeGrant(spec.grant, spec.secrets)}: ${spec.command.join(' ')}`;
       return { ...result, request: (await store.requestApproval({ checks, writes }, reason ?? summary)).request };
     }
     if (!(await store.transact({ checks, writes: [write], dryRun })).succeeded) throw conflict(name);

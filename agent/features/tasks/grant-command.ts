@@ -1,7 +1,8 @@
 /** `robonet task grant`, `revoke` and `grants`, and the grant of a single `robonet run`. */
 import { randomBytes } from 'node:crypto';
 import { clientFor } from '#agent/cli/connection.ts';
-import { describeGrant, grantOf, variablesOf } from '#agent/cli/workload-options.ts';
+import { grantOf, variablesOf } from '#agent/cli/workload-options.ts';
+import { describeGrant } from '#agent/platform/sandbox/grant.ts';
 import { runOperation } from '#agent/features/approvals/run-operation.ts';
 import { select } from '#agent/platform/peers/selection.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';

@@ -24,3 +24,14 @@ export const grantSchema = z.strictObject({
 });
 
 export type Grant = Readonly<z.infer<typeof grantSchema>>;
+
+/** For example "user pi, device /dev/video0". */
+export function describeGrant({ user, devices = [], write = [], workdir }: Grant = {}, secrets: Readonly<Record<string, string>> = {}): string {
+  return [
+    ...(user === undefined ? [] : [`user ${user}`]),
+    ...devices.map((device) => `device ${device}`),
+    ...write.map((folder) => `write access to ${folder}`),
+    ...(workdir === undefined ? [] : [`working directory ${workdir}`]),
+    ...Object.values(secrets).map((name) => `secret ${name}`),
+  ].join(', ');
+}

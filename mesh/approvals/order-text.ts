@@ -1,0 +1,81 @@
+/** Describes the arguments of a high-risk command for approvers and the audit. The text comes only from the signed bytes; unknown content is shown as it is. */
+import type { FeatureArgs } from './feature-args.ts';
+
+const DIGEST_SHOWN = 12;
+
+/** `{field}` takes a field of the input. `omitted` fields only link the request to the call that follows it. */
+const FEATURE_OPERATIONS: ReadonlyMap<string, { readonly text: string; readonly omitted?: readonly string[] }> = new Map([
+  ['tasks.grant-run', { text: 'run {command}', omitted: ['digest'] }],
+  ['tasks.grant-skill', { text: 'grant rights to the skill {skill}' }],
+  ['tasks.revoke-skill', { text: 'revoke the rights of the skill {skill}' }],
+  ['plugins.run-script', { text: 'run the script {digest}' }],
+  ['drills.inject', { text: 'run the drill {fault}', omitted: ['id', 'observer'] }],
+]);
+
+const STORE_WRITES: readonly (readonly [RegExp, string])[] = [
+  [/^\S+ config\/approved\/.*$/, 'change the configuration'],
+  [/^put secrets\/approved\/(.+)$/, 'set the secret $1'],
+  [/^delete(?:-prefix)? secrets\/(?:approved|nodes\/[^/]+)\/([^/]+)\/?$/, 'revoke the secret $1'],
+  [/^\S+ services\/(?:trusted\/definitions|approved)\/([^/]+).*$/, 'change the service $1'],
+  [/^put plugins\/trusted\/(.+)$/, 'install the plugin $1'],
+  [/^\S+ plugins\/approved\/grants\/.*$/, 'change plugin permissions'],
+  [/^put plugins\/approved\/authors\/.*$/, 'change the trust in a plugin author'],
+  [/^put sentinel\/approved\/mode$/, "set Sentinel's mode"],
+  [/^put sentinel\/approved\/release\/.*$/, "release a node from Sentinel's restrictions"],
+];
+
+/** For example `run id on attic (grant: user=pi)`. `targets` may be empty. */
+export function featureText({ name, input }: FeatureArgs, targets: string): string {
+  const on = targets === '' ? '' : ` on ${targets}`;
+  const known = FEATURE_OPERATIONS.get(name);
+  const fields = fieldsOf(input);
+  if (known === undefined || fields === undefined) return `run ${name} ${input}${on}`;
+  const text = known.text.replaceAll(/\{(\w+)\}/g, (_placeholder, field: string) => valueText(fields[field]));
+  const rest = Object.entries(fields)
+    .filter(([field]) => !known.text.includes(`{${field}}`) && known.omitted?.includes(field) !== true)
+    .map(([field, value]) => `${field}: ${valueText(value)}`)
+    .filter((pair) => !pair.endsWith(': '));
+  return `${text}${on}${rest.length === 0 ? '' : ` (${rest.join('; ')})`}`;
+}
+
+function fieldsOf(json: string): Readonly<Record<string, unknown>> | undefined {
+  try {
+    const value: unknown = JSON.parse(json);
+    return typeof value === 'object' && value !== null && !Array.isArray(value) ? { ...value } : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Text with spaces or punctuation is quoted, so it cannot pass for another field. */
+function valueText(value: unknown): string {
+  if (Array.isArray(value)) return value.map(valueText).join(',');
+  if (typeof value === 'object' && value !== null)
+    return Object.entries(value)
+      .map(([key, each]) => `${valueText(key)}=${valueText(each)}`)
+      .join(' ');
+  if (typeof value !== 'string') return JSON.stringify(value ?? null);
+  if (/^[0-9a-f]{64}$/.test(value)) return value.slice(0, DIGEST_SHOWN);
+  return /^[\w./@+-]+$/.test(value) ? value : JSON.stringify(value);
+}
+
+/** `summary` lists the writes of a transaction, and ends with `...` if it was cut (mesh/store/approved.ts). */
+export function storeWriteText(summary: string): string {
+  const [, count, list = ''] = /^(?:(\d+) writes: )?(.*)$/s.exec(summary) ?? [];
+  const writes = list.split(', ');
+  const isCut = list.endsWith('...') && writes.length > 1;
+  const texts = (isCut ? writes.slice(0, -1) : writes).map((write) => {
+    const [pattern, text] = STORE_WRITES.find(([each]) => each.test(write)) ?? [/^/, 'change a protected key: '];
+    return write.replace(pattern, text);
+  });
+  return `${[...new Set(texts)].join(', ')}${isCut ? ` (${count ?? 'several'} writes, not all shown)` : ''}`;
+}
+
+/** The words of a command that nodes carry out, such as a service name. */
+export function wordsText(operation: string, words: readonly string[]): string {
+  const [path, digest, mode] = words;
+  if (operation !== 'file-put' || words.length !== 3 || digest === undefined || mode === undefined) return words.join(' ');
+  const form =
+    mode === 'files' ? 'several files' : /^\d+$/.test(mode) ? `mode ${mode}` : mode.replace(/^folder:$/, "a folder's contents").replace(/^folder:/, 'folder ');
+  return `${path ?? ''}, ${form}, SHA-256 ${digest.slice(0, DIGEST_SHOWN)}`;
+}
