@@ -67,7 +67,7 @@ export class Meetings {
     const { now } = this.#core;
     if (!this.applicants.delete(text) && now.mono >= this.#tellAt) {
       this.#tellAt = now.mono + LIMITS.applicantsToldMs;
-      const words = `the mesh "${name}" (${fingerprint}) at ${address} wants to federate; to allow it: robonet federation add ${fingerprint}`;
+      const words = `the mesh "${name}" (${fingerprint}) wants to federate; to allow it: robonet federation add ${fingerprint}`;
       this.#core.out.events.push({ code: 'SITE_ASKS', severity: 'notice', text: words, site: text });
     }
     this.applicants.set(text, { aid: text, fingerprint, name, address, at: now.wall });

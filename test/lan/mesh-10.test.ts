@@ -79,7 +79,7 @@ test('MESH-10 sites federate: each is one peer with summed capability, and does 
     measuredMs: Math.round(await answered(await ask(), 10_000)),
     promisedMs: null,
   });
-  expect((await robonetRefused(southgate!, ['federation', 'run', 'hill', 'drill'])).message).toContain('it does not allow this job');
+  expect((await robonetRefused(southgate!, ['federation', 'run', 'hill', 'drill'])).message).toContain('does not allow the job "drill"');
   const seen = JSON.stringify([{ ...(await federationOf(hilltop!)), gateway: null }, await eventsOf(hilltop!)]);
   const inside = [...VALLEY, ...machines.map(({ aid }) => aid), lan.host('southgate').address, lan.host('woodshed').address];
   for (const word of inside) expect(seen).not.toContain(word);

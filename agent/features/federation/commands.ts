@@ -45,7 +45,7 @@ const federationVerb: VerbSpec = {
       name: 'card',
       summary: "print this mesh's card for the owner of another mesh",
       description:
-        'The card contains no secret. One of the two meshes needs an endpoint (--door) that the other can reach; forward that port to any node. Every node listens on it once a card has been created.',
+        'The card contains no secret. One of the two meshes needs an address (--door) that the other can reach; forward that port to any node. Every node listens on it once a card has been created.',
       options: [doorOption, dryRunOption],
       examples: [
         ['robonet federation card', 'this mesh connects to the other one'],
@@ -60,7 +60,7 @@ const federationVerb: VerbSpec = {
       arguments: [{ form: '<card>', text: 'its card, or the fingerprint of its pending request' }],
       options: [
         { flags: '--name <name>', text: 'a local name for it (default: its own name)' },
-        { flags: '--allow <rights>', text: `what it may use here, comma-separated: ${RIGHTS.join(', ')} (default: nothing)` },
+        { flags: '--allow <rights>', text: `its rights in this mesh, comma-separated: ${RIGHTS.join(', ')} (default: nothing)` },
         dryRunOption,
       ],
       examples: [['robonet federation add rnsite1-… --name workshop --allow capability', "let it see this mesh's total capacity"]],
@@ -69,7 +69,7 @@ const federationVerb: VerbSpec = {
     },
     {
       name: 'allow',
-      summary: 'change what another mesh may use here; needs approval',
+      summary: 'change the rights of another mesh; needs approval',
       arguments: [meshArgument, { form: '<rights>', text: `comma-separated: ${RIGHTS.join(', ')}; or "nothing"` }],
       options: [dryRunOption],
       examples: [['robonet federation allow workshop drill,capability', 'these two, and no others']],

@@ -36,7 +36,7 @@ export const documents = {
         fingerprint,
         name: text.describe('its local name'),
         doors: z.array(text).describe('its endpoints'),
-        exports: z.array(text).describe('what it may use here'),
+        exports: z.array(text).describe('its rights in this mesh'),
         waiting: count.describe('messages queued for it'),
         live: z
           .strictObject({
@@ -54,7 +54,15 @@ export const documents = {
       }),
     ),
     applicants: z
-      .array(z.strictObject({ aid, fingerprint, name: text, address: text, at: wall }))
+      .array(
+        z.strictObject({
+          aid,
+          fingerprint,
+          name: text,
+          address: text.describe('the source of the connection: the other mesh, or the node of this mesh that relayed it'),
+          at: wall,
+        }),
+      )
       .describe('meshes that asked to federate and have not been added'),
     asked: z.array(askedSite).describe("this mesh's requests to others, newest first"),
   }).describe('`federation`'),
@@ -62,7 +70,7 @@ export const documents = {
   'federation-set': documentOf('federation-set', {
     name: text,
     fingerprint,
-    exports: z.array(text).nullable().describe('what it may use here; null: it was removed'),
+    exports: z.array(text).nullable().describe('its rights in this mesh; null: it was removed'),
   }).describe('`federation add`, `allow`, `remove`'),
   'federation-result': documentOf('federation-result', { request: askedSite }).describe('`federation run`, `federation result`'),
 } as const;

@@ -65,7 +65,8 @@ describe('federation', () => {
     expect(out).toContain('this mesh is AAAA-AAAA-AAAA-AAAA');
     expect(out).toMatch(/workshop +up, 12 ms +0\.31 \(T1\) +12 cores, 24 GiB, 1 GPU +capability +2/);
     expect(out).toMatch(/via workshop: harbour/);
-    expect(out).toMatch(/attic +down for 90 s: no answer \(ETIMEDOUT\).* nothing +0/);
+    expect(out).toMatch(/attic +down for 90 s: no answer \(ETIMEDOUT\).* - +nothing +0/);
+    expect(out).not.toContain(applicant.address);
     expect(out).toContain('robonet federation add EEEE-EEEE-EEEE-EEEE');
     expect((await agent.robonet(['federation', '--json'])).code).toBe(0);
   });
@@ -80,11 +81,13 @@ describe('federation', () => {
   });
 
   it('adds a mesh with exactly the rights that are named', async () => {
-    const { out } = await agent.robonet(['federation', 'add', 'rnsite1-abc', '--allow', 'drill,capability']);
-    expect(agent.calls.at(-1)).toEqual(['federation-add', { aid: workshop.aid, name: 'workshop', doors: [], exports: ['capability', 'drill'] }]);
-    expect(out).toBe(`The mesh "workshop" (${fingerprint}) may use here: capability, drill.\n`);
+    const { out, err } = await agent.robonet(['federation', 'add', 'rnsite1-abc', '--allow', 'drill,capability']);
+    expect(agent.calls).toContainEqual(['federation-add', { aid: workshop.aid, name: 'workshop', doors: [], exports: ['capability', 'drill'] }]);
+    expect(out).toBe(`The mesh "workshop" (${fingerprint}) has these rights in this mesh: capability, drill.\n`);
+    expect(err).toContain("the other owner adds this mesh's card");
+    expect((await agent.robonet(['federation', 'add', fingerprint])).err).toBe('');
     const dry = await agent.robonet(['federation', 'add', 'rnsite1-abc', '--dry-run']);
-    expect(dry.out).toBe(`Would let the mesh "workshop" (${fingerprint}) use nothing here. No further approval is needed.\n`);
+    expect(dry.out).toBe(`Would federate with "workshop" (${fingerprint}) and give it no rights in this mesh. No further approval is needed.\n`);
   });
 
   it('refuses rights that do not exist, and meshes that nobody knows, with the nearest', async () => {
@@ -120,6 +123,6 @@ describe('federation', () => {
   it('passes on why the other mesh has not done it', async () => {
     course = [{ ...asked, state: 'refused', why: 'not-exported', answeredAt: 1 }];
     const { code, err } = await agent.robonet(['federation', 'result', '3fa9c2d1']);
-    expect([code, err]).toEqual([77, expect.stringContaining('workshop, drill: it does not allow this job')]);
+    expect([code, err]).toEqual([77, expect.stringContaining('the mesh "workshop" does not allow the job "drill"')]);
   });
 });

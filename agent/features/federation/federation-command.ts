@@ -1,4 +1,4 @@
-/** `federation`: other meshes, what they may use here, and what they do for this one. */
+/** `federation`: other meshes, their rights here, and what they do for this one. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved, dryRun } from '#agent/features/approvals/approval.ts';
@@ -24,8 +24,8 @@ export async function showFederation(invocation: Invocation, { output, signal }:
   output.line(
     view.self === null ? 'this mesh has no federation identity yet; create one with `robonet federation card`' : `this mesh is ${view.self.fingerprint}`,
   );
-  for (const { name, fingerprint, address } of view.applicants)
-    output.line(printable(`the mesh "${name}" (${fingerprint}) at ${address} asked to federate; to accept, run \`robonet federation add ${fingerprint}\``));
+  for (const { name, fingerprint } of view.applicants)
+    output.line(printable(`the mesh "${name}" (${fingerprint}) asked to federate; to accept, run \`robonet federation add ${fingerprint}\``));
   if (view.sites.length === 0) return undefined;
   const rows = view.sites.flatMap((site) => [
     siteRow(site),
@@ -38,18 +38,19 @@ export async function showFederation(invocation: Invocation, { output, signal }:
       '',
     ]),
   ]);
-  const headings = ['MESH', 'LINK', 'TRUST', 'CAPACITY', 'MAY USE HERE', 'WAITING'].map((heading) => ({ heading }));
+  const headings = ['MESH', 'LINK', 'TRUST', 'CAPACITY', 'ALLOWED HERE', 'QUEUED'].map((heading) => ({ heading }));
   output.line('', ...renderTable(headings, rows, output.palette.dim));
   return undefined;
 }
 
 function siteRow({ name, live, exports, waiting }: Site): readonly string[] {
   const trust = live === null ? '-' : `${live.score.toFixed(2)} (T${String(live.level)})`;
-  return [printable(name), lineWords(live), trust, capabilityWords(live?.capability ?? null), exports.join(', ') || 'nothing', String(waiting)];
+  const capacity = live === null || (!live.up && live.capability === null) ? '-' : capabilityWords(live.capability);
+  return [printable(name), linkWords(live), trust, capacity, exports.join(', ') || 'nothing', String(waiting)];
 }
 
-function lineWords(live: Site['live']): string {
-  if (live === null) return 'the gateway is unreachable';
+function linkWords(live: Site['live']): string {
+  if (live === null) return "unknown: this mesh's gateway node is unreachable";
   if (live.up) return `up${live.rttMs === null ? '' : `, ${live.rttMs.toFixed(0)} ms`}`;
   return `down for ${formatDuration(live.sinceMs)}: ${printable(live.why ?? 'unknown')}`;
 }
@@ -87,7 +88,19 @@ export async function addMesh(invocation: Invocation, context: VerbContext, righ
   const exports = rightsOf(invocation.text('allow') ?? '', rights);
   const client = clientFor(invocation);
   const card = await client.call('federation-read', { site: invocation.argument(0) ?? '' }, { signal: context.signal });
-  return change(client, { ...card, name: invocation.text('name') ?? card.name, exports }, invocation, context);
+  await change(client, { ...card, name: invocation.text('name') ?? card.name, exports }, invocation, context);
+  const isRequest = invocation.argument(0)?.toUpperCase() === card.fingerprint;
+  if (!isRequest && !invocation.flag('dryRun')) context.output.note(await otherOwnersStep(client, card.doors, context.signal));
+  return undefined;
+}
+
+async function otherOwnersStep(client: AgentClient, doors: readonly string[], signal: AbortSignal): Promise<string> {
+  const { self } = await client.call('federation', {}, { signal });
+  const step =
+    doors.length > 0 && self !== null
+      ? `runs \`robonet federation add ${self.fingerprint}\``
+      : "adds this mesh's card, which `robonet federation card --door HOST` prints";
+  return `The meshes connect once both have added each other: the other owner ${step}.`;
 }
 
 /** `robonet federation allow MESH RIGHTS`. */
@@ -104,17 +117,17 @@ async function change(
   invocation: Invocation,
   context: VerbContext,
 ): Promise<undefined> {
-  const may = site.exports.length === 0 ? 'use nothing here' : `use here: ${site.exports.join(', ')}`;
+  const rights = site.exports.length === 0 ? 'no rights in this mesh' : `these rights in this mesh: ${site.exports.join(', ')}`;
   if (invocation.flag('dryRun'))
     return dryRun(
       client,
       { kind: 'act', operation: 'federation-create', targets: [] },
       context,
-      printable(`let the mesh "${site.name}" (${fingerprint}) ${may}`),
+      printable(`federate with "${site.name}" (${fingerprint}) and give it ${rights}`),
     );
   await approved(client, await client.call('federation-add', site), context);
   context.output.document('federation-set', { name: site.name, fingerprint, exports: site.exports });
-  context.output.line(printable(`The mesh "${site.name}" (${fingerprint}) may ${may}.`));
+  context.output.line(printable(`The mesh "${site.name}" (${fingerprint}) has ${rights}.`));
   return undefined;
 }
 
@@ -181,15 +194,38 @@ function short({ id }: Pick<AskedAnswer, 'id'>): string {
   return id.slice(0, 8);
 }
 
-const REFUSALS: Readonly<Record<string, string>> = {
-  'not-exported': 'it does not allow this job',
-  'no-way': 'an intermediate mesh refused to forward it',
-  failed: 'none of its nodes could run it',
-  'unknown-outcome': 'it started, but the outcome is unknown; it will not be retried',
-};
+function refusalOf({ to, job, why }: AskedAnswer): Fault {
+  const [mesh, what] = [`the mesh "${printable(to.name)}"`, `the job "${printable(job)}"`];
+  const effect = 'The job did not run.';
+  switch (why ?? '') {
+    case 'not-exported':
+      return new Fault('RN-MESH-084', `${mesh} does not allow ${what}`, {
+        effect,
+        next: `Ask its owner to add the right ${printable(job)} with \`robonet federation allow\`.`,
+      });
+    case 'no-way':
+      return new Fault('RN-MESH-084', `an intermediate mesh refused to forward the request to ${mesh}`, {
+        effect,
+        next: 'Ask the owner of the intermediate mesh to give both meshes the right transit.',
+      });
+    case 'unknown-outcome':
+      return new Fault('RN-MESH-084', `${what} started in ${mesh}, but its outcome is unknown`, {
+        effect: 'The job may have run. It is not retried.',
+        next: 'Run it again if that is safe.',
+      });
+    default:
+      return new Fault(
+        'RN-MESH-084',
+        why === 'failed' ? `no node of ${mesh} could run ${what}` : `${mesh} refused ${what}: ${printable(why ?? 'no reason given')}`,
+        {
+          next: 'Ask its owner to check `robonet status`, then run it again.',
+        },
+      );
+  }
+}
 
 function say(asked: AskedAnswer, { output }: VerbContext): number | undefined {
-  if (asked.state === 'refused') throw new Fault('RN-MESH-084', printable(`${asked.to.name}, ${asked.job}: ${REFUSALS[asked.why ?? ''] ?? asked.why ?? ''}`));
+  if (asked.state === 'refused') throw refusalOf(asked);
   output.document('federation-result', { request: asked });
   if (asked.command !== null) {
     output.passOn('stdout', Buffer.from(asked.result ?? ''));
