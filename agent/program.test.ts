@@ -719,10 +719,11 @@ describe('join', () => {
   });
 
   it('without an invitation asks for approval and shows the fingerprint to compare', async () => {
-    view = { ...member, state: 'lobby', mesh: null };
-    const { err } = await robonet('join', 'home', '--expect', 'BBBB-BBBB-BBBB-BBBB');
+    view = { ...member, state: 'lobby', stateReason: 'waiting for approval to join the mesh "home"', mesh: null };
+    const { out, err } = await robonet('join', 'home', '--expect', 'BBBB-BBBB-BBBB-BBBB');
     expect(calls).toEqual([['join', { mode: 'request', mesh: 'home', expect: 'BBBB-BBBB-BBBB-BBBB', peers: [] }]]);
     expect(err).toContain('AAAA-AAAA-AAAA-AAAA');
+    expect(`${out}${err}`.match(/waiting for approval|lobby/g)).toEqual(['waiting for approval']);
   });
 
   it('says when the wait is over, with exit 75', async () => {

@@ -95,7 +95,7 @@ export const meshFaults = {
     title: 'several meshes were found',
     why: 'More than one mesh is on this LAN, and none was named.',
     effect: 'Nothing was sent to any of them.',
-    next: 'Run `robonet join MESH` with the name, tag or id.',
+    next: 'Run `robonet join MESH` with the name of your mesh, which `robonet status` shows on a member.',
     retry: 'never',
     exit: EXIT.usage,
   },

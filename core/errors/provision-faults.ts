@@ -231,7 +231,7 @@ export const provisionFaults = {
     title: 'nothing to undo',
     why: 'The host has no manifest from an earlier `provision` run.',
     effect: 'Nothing was changed on the host.',
-    next: 'If the agent there was installed by hand, remove it there with `robonet agent uninstall --purge`.',
+    next: 'To remove the agent, run `robonet leave` and `sudo robonet agent uninstall --purge` on that host.',
     retry: 'never',
     exit: EXIT.failed,
   },

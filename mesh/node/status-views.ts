@@ -99,10 +99,10 @@ export class StatusViews {
         : { state: 'refused', reason: this.#node.health.refused };
     const lobby = this.#deps.joining.lobbyMesh;
     if (joiner.lobby !== null && lobby !== null) {
-      const trust = lobby.firstUse ? `; trust on first use: compare ${lobby.member} with the member's own screen` : '';
-      return { state: 'lobby', reason: `waits for approval by the mesh "${lobby.name}" at the member ${lobby.member}${trust}` };
+      const trust = lobby.firstUse ? `; to be sure that this is your mesh, check that \`robonet node NAME\` on a member shows that fingerprint` : '';
+      return { state: 'lobby', reason: `waiting for approval to join the mesh "${lobby.name}" through its member ${lobby.member}${trust}` };
     }
-    return { state: 'joining', reason: joiner.refusal?.text ?? 'looks for a member of the mesh' };
+    return { state: 'joining', reason: joiner.refusal?.text ?? 'looking for a member of the mesh' };
   }
 
   #selfView(): NodeView {

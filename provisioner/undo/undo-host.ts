@@ -65,7 +65,9 @@ export async function undoHost(host: FleetHost, options: UndoOptions): Promise<H
     const facts = await inspect(root, options.signal);
     const { manifest } = facts;
     if (manifest === null)
-      throw new Fault('RN-PROV-029', `${host.label} has no manifest from \`provision\`${facts.agent === null ? ' and no agent' : ', but has an agent'}`);
+      throw facts.agent === null
+        ? new Fault('RN-PROV-029', `roboNet is not installed on ${host.label}`, { next: 'If you meant another host, name that one.' })
+        : new Fault('RN-PROV-029', `the agent on ${host.label} was not installed by \`provision\``);
     const paths = undoPaths(manifest);
     const departed = await options.inTurn(() => leaveMesh(root, facts, { ...options, report: (news) => options.report(host, news) }));
     if (options.dryRun) return { ...base(), kind: 'undo-planned', leaves: facts.agent?.running === true ? facts.agent.meshName : null, paths };

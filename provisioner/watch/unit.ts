@@ -7,9 +7,9 @@ export const PACKAGED_APPLIANCE = { unit: `/usr/lib/systemd/system/${APPLIANCE_U
 
 /** The unit that lets this `provision` watch. */
 export function applianceUnit(executable: string): string {
-  return `# This machine takes in others: \`robonet colonize on\`, \`robonet colonize off\`.
+  return `# Managed by \`robonet colonize on\`, \`robonet colonize off\`.
 [Unit]
-Description=roboNet appliance: makes members of new machines
+Description=roboNet automatic provisioning of new machines
 Documentation=man:provision(8)
 Wants=network-online.target
 After=network-online.target robonet.service

@@ -117,7 +117,7 @@ export const commands: readonly CommandGroup[] = [
         summary: 'join a mesh',
         description:
           'With an invitation (--token-file), this node is admitted immediately. Without one, it sends a join request and waits until someone compares its fingerprint and approves it.',
-        arguments: [{ form: '[mesh]', text: 'name, tag or ID of the mesh (default: the only one discovered)' }],
+        arguments: [{ form: '[mesh]', text: 'name or ID of the mesh (default: the only one discovered)' }],
         options: [
           { flags: '--token-file <file>', text: 'file with an invitation, - for standard input' },
           { flags: '--request', text: 'request approval (the default without an invitation)' },

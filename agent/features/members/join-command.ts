@@ -97,6 +97,7 @@ export async function joinMesh(invocation: Invocation, context: VerbContext): Pr
     stopNotes();
     if (status.state === 'lobby') sayFingerprint(status, context);
     if (waitMs !== undefined) status = await untilMember(client, waitMs, context);
+    if (status.state === 'lobby' && !output.json) return EXIT.ok;
     if (status.state === 'member')
       output.line(`Joined the mesh ${printable(status.mesh?.name ?? '')} as ${printable(status.self.name)} (${status.self.fingerprint}).`);
     printStatus(status, output);
@@ -146,10 +147,10 @@ function readToken(file: string): string {
 
 function sayFingerprint(status: StatusAnswer, { output }: VerbContext): void {
   output.note(
-    `This machine is waiting for approval. Its fingerprint is ${output.notePalette.bold(status.self.fingerprint)}`,
+    `This machine is ${printable(status.stateReason ?? 'waiting for approval')}.`,
+    `Its own fingerprint is ${output.notePalette.bold(status.self.fingerprint)}`,
     'On a member, compare it with `robonet requests`, then run `robonet approve ' + status.self.fingerprint + '`',
   );
-  if (status.stateReason !== null) output.note(printable(status.stateReason));
 }
 
 // Anything that takes longer than a second says what it is doing.
@@ -177,7 +178,7 @@ async function untilMember(client: AgentClient, waitMs: number, { output, signal
     const now = performance.now();
     if (now >= deadline) throw new Fault('RN-AGENT-016', `this node is not a member after ${formatDuration(waitMs)}: ${status.stateReason ?? status.state}`);
     if (now >= nextNote) {
-      output.note(`still waiting (${status.state}), ${formatDuration(deadline - now)} left`);
+      output.note(`still ${status.state === 'lobby' ? 'waiting for approval' : 'joining'}, ${formatDuration(deadline - now)} left`);
       nextNote = now + 5_000;
     }
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));

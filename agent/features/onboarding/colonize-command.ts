@@ -26,6 +26,8 @@ export async function showRole(invocation: Invocation, { output, signal }: VerbC
     ...(here === 'off' ? [] : [`command: provision --watch ${options ?? ''}`, '', ...reports]),
   ];
   output.line(...lines.map((line) => printable(line)));
+  if (here !== 'off' && reports.length === 0 && process.getuid?.() !== 0)
+    output.note('Its activity is in the system journal: run `sudo robonet colonize` to see it.');
   return undefined;
 }
 
@@ -43,7 +45,7 @@ export async function switchOn(invocation: Invocation, context: VerbContext): Pr
     await tryOptions(executable, words, signal);
   }
   if (await changed(steps, invocation, context, 'colonize on', 'this node already has the role with these options'))
-    output.line('This node now has the colonize role. Run `robonet colonize` to see its activity.');
+    output.line('This node now has the colonize role. Run `sudo robonet colonize` to see its activity.');
   return undefined;
 }
 

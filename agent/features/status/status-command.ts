@@ -43,7 +43,7 @@ export function printStatus(status: StatusAnswer, output: Output, overview: read
 
 function headline(status: StatusAnswer): string {
   const { mesh, self } = status;
-  if (mesh === null) return `${printable(self.name)} (${self.fingerprint}): ${status.state}`;
+  if (mesh === null) return `${printable(self.name)} (${self.fingerprint}): ${status.state === 'lobby' ? 'waiting for approval' : status.state}`;
   const up = status.nodes.filter((node) => node.self || node.liveness === 'up').length;
   const leader = status.nodes.find((node) => node.leader)?.name ?? 'none';
   const nodes = `${String(status.nodes.length)} node${status.nodes.length === 1 ? '' : 's'}, ${String(up)} online`;
