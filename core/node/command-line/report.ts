@@ -30,8 +30,8 @@ export function reportError(error: unknown, output: Output, program: string): Ex
   else {
     const paint = output.notePalette;
     output.complain(
-      // What a peer or a host said may be part of it.
-      `${program}: ${paint.bad(printable(report.message))}`,
+      // It may quote a peer or a host, so further lines are indented and cannot pass for the lines below.
+      `${program}: ${paint.bad(report.message.split('\n').map(printable).join('\n    '))}`,
       `  ${paint.dim('effect')}  ${printable(report.effect)}`,
       `  ${paint.dim('next')}    ${printable(report.next)}`,
       `  ${paint.dim('code')}    ${printable(report.code)}`,

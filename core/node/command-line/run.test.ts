@@ -42,6 +42,7 @@ const spec: ProgramSpec = {
       summary: 'fail with the words of a peer',
       run: () => Promise.reject(new Fault('RN-CLI-003', 'it said \u001b]0;owned\u0007\u009b2J', { next: 'run \u202etxt' })),
     },
+    { name: 'mistakes', summary: 'fail with two lines', run: () => Promise.reject(new Fault('RN-CLI-003', 'a:1:1: one\na:2:1: two')) },
     { name: 'crash', summary: 'fail with a bug', run: () => Promise.reject(new TypeError('x is not a function')) },
     {
       name: 'wait',
@@ -174,6 +175,10 @@ describe('a program', () => {
     const { out } = await run('repeat --json');
     expect(out).not.toMatch(/[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u202e]/u);
     expect(JSON.parse(out)).toMatchObject({ error: { message: 'it said \u001b]0;owned\u0007\u009b2J' } });
+  });
+
+  it('prints each line of a message on its own, indented', async () => {
+    expect((await run('mistakes')).err).toContain('sample: a:1:1: one\n    a:2:1: two\n  effect');
   });
 
   it('prints a fault with effect, next step and code, and exits as the catalogue says', async () => {
