@@ -34,7 +34,7 @@ export async function doctor(invocation: Invocation, context: VerbContext): Prom
   ];
   const paint = context.output.palette;
   const mark = { ok: paint.good('ok     '), note: paint.dim('note   '), problem: paint.bad('problem') };
-  context.output.line(...findings.map(({ subject, state, text }) => `${mark[state]}  ${subject}: ${text}`));
+  context.output.line(...findings.map(({ subject, state, text }) => `${mark[state]}  ${subject === 'sponsor' ? 'mesh' : subject}: ${text}`));
   context.output.document('doctor', { findings });
   return findings.some((finding) => finding.state === 'problem') ? EXIT.failed : EXIT.ok;
 }
@@ -108,6 +108,6 @@ async function sponsor(): Promise<readonly Finding[]> {
     return [{ subject: 'sponsor', state: 'ok', text: `the agent here is a member of ${found.meshName}` }];
   } catch (error) {
     if (!isFault(error)) throw error;
-    return [{ subject: 'sponsor', state: 'note', text: `${error.message}; use --via HOST or --found NAME` }];
+    return [{ subject: 'sponsor', state: 'note', text: `${error.message}; run \`sudo robonet init NAME\`, or use --via HOST or --found NAME` }];
   }
 }

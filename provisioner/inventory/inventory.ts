@@ -86,7 +86,7 @@ function select(inventory: Inventory, limit: string): readonly DeclaredHost[] {
   const terms = limit.split(/,|:(?=[!&])/).map((typed) => {
     const [, operator = '', pattern = ''] = /^([!&]?)(.*)$/.exec(typed.trim()) ?? [];
     const matches = (name: string): boolean => name === pattern || (pattern.includes('*') && posix.matchesGlob(name, pattern));
-    const hosts = new Set(all.filter((host) => [host.name, ...inventory.groupsOf(host)].some(matches)));
+    const hosts = new Set(all.filter((host) => [host.name, host.name.replace(/^.*@/, ''), ...inventory.groupsOf(host)].some(matches)));
     if (hosts.size === 0 && !inventory.groups.has(pattern))
       inventory.report(START, `--limit: "${pattern}" matches no host or group; the groups are ${[...inventory.groups.keys()].join(', ')}`);
     return { operator, hosts };

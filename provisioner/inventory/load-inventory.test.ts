@@ -114,7 +114,8 @@ it('selects hosts and groups, and refuses a misspelt exclusion', () => {
   const labels = (limit: string) => loadInventory(site(ini), limit).map(({ label }) => label);
   expect(labels('garden,&printers,!shed')).toEqual(['pi10']);
   expect(labels('ungrouped,pi0*')).toEqual(['lone.local', 'pi08']);
-  expect(() => labels('!shde')).toThrow('matches no host');
+  expect(() => labels('!shde')).toThrow(/^--limit: "shde" matches no host/);
+  expect(loadInventory(site('pi@pi[1:3].local'), '!pi2.local').map(({ host }) => host)).toEqual(['pi1.local', 'pi3.local']);
 });
 
 it('resolves paths and references to variables', () => {

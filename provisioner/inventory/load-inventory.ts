@@ -12,7 +12,11 @@ const EXTENSIONS = ['', '.yml', '.yaml', '.json'];
 
 export function loadInventory(file: string, limit?: string): readonly InventoryHost[] {
   const result = parseInventory(read(file), { limit, variableFiles: (name) => (file === '-' ? [] : variableFiles(join(dirname(file), name))) });
-  if (result.kind === 'problems') throw new Fault('RN-PROV-027', formatProblems(file, result.problems).replaceAll('\n', '\n  '));
+  if (result.kind === 'problems') {
+    if (result.problems.every(({ text }) => text.startsWith('--limit')))
+      throw new Fault('RN-PROV-027', result.problems.map(({ text }) => text).join('\n'), { next: `Give --limit the names of hosts or groups in ${file}.` });
+    throw new Fault('RN-PROV-027', formatProblems(file, result.problems));
+  }
   const secret = (path: string | null): string | null => (path === null || path === '-' ? path : resolveFrom(file, path));
   return result.hosts.map((host) => ({
     ...host,

@@ -42,11 +42,13 @@ export class Sponsor {
     options: { readonly program?: string; readonly address?: string | null; readonly known?: readonly KnownMember[] } = {},
   ): Promise<Sponsor> {
     const program = options.program ?? 'robonet';
-    const reply = readReply(await session.run({ argv: [program, 'status', '--json'], timeoutMs: 30_000 }), statusSchema);
-    if (reply.kind === 'refused') throw new Fault('RN-PROV-022', `no usable agent answers on ${session.where}: ${reply.message}`);
+    const result = await session.run({ argv: [program, 'status', '--json'], timeoutMs: 30_000 });
+    if (result.exitCode === 127) throw new Fault('RN-PROV-022', `${session.where} cannot invite hosts: roboNet is not installed on it`);
+    const reply = readReply(result, statusSchema);
+    if (reply.kind === 'refused') throw new Fault('RN-PROV-022', `${session.where} cannot invite hosts: ${reply.message}`);
     const { state, mesh, self } = reply.value;
     if (mesh === null || (state !== 'member' && state !== 'contested'))
-      throw new Fault('RN-PROV-022', `the agent on ${session.where} is ${state}, not a member of a mesh`);
+      throw new Fault('RN-PROV-022', `${session.where} cannot invite hosts: it is not a member of a mesh`);
     const port = /:(\d{1,5})$/.exec(self.address ?? '')?.[1] ?? '7411';
     // With a saved context, the local command line answers for a remote member.
     const remote = options.known?.some(({ aid }) => aid === self.aid) === true ? parseAddress(self.address ?? '', Number(port))?.host : undefined;
