@@ -55,6 +55,21 @@ describe('TASK-08: a high-risk command in a mesh of several voters', () => {
       expect(view(node, request).outcomes.map(({ name, result }) => `${name} ${result}`)).toEqual(['node-4 done', 'node-2 done', 'node-5 done']);
   });
 
+  test('a node that has just returned can ask before its log has caught up', () => {
+    const world = new World(crypto);
+    const nodes = meshOfNodes(world, 4, 3);
+    const [one, , , four] = nodes;
+    for (const node of nodes) node.onCall = () => new Uint8Array(0);
+    world.kill(four!);
+    const missed = ask(world, one!, drill('node-2'));
+    world.runUntil(() => view(one!, missed).phase === 'done', 20_000);
+    world.start(four!);
+    while (!four!.swarm!.status().nodes.some(({ self, liveness }) => !self && liveness === 'up')) world.run(1);
+    expect(four!.swarm!.request(missed)).toBeUndefined();
+    const request = ask(world, four!, drill('node-3'));
+    world.runUntil(() => view(one!, request).phase === 'done', 20_000);
+  });
+
   test('one veto and nothing runs anywhere; whoever asked can take it back', () => {
     const world = new World(crypto);
     const nodes = meshOfNodes(world, 3, 3);
