@@ -108,15 +108,15 @@ describe('the ledger folded into the registry', () => {
     const before = foundRegistry(mesh);
     const rules: readonly (readonly [LedgerChange, string])[] = [
       [{ kind: 'genesis', genesis: mesh.bytes }, 'a mesh has one genesis'],
-      [{ kind: 'admit', record: record('ada') }, 'is a member already'],
+      [{ kind: 'admit', record: record('ada') }, 'is already a member'],
       [{ kind: 'admit', record: record('bob', { meshId: bytesFor('other', 32) }) }, 'is that of another mesh'],
       [{ kind: 'admit', record: record('bob', { voter: aidOf('bob') }, identityOf('bob').signKey) }, 'not signed by a voter'],
       [{ kind: 'admit', record: record('bob', {}, identityOf('bob').signKey) }, 'does not bear the signature'],
-      [{ kind: 'admit', record: record('bob', { way: { kind: 'open' }, role: 'quarantine' }) }, 'admits nobody unseen'],
+      [{ kind: 'admit', record: record('bob', { way: { kind: 'open' }, role: 'quarantine' }) }, 'admitted only to quarantine'],
       [{ kind: 'admit', record: record('bob', { way: { kind: 'genesis' } }) }, 'is not a founder'],
       [{ kind: 'admit', record: record('bob', { way: { kind: 'token', tokenId: bytesFor('no', 8) } }) }, 'there is no invitation'],
       [{ kind: 'token-revoke', tokenId: bytesFor('no', 8), by: aidOf('ada') }, 'there is no invitation'],
-      [{ kind: 'suspend', aid: aidOf('ada'), other: aidOf('bob'), tokenId: bytesFor('no', 8) }, 'a voter is not suspended'],
+      [{ kind: 'suspend', aid: aidOf('ada'), other: aidOf('bob'), tokenId: bytesFor('no', 8) }, 'a voter cannot be suspended'],
       [{ kind: 'confirm', aid: aidOf('ada'), by: aidOf('ada') }, 'is not suspended'],
       [{ kind: 'remove', aid: aidOf('bob'), how: 'leave', by: aidOf('bob') }, 'is not a member'],
       [{ kind: 'rename', aid: aidOf('ada'), name: 'ada' }, 'is called ada already'],

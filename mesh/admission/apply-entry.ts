@@ -180,7 +180,7 @@ function applyChange(crypto: CryptoPort, registry: Registry, change: LedgerChang
     case 'suspend': {
       const suspended = { other: change.other, tokenId: change.tokenId, since: entry.at };
       return onMember(registry, change.aid, 'suspended', (member) =>
-        member.voter ? 'a voter is not suspended' : member.suspended === null ? { ...member, suspended } : 'it is suspended already',
+        member.voter ? 'a voter cannot be suspended' : member.suspended === null ? { ...member, suspended } : 'it is already suspended',
       );
     }
     case 'confirm':
@@ -245,7 +245,7 @@ function applyToken(registry: Registry, change: TokenChange, at: Millis): Applie
 function applyRevocation(registry: Registry, tokenId: Uint8Array, at: Millis): Applied | string {
   const token = tokenOf(registry, tokenId);
   if (token === undefined) return `there is no invitation ${hex(tokenId)}`;
-  if (token.revokedAt !== null) return `invitation ${token.text} is revoked already`;
+  if (token.revokedAt !== null) return `invitation ${token.text} is already revoked`;
   const revoked = { ...token, revokedAt: at };
   return { registry: withToken(registry, revoked), effect: { kind: 'token-revoked', token: revoked } };
 }
@@ -260,14 +260,14 @@ function applyAdmission(registry: Registry, record: MembershipRecord, bytes: Uin
     const member = { ...present, record: bytes };
     return { registry: withMember(registry, member), effect: { kind: 'admitted', member } };
   }
-  if (present !== undefined) return `${fingerprint} is a member already`;
+  if (present !== undefined) return `${fingerprint} is already a member`;
   const removal = removalOf(registry, aid);
   if (removal !== undefined) return `${fingerprint} ${removalWords(removal)} and is never admitted again`;
   if (registry.members.size >= LIMITS.membersMax) return `the mesh has ${registry.members.size} members; ${LIMITS.membersMax} are allowed`;
   if (registry.members.size + registry.removed.size >= LIMITS.identitiesMax)
     return `the mesh has had ${LIMITS.identitiesMax} members in all; no more are allowed`;
   if (registry.admission === 'closed') return 'the mesh is closed';
-  if (way.kind === 'open' && (registry.admission !== 'open' || record.role !== 'quarantine')) return 'the mesh admits nobody unseen beyond quarantine';
+  if (way.kind === 'open' && (registry.admission !== 'open' || record.role !== 'quarantine')) return 'an unverified machine can be admitted only to quarantine';
   let admitting = registry;
   if (way.kind === 'token') {
     const token = tokenOf(registry, way.tokenId);
@@ -324,9 +324,9 @@ type Removal = Pick<RemovedIdentity, 'aid' | 'how' | 'successor' | 'by'>;
 function applyRemoval(registry: Registry, { aid, how, successor, by }: Removal, entry: CommittedEntry): Applied | string {
   const member = memberOf(registry, aid);
   if (member === undefined) return `${fingerprintOf(aid)} is not a member`;
-  if (how === 'leave' && !bytesEqual(by, aid)) return 'nobody leaves for another';
-  if (how !== 'leave' && member.voter) return `a voter is not ${how === 'close' ? 'closed' : 'forgotten'} while it is the one that decides`;
-  if (successor !== null && bytesEqual(successor, aid)) return 'nobody succeeds itself';
+  if (how === 'leave' && !bytesEqual(by, aid)) return 'only the node itself can leave';
+  if (how !== 'leave' && member.voter) return `a node cannot be ${how === 'close' ? 'closed' : 'forgotten'} while it is a voter`;
+  if (successor !== null && bytesEqual(successor, aid)) return 'a node cannot replace itself';
   const removed: RemovedIdentity = {
     aid: member.aid,
     fingerprint: member.fingerprint,
@@ -349,8 +349,8 @@ function applyBan(registry: Registry, change: BanChange, entry: CommittedEntry):
   const member = memberOf(registry, aid) ?? null;
   const before = removalOf(registry, aid);
   const fingerprint = fingerprintOf(aid);
-  if (before?.how === 'bar') return `${fingerprint} is barred already`;
-  if (member?.voter === true) return 'a voter is not barred while it is the one that decides';
+  if (before?.how === 'bar') return `${fingerprint} is already banned`;
+  if (member?.voter === true) return 'a node cannot be banned while it is a voter';
   if (cause === 'equivocation' && evidence === null) return 'a conviction names its proof';
   if (member === null && before === undefined && registry.members.size + registry.removed.size >= LIMITS.identitiesMax)
     return `the mesh has had ${LIMITS.identitiesMax} members in all; no more are remembered`;
@@ -375,7 +375,7 @@ function applyBan(registry: Registry, change: BanChange, entry: CommittedEntry):
 function applyUnban(registry: Registry, aid: Aid): Applied | string {
   const barred = removalOf(registry, aid);
   if (barred?.bar == null) return `${fingerprintOf(aid)} is not barred`;
-  if (barred.bar.cause === 'equivocation') return `${barred.name} was convicted by its own signatures; that is for ever, it needs a new identity`;
+  if (barred.bar.cause === 'equivocation') return `${barred.name} signed conflicting statements, so the ban is permanent; it needs a new identity`;
   const removed = new Map(registry.removed);
   removed.delete(aidText(aid));
   const { former } = barred.bar;

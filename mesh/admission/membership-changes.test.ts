@@ -49,7 +49,7 @@ describe('promotion out of quarantine', () => {
 });
 
 describe('leaving and being forgotten', () => {
-  test('A-46: a member leaves by itself, or a member forgets it; nobody leaves for another', () => {
+  test('A-46: a member leaves by itself, or a member forgets it; only the node itself can leave', () => {
     const home = new TestMesh();
     home.join('bob');
     home.join('cy');
@@ -57,7 +57,10 @@ describe('leaving and being forgotten', () => {
     expect(decideRemoval(home.registry, aidOf('bob'), aidOf('cy'))).toMatchObject({ kind: 'remove', change: { how: 'forget' } });
     expect(decideRemoval(home.registry, aidOf('bob'), aidOf('eve')).kind).toBe('refuse');
     expect(decideRemoval(home.registry, aidOf('eve'), aidOf('ada')).kind).toBe('refuse');
-    expect(home.commit({ kind: 'remove', aid: aidOf('bob'), how: 'leave', by: aidOf('cy') })).toMatchObject({ kind: 'void', why: 'nobody leaves for another' });
+    expect(home.commit({ kind: 'remove', aid: aidOf('bob'), how: 'leave', by: aidOf('cy') })).toMatchObject({
+      kind: 'void',
+      why: 'only the node itself can leave',
+    });
   });
 
   test('A-46: a voter is forgotten by nobody; when the last one leaves that is said beforehand', () => {

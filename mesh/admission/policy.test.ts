@@ -68,7 +68,7 @@ describe('admission by token', () => {
     expect(decision.alarm!.text).toContain(fingerprintOf(aidOf('eve')));
   });
 
-  test('A-10: a first user below T2 is suspended until a person confirms it; later it is only reported', () => {
+  test('A-10: a first user below T2 is suspended until an operator approves it; later it is only reported', () => {
     for (const level of [0, 1, 2, 3, 4] as const) {
       const home = new TestMesh();
       const { token } = home.invite();

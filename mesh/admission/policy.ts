@@ -108,7 +108,7 @@ export function decideAdmission(applicant: Applicant, circumstances: Circumstanc
     return refuse('MESH_MISMATCH', `${fingerprint} looks for mesh ${hex(wanted)}, this is ${hex(registry.mesh.tag)}`);
   const removal = removalOf(registry, aid);
   if (removal !== undefined)
-    return refuse('IDENTITY_BARRED', `${fingerprint} (${removal.name}) ${removalWords(removal)}; an identity is never admitted twice, it needs a new one`);
+    return refuse('IDENTITY_BARRED', `${fingerprint} (${removal.name}) ${removalWords(removal)}; it needs a new identity to join again`);
   const machine = bannedMachine(registry, established.binding);
   if (machine !== undefined) return refuse('IDENTITY_BARRED', `${fingerprint} runs on the machine of ${machine.name}, which ${removalWords(machine)}`);
   const member = memberOf(registry, aid);
@@ -117,7 +117,7 @@ export function decideAdmission(applicant: Applicant, circumstances: Circumstanc
     return refuse('NOT_PERMITTED', `${fingerprint} is an identity of kind ${established.identityKind}; only nodes are admitted`);
   if (registry.members.size >= LIMITS.membersMax)
     return refuse('NOT_PERMITTED', `the mesh has ${registry.members.size} members; ${LIMITS.membersMax} are allowed`);
-  if (approach.kind === 'member') return refuse('NOT_PERMITTED', `${fingerprint} is not a member; it has to ask for admission`);
+  if (approach.kind === 'member') return refuse('NOT_PERMITTED', `${fingerprint} is not a member; it must join first`);
   if (registry.admission === 'closed') return refuse('NOT_PERMITTED', 'the mesh is closed: it admits no new machines');
   return approach.kind === 'token' ? byToken(applicant, approach.tokenId, circumstances) : byRequest(applicant, circumstances);
 }
@@ -169,7 +169,7 @@ function byRequest(applicant: Applicant, { registry, lobby, now }: Circumstances
       if (standing.kind === 'approved' && standing.entry.approvedBy !== null)
         return admit(applicant, registry, lesserRole(applicant.role, 'member'), { kind: 'approval', by: standing.entry.approvedBy });
       if (standing.kind === 'denied')
-        return { ...refuse('APPROVAL_DENIED', `a person has denied this request: ${standing.reason}`), retryAfterMs: standing.retryAfterMs };
+        return { ...refuse('APPROVAL_DENIED', `an operator denied this request: ${standing.reason}`), retryAfterMs: standing.retryAfterMs };
       if (standing.kind === 'full')
         return { ...refuse('LOBBY_FULL', `${LIMITS.lobbyEntriesMax} machines already wait for approval`), retryAfterMs: standing.retryAfterMs };
       return { kind: 'lobby' };
@@ -192,7 +192,7 @@ function reuseAlarm(token: TokenState, second: Aid, { registry, levelOf }: Circu
   const member = memberOf(registry, first);
   const suspends = member !== undefined && !member.voter && member.suspended === null && member.admission !== 'verified' && levelOf(first) < 2;
   const what = suspends
-    ? `${member.name} (${fingerprintOf(first)}) is suspended until a person confirms it`
+    ? `${member.name} (${fingerprintOf(first)}) is suspended until an operator approves it`
     : `${member?.name ?? 'the first'} (${fingerprintOf(first)}) ${(member?.suspended ?? null) === null ? 'stays as it is' : 'is suspended already'}`;
   return {
     code: 'TOKEN_REUSED',
@@ -200,7 +200,7 @@ function reuseAlarm(token: TokenState, second: Aid, { registry, levelOf }: Circu
     first,
     second,
     suspend: suspends ? { kind: 'suspend', aid: first, other: second, tokenId: token.tokenId } : null,
-    text: `invitation ${token.text} was used by ${fingerprintOf(first)} and shown again by ${fingerprintOf(second)}; one of the two is not whom it was made for; ${what}`,
+    text: `invitation ${token.text} was used by ${fingerprintOf(first)} and shown again by ${fingerprintOf(second)}; it was meant for only one of them; ${what}`,
   };
 }
 

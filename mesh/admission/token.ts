@@ -80,7 +80,7 @@ export function parseToken(pasted: string): TokenOutcome {
     return bad('too-long', null, `a text of ${end} characters is longer than an invitation can be (${LIMITS.tokenCharactersMax})`);
   const version = /^(rnj\d{1,4})\./.exec(text)?.[1];
   const truncated = (): TokenOutcome => bad('truncated', end, `the invitation ends too early, after ${end} characters; copy all of it`);
-  if (version === undefined) return PREFIX.startsWith(text) ? truncated() : bad('no-token', 0, `this is no invitation: invitations begin with "${PREFIX}"`);
+  if (version === undefined) return PREFIX.startsWith(text) ? truncated() : bad('no-token', 0, `this is not an invitation: invitations begin with "${PREFIX}"`);
   if (version !== VERSION)
     return bad('other-version', 0, `the invitation has version ${version}, this agent reads ${VERSION}; update the older of the two agents`);
   const encoded = text.slice(PREFIX.length);
@@ -120,7 +120,7 @@ function readToken(fields: Fields): Token {
     hardware: fields.optional('hw', (present) => present.text('hw', LIMITS.tokenTextCharactersMax)) ?? null,
     peers: fields.optional('a', (present) => readPeers(present)) ?? [],
   };
-  fields.require(meshNameFault(token.meshName) === undefined, 'the name of the mesh is none');
+  fields.require(meshNameFault(token.meshName) === undefined, 'the mesh name is invalid');
   return token;
 }
 

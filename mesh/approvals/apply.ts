@@ -123,12 +123,13 @@ export function requestFault(
 ): string | undefined {
   const operation = operationOf(order.operation);
   const voters = electorate.voters.length;
-  if (operation === undefined || (operation.since ?? 1) > (electorate.version ?? 1)) return `${order.operation} is no command that is approved`;
+  if (operation === undefined || (operation.since ?? 1) > (electorate.version ?? 1))
+    return `${order.operation} is not a high-risk command in this mesh version`;
   if (!bytesEqual(request.meshId, electorate.meshId)) return 'it is a request of another mesh';
   if (approvals.requests.has(hex(request.id))) return `request ${requestText(request.id)} was seen before`;
   if (approvals.replayFloor > 0 && request.notAfterIndex <= approvals.replayFloor) return `request ${requestText(request.id)} is too old`;
   if (!verifyRequest(crypto, electorate.keyOf(request.initiator), request)) return `${fingerprintOf(request.initiator)} is no member that has signed it`;
-  if (electorate.keyOf(request.host) === undefined) return `${fingerprintOf(request.host)}, where it was asked, is no member`;
+  if (electorate.keyOf(request.host) === undefined) return `${fingerprintOf(request.host)}, where the request was made, is not a member`;
   if (request.notAfterIndex < index || request.notAfterIndex > index + validityEntries(electorate))
     return `it is good up to entry ${request.notAfterIndex}; here that can be ${index} to ${index + validityEntries(electorate)}`;
   if (operation.targets === 'some' ? order.targets.length === 0 : order.targets.length > 0)

@@ -83,7 +83,7 @@ export const CERTIFICATE_CHECKS: readonly CertificateCheck[] = [
   {
     rule: 'Q-1',
     code: 'other-mesh',
-    fault: ({ request, electorate }) => (bytesEqual(request.meshId, electorate.meshId) ? undefined : 'the request is one of another mesh'),
+    fault: ({ request, electorate }) => (bytesEqual(request.meshId, electorate.meshId) ? undefined : 'the request belongs to another mesh'),
   },
   {
     rule: 'Q-2',
@@ -163,7 +163,7 @@ export const CERTIFICATE_CHECKS: readonly CertificateCheck[] = [
     fault: ({ crypto, request, electorate }) =>
       verifyRequest(crypto, electorate.keyOf(request.initiator), request)
         ? undefined
-        : `${fingerprintOf(request.initiator)} is no member that has signed this request`,
+        : `${fingerprintOf(request.initiator)} is not a member, or its signature on the request is invalid`,
   },
 ];
 

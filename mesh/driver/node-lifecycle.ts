@@ -98,7 +98,7 @@ export class NodeLifecycle {
     if (!this.#running || this.#failed) return this.#close();
     this.loop.input({ kind: 'give-way' });
     this.loop.input({ kind: 'stop' });
-    this.events.record('NODE_STOPPED', 'info', 'stops in an orderly way');
+    this.events.record('NODE_STOPPED', 'info', 'is shutting down');
     this.#running = false;
     await this.loop.pool.drain();
     await this.#close();

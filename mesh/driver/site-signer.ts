@@ -62,7 +62,7 @@ export class SiteSigner {
   }
 
   #mustLead(from: string): void {
-    if (!this.#port.nodes().some(({ aid, leader }) => leader && aid === from)) throw new Fault('RN-MESH-081', 'only whoever leads the mesh speaks for it');
+    if (!this.#port.nodes().some(({ aid, leader }) => leader && aid === from)) throw new Fault('RN-MESH-081', 'only the leader can sign for the mesh');
   }
 
   // ---- at the leader -------------------------------------------------------------------------------------------------

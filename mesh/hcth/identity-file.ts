@@ -98,7 +98,7 @@ export function openIdentity(crypto: CryptoPort, file: Uint8Array, binding: Hard
     return { kind: 'wrong-hardware', aid: cover.aid, sealedFor: cover.kind, changed: changedFacts(crypto, cover, binding) };
   }
   const plaintext = crypto.open(fileKey(crypto, binding, cover.aid), nonce, concat(SEAL, coverBytes), sealed);
-  if (plaintext === undefined) return corrupt('its seal does not fit, although this is the machine it was made on');
+  if (plaintext === undefined) return corrupt('it cannot be decrypted, although it was made on this machine');
   return openSecrets(crypto, cover.aid, plaintext);
 }
 

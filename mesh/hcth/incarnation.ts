@@ -85,7 +85,7 @@ export function decideStart(input: {
 
 function startAt(incarnation: number, why: StartReason, degraded: boolean): StartDecision {
   if (incarnation > LIMITS.incarnationMax)
-    return { kind: 'refuse', why: `incarnation ${incarnation} exceeds ${LIMITS.incarnationMax}; the identity is worn out and must be replaced` };
+    return { kind: 'refuse', why: `incarnation ${incarnation} exceeds ${LIMITS.incarnationMax}; the identity must be replaced` };
   return { kind: 'start', incarnation, why, degraded };
 }
 

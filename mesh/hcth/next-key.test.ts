@@ -116,7 +116,7 @@ describe('an identity document', () => {
   });
 
   test.each([
-    ['another type', { type: 'robonet-token' }, 'not an identity document'],
+    ['another type', { type: 'robonet-token' }, 'not a roboNet identity document'],
     ['another version', { v: 2 }, 'another version'],
     ['no log', { establishment: [] }, 'missing or malformed'],
     ['a log cut short in a signature', { establishment: [{ body: 'AA', sig: 'AA' }] }, 'missing or malformed'],
@@ -131,6 +131,6 @@ describe('an identity document', () => {
   });
 
   test('H-64: anything but an object is refused', () => {
-    for (const value of [null, 7, 'x', [], undefined]) expect(readIdentityDocument(crypto, value)).toContain('not an identity document');
+    for (const value of [null, 7, 'x', [], undefined]) expect(readIdentityDocument(crypto, value)).toContain('not a roboNet identity document');
   });
 });

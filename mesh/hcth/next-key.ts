@@ -49,7 +49,7 @@ export function nextKeyText(crypto: CryptoPort, aid: Aid, rotation: number, seed
  */
 export function parseNextKey(crypto: CryptoPort, text: string): NextKeyReading {
   const bad = (why: string): NextKeyReading => ({ kind: 'bad', why });
-  if (text.length > NEXT_KEY_CHARACTERS_MAX) return bad(`a text of ${text.length} characters is no next key`);
+  if (text.length > NEXT_KEY_CHARACTERS_MAX) return bad(`a text of ${text.length} characters is too long for a next key`);
   const spoken = text
     .split('\n')
     .filter((line) => !line.trimStart().startsWith('#'))
@@ -65,9 +65,9 @@ export function parseNextKey(crypto: CryptoPort, text: string): NextKeyReading {
     .replaceAll('8', 'b');
   if (characters.length !== CHARACTERS) return bad(`it has ${characters.length} characters after ${NEXT_KEY_PREFIX}, and ${CHARACTERS} are needed`);
   const bytes = fromBase32(characters);
-  if (bytes?.length !== BYTES) return bad('it holds a character that no next key has');
+  if (bytes?.length !== BYTES) return bad('it contains an invalid character');
   const content = bytes.subarray(0, BYTES - CHECKSUM_BYTES);
-  if (!bytesEqual(bytes.subarray(BYTES - CHECKSUM_BYTES), checksum(crypto, content))) return bad('its checksum does not fit: some character is wrong');
+  if (!bytesEqual(bytes.subarray(BYTES - CHECKSUM_BYTES), checksum(crypto, content))) return bad('its checksum is wrong: a character was mistyped');
   return {
     kind: 'key',
     key: { rotation: content[0] ?? 0, aidPrefix: content.slice(1, 1 + PREFIX_BYTES), seed: content.slice(1 + PREFIX_BYTES) },

@@ -34,8 +34,8 @@ export interface PastDamage {
 const KINDS = ['unreadable', 'edited', 'dropped', 'reordered', 'lost'] as const;
 
 const WORDS: Readonly<Record<DamageKind, string>> = {
-  unreadable: 'cannot be read (its checksum does not hold)',
-  edited: 'was edited (its checksum holds, its signature does not)',
+  unreadable: 'cannot be read (its checksum is wrong)',
+  edited: 'was edited (valid checksum, invalid signature)',
   dropped: 'was dropped (the entries around it name it)',
   reordered: 'stands in the wrong place (the entries around it name another order)',
   lost: 'was lost with the end of it, and was given back',

@@ -128,7 +128,7 @@ export const RESUME_TABLE: readonly ResumeRow[] = [
     when: { incarnation: ['newer'] },
     class: 'B0',
     action: { kind: 'continue', verdict: 'restart', receive: 'genesis' },
-    meaning: 'it restarted in good order',
+    meaning: 'it restarted cleanly',
   },
   {
     case: 'new',

@@ -64,8 +64,8 @@ export function auditLog(crypto: CryptoPort, records: readonly Uint8Array[]): Au
       ledger = foundLedger(verdict.mesh);
       keys = new VoterLog(crypto, verdict.mesh.founders);
     }
-    if (entry.index !== index || !bytesEqual(entry.previous, head)) return broken('it does not continue the entry before: something was cut out or put in');
-    if (!verifyEntry(crypto, keys.keyInWhole(entry), sealed)) return broken('it does not bear the signature of a voter: it was edited');
+    if (entry.index !== index || !bytesEqual(entry.previous, head)) return broken('it does not follow the previous entry: entries were removed or inserted');
+    if (!verifyEntry(crypto, keys.keyInWhole(entry), sealed)) return broken('it has no valid signature of a voter: it was edited');
     keys.took(entry);
     head = sealed.digest;
     last = index;
@@ -96,10 +96,10 @@ function openSnapshot(
     return typeof found === 'string' ? found : found.keys;
   };
   const judged = judgeSnapshot({ crypto, mesh: mesh.id, proofEntriesMax: RAFT_LIMITS.proofEntriesMax, lineage }, packed);
-  if (typeof judged === 'string') return `the snapshot does not hold: ${judged}`;
+  if (typeof judged === 'string') return `the snapshot is invalid: ${judged}`;
   const { content, keys, stored } = judged;
   let ledger = decodeLedger(mesh, content.state);
-  if (ledger?.halted !== null) return 'the snapshot is of another version of this program';
+  if (ledger?.halted !== null) return 'the snapshot was written by another version of roboNet';
   for (const sealed of stored.proof) ledger = applyToLedger(crypto, ledger, sealed.entry).ledger;
   const end = stored.proof.at(-1);
   return { ledger, keys, kept: keptIn(crypto, stored), head: end?.digest ?? content.base.digest, last: end?.entry.index ?? content.base.index };

@@ -169,5 +169,5 @@ test('C-62: a leader gets no voter into quarantine by writing it down as a learn
   const mesh = meshWithGuest(THREE);
   const suspend = (name: string): string => mesh.decide({ kind: 'suspend', aid: aidOf(name), other: aidOf('eve'), tokenId: bytesFor('token', 8) });
   mesh.vote(['ada', 'bob'], ['cy']);
-  expect([suspend('cy'), suspend('dee')]).toEqual(['void: a voter is not suspended', 'suspended']);
+  expect([suspend('cy'), suspend('dee')]).toEqual(['void: a voter cannot be suspended', 'suspended']);
 });

@@ -154,7 +154,7 @@ function applyOwn(crypto: CryptoPort, ledger: Ledger, entry: LedgerEntry): Carri
     effect: { kind: 'void', change: kind, why },
   });
   // By the vote that was approved, not by the configuration: that a leader writes alone (C-62).
-  if (change?.kind === 'suspend' && approvers.granted.has(aidText(change.aid))) return refused(change.kind, 'a voter is not suspended');
+  if (change?.kind === 'suspend' && approvers.granted.has(aidText(change.aid))) return refused(change.kind, 'a voter cannot be suspended');
   const operation = change === undefined || approvers.heard.size <= 1 ? null : governedAs(change);
   if (change !== undefined && operation !== null) {
     const voters = electorateOf(ledger).voters.length;

@@ -24,12 +24,12 @@ export function repaired(
   entry: { readonly index: number; readonly body: Uint8Array; readonly at: Millis },
 ): Repaired | string {
   const heir = openRepair(crypto, entry.body)?.heir;
-  if (heir === undefined) return 'the keys of who repairs do not fit into an entry';
+  if (heir === undefined) return "the repairing node's keys do not fit into a log entry";
   const seal = decideSeal(before.registry, heir);
   const sealed = seal === undefined ? before : sealRotations(crypto, before.registry, heir.aid, seal.events, entry.at);
   if (typeof sealed === 'string') return sealed;
   const member = memberOf(sealed.registry, heir.aid);
-  if (member === undefined || !bytesEqual(member.establishment, heir.head)) return 'who repairs is no member, or not with these keys';
+  if (member === undefined || !bytesEqual(member.establishment, heir.head)) return 'the repairing node is not a member, or has other keys';
   const role = effectiveRole(member);
   if (role !== 'member' && role !== 'voter') return `${member.name} is ${role} and cannot vote`;
   const { text } = member;

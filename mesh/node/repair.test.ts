@@ -246,7 +246,7 @@ describe('a repair that is smuggled in', () => {
     };
     expect(offer(three, log)).toContain('no refusal');
     expect(offer(four, log)).toContain('is not the one that it announced');
-    expect(offer(three, log.with(1, sealEntry(crypto, outlaw.self.signKey, log[1]!.entry)))).toContain('entry 2 is not signed by who may');
+    expect(offer(three, log.with(1, sealEntry(crypto, outlaw.self.signKey, log[1]!.entry)))).toContain('entry 2 is not signed by an authorised voter');
   });
 
   test('C-58: at a node without a log, by somebody who has not admitted it, is only offered', () => {

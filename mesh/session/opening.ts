@@ -293,10 +293,10 @@ export class Opening {
     const seen = this.#host.recognize(this.#session, this.#theirEphemeral);
     if (seen !== undefined) return this.#refuse(seen);
     // With a token the first message is checked by one AEAD before anything expensive is done.
-    if (this.mode !== 1 && !this.#host.maySpendHandshake(this.#session)) return this.#defer('no budget left for handshakes of strangers');
+    if (this.mode !== 1 && !this.#host.maySpendHandshake(this.#session)) return this.#defer('too many handshakes from unknown machines');
     const read = this.#noise().read(message);
     if (read.kind === 'failed') return this.#turn(this.mode === 1 ? 'TOKEN_BAD' : 'HS_FAIL', read.why);
-    if (this.mode === 1 && !this.#host.maySpendHandshake(this.#session)) return this.#defer('no budget left for handshakes');
+    if (this.mode === 1 && !this.#host.maySpendHandshake(this.#session)) return this.#defer('too many handshakes');
     if (read.payload.length > 0) return this.#turn('HS_FAIL', 'the first handshake message carries a payload');
     this.#send(
       MESSAGE_TYPE.HS2,

@@ -142,7 +142,7 @@ export class FrameReader {
     const payload = bytes.subarray(HEADER_BYTES);
     const crc = this.#checksum.crc32(payload, this.#checksum.crc32(covered));
     if (uint32At(bytes, HEADER_BYTES_COVERED) !== crc)
-      return refused('FRAME_CRC', `the checksum of a frame with ${String(payload.length)} bytes of payload does not fit`);
+      return refused('FRAME_CRC', `the checksum of a frame with ${String(payload.length)} bytes of payload is wrong`);
     return {
       kind: 'frame',
       bytes,

@@ -89,12 +89,12 @@ refuse('a bar of a machine that has no secret of its own', 'H-46', 'body', missh
 refuse('a bar whose proof is a byte short', 'H-2', 'body', misshapen('bar', { a: bob, b: by, e: proof.subarray(1), r: 'x', w: 'equivocation' }));
 refuse('a bar with too long a reason', 'H-2', 'body', misshapen('bar', { a: bob, b: by, r: 'x'.repeat(ADMISSION_LIMITS.reasonCharactersMax + 1), w: 'owner' }));
 refuse('a conviction that names no proof', 'H-43', 'ledger', seal(encodeChange(barOf({ cause: 'equivocation' }))), 'a conviction names its proof');
-refuse('a bar of the voter', 'H-46', 'ledger', seal(encodeChange(barOf({ aid: by }))), 'a voter is not barred');
+refuse('a bar of the voter', 'H-46', 'ledger', seal(encodeChange(barOf({ aid: by }))), 'cannot be banned while it is a voter');
 refuse('a lifting of what is not barred', 'H-46', 'ledger', seal(encodeChange({ kind: 'unbar', aid: bob, by, certificate: null })), 'is not barred');
 commit('by the owner, with a machine', 'H-46', barOf({ binding: { kind: 'otp', digest: bytesFor('board', 32) } }), {
   aid: hex(bob), cause: 'owner', evidence: null, binding: { kind: 'otp', digest: hex(bytesFor('board', 32)) }, reason: 'sold', by: hex(by), certificate: null,
 });
-refuse('the same bar again', 'H-46', 'ledger', seal(bar), 'is barred already');
+refuse('the same bar again', 'H-46', 'ledger', seal(bar), 'is already banned');
 refuse('a settlement of whoever is barred', 'H-42', 'ledger', seal(encodeChange(settleOf(bob, { copy, original }))), 'is not a member');
 commit('by its own signatures', 'H-43', barOf({ aid: cy, cause: 'equivocation', evidence: proof, reason: 'it signed two different things', certificate: utf8('certificate') }), {
   aid: hex(cy), cause: 'equivocation', evidence: hex(proof), binding: null, reason: 'it signed two different things', by: hex(by), certificate: hex(utf8('certificate')),
@@ -105,7 +105,7 @@ const unbar = encodeChange({ kind: 'unbar', aid: bob, by, certificate: null });
 refuse('a lifting signed by whoever is barred', 'H-46', 'signature', seal(unbar, { key: identityOf('bob').signKey }));
 refuse('a lifting of nobody', 'H-2', 'body', misshapen('unbar', { b: by }));
 refuse('a lifting with an empty certificate of another kind', 'H-2', 'body', misshapen('unbar', { a: bob, b: by, q: 'text' }));
-refuse('the lifting of a conviction', 'H-46', 'ledger', seal(encodeChange({ kind: 'unbar', aid: cy, by, certificate: null })), 'that is for ever');
+refuse('the lifting of a conviction', 'H-46', 'ledger', seal(encodeChange({ kind: 'unbar', aid: cy, by, certificate: null })), 'the ban is permanent');
 commit('of a bar by the owner', 'H-46', { kind: 'unbar', aid: bob, by, certificate: null }, { aid: hex(bob), by: hex(by), certificate: null });
 
 // ---- settlements -----------------------------------------------------------------------------------------------------

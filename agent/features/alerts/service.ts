@@ -55,7 +55,7 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
   };
   /** Waits out an election. Both calls that use it are idempotent. */
   const atCoordinator = async <Result>(signal: AbortSignal, call: (aid: string) => Promise<Result>): Promise<Result> => {
-    if (platform.node.status().mesh === null) throw new Fault(errors['RN-ALERT-003'], 'this node is in no mesh');
+    if (platform.node.status().mesh === null) throw new Fault(errors['RN-ALERT-003'], 'this node belongs to no mesh');
     for (let attempt = 1; ; attempt += 1) {
       mesh.refresh();
       try {

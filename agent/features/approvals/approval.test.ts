@@ -136,7 +136,7 @@ describe('audit', () => {
     edited[200] = edited[200]! ^ 1;
     for (const [changed, words] of [
       [[entries[0]!, edited, entries[2]!], 'entry 2 is invalid'],
-      [[entries[0]!, entries[2]!], 'entry 2 is invalid: it does not continue the entry before: something was cut out or put in'],
+      [[entries[0]!, entries[2]!], 'entry 2 is invalid: it does not follow the previous entry: entries were removed or inserted'],
       [entries.slice(1), 'entry 1 is invalid: a log begins with its genesis'],
     ] as const) {
       write(changed);

@@ -43,13 +43,11 @@ function changed(config: Configuration, change: ConfigChange, incarnation: numbe
             change.witness === true ? [...witnesses, id] : witnesses,
           );
     case 'promote':
-      return learns ? { ...config, voters: [...config.voters, id], learners: others } : `${id} is no learner: it has to be added as one and to catch up first`;
+      return learns ? { ...config, voters: [...config.voters, id], learners: others } : `${id} must be added as a learner and catch up first`;
     case 'demote':
-      return votes || learns
-        ? { ...config, voters, learners: [...others, { id, promote: change.promote, incarnation }] }
-        : `${id} is no server of this mesh's log`;
+      return votes || learns ? { ...config, voters, learners: [...others, { id, promote: change.promote, incarnation }] } : `${id} is not a voter or learner`;
     case 'remove':
-      return votes || learns ? withWitnesses({ ...config, voters, learners: others }, witnesses) : `${id} is no server of this mesh's log`;
+      return votes || learns ? withWitnesses({ ...config, voters, learners: others }, witnesses) : `${id} is not a voter or learner`;
   }
 }
 

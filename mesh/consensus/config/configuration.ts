@@ -53,7 +53,7 @@ export function configurationFault(config: Configuration): string | undefined {
   const all = new Set([...voters, ...learners.map(({ id }) => id)]);
   if (all.size !== voters.length + learners.length) return 'a server is named twice';
   const witnesses = config.witnesses ?? [];
-  if (new Set(witnesses).size !== witnesses.length || witnesses.some((id) => !all.has(id))) return 'a witness is no server, or named twice';
+  if (new Set(witnesses).size !== witnesses.length || witnesses.some((id) => !all.has(id))) return 'a witness is not a voter or learner, or is named twice';
   if (voters.every((id) => witnesses.includes(id))) return 'at least one voter must not be a witness';
   return undefined;
 }

@@ -131,7 +131,7 @@ export function isEligible(member: Candidate | undefined, { scoreMin, ageMs, day
 /** Why a voter should not be one any more. */
 function faultOf({ score, steadyMs, awayMs, isLeaving, isVerified }: Candidate, { scoreMin, dayMs }: Circumstances): string | undefined {
   if (awayMs >= dayMs / 24) return 'has been offline for a long time';
-  if (awayMs > 0 && isLeaving) return 'was switched off while out of service';
+  if (awayMs > 0 && isLeaving) return 'was switched off while drained';
   return !isVerified && score < Math.min(LIMITS.scoreMin, scoreMin) && score > 0 && steadyMs >= dayMs ? 'is no longer trusted' : undefined;
 }
 

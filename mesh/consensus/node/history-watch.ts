@@ -109,7 +109,7 @@ export class HistoryWatch {
     if (taken === 'more') return this.#ask(history, now.mono);
     this.#other = null;
     if (taken === 'whole') return this.#weigh({ from: history.from, common: history.common, theirs: history.entries, keys: history.keys }, now);
-    const why = `log entry ${history.wants} does not follow from the mesh's own, or is not signed by who may`;
+    const why = `log entry ${history.wants} does not follow from the mesh's own, or is not signed by an authorised voter`;
     return taken === 'forged' ? { kind: 'fault', fault: { from: history.from, why } } : { kind: 'follow', peer: history.from };
   }
 

@@ -23,7 +23,7 @@ export interface LineageOptions {
 }
 
 /** Nobody is to be blamed for this one: the two are of different histories of one mesh (C-40). */
-export const OTHER_HISTORY = 'it is of another history of the mesh than this node has';
+export const OTHER_HISTORY = "it belongs to a different mesh history than this node's";
 
 /** The reason where it does not hold. */
 export function lineageOf(options: LineageOptions, content: SnapshotContent): { readonly keys: LogKeyPort; readonly kept: readonly SealedEntry[] } | string {

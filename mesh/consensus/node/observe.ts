@@ -68,7 +68,7 @@ export function onAppend(
     if (index !== replica.front.index + replica.pending.length + 1) break; // a gap: fetched below
     const head = replica.pending.at(-1)?.digest ?? replica.front.digest;
     if (!bytesEqual(sealed.entry.previous, head)) return followHistoryStep(replica, replica.histories.lookInto(from, index, now), now);
-    if (!isSigned(replica, sealed)) return replica.fault({ from, why: `log entry ${index} is not signed by who may` });
+    if (!isSigned(replica, sealed)) return replica.fault({ from, why: `log entry ${index} is not signed by an authorised voter` });
     pauseSoleVoter(replica);
     replica.pending.push(sealed);
     fresh += 1;

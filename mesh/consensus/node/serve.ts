@@ -103,7 +103,7 @@ function perform(replica: LogReplica, { write, send, restore, committed, answers
 export function submit(replica: LogReplica, input: ConsensusInput, key: ProposalKey, now: Instant): void {
   if (replica.isOnlyVoter) maybeServe(replica, now);
   if (replica.machine !== null) return runMachine(replica, input, now);
-  replica.out.answers.push({ kind: 'refused', key, refusal: { code: 'not-leader', why: 'this node is no voter', leader: replica.leader } });
+  replica.out.answers.push({ kind: 'refused', key, refusal: { code: 'not-leader', why: 'this node is not a voter', leader: replica.leader } });
 }
 
 /** A server hands something over. It belongs to the term in which it was asked for: in another one it would come as a surprise. */

@@ -97,7 +97,7 @@ describe('elections', () => {
     group.passes = (_, to) => to !== leader;
     group.pass(TIMING.electionMsMin + 2 * TIMING.heartbeatMs);
     expect(leader.view.role).not.toBe('leader');
-    expect(leader.events.some((event) => event.kind === 'stepped-down' && /no quorum was heard/.test(event.why))).toBe(true);
+    expect(leader.events.some((event) => event.kind === 'stepped-down' && /no quorum responded/.test(event.why))).toBe(true);
   });
 
   test('C-8: one vote a term; the same candidate may have it again, nobody else', () => {

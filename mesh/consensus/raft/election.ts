@@ -110,7 +110,7 @@ export function onVoteReply(node: RaftNode, from: ServerId, { term, vote }: Vote
     return;
   }
   const opened = node.options.votes.open(from, vote);
-  if (opened === undefined || opened.term !== term) return node.event({ kind: 'peer-misbehaved', from, why: 'a vote is not signed by who sent it' });
+  if (opened === undefined || opened.term !== term) return node.event({ kind: 'peer-misbehaved', from, why: 'a vote is not signed by its sender' });
   const twice = node.book.take(opened);
   if (twice !== undefined) node.event({ kind: 'voted-twice', voter: from, votes: twice });
   if (node.role !== 'candidate' || term !== node.term || opened.candidate !== node.self) return;

@@ -47,7 +47,7 @@ export function maybeCommit(node: RaftNode): void {
   if (!wasReady) nameState(node);
   spread(node, true);
   syncProgress(node);
-  if (!node.isVoter && newest.index <= node.commit) stepDown(node, 'it votes no more');
+  if (!node.isVoter && newest.index <= node.commit) stepDown(node, 'it is no longer a voter');
 }
 
 /** An entry of the own term is committed: only then is anything read, changed or leased (C-10). */
@@ -142,11 +142,11 @@ export function tickLeader(node: RaftNode): void {
   if (leading === null) return;
   const { mono } = node.now;
   const timeoutMs = timing.electionMsMin + node.stalls.slackMs(mono);
-  if (mono - node.storage.waitingSince >= timeoutMs) return stepDown(node, 'its disk does not confirm');
+  if (mono - node.storage.waitingSince >= timeoutMs) return stepDown(node, 'its disk has not confirmed a write');
   const heardOf = valuesOf(node, leading, node.config, mono, ({ heardAt }) => heardAt);
   const since = mono - (reachedBy(node.quorum, heardOf) || Number.NEGATIVE_INFINITY);
-  if (since === Number.POSITIVE_INFINITY) return stepDown(node, 'no quorum was heard: too few of its voters count');
-  if (since >= timeoutMs) return stepDown(node, `no quorum was heard for ${Math.round(since)} ms`);
+  if (since === Number.POSITIVE_INFINITY) return stepDown(node, 'too few voters are eligible for a quorum');
+  if (since >= timeoutMs) return stepDown(node, `no quorum responded for ${Math.round(since)} ms`);
   if (leading.transfer !== null && mono >= leading.transfer.until) endTransfer(node, leading);
   if (node.storage.fullness === 'full' && leading.transfer === null && !maybeTransferAway(node, leading)) return stepDown(node, 'its disk is full');
   if (mono >= leading.heartbeatAt) {

@@ -246,7 +246,9 @@ describe('snapshots', () => {
     const { term } = leader.view;
     const message = { kind: 'snapshot-request', term, round: 1, index: base.index, bytes: piece.length, offset: 0, piece } as const;
     group.step(absent, { kind: 'receive', from: leader.id, message });
-    expect(absent.events).toContainEqual(expect.objectContaining({ kind: 'snapshot-refused', why: expect.stringContaining('no two have signed') }));
+    expect(absent.events).toContainEqual(
+      expect.objectContaining({ kind: 'snapshot-refused', why: expect.stringContaining('fewer than two trusted voters have signed') }),
+    );
     expect(absent.view.commit).toBeLessThan(base.index);
   });
 

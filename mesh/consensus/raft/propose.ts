@@ -17,9 +17,9 @@ const no = (node: RaftNode, code: Refusal['code'], why: string): Refusal => ({ c
 function refusalNow(node: RaftNode, leading: Leading | null): Refusal | null {
   if (leading === null) return no(node, 'not-leader', node.leader === null ? 'there is no leader at the moment' : `${node.leader} leads`);
   if (leading.transfer !== null) return no(node, 'transferring', `leadership goes to ${leading.transfer.to}`);
-  if (node.storage.fullness === 'full') return no(node, 'disk-full', 'the disk of the leader is full');
+  if (node.storage.fullness === 'full') return no(node, 'disk-full', "the leader's disk is full");
   if (node.log.lastIndex - node.commit >= node.limits.uncommittedEntriesMax)
-    return no(node, 'busy', `${node.log.lastIndex - node.commit} entries wait for a quorum`);
+    return no(node, 'busy', `${node.log.lastIndex - node.commit} entries are waiting for a quorum`);
   return null;
 }
 
@@ -41,7 +41,7 @@ function refusalOf(node: RaftNode, { kind, body }: Proposal, importance: Proposa
   if (body.length > bodyBytesMaxOf(kind)) return no(node, 'too-large', `${body.length} bytes are more than ${bodyBytesMaxOf(kind)}`);
   if (kind.startsWith('raft-')) return no(node, 'bad-change', `entries of the kind ${kind} are made by the log itself`);
   if (importance === 'bulk' && node.storage.fullness !== 'ample')
-    return no(node, 'disk-full', 'the disk of the leader is nearly full, so large entries are refused');
+    return no(node, 'disk-full', "the leader's disk is nearly full, so large entries are refused");
   return null;
 }
 

@@ -29,7 +29,7 @@ export function onSnapshotRequest(node: RaftNode, from: ServerId, message: Snaps
   if (typeof verdict === 'string') return refuse(node, index, verdict);
   if (verdict.stored.base.index !== index) return refuse(node, index, 'it is another one');
   // Who votes there was written down by one server at a time: one that lies could name itself, and sign for all of them.
-  if (!node.options.areTrusted(verdict.signers)) return refuse(node, index, 'of those whom this node trusts, no two have signed its digest');
+  if (!node.options.areTrusted(verdict.signers)) return refuse(node, index, 'fewer than two trusted voters have signed its digest');
   install(node, verdict);
   answer(node, from, message, bytes);
 }

@@ -300,7 +300,7 @@ describe('bounds', () => {
     expect(leader.waiting).toHaveLength(1);
     expect(leader.view.role).toBe('leader');
     group.pass(TIMING.electionMsMin + TIMING.heartbeatMs);
-    expect(leader.events.some((event) => event.kind === 'stepped-down' && event.why === 'its disk does not confirm')).toBe(true);
+    expect(leader.events.some((event) => event.kind === 'stepped-down' && event.why === 'its disk has not confirmed a write')).toBe(true);
     group.pass(3 * LONG);
     expect(group.leader).toBeDefined();
     expect(group.leader).not.toBe(leader);

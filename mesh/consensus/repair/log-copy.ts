@@ -44,7 +44,7 @@ export class LogCopy implements WholeLog {
 
   take(part: Fetched): Copied {
     const copied = part.kind === 'append' ? this.#takeEntries(part) : this.#takePiece(part);
-    if (this.#bytes > LOG_LIMITS.logBytesMax) return { why: 'it is larger than a log may be' };
+    if (this.#bytes > LOG_LIMITS.logBytesMax) return { why: 'the log exceeds the size limit' };
     if (copied !== undefined) return copied;
     const { index } = endOf(this);
     this.wants = { kind: 'fetch', from: index + 1 };
@@ -61,7 +61,7 @@ export class LogCopy implements WholeLog {
       if (entry.index !== end.index + 1) continue;
       if (!bytesEqual(entry.previous, end.digest) || entry.term < end.term) return { why: `entry ${entry.index} does not continue the chain` };
       if ((entry.kind === 'genesis') !== (entry.index === 1)) return { why: 'a log begins with its genesis' };
-      if (!verifyEntry(crypto, this.#keys.keyInWhole(entry), sealed)) return { why: `entry ${entry.index} is not signed by who may` };
+      if (!verifyEntry(crypto, this.#keys.keyInWhole(entry), sealed)) return { why: `entry ${entry.index} is not signed by an authorised voter` };
       this.#keys.took(entry);
       this.entries.push(sealed);
       this.#bytes += bytes.length + signature.length;

@@ -239,7 +239,7 @@ export class Judge {
       row.farewell = { forGood, by };
       // Hearsay from one end alone is no more than an accusation; it grows, or it runs out.
       if (direct || by.length >= LIMITS.accusersMin || row.state === 'down' || this.#members <= 2)
-        this.#become(id, row, forGood ? 'left' : 'stopped', now, forGood ? 'left the mesh' : 'stopped in an orderly way');
+        this.#become(id, row, forGood ? 'left' : 'stopped', now, forGood ? 'left the mesh' : 'shut down cleanly');
       else {
         row.accusers = [...new Set([...row.accusers, from])];
         this.#verdicts.lookInto.push(id);

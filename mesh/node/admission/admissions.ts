@@ -88,7 +88,7 @@ export class Admissions {
   judgeApplicant(context: Connection, peer: PeerIdentity, payload: HandshakePayload): PeerVerdict {
     const mesh = this.#node.mesh;
     const { session } = context;
-    if (mesh === null) return rejection('MESH_MISMATCH', 'this node is in no mesh');
+    if (mesh === null) return rejection('MESH_MISMATCH', 'this node belongs to no mesh');
     if (!this.mayAdmit) return rejection('QUORUM_UNREACHABLE', 'only a voter connected to the leader can admit nodes');
     const tokenId = session.tokenId;
     const waiting = this.lobby.entries.find((entry) => bytesEqual(entry.aid, peer.aid));
@@ -170,7 +170,7 @@ export class Admissions {
   #enterLobbyAsHost(context: Connection, peer: PeerIdentity): PeerVerdict {
     const mesh = this.#node.mesh;
     const { session } = context;
-    if (mesh === null) return rejection('MESH_MISMATCH', 'this node is in no mesh');
+    if (mesh === null) return rejection('MESH_MISMATCH', 'this node belongs to no mesh');
     const known = this.lobby.entries.find((entry) => bytesEqual(entry.aid, peer.aid));
     const told = context.payload?.name ?? '';
     const sameMachine = known === undefined ? this.lobby.entries.filter(({ machine }) => machine === context.machine).length : 0;
@@ -317,7 +317,7 @@ export class Admissions {
     if (closable?.kind === 'refuse') return this.#node.refuse(id, 'RN-MESH-027', closable.why);
     const suspended = findSuspended(mesh.registry, typed);
     if (suspended !== undefined && old !== null)
-      return this.#node.refuse(id, 'RN-MESH-027', `${suspended.name} is a member already; close the other one with \`robonet node close\``);
+      return this.#node.refuse(id, 'RN-MESH-027', `${suspended.name} is already a member; close the other one with \`robonet node close\``);
     if (suspended !== undefined) {
       const request = {
         fingerprint: suspended.fingerprint,

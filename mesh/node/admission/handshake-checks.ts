@@ -209,7 +209,7 @@ export class HandshakeChecks {
     const context = this.#node.contextOf(session);
     context.payload = payload;
     const mesh = this.#node.mesh;
-    if (mesh === null) return rejection('MESH_MISMATCH', 'this node is in no mesh');
+    if (mesh === null) return rejection('MESH_MISMATCH', 'this node belongs to no mesh');
     const relayed = this.#noteRelay(context, peer, payload);
     if (relayed !== null) return rejection('HS_FAIL', relayed);
     const removal = mesh.removal(peer.text);
@@ -261,7 +261,7 @@ export class HandshakeChecks {
 
   #checkMember(session: Session, peer: PeerIdentity, payload: HandshakePayload): Rejection | undefined {
     const mesh = this.#node.mesh;
-    if (mesh === null) return rejection('MESH_MISMATCH', 'this node is in no mesh');
+    if (mesh === null) return rejection('MESH_MISMATCH', 'this node belongs to no mesh');
     const voterKeys = this.#voterKeys(mesh);
     // Our log may be behind the decision that admitted it: a voter's signature over its membership is as good.
     const standing = this.#node.peers.get(peer.text);

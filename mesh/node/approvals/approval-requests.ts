@@ -266,6 +266,6 @@ export class ApprovalRequests {
 /** Why nothing has come of it; undefined for what may yet come to something, or has. */
 function failureOf({ phase }: RequestState, why: string | null): string | undefined {
   if (phase === 'vetoed') return 'it was denied';
-  if (phase === 'expired') return 'too few approved it in time';
+  if (phase === 'expired') return 'too few voters approved it in time';
   return phase === 'stopped' ? `it was approved, but changed nothing: ${why ?? 'a machine did not carry it out'}` : undefined;
 }

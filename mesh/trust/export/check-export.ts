@@ -58,7 +58,7 @@ export function checkTrustExport(crypto: CryptoPort, json: unknown): ExportVerdi
   const proof = checkProofs(crypto, peer, parts.proofs);
   if (proof !== undefined) return refused('evidence', proof);
   if (!crypto.verify(observer.established.signKey, parts.signature, labelled(LABELS.trustExport), parts.signed))
-    return refused('signature', { at: ['signature'], why: 'the document is not signed by its observer; something in it was changed, or it never was' });
+    return refused('signature', { at: ['signature'], why: "the observer's signature is invalid; the document was changed or never signed" });
   const { profile, stated } = parts;
   const history = { base: parts.base, events: parts.events.map(({ event }) => event) };
   const state = foldHistory(history, profile);

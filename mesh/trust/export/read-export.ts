@@ -73,7 +73,7 @@ class Notes {
 export function readExport(json: unknown): ExportReading {
   const malformed = (at: ItemPath, why: string): ExportReading => ({ kind: 'malformed', at, why });
   const document = plainDocument(json);
-  if (document === undefined) return malformed([], 'it is not a document of texts and whole numbers of the expected size');
+  if (document === undefined) return malformed([], 'it contains unexpected values, or is too large');
   const { signature, ...rest } = document;
   const signed = encodeRmp(rest);
   const notes = new Notes();
