@@ -191,7 +191,7 @@ export class Dispatcher {
     const asked = this.#asked.get(id);
     assert(asked !== undefined, 'what begins was asked for');
     const { order, wish, task } = asked;
-    const refusals: string[] = [];
+    const refusals: Fault[] = [];
     try {
       const choice = await this.#parts.launcher.place(wish, order.command);
       let isFull = false;
@@ -218,10 +218,10 @@ export class Dispatcher {
           if (!isFault(error)) throw error;
           // A link that was lost just now comes back, or its node counts as gone soon.
           if (isUnanswered(error)) isFull = true;
-          else refusals.push(error.message);
+          else refusals.push(error);
         }
       }
-      if (!isFull) throw new Fault('RN-TASK-002', refusals.join('; '));
+      if (!isFull) throw new Fault('RN-TASK-002', refusals.map(({ message }) => message).join('; '), refusals[0] && { next: refusals[0].next });
       this.#step({ kind: 'no-room', id });
       await this.#file.confirmed();
       this.#answer(id, choice);

@@ -84,6 +84,6 @@ function reportUnreached(names: readonly string[], { output }: VerbContext): num
 async function onlineNodes(invocation: Invocation, { signal }: VerbContext, needs: string, on: readonly string[]): Promise<readonly Party[]> {
   const selected = select(await clientFor(invocation).call('status', {}, { signal }), { needs, on });
   const online = selected.filter(({ self, liveness }) => self || liveness === 'up');
-  if (online.length === 0) throw new Fault('RN-TASK-002', `${namesOf(selected)}: offline`);
+  if (online.length === 0) throw new Fault('RN-TASK-002', `${namesOf(selected)}: offline`, { next: 'Bring the node online, or name another with --on.' });
   return online;
 }

@@ -190,7 +190,7 @@ export async function listTasks(invocation: Invocation, { output, signal }: Verb
     printable(by.name),
     formatRelative(startedAt, now),
     tookMs === null ? '-' : formatDuration(tookMs),
-    printable(command.join(' ')).slice(0, 60),
+    printable(command.join(' ').replaceAll(/\s+/g, ' ').trim()).slice(0, 60),
   ]);
   output.line(
     ...renderTable(

@@ -10,6 +10,9 @@ export function commandFor({ command, isSkill = false }: Pick<TaskOrder, 'comman
   if (!isSkill) return command;
   const [name = '', ...words] = command;
   const registered = Object.hasOwn(skills, name) ? skills[name] : undefined;
-  if (registered === undefined) throw new Fault('RN-TASK-002', `this node has no skill '${name}' (\`skills\` in its configuration)`);
+  if (registered === undefined)
+    throw new Fault('RN-TASK-002', `this node has no skill '${name}' (\`skills\` in its configuration)`, {
+      next: `Register it with \`robonet config set skills.${name} PROGRAM --node NODE\`.`,
+    });
   return [...registered, ...words];
 }

@@ -165,11 +165,17 @@ export class TaskServer {
   }
 
   #refuseWhereClosed(): void {
-    if (!this.#parts.isOpen) throw new Fault('RN-TASK-002', 'this node does not run tasks for others (`tasks: false` in its configuration)');
+    if (!this.#parts.isOpen)
+      throw new Fault('RN-TASK-002', 'this node does not run tasks for others (`tasks: false` in its configuration)', {
+        next: 'Name another node with --on, or set `tasks` to true on that node.',
+      });
   }
 
   #refuseWhileDraining(): void {
-    if (this.#parts.isDraining()) throw new Fault('RN-TASK-002', 'this node is out of service (`robonet node drain NODE --undo` returns it to service)');
+    if (this.#parts.isDraining())
+      throw new Fault('RN-TASK-002', 'this node is out of service (`robonet node drain NODE --undo` returns it to service)', {
+        next: 'Name another node with --on.',
+      });
   }
 
   #party(aid: string): Party {
