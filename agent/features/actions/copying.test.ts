@@ -93,11 +93,11 @@ it('takes no file that is another by then, and replaces none that came meanwhile
   before = (verb) => {
     if (verb === 'file.read') put('a', 'bbbb');
   };
-  await expect(copying.act(['clips', 'shed'], 'rn1attic')).rejects.toThrow(/a: (the checksum is another one|.* was changed while it was read)/);
+  await expect(copying.act(['clips', 'shed'], 'rn1attic')).rejects.toThrow(/a: (the checksum does not match|.* was changed while it was read)/);
   before = (verb) => {
     if (verb === 'file.read') writeFileSync(join(to, 'a'), 'mine');
   };
-  await expect(copying.act(['clips', 'shed'], 'rn1attic')).rejects.toThrow('is there by now');
+  await expect(copying.act(['clips', 'shed'], 'rn1attic')).rejects.toThrow('was created in the meantime');
   expect([readdirSync(to), readFileSync(join(to, 'a'), 'utf8')]).toEqual([['a'], 'mine']);
 });
 

@@ -70,14 +70,16 @@ export async function pushFile(client: AgentClient, { from, path, needs, on, rea
     const requestFor = (target: string): Omit<ActRequest, 'dryRun'> => ({ action: 'put-file', words: [target, digest, unpack ?? mode], needs, on, reason });
     const inside = posix.join(path, basename(from));
     let request = requestFor(unpack === undefined && path.endsWith('/') ? inside : path);
-    const plan = await preview(client, request, context).catch((error: unknown) => {
-      if (unpack !== undefined && isFault(error) && error.message.includes('of another form'))
-        throw new Fault('RN-ACT-001', 'an agent is too old to receive folders', { cause: error, next: 'Run `robonet update --everywhere`.' });
-      // Agents of every version report a folder in these words.
-      if (!isFault(error, 'RN-ACT-001') || !error.message.includes(`${path} is no file`)) throw error;
-      request = requestFor(inside);
-      return preview(client, request, context);
-    });
+    const plan = await preview(client, request, context)
+      .catch((error: unknown) => {
+        if (unpack !== undefined && isFault(error) && error.message.includes('of another form'))
+          throw new Fault('RN-ACT-001', 'an agent is too old to receive folders', { cause: error, next: 'Run `robonet update --everywhere`.' });
+        // Agents of every version report a folder in these words.
+        if (!isFault(error, 'RN-ACT-001') || !error.message.includes(`${path} is no file`)) throw error;
+        request = requestFor(inside);
+        return preview(client, request, context);
+      })
+      .catch(rethrowWithNextStep);
     if (dryRun) return sayPlan(plan, context);
     showPlan(plan, context);
     await confirm?.();
@@ -86,6 +88,18 @@ export async function pushFile(client: AgentClient, { from, path, needs, on, rea
   } finally {
     await file.close();
   }
+}
+
+/** The general advice of RN-ACT-001, to select other nodes, does not fit a wrong target path. */
+function rethrowWithNextStep(error: unknown): never {
+  if (!isFault(error, 'RN-ACT-001')) throw error;
+  const [, node, folder] = /(\S+): there is no folder ([^;]+)/.exec(error.message) ?? [];
+  let { next } = error;
+  if (node !== undefined && folder !== undefined)
+    next = `Create it with \`robonet run --on ${node} --user root -- mkdir -p '${folder.replaceAll("'", "'\\''")}'\`.`;
+  else if (error.message.includes('the real path is')) next = 'Use the real path in the target.';
+  else if (/ is (?:no file|not a folder|not an absolute path)/.test(error.message)) next = 'Choose another target path.';
+  throw new Fault('RN-ACT-001', error.message, { next, cause: error });
 }
 
 /** Bring it there; what is there already is not sent again. */

@@ -22,8 +22,8 @@ enter() {
   path=$1; dir=\${path%/*}; dir=\${dir:-/}; place=./\${path##*/}
   test -d "$dir" || no "there is no folder $dir"
   cd -P -- "$dir" || exit 4
-  test "$(pwd -P)" = "$dir" || no "$dir is elsewhere: name $(pwd -P)"
-  test ! -L "$place" || no "$path is a link: name $(readlink -f -- "$place")"
+  test "$(pwd -P)" = "$dir" || no "$dir contains a symbolic link; the real path is $(pwd -P)"
+  test ! -L "$place" || no "$path is a link; the real path is $(readlink -f -- "$place")"
 }
 expect_file() { test ! -e "$place" || test -f "$place" || no "$path is no file"; }
 expect_folder() { test ! -e "$place" || test -d "$place" || no "$path is not a folder"; }
@@ -33,19 +33,19 @@ install_file() {
   new=$(mktemp -u ./.robonet-XXXXXXXX) && umask 077 && set -C && exec 9>"$new" || exit 4
   trap 'rm -f -- "$new"' EXIT
   file=/proc/$$/fd/9
-  "$@" >&9 || no "it does not fit there"
-  test "$(sha256sum <"$file")" = "$digest  -" || no "the checksum is another one"
+  "$@" >&9 || no "cannot write $path; the disk may be full"
+  test "$(sha256sum <"$file")" = "$digest  -" || no "the checksum does not match"
   test -z "$owner" || chown -- "$owner" "$file" || exit 4
   chmod -- "$rights" "$file" && sync -- "$file" || exit 4
   test "$how" = new || { mv -fT -- "$new" "$place"; return; }
-  mv -nT -- "$new" "$place"; test ! -e "$new" || no "$path is there by now"
+  mv -nT -- "$new" "$place"; test ! -e "$new" || no "$path was created in the meantime"
 }`;
 
 /** Both scripts take PATH MODE to check the target, and also UPLOAD DIGEST HOW to write it. */
 const FILE_SCRIPT = `${FUNCTIONS}
 enter "$1"; expect_file
 if test $# = 2; then
-  if test -e "$place"; then echo "replaces $path of $(stat -c %s -- "$place") bytes"; else echo "makes $path"; fi
+  if test -e "$place"; then echo "replaces $path ($(stat -c %s -- "$place") bytes)"; else echo "creates $path"; fi
   exit 0
 fi
 install_file "$4" "$2" "$5" cat -- "$3"`;
@@ -58,13 +58,13 @@ case $2 in
 esac
 enter "$root"; expect_folder
 if test $# = 2; then
-  if test -e "$place"; then echo "copies into $root"; else echo "makes the folder $root"; fi
+  if test -e "$place"; then echo "copies into $root"; else echo "creates the folder $root"; fi
   exit 0
 fi
 exec 8<"$3"
-test "$(sha256sum </proc/$$/fd/8)" = "$4  -" || no "the checksum is another one"
+test "$(sha256sum </proc/$$/fd/8)" = "$4  -" || no "the checksum does not match"
 while read -r kind mode size sum name <&8; do
-  test "$kind" != end || exit 0
+  test "$kind" != end || { printf 'copied into %s\\n' "$root"; exit 0; }
   case $mode$name in */../*) break;; 0[0-7][0-7][0-7]./*) name=\${name#.};; *) break;; esac
   enter "$root\${name%/}"
   if test "$kind" = folder; then
@@ -107,7 +107,7 @@ export function placeFile({ run, hasSystemd }: Machine, staging: StagingArea): P
       const { code, text } = await withRights([path, mode, staging.pathOf(digest, from), digest, how], PLACE_MS_MAX);
       if (code !== 0) throw new Fault('RN-ACT-003', lastLine(text));
       staging.remove(digest, from);
-      return `wrote ${path}`;
+      return BUNDLE_MODE.test(mode) ? lastLine(text) : `wrote ${path}`;
     },
   };
 }

@@ -119,16 +119,16 @@ describe('a file that is brought (Q-28)', () => {
     const [place, other] = [join(folder, "it's $HOME"), join(folder, 'other')];
     writeFileSync(other, 'old', { mode: 0o600 });
     symlinkSync('/etc', join(folder, 'etc'));
-    expect(await performer.look([place, digest, '0755'])).toEqual({ can: true, text: `makes ${place}` });
-    expect(await performer.look([other, digest, '0755'])).toEqual({ can: true, text: `replaces ${other} of 3 bytes` });
+    expect(await performer.look([place, digest, '0755'])).toEqual({ can: true, text: `creates ${place}` });
+    expect(await performer.look([other, digest, '0755'])).toEqual({ can: true, text: `replaces ${other} (3 bytes)` });
     expect(await performer.look([join(folder, 'etc', 'x'), digest, '0755'])).toMatchObject({
       can: false,
-      text: expect.stringContaining('is elsewhere: name /etc'),
+      text: expect.stringContaining('the real path is /etc'),
     });
     for (const path of ['relative', '/a/../b', '/a//b', '/a\n/b', '/'])
       expect(await performer.look([path, digest, '0755']), path).toMatchObject({ can: false });
     writeFileSync(staging.pathOf('f'.repeat(64), 'rn1shed'), 'forged');
-    await expect(performer.act([other, 'f'.repeat(64), '0755'], 'rn1shed')).rejects.toThrow('the checksum is another one');
+    await expect(performer.act([other, 'f'.repeat(64), '0755'], 'rn1shed')).rejects.toThrow('the checksum does not match');
     expect(readFileSync(other, 'utf8')).toBe('old');
     expect(await performer.act([place, digest, '0755'], 'rn1shed')).toBe(`wrote ${place}`);
     expect([readFileSync(place).equals(data), statSync(place).mode & 0o777, existsSync(staging.pathOf(digest, 'rn1shed'))]).toEqual([true, 0o755, false]);

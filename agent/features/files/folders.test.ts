@@ -63,6 +63,23 @@ test('put copies one or several files into a folder', async () => {
   expect(readdirSync(at('inbox'))).toEqual(['a.log', 'b.log', 'run']);
 });
 
+test('put accepts --yes, and names the folder that it copied into', async () => {
+  mkdirSync(at('parent'));
+  expect(await file('put', '-r', at('site'), `shed:${at('parent')}`, '--yes')).toMatchObject({ code: 0, out: `shed: copied into ${at('parent/site')}\n` });
+});
+
+test('the next step fits a missing folder, a missing file and a private file', async () => {
+  for (const sources of [[at('site/a.log')], [at('site/a.log'), at('site/b.log')]])
+    expect(await file('put', ...sources, `shed:${at('no such')}/`)).toMatchObject({
+      code: 69,
+      err: expect.stringContaining(`robonet run --on shed --user root -- mkdir -p '${at('no such')}'`),
+    });
+  for (const path of ['site/none', 'none/a.log', 'site/*.none'])
+    expect(await file('get', `shed:${at(path)}`)).toMatchObject({ code: 65, err: expect.stringContaining('Check the path on shed.') });
+  writeFileSync(at('closed'), '', { mode: 0o600 });
+  expect((await file('get', `shed:${at('closed')}`)).err).toContain('chmod o+r');
+});
+
 test('put does not write through a link in the target', async () => {
   symlinkSync(at('elsewhere'), at('linked/bin'));
   expect(await file('put', '-r', `${at('site')}/.`, `shed:${at('linked')}`)).toMatchObject({ code: 1, err: expect.stringContaining('is a link') });

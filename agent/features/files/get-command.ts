@@ -44,11 +44,13 @@ export async function getFile(invocation: Invocation, context: VerbContext): Pro
   const client = clientFor(invocation);
   const typed = invocation.argument(1) ?? '.';
   const recursive = invocation.flag('recursive');
-  const listed = await list(client, { node, path, recursive }, signal);
+  const listed = await list(client, { node, path, recursive }, signal).catch((error: unknown) => {
+    throw isFault(error, 'RN-FILE-001') ? notServed(node, error.message) : error;
+  });
   const skipped = listed.flatMap(({ kind, detail }) => (kind === 'skipped' ? [detail] : []));
   const entries = listed.filter(({ kind }) => kind !== 'skipped');
   const [first] = entries;
-  if (first === undefined) throw new Fault('RN-FILE-001', `${node}: ${skipped[0] ?? `no file matches ${path}`}`);
+  if (first === undefined) throw notServed(node, `${node}: ${skipped[0] ?? `no file matches ${path}`}`);
   const targetOf = await targets(typed, entries);
   for (const why of skipped) output.note(printable(`skipped: ${why}`));
   if (invocation.flag('dryRun')) {
@@ -70,6 +72,14 @@ export async function getFile(invocation: Invocation, context: VerbContext): Pro
   }
   if (typed !== '-') output.document('files', { node, path, files, skipped });
   return skipped.length === 0 ? EXIT.ok : EXIT.partlyFailed;
+}
+
+/** A listing reports its causes as text, so the text decides the next step. */
+function notServed(node: string, message: string): Fault {
+  let next = `Check the path on ${node}.`;
+  if (/ is not world-(?:readable|accessible)$/.test(message)) next = `Make it world-readable on ${node}: chmod o+r on the file, o+rx on its folders.`;
+  else if (message.endsWith('add -r to copy it')) next = 'Add -r.';
+  return new Fault('RN-FILE-001', message, { next });
 }
 
 async function list(client: AgentClient, input: { node: string; path: string; recursive: boolean }, signal: AbortSignal): Promise<readonly Entry[]> {
