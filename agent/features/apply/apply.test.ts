@@ -36,7 +36,7 @@ services:
 `;
 
 test('a dry run and a missing confirmation show the difference and change nothing', async () => {
-  expect((await apply(FILE, '--dry-run')).out).toMatch(/mesh: tasks_per_user: \(unset\) -> 8\n[^]*service web: memoryBytes: \(none\) -> 67108864/);
+  expect((await apply(FILE, '--dry-run')).out).toMatch(/mesh: tasks_per_user: \(unset\) -> 8\n[^]*service web: memory: \(none\) -> 64 MiB/);
   expect(await apply(FILE)).toMatchObject({ code: 64, out: expect.stringContaining('node b: labels.room'), err: expect.stringContaining('--yes') });
   expect([values('tasks_per_user'), await services()]).toEqual([[64, 64], []]);
 });

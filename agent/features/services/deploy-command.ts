@@ -79,7 +79,9 @@ async function deploy(invocation: Invocation, context: VerbContext, spec: Servic
   }
   const { request } = await client.call('services.apply', input, { signal });
   await approved(client, { request, value: null }, context);
-  const view = invocation.flag('detach') ? await viewOf(client, name, context) : await awaitRollout(client, name, version, context);
+  const view = invocation.flag('detach')
+    ? await viewOf(client, name, context)
+    : await awaitRollout(client, name, version, context, invocation.flag('rollback'));
   output.document('service-status', view);
   return reportRollout(view, version, context);
 }

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import type { FeatureStore } from '#agent/platform/store.ts';
+import { formatBytes } from '#core/terminal/size.ts';
 import { serviceSpec, type ServiceSpec } from './contract.ts';
 
 export const KEYS = { definitions: 'trusted/definitions/', placements: 'trusted/placements/', approvals: 'approved/' } as const;
@@ -58,9 +59,13 @@ export function versionOf(spec: ServiceSpec): string {
 
 export function diffOf(before: Readonly<Record<string, unknown>>, after: Readonly<Record<string, unknown>>): string[] {
   const show = (value: unknown): string => canonical(value ?? '').replace(/^(?:""|\[\]|\{\})$/, '(none)');
-  return Object.keys(serviceSpec.shape).flatMap((field) =>
-    show(before[field]) === show(after[field]) ? [] : [`${field}: ${show(before[field])} -> ${show(after[field])}`],
-  );
+  const size = (value: unknown): string => (typeof value === 'number' ? formatBytes(value) : show(value));
+  return Object.keys(serviceSpec.shape)
+    .filter((field) => show(before[field]) !== show(after[field]))
+    .map((field) => {
+      if (field === 'generation') return 'restart: all replicas';
+      return field === 'memoryBytes' ? `memory: ${size(before[field])} -> ${size(after[field])}` : `${field}: ${show(before[field])} -> ${show(after[field])}`;
+    });
 }
 
 function canonical(value: unknown): string {

@@ -8,9 +8,11 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { ServiceView } from './contract.ts';
 import { errors } from './errors.ts';
+import { linesOfVersion } from './journal-lines.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 
 const POLL_MS = 300;
+const FAILURE_LINES = 10;
 const STALLED_MS = LIMITS.startMsMax + 3 * LIMITS.stopGraceMs;
 
 /** Prints the result and returns the exit code. */
@@ -26,7 +28,7 @@ export function reportRollout(view: ServiceView, version: string, { output }: Ve
   return EXIT.partlyFailed;
 }
 
-export async function awaitRollout(client: AgentClient, name: string, version: string, context: VerbContext): Promise<ServiceView> {
+export async function awaitRollout(client: AgentClient, name: string, version: string, context: VerbContext, isRollback = false): Promise<ServiceView> {
   const { output, signal } = context;
   const shown = new Set<string>();
   for (let progressAt = performance.now(); ; await sleep(POLL_MS, undefined, { signal })) {
@@ -38,7 +40,7 @@ export async function awaitRollout(client: AgentClient, name: string, version: s
       });
     const updated = view.replicas.filter((replica) => replica.version === version && replica.state !== 'unreachable');
     for (const { node, state, detail } of updated) {
-      if (state === 'failing') throw await failure(client, view, node, detail ?? '', context);
+      if (state === 'failing') throw await failure(client, isRollback ? { ...view, previous: null } : view, node, detail ?? '', context);
       const line = printable(`${node}: ${state}${detail === null ? '' : `, ${detail}`}`);
       if (shown.has(line)) continue;
       shown.add(line);
@@ -55,8 +57,15 @@ export async function awaitRollout(client: AgentClient, name: string, version: s
   }
 }
 
-async function failure(client: AgentClient, { name, previous }: ServiceView, node: string, detail: string, { output, signal }: VerbContext): Promise<Fault> {
-  for await (const { text } of client.stream('services.logs', { name, node, lines: 10 }, { signal })) output.note(printable(`${node} | ${text}`));
+async function failure(
+  client: AgentClient,
+  { name, version, previous }: ServiceView,
+  node: string,
+  detail: string,
+  { output, signal }: VerbContext,
+): Promise<Fault> {
+  const log = await Array.fromAsync(client.stream('services.logs', { name, node }, { signal }), ({ text }) => text);
+  for (const text of linesOfVersion(log, version).slice(-FAILURE_LINES)) output.note(printable(`${node} | ${text}`));
   const undo = previous === null ? `robonet service stop ${name}` : `robonet service update ${name} --rollback`;
   return new Fault(errors['RN-SERVICE-003'], printable(`${name} is failing on ${node}: ${detail}`), {
     next: `Correct it with \`robonet service update ${name}\`, or run \`${undo}\`.`,

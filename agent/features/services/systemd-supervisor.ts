@@ -7,10 +7,10 @@ import { grantWords, PATH } from '#agent/platform/sandbox/sandbox.ts';
 import { unitOptions, writePasswd } from '#agent/platform/sandbox/systemd-unit.ts';
 import { literalWords } from '#core/node/systemd-words.ts';
 import { MINUTE } from '#core/time/time.ts';
+import { UNIT_DESCRIPTION } from './journal-lines.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import type { CursorLine, Supervisor } from './supervisor.ts';
 
-const DESCRIPTION = 'roboNet service ';
 const CLD_EXITED = '1';
 const UNIT_NOT_LOADED = 5;
 const PROPERTIES = [
@@ -44,14 +44,14 @@ export function systemdSupervisor(runDirectory: string, hasMemoryController: boo
       const properties = [...PROPERTIES, `StateDirectory=robonet-services/${name}`, `SyslogIdentifier=${name}`];
       const options = unitOptions({ ...files, environment: env, grant, memoryBytes, secrets, home, hasMemoryController, properties });
       const words = literalWords([...grantWords(grant), '/bin/sh', '-c', 'exec "$@"', 'sh', ...command]);
-      await run('systemd-run', ['--quiet', '--collect', `--unit=${unitOf(name)}`, `--description=${DESCRIPTION}${version}`, ...options, '--', ...words]);
+      await run('systemd-run', ['--quiet', '--collect', `--unit=${unitOf(name)}`, `--description=${UNIT_DESCRIPTION}${version}`, ...options, '--', ...words]);
     },
     inspect: async (name) => {
       const shown = await run('systemctl', ['show', '--property=LoadState,Description,MainPID,NRestarts,ExecMainCode,ExecMainStatus', unitOf(name)]);
       const field = (key: string): string => new RegExp(`^${key}=(.*)$`, 'm').exec(shown)?.[1] ?? '';
       if (field('LoadState') !== 'loaded') return undefined;
       const exit = `${field('ExecMainCode') === CLD_EXITED ? 'exited with code' : 'was killed by signal'} ${field('ExecMainStatus')}`;
-      return { version: field('Description').slice(DESCRIPTION.length), pid: Number(field('MainPID')), restarts: Number(field('NRestarts')), exit };
+      return { version: field('Description').slice(UNIT_DESCRIPTION.length), pid: Number(field('MainPID')), restarts: Number(field('NRestarts')), exit };
     },
     stop: async (name) => {
       await run('systemctl', ['stop', unitOf(name)], UNIT_NOT_LOADED);

@@ -1,0 +1,49 @@
+import { expect, test } from 'vitest';
+import { startFakeAgent } from '#test/kit/fake-agent.ts';
+import { diffOf } from './records.ts';
+
+const UNIT = 'robonet-service-web.service';
+const JOURNAL = [
+  `Started ${UNIT} - roboNet service a54755e5.`,
+  'serving /srv/www',
+  `Stopping ${UNIT} - roboNet service a54755e5...`,
+  `${UNIT}: Deactivated successfully.`,
+  `Stopped ${UNIT} - roboNet service a54755e5.`,
+  `Started ${UNIT} - roboNet service 1c91ab0b.`,
+  'cannot open /srv/www-2',
+  `${UNIT}: A process of this unit has been killed by the OOM killer.`,
+  `${UNIT}: Main process exited, code=exited, status=1/FAILURE`,
+  `${UNIT}: Failed with result 'exit-code'.`,
+];
+const spec = { command: ['httpd'], replicas: 1, needs: '', on: [], env: {}, secrets: {} };
+const version = '1c91ab0b';
+
+async function failedUpdate(option) {
+  const replicas = [{ node: 'pi', aid: 'rn1pi', version, state: 'failing', restarts: 0, detail: 'the command exited with code 1' }];
+  const agent = await startFakeAgent({
+    'services.list': () => [{ name: 'web', spec, previous: spec, revision: 2, version, replicas, unplaced: null, state: 'degraded' }],
+    'services.apply': () => ({ change: 'updated', diff: [], version, needsApproval: false, request: null }),
+    async *'services.logs'() {
+      yield* JOURNAL.map((text) => ({ at: 0, text, node: 'pi', isError: false }));
+    },
+  });
+  const { code, err } = await agent.robonet(['service', 'update', 'web', option]).finally(() => agent.stop());
+  expect(code, err).toBe(1);
+  return err;
+}
+
+test('a failed update prints only the output and causes of the new version, and suggests a rollback', async () => {
+  const err = await failedUpdate('--restart');
+  expect(err.match(/(?<=^pi \| ).*/gm)).toEqual(JOURNAL.slice(6, 8));
+  expect(err).toContain('--rollback');
+});
+
+test('a failed rollback does not suggest another', async () => {
+  const err = await failedUpdate('--rollback');
+  expect(err).toContain('robonet service stop web');
+  expect(err).not.toContain('--rollback');
+});
+
+test('a difference uses the names of the options', () => {
+  expect(diffOf(spec, { ...spec, memoryBytes: 2 ** 28, generation: 188 })).toEqual(['memory: (none) -> 256 MiB', 'restart: all replicas']);
+});
