@@ -13,7 +13,7 @@ import type { Workflow } from './definition.ts';
 import { errors } from './errors.ts';
 import { followRun, printRun } from './follow-run.ts';
 import { graphOf } from './graph.ts';
-import { localTime } from './schedule-command.ts';
+import { zonedTime } from './schedule-command.ts';
 import { readWorkflowFile, workflowJsonSchema } from './workflow-file.ts';
 
 export async function checkFile(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
@@ -61,7 +61,7 @@ export async function applyFile(invocation: Invocation, context: VerbContext): P
   const dryRun = invocation.flag('dryRun');
   const definition = await load(invocation.argument(0) ?? '', client, context, {}, false);
   const saved = await client.call('workflows.apply', { definition, dryRun }, { signal: context.signal });
-  const next = saved.nextAt === null ? '' : `; next run ${localTime(saved.nextAt)}`;
+  const next = saved.nextAt === null ? '' : `; next run ${zonedTime(saved.nextAt)}`;
   const when =
     saved.triggers.length === 0
       ? `it has no triggers, so start it with \`robonet workflow run ${saved.name}\``

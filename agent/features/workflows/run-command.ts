@@ -8,7 +8,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration, formatRelative } from '#core/terminal/duration.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { followRun, printRun } from './follow-run.ts';
-import { localTime } from './schedule-command.ts';
+import { zonedTime } from './schedule-command.ts';
 
 const RUNS_SHOWN = 20;
 
@@ -30,7 +30,7 @@ export async function listWorkflows(invocation: Invocation, { output, signal }: 
       workflows.map(({ name, triggers, nextAt, description }) => [
         name,
         triggers.join(', ') || '-',
-        nextAt === null ? '-' : localTime(nextAt),
+        nextAt === null ? '-' : zonedTime(nextAt),
         description ?? '',
       ]),
     ),

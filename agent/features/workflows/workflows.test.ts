@@ -258,6 +258,8 @@ steps:
     for (const verb of ['apply', 'run']) expect((await workflow(verb, file('versions', body('old')), '--dry-run')).out).toMatch(/^would /);
     expect(await json('list', 'versions')).toMatchObject({ workflows: [], runs: [] });
     expect(new Date((await json('apply', file('versions', body('old')))).nextAt).getUTCHours()).toBe(18);
+    const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+    for (const words of [['list'], ['apply', file('versions', body('old'))]]) expect((await workflow(...words)).out).toMatch(new RegExp(`\\d:\\d\\d ${zone}`));
     const { id } = await json('run', 'versions', '--detach');
     await workflow('apply', file('versions', body('new')));
     const runs = await Promise.all([json('show', id, '--watch'), json('run', 'versions')]);
