@@ -16,6 +16,7 @@ export const commands: readonly CommandGroup[] = [
         options: [
           ...listenOptions(S3_PORT),
           { flags: '--env', text: 'print shell variables for AWS tools, restic and rclone' },
+          { flags: '--print-cert', text: 'print the TLS certificate, for the CA file of a client', conflicts: ['env', 'off'] },
           { flags: '--rotate', text: 'replace the credentials on all nodes' },
           { flags: '--off', text: 'stop the endpoint on this node', conflicts: ['listen', 'env', 'rotate'] },
           dryRunOption,
@@ -23,6 +24,7 @@ export const commands: readonly CommandGroup[] = [
         examples: [
           ['robonet store s3', 'for programs on this node'],
           ['robonet store s3 --listen :9000', 'for the whole network, with TLS'],
+          ['robonet store s3 --print-cert > s3.pem', 'then `restic --cacert s3.pem` or `rclone --ca-cert s3.pem`'],
         ],
         exits: [agentSilent],
         run: async (invocation, context) => (await import('./s3-command.ts')).s3(invocation, context),

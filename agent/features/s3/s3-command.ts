@@ -1,5 +1,6 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { isLoopback, listenSettings, securityNotes } from '#agent/platform/http/settings.ts';
+import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -24,10 +25,17 @@ export async function s3(invocation: Invocation, { output, signal }: VerbContext
     return sayWould({ output }, endpoint, ...(rotate ? ['replace the credentials on all nodes'] : []));
   }
   const access = await client.call('s3.enable', { listen: isGiven ? wanted : undefined, rotate }, { signal, timeoutMs: 0 });
-  const { urls, region, accessKeyId, secretAccessKey } = access;
+  const { urls, region, accessKeyId, secretAccessKey, certificate } = access;
   const [url = ''] = urls;
+  const printsCertificate = invocation.flag('printCert');
+  if (printsCertificate && certificate === null)
+    throw new Fault('RN-CLI-001', 'the S3 endpoint does not use TLS, so it has no certificate', {
+      effect: 'The endpoint is on.',
+      next: `Add --tls or --listen :${S3_PORT}.`,
+    });
   output.document('store-s3', access);
-  if (invocation.flag('env')) {
+  if (printsCertificate) output.line(certificate?.trimEnd() ?? '');
+  else if (invocation.flag('env')) {
     const aws = { AWS_ENDPOINT_URL: url, AWS_REGION: region, AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey };
     const rclone = Object.entries({ TYPE: 's3', PROVIDER: 'Other', ENV_AUTH: 'true', ENDPOINT: url }).map(([name, value]) => [
       `RCLONE_CONFIG_ROBONET_${name}`,
@@ -44,6 +52,8 @@ export async function s3(invocation: Invocation, { output, signal }: VerbContext
       ]),
     );
   output.note(...securityNotes(access));
+  if (certificate !== null && !printsCertificate)
+    output.note('if a client rejects the certificate, give it the output of `robonet store s3 --print-cert` as its CA file');
   if (!invocation.flag('env') && isLoopback(new URL(url).hostname))
     output.note(`only programs on that node can connect; for the network, add --listen :${S3_PORT}`);
 }

@@ -1,4 +1,4 @@
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash, randomBytes, X509Certificate } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { GetObjectCommand, paginateListObjectsV2, PutObjectCommand, S3 } from '@aws-sdk/client-s3';
@@ -146,4 +146,11 @@ test('wrong credentials and a wrong clock are refused, and rotation reaches ever
   await eventually(async () => expect(await errorOf(other.listBuckets({}))).toBe('InvalidAccessKeyId'));
   await mesh.agents[0].robonet(['store', 's3', '--off']);
   await expect(fetch(access.urls[0])).rejects.toThrow('fetch failed');
+});
+
+test('--print-cert prints the certificate of an endpoint with TLS', async () => {
+  const { robonet, client } = mesh.agents[1];
+  expect(await robonet(['store', 's3', '--print-cert'])).toMatchObject({ code: 64, out: '' });
+  const { fingerprint } = await client.call('s3.enable', { listen: { host: '127.0.0.1', port: 0, tls: 'self-signed' } });
+  expect(new X509Certificate((await robonet(['store', 's3', '--print-cert'])).out).fingerprint256).toBe(fingerprint);
 });
