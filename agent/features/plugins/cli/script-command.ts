@@ -42,15 +42,13 @@ function targetsOf(status: StatusView, invocation: Invocation): readonly NodeVie
   const isReady = ({ self, liveness, capabilities }: NodeView): boolean =>
     (self || liveness === 'up') && capabilities?.skills.includes(`skill=${SCRIPT_SKILL}`) === true;
   const nodes = on.length === 0 ? members.filter(isReady) : [...new Set(on.map((name) => findMember(members, name)))];
+  const offline = nodes.find(({ self, liveness }) => !self && liveness !== 'up')?.name;
+  if (offline !== undefined) throw new Fault(errors['RN-PLUGIN-004'], `${offline} is offline`, { next: 'Bring it online, or name another node with --on.' });
   const closed = nodes.find((node) => !isReady(node))?.name;
   if (nodes.length > 0 && closed === undefined) return nodes;
-  throw new Fault(
-    errors['RN-PLUGIN-004'],
-    closed === undefined ? 'no online node has opted in to raw scripts' : `${closed} is offline or has not opted in to raw scripts`,
-    {
-      next: `Run \`robonet config set plugins.scripts true --node ${closed ?? 'NODE'}\`.`,
-    },
-  );
+  throw new Fault(errors['RN-PLUGIN-004'], closed === undefined ? 'no online node has opted in to raw scripts' : `${closed} has not opted in to raw scripts`, {
+    next: `Run \`robonet config set plugins.scripts true --node ${closed ?? 'NODE'}\`.`,
+  });
 }
 
 async function readScript(path: string): Promise<string> {

@@ -11,7 +11,7 @@ import { formatPublicKey, parsePublicKey } from '#mesh/driver/operator-key.ts';
 
 export async function listAuthors(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const authors = await clientFor(invocation).call('plugins.authors', {}, { signal });
-  const rows = authors.map(({ name, status, key }) => [printable(name), status, printable(key)]);
+  const rows = authors.map(({ name, status, key }) => [printable(name), status === 'pinned' ? 'trusted' : status, printable(key)]);
   output.document('plugin-authors', { authors });
   output.line(...renderTable([{ heading: 'AUTHOR' }, { heading: 'STATUS' }, { heading: 'KEY' }], rows, output.palette.dim));
   return undefined;

@@ -45,7 +45,7 @@ export function checkAuthor({ manifest: { name, version, tier }, signer }: Relea
   if (status === 'revoked') throw refusal('revocation', `${signed}, whose key is revoked`, 'Get a copy that is signed with another key.');
   if (tier === 3 || status === 'pinned' || (status === 'known' && tier === 2)) return;
   const next = `If you trust this author, run \`robonet plugin trust NAME ${signer.key}\`.`;
-  throw refusal('author', `${signed}, who is not a ${tier === 1 ? 'pinned' : 'known'} author in this mesh`, next);
+  throw refusal('author', `${signed}, who is not a ${tier === 1 ? 'trusted' : 'known'} author in this mesh`, next);
 }
 
 /** Without permissions, tiers 2 and 3 can do less than a task, which any member that may start work can run. */

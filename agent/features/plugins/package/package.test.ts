@@ -106,7 +106,7 @@ describe('admission', () => {
     const [two, one] = [await signed(filesOf('tier: 2')), await signed(filesOf('tier: 1'))];
     expect(admitted(two, 'known').signer).toEqual({ name: 'Ada', key });
     expect(() => admitted(two, null)).toThrow(/^author check failed.*unknown author "ada"/);
-    expect(() => admitted(one, 'known')).toThrow('not a pinned author');
+    expect(() => admitted(one, 'known')).toThrow('not a trusted author');
     expect(admitted(one).manifest.tier).toBe(1);
   });
 
