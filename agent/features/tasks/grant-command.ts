@@ -12,6 +12,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { identifyRun } from './grants.ts';
 import type { Privileges } from './order.ts';
+import type { PlacementView } from './placement.ts';
 import type { Party, TaskOrder } from './task.ts';
 
 const privilegesOf = (invocation: Invocation): Privileges => ({ grant: grantOf(invocation) ?? {}, secrets: variablesOf(invocation, 'secret') });
@@ -35,11 +36,14 @@ export async function grantRun(
 }
 
 /** The best candidate that can read every --secret. If none can, the best one says which secret it lacks. */
-export async function chooseNode(invocation: Invocation, { signal }: VerbContext, candidates: readonly Party[]): Promise<string> {
+export async function chooseNode(invocation: Invocation, context: VerbContext, { candidates, fitting }: PlacementView, needs: string): Promise<string> {
   const wanted = Object.values(variablesOf(invocation, 'secret'));
-  const secrets = wanted.length === 0 ? [] : await clientFor(invocation).call('secrets.list', {}, { signal });
+  const secrets = wanted.length === 0 ? [] : await clientFor(invocation).call('secrets.list', {}, { signal: context.signal });
   const canRead = ({ name }: Party): boolean => secrets.every((secret) => !wanted.includes(secret.name) || secret.nodes.includes(name));
-  return (candidates.find(canRead) ?? candidates[0])?.aid ?? '';
+  let chosen: Party | undefined = candidates.find(canRead);
+  // In a large mesh, the candidates are only the best of the nodes that fit.
+  if (chosen === undefined && fitting > candidates.length) chosen = (await onlineNodes(invocation, context, needs, [])).find(canRead);
+  return (chosen ?? candidates[0])?.aid ?? '';
 }
 
 export async function grantSkill(invocation: Invocation, context: VerbContext): Promise<undefined> {

@@ -115,7 +115,10 @@ function requestOf({ needs, prefers, holders }: Omit<PlacementConstraints, 'on'>
 function chosenByPerson(members: readonly NodeView[], on: string, request: Request): Choice {
   const node = factsOf(findMember(members, on));
   const misses = missesOf({ ...node, trusted: true, troubles: [] }, request.needs);
-  if (misses.length > 0) throw new Fault('RN-TASK-001', `${node.name} cannot run it: ${misses.join(', ')}`);
+  if (misses.length > 0)
+    throw new Fault('RN-TASK-001', `${node.name} cannot run it: ${misses.join(', ')}`, {
+      next: node.online ? 'Name another node with --on, or omit --on to let the mesh choose.' : 'Bring it online, or name another node with --on.',
+    });
   const { ranked } = choose([{ ...node, trusted: true, troubles: [] }], request);
   return { ranked, fitting: 1, deciding: 'selected by name', misses: [] };
 }

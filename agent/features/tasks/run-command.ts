@@ -86,7 +86,7 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
   };
   if (granting !== undefined) {
     const { placement } = await client.call('run', { ...request, dryRun: true }, { signal, timeoutMs: START_MS_MAX });
-    const node = await granting.chooseNode(invocation, context, placement.candidates);
+    const node = await granting.chooseNode(invocation, context, placement, order.needs);
     const grantToken = await granting.grantRun(invocation, context, order, [node]);
     if (grantToken === null) return EXIT.ok;
     request = { ...request, on: node, grantToken };

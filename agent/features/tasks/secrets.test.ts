@@ -2,25 +2,28 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { startAgents } from '#test/kit/agents.ts';
+import { TASK_LIMITS } from './limits.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 
+// More than are ranked as candidates.
+const NODES = Array.from({ length: TASK_LIMITS.askedMax + 1 }, (_, index) => String.fromCharCode(97 + index));
 let mesh;
 const robonet = (...words) => mesh.agents[0].robonet(words);
 const run = (secret, ...options) => robonet('run', '--no-input', '--yes', '--secret', `PW=${secret}`, ...options, '--', 'sh', '-c', 'echo ${#PW}');
 
 beforeAll(async () => {
-  mesh = await startAgents(['a', 'b', 'c']);
+  mesh = await startAgents(NODES);
   const file = join(mesh.folder, 'value');
   writeFileSync(file, 'quince');
-  for (const node of ['b', 'c']) {
+  for (const node of NODES.slice(1)) {
     const { code, err } = await robonet('secret', 'set', `for-${node}`, '--on', node, '--file', file);
     expect(code, err).toBe(0);
   }
 }, 60_000);
 afterAll(() => mesh.stop());
 
-test.each(['b', 'c'])('--secret chooses the node that has the secret: %s', async (node) => {
+test.each(NODES.slice(1))('--secret chooses the node that has the secret: %s', async (node) => {
   expect(await run(`for-${node}`)).toMatchObject({ code: 0, out: '6\n', err: expect.stringContaining(`${node}: exit code 0`) });
 });
 

@@ -218,6 +218,7 @@ describe('a command that runs elsewhere', () => {
     expect(task?.node.name).not.toBe('cellar');
     await expect(at('attic').run({ ...order, needs: 'cores=4' })).rejects.toMatchObject({ code: 'RN-TASK-002' });
     await expect(at('attic').run({ ...order, on: 'cellar' })).rejects.toThrow('does not run tasks for others');
+    await expect(at('attic').run({ ...order, on: 'cellar', needs: 'cores=999' })).rejects.toMatchObject({ next: expect.stringContaining('omit --on') });
   });
 
   it('begins later where the order was lost with the link: nobody calls its outcome unknown (K-10)', async () => {
