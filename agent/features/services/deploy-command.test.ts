@@ -27,7 +27,8 @@ async function failedUpdate(option) {
       yield* JOURNAL.map((text) => ({ at: 0, text, node: 'pi', isError: false }));
     },
   });
-  const { code, err } = await agent.robonet(['service', 'update', 'web', option]).finally(() => agent.stop());
+  const { code, err } = await agent.robonet(['service', 'update', 'web', option]);
+  await agent.stop();
   expect(code, err).toBe(1);
   return err;
 }
