@@ -4,9 +4,9 @@ import { defineErrors } from '#core/errors/fault.ts';
 export const errors = defineErrors({
   'RN-UI-001': {
     title: 'the token file cannot be used',
-    why: 'It is unreadable, or the token is too short.',
+    why: 'It cannot be read or created, or the token is too short.',
     effect: 'The page was not served.',
-    next: 'Create one with `openssl rand -hex 24 > FILE`, or omit --token-file.',
+    next: 'Name a new file in a folder that you may write to; it is created with a random token.',
     retry: 'never',
     exit: EXIT.badInput,
   },

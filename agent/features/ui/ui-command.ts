@@ -1,6 +1,7 @@
 /** `robonet ui`. */
 import { once } from 'node:events';
-import { join } from 'node:path';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { currentAdmin } from '#agent/features/approvals/signing.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { newToken } from '#agent/platform/http/guards.ts';
@@ -9,7 +10,7 @@ import { isLoopback, listenSettings, securityNotes } from '#agent/platform/http/
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { readTextFile } from '#core/node/read-text-file.ts';
+import { fileTrouble, readTextFile } from '#core/node/read-text-file.ts';
 import { printable } from '#core/terminal/table.ts';
 import { asInvokingUser } from '#mesh/driver/operator/user-folder.ts';
 import { createApplication } from './application.ts';
@@ -21,7 +22,7 @@ export async function serveUi(invocation: Invocation, context: VerbContext, feat
   const { output, signal, env } = context;
   const listen = listenSettings(invocation, UI_PORT);
   const tokenFile = invocation.text('tokenFile');
-  const token = tokenFile === undefined ? newToken() : readToken(tokenFile);
+  const token = tokenFile === undefined ? newToken() : loadToken(tokenFile);
   const session = await Session.open(invocation, context);
   try {
     await unlockKey(session);
@@ -60,8 +61,20 @@ async function unlockKey({ client, context }: Session): Promise<void> {
   }
 }
 
-function readToken(path: string): string {
+function createToken(path: string): string {
+  const token = newToken();
+  try {
+    mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    writeFileSync(path, `${token}\n`, { flag: 'wx', mode: 0o600 });
+  } catch (error) {
+    throw new Fault(errors['RN-UI-001'], `cannot create ${path}: ${fileTrouble(error).replace('read it', 'write there')}`);
+  }
+  return token;
+}
+
+function loadToken(path: string): string {
   const file = readTextFile(path, 1024);
+  if (file.kind === 'problem' && file.missing) return createToken(path);
   if (file.kind === 'problem') throw new Fault(errors['RN-UI-001'], `cannot read ${path}: ${file.why}`);
   const token = file.text.trim();
   if (token.length < UI_LIMITS.tokenCharactersMin || !/^[!-~]+$/.test(token))

@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import fc from 'fast-check';
@@ -105,6 +105,17 @@ test('--token-file and --tls give the same address and certificate at every star
   onTestFinished(second.stop);
   expect(first.url).toMatch(/^https:.*#token=0123456789%2Babcdef$/);
   expect([second.url, second.fingerprint]).toEqual([first.url, first.fingerprint]);
+});
+
+test('--token-file creates a missing file for its owner only, and reuses it', async () => {
+  const file = join(mesh.folder, 'new', 'token');
+  const words = ['--socket', attic.client.path, '--token-file', file, '--listen', String(await freePort())];
+  const first = await startUi(words, env);
+  await first.stop();
+  const second = await startUi(words, env);
+  onTestFinished(second.stop);
+  expect(statSync(file).mode & 0o777).toBe(0o600);
+  expect([second.url, first.url.split('#token=')[1]]).toEqual([first.url, readFileSync(file, 'utf8').trim()]);
 });
 
 test('the page reports a stopped agent, and recovers', async () => {
