@@ -5,7 +5,7 @@ import type { FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
 import type { LiveFacts } from '#agent/features/hardware/facts/facts.ts';
 import { readInterfaces } from '#agent/features/hardware/facts/network.ts';
 import { Sensors } from '#agent/features/hardware/facts/sensors.ts';
-import { readDisks, readMounts } from '#agent/features/hardware/facts/storage.ts';
+import { isFileMount, readDisks, readMounts } from '#agent/features/hardware/facts/storage.ts';
 import { MINUTE } from '#core/time/time.ts';
 
 const SECTOR_BYTES = 512;
@@ -79,7 +79,7 @@ export class Machine {
 
 function discover(facts: FactsRoot): Layout {
   // A hardened unit sees one file system at many places; the first is its real mount point.
-  const writable = readMounts(facts).filter(({ source, readOnly }) => /^\/dev\/(?!loop|zram)/.test(source) && !readOnly);
+  const writable = readMounts(facts).filter((mount) => /^\/dev\/(?!loop|zram)/.test(mount.source) && !mount.readOnly && !isFileMount(facts, mount));
   const mounts = [...Map.groupBy(writable, ({ source }) => source).values()].map((places) => places[0]?.at.replaceAll('\\040', ' ') ?? '/');
   const meters = (folder: string, file: string): readonly string[] => facts.list(folder).map((name) => `${folder}/${name}/${file}`);
   return {

@@ -9,7 +9,7 @@ import { limits } from '#agent/features/hardware/facts/limits.ts';
 import { identifyProfile } from '#agent/features/hardware/profiles/identify-profile.ts';
 import { fixturesDirectory, stageFacts, type FactChanges } from '#test/kit/stage-facts.ts';
 import { openFacts } from './facts-root.ts';
-import { mountOf, readMounts } from './storage.ts';
+import { isFileMount, mountOf, readMounts } from './storage.ts';
 import { Sensors, throttledFlags } from './sensors.ts';
 
 let directory: string;
@@ -92,6 +92,15 @@ test('/dev/root is resolved by the kernel command line', () => {
       .disks.filter((disk) => disk.root)
       .map((disk) => disk.name),
   ).toEqual(['mmcblk0']);
+});
+
+test("a file that a container has from its host is not one of the node's disks", () => {
+  const root = staged({
+    '/proc/mounts': 'overlay / overlay rw 0 0\n/dev/a /etc/hosts ext4 rw 0 0\n/dev/b /srv ext4 rw 0 0\n',
+    '/etc/hosts': '',
+    '/srv/file': '',
+  });
+  expect(readMounts(root).flatMap((mount) => (isFileMount(root, mount) ? [mount.at] : []))).toEqual(['/etc/hosts']);
 });
 
 test('the innermost, latest mount holds a path', () => {

@@ -90,6 +90,11 @@ export function readMounts(root: FactsRoot): readonly Mount[] {
   return mounts;
 }
 
+/** A single file that a container has from its host, such as /etc/hosts. The disk behind it is not the node's. */
+export function isFileMount(root: FactsRoot, { at }: Mount): boolean {
+  return root.exists(at) && !root.exists(`${at}/`);
+}
+
 /** The mount that holds a path. */
 export function mountOf(mounts: readonly Mount[], path: string): Mount | undefined {
   let best: Mount | undefined;

@@ -4,7 +4,7 @@ import { setTimeout } from 'node:timers/promises';
 import type { FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
 import { QUESTION_LIMITS as LIMITS } from '#agent/features/queries/declarations/limits.ts';
 import { Sensors } from '#agent/features/hardware/facts/sensors.ts';
-import { mountOf, readMounts } from '#agent/features/hardware/facts/storage.ts';
+import { isFileMount, mountOf, readMounts } from '#agent/features/hardware/facts/storage.ts';
 import type { Row } from '#agent/features/queries/declarations/question.ts';
 import type { Answerer } from './answer.ts';
 
@@ -59,7 +59,7 @@ export const disk: Answerer = ({ facts }) => {
   const seen = new Set<string>();
   const rows: Row[] = [];
   for (const mount of mounts) {
-    const isDisk = mount.source.startsWith('/dev/') && !mount.source.startsWith('/dev/loop');
+    const isDisk = mount.source.startsWith('/dev/') && !mount.source.startsWith('/dev/loop') && !isFileMount(facts, mount);
     if ((!isDisk && mount !== state) || seen.has(mount.source)) continue;
     const found = facts.space(mount.at);
     if (found === null || found.bytes === 0) continue;
