@@ -2,10 +2,9 @@
 import { readFileSync } from 'node:fs';
 import type { HardwareInterface } from '#agent/features/hardware/contract.ts';
 import type { Platform, Sample } from '#agent/platform/feature.ts';
-import { DAY, SECOND } from '#core/time/time.ts';
+import { SECOND } from '#core/time/time.ts';
 import type { ConditionKind } from '#mesh/node/state/views.ts';
 import type { MetricName, Values } from './catalog.ts';
-import type { NodeCost } from './contract.ts';
 import { type DeviceCounters, type Filesystem, Machine, type MachineSnapshot } from './machine.ts';
 
 export interface Snapshot extends MachineSnapshot {
@@ -102,15 +101,4 @@ export function valuesBetween(before: Snapshot, after: Snapshot): Values {
 
 export function detailsOf(snapshot: Snapshot): Partial<Record<MetricName, string>> {
   return { disk: fullestOf(snapshot)?.mount ?? '', failed_services: failedServices(snapshot).slice(0, 5).join(', ') };
-}
-
-export function costOf({ uptimeMs, agent }: Snapshot): NodeCost {
-  const perDay = (bytes: number): number => Math.round((bytes * DAY) / uptimeMs);
-  return {
-    uptimeMs: Math.round(uptimeMs),
-    cpuPercent: (100 * agent.cpuSeconds * SECOND) / uptimeMs,
-    memoryBytes: agent.memoryBytes,
-    networkBytesPerDay: perDay(agent.sentBytes + agent.receivedBytes),
-    writtenBytesPerDay: agent.writtenBytes === null ? null : perDay(agent.writtenBytes),
-  };
 }

@@ -14,7 +14,7 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'top',
         summary: 'show the load of all nodes, live',
-        description: 'Without a terminal it prints the table once.',
+        description: 'DISK is the fullest file system. Without a terminal it prints the table once.',
         options: [
           { flags: '--sort <column>', text: 'order of the rows', choices: ['name', 'cpu', 'memory', 'disk', 'temperature'], default: 'name' },
           { flags: '--once', text: 'print the table once' },
@@ -35,7 +35,7 @@ export const commands: readonly CommandGroup[] = [
           { flags: '--since <duration>', text: 'how far back, from 1m to 30d (default: 1h)', parse: parseDuration },
           { flags: '--metric <name>', text: 'draw only this metric, as a larger chart (repeatable)', repeatable: true },
           { flags: '--prometheus', text: 'print the current values in the Prometheus text format', conflicts: ['since', 'metric', 'cost'] },
-          { flags: '--cost', text: 'show what the agent itself uses on each node', conflicts: ['since', 'metric'] },
+          { flags: '--cost', text: 'show what the agent itself uses on each node, without large transfers', conflicts: ['since', 'metric'] },
         ],
         examples: [
           ['robonet metrics attic --since 1h', 'all metrics of one node'],

@@ -29,7 +29,7 @@ const history = z.object({
   sources: z.array(z.string()).describe('the nodes that supplied samples'),
 });
 
-/** Per day, extrapolated from the time since the agent started. */
+/** Per day, extrapolated from the time since the agent started, without the periods of large transfers. */
 const nodeCost = z.object({
   uptimeMs: z.number(),
   cpuPercent: z.number().describe('of one core'),

@@ -26,6 +26,8 @@ export const METRICS_LIMITS = {
   peerTimeoutMs: 3 * SECOND,
   /** The default port of the Prometheus endpoint. */
   port: 7_419,
+  /** Per node online. A sample period with more mesh traffic counts as a transfer, which `metrics --cost` leaves out. */
+  ownBytesPerSecondMax: 10_000,
   /** The most that an idle node in a mesh of five writes per day, with all features. */
   writeBudgetBytesPerDay: 50_000_000,
 } as const;

@@ -5,6 +5,7 @@ import type { Reading } from './catalog.ts';
 import { detailsOf, type Snapshot, valuesBetween } from './collector.ts';
 import type { MetricsInterface } from './contract.ts';
 import type { Copies } from './copies.ts';
+import { countTransfer, NO_USAGE } from './cost.ts';
 import type { HistoryStore } from './history-store.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
 import { floorTo, meanOf } from './series.ts';
@@ -16,6 +17,8 @@ export class Recorder {
   readonly listeners: Parameters<MetricsInterface['onSample']>[0][] = [];
   /** The snapshot of the latest sample. */
   previous: Snapshot;
+  /** What the agent used during transfers, up to `previous`. */
+  transfers = NO_USAGE;
   readonly #platform: Platform;
   readonly #collect: () => Snapshot;
   readonly #store: HistoryStore;
@@ -58,6 +61,7 @@ export class Recorder {
     const { wall, mono } = this.#platform.clock.now();
     const snapshot = this.#collect();
     const reading = { at: floorTo(wall + LIMITS.sampleMs / 10, LIMITS.sampleMs), values: valuesBetween(this.previous, snapshot) };
+    this.transfers = countTransfer(this.transfers, this.previous, snapshot);
     this.previous = snapshot;
     const details = detailsOf(snapshot);
     for (const listener of this.listeners) listener(reading, details);

@@ -4,8 +4,9 @@ import type { OverviewItem, Platform, Problem, Service } from '#agent/platform/f
 import { isEndpointEnabled } from '#agent/platform/http/endpoint-file.ts';
 import type { HttpEndpoint } from '#agent/platform/http/endpoint.ts';
 import { SECOND } from '#core/time/time.ts';
-import { costOf, createCollector, type Snapshot, valuesBetween } from './collector.ts';
+import { createCollector, type Snapshot, valuesBetween } from './collector.ts';
 import { Copies } from './copies.ts';
+import { costOf, countTransfer } from './cost.ts';
 import { CurrentValues } from './current.ts';
 import { HistoryStore } from './history-store.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
@@ -71,7 +72,7 @@ export async function start(platform: Platform): Promise<Service<'metrics'>> {
         const before = usable.find((snapshot) => ageOf(snapshot) >= RATE_MS_MIN) ?? usable.at(-1) ?? collect();
         await sleep(Math.max(0, before.uptimeMs + RATE_MS_MIN - performance.now()));
         lastRead = collect();
-        return { values: valuesBetween(before, lastRead), cost: costOf(lastRead) };
+        return { values: valuesBetween(before, lastRead), cost: costOf(lastRead, countTransfer(recorder.transfers, recorder.previous, lastRead)) };
       },
       'metrics.copy': (input, { from }) => copies.accept(from, input),
     },
