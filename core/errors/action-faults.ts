@@ -37,7 +37,7 @@ export const actionFaults = {
   },
   'RN-ACT-005': {
     title: 'the command was not confirmed',
-    why: 'A change requested with `robonet do`, or a quorum repair, needs a typed confirmation or the plan number.',
+    why: 'A change requested with `robonet do`, or a quorum repair, needs a typed confirmation or the plan ID.',
     effect: 'Nothing was changed.',
     next: 'Read the plan, then add --confirm with its ID.',
     retry: 'never',

@@ -1,6 +1,6 @@
 /** The result of a read-only stage as one plain sentence, and the rows behind it. Pure. */
 import type { Conclusion } from '#agent/features/plans/conclusion.ts';
-import { type Found, rowPasses } from '#agent/features/plans/findings.ts';
+import { type Found, missingValuesOf, rowPasses } from '#agent/features/plans/findings.ts';
 import { conditionsOf, type Graph, stepOf } from '#agent/features/plans/graph.ts';
 import { named, type Verbs } from '#agent/features/plans/verbs.ts';
 import { COMPARED_MIN } from '#agent/features/queries/compare.ts';
@@ -22,15 +22,30 @@ export function answerOf(stage: Graph, conclusion: Conclusion, verbs: Verbs): st
   const mute = [...conclusion.silent, ...conclusion.failed].map(({ name }) => name).filter((name) => !offline.includes(name));
   const clauses = [
     ...(names.length === 0 ? [] : mainClauses(stage, conclusion, names, verbs)),
-    ...(conclusion.unknown.length === 0
-      ? []
-      : [`it is unknown for ${listOf(conclusion.unknown.map(({ name }) => name))} (${conclusion.unknown[0]?.why ?? ''})`]),
+    ...unknownClauses(stage, conclusion, verbs),
     ...(offline.length === 0 ? [] : [`${listOf(offline)} ${offline.length === 1 ? 'is' : 'are'} offline`]),
     ...(mute.length === 0 ? [] : [`${listOf(mute)} did not answer`]),
   ];
   const text = clauses.join('; ');
   // A node's name keeps its case.
   return `${[...names, ...offline, ...mute].some((name) => text.startsWith(`${name} `) || text.startsWith(`${name},`)) ? text : text.charAt(0).toUpperCase() + text.slice(1)}.`;
+}
+
+/** The missing values, after the alternatives of an "or" that can be ruled out without them. */
+function unknownClauses(stage: Graph, { answered, found, unknown, silent, failed }: Conclusion, verbs: Verbs): readonly string[] {
+  const gathered = new Map(answered.map(({ question, answers }) => [question, answers]));
+  const nodes = unknown.map(({ aid, name }) => ({ name, missing: missingValuesOf(stage, gathered, aid) }));
+  const { conditions = [], anyOf = [] } = stepOf(stage, 'filter') ?? {};
+  const isPlainOr = nodes.length > 0 && conditions.length === 0 && stepOf(stage, 'rank') === undefined;
+  const ruledOut = (isPlainOr ? anyOf : [])
+    .filter((one) => one.on.length === 0 && !one.conditions.some(({ question }) => nodes.some(({ missing }) => missing.includes(question))))
+    .map((one) => one.conditions.map((condition) => predicateOf(condition, verbs, false)).join(' and '));
+  const subject = `no ${(found ?? []).length > 0 ? 'other ' : ''}node${silent.length + failed.length > 0 ? ' that answered' : ''}`;
+  const groups = Map.groupBy(nodes, ({ missing }) => `${listOf(missing)} ${missing.length > 1 || missing[0]?.endsWith('s') === true ? 'are' : 'is'}`);
+  return [
+    ...(ruledOut.length > 0 ? [`${subject} ${ruledOut.join(' or ')}`] : []),
+    ...[...groups].map(([values, group]) => `${values} unknown for ${listOf(group.map(({ name }) => name))}`),
+  ];
 }
 
 function mainClauses(stage: Graph, conclusion: Conclusion, names: readonly string[], verbs: Verbs): readonly string[] {

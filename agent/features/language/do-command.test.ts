@@ -1,7 +1,7 @@
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text as textOf } from 'node:stream/consumers';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { Row } from '#agent/features/queries/declarations/question.ts';
 import type { Outcome } from '#agent/features/queries/questions.ts';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
@@ -99,18 +99,34 @@ describe('robonet do', () => {
     ['is attic hot?', 'attic is not hot (45 °C).'],
     ['temperatures', 'Temperature ranges from 45 °C on attic to 83.2 °C on cellar.'],
     ['temperature everywhere except cellar', 'attic is at 45 °C; shed is at 71 °C.'],
-    ['which nodes are not busy?', '1 of 2 nodes is not busy: shed (5 %); it is unknown for cellar (no value for load).'],
-    ['is cellar busy?', 'It is unknown for cellar (no value for load).'],
+    ['which nodes are not busy?', '1 of 2 nodes is not busy: shed (5 %); load is unknown for cellar.'],
+    ['is cellar busy?', 'Load is unknown for cellar.'],
     ['which nodes are hot or busy?', '3 of 3 nodes are hot or are busy: attic (80 %), cellar (83.2 °C) and shed (71 °C).'],
     ['is nginx running on attic?', 'attic is running nginx.'],
     ['is nginx running on cellar?', 'cellar is not running nginx.'],
-    ['which services failed?', '1 of 2 nodes has failed services: cellar (nginx); it is unknown for shed (no value for services).'],
+    ['which services failed?', '1 of 2 nodes has failed services: cellar (nginx); services are unknown for shed.'],
     ['any updates?', '1 of 3 nodes has pending updates: attic (12).'],
     ['is attic up to date?', 'attic has pending updates.'],
     ["what is attic's IP address?", 'attic has the address 10.0.0.7.'],
   ])('%s', async (sentence, answer) => {
     expect((await said(sentence)).out.split('\n')[0]).toBe(answer);
     expect(JSON.parse((await agent.robonet(['do', sentence, '--json'])).out)).toMatchObject({ type: 'sentence', sentence, answer });
+  });
+
+  it.each([
+    [[20, 20, 20], 'No node is low on disk space; temperature is unknown for attic, cellar and shed.'],
+    [[97, 20, 20], 'attic is hot or is low on disk space (97 %); no other node is low on disk space; temperature is unknown for cellar and shed.'],
+    [[20, 20, null], 'Temperature is unknown for attic and cellar; temperature and disk are unknown for shed.'],
+  ])('without temperature sensors, answers the other half of an "or": %j', async (disks, answer) => {
+    const saved = { ...values };
+    onTestFinished(() => void Object.assign(values, saved));
+    values['temperature'] = NAMES.map(() => [{ temperature: null }]);
+    values['disk'] = disks.map((used) => [{ mount: '/', size: 9, free: 1, used }]);
+    expect((await said('which nodes are hot or low on disk?')).out.split('\n')[0]).toBe(answer);
+  });
+
+  it('does not call fetching a file a change of nodes', async () => {
+    expect((await said('--plan', 'fetch /etc/motd from shed')).out).toMatch(/^plan \w+: writes files to this folder, changes no node\n/);
   });
 
   it('prints no table of empty rows, and says how it read a typo', async () => {

@@ -5,7 +5,7 @@ import { confirmed } from '#agent/cli/confirm.ts';
 import { STRIKER_SKILL } from '#agent/features/forge/names.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { someNames } from '#agent/cli/gathered.ts';
-import { type Graph, graphId, stagesOf, stepOf, stepWords } from '#agent/features/plans/graph.ts';
+import { type Graph, graphId, stagesOf, stepOf, stepsOf, stepWords } from '#agent/features/plans/graph.ts';
 import { executePlan } from '#agent/features/workflows/execute-plan.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
@@ -65,7 +65,7 @@ async function runNow(
 ): Promise<ExitCode> {
   const { output, signal } = context;
   const stages = stagesOf(plan.steps);
-  const heading = `plan ${plan.id}: ${stepOf(plan.steps, 'act') === undefined ? 'reads only, changes nothing' : 'changes nodes'}`;
+  const heading = `plan ${plan.id}: ${effectOf(plan.steps)}`;
   const stepLines = (stage: Graph): readonly string[] => stage.map((step) => `  ${stepWords(step)}`);
   let targets: readonly (readonly string[])[];
   try {
@@ -107,6 +107,12 @@ async function runNow(
     },
   });
   return exit;
+}
+
+function effectOf(graph: Graph): string {
+  const acts = stepsOf(graph, 'act');
+  if (acts.length === 0) return 'reads only, changes nothing';
+  return acts.every(({ action }) => action === 'fetch-file') ? 'writes files to this folder, changes no node' : 'changes nodes';
 }
 
 /** At a terminal, the user picks one of the choices. Otherwise they are part of the error. */

@@ -76,6 +76,15 @@ describe('the sentence API', () => {
   });
 });
 
+it('robonet schedule remove accepts the ID that robonet do prints', async () => {
+  const sentence = 'tomorrow at 6 am check the disks';
+  const { out } = await attic().robonet(['do', sentence, '--confirm', await idOf(sentence)]);
+  const [, id] = /^Scheduled as (\w+):/.exec(out)!;
+  expect((await attic().robonet(['schedule'])).out).toContain(id);
+  expect((await attic().robonet(['schedule', 'remove', id!])).code).toBe(0);
+  expect((await attic().robonet(['schedule'])).out).not.toContain(sentence);
+});
+
 describe("a feature's vocabulary", () => {
   it('confirms a change, keeps text as it was typed, and loads a list only when it may match', async () => {
     const sentence = 'please note Milk, please, and 2 eggs as shopping-list';

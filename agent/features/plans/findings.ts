@@ -36,14 +36,19 @@ export function findingsOf(graph: Graph, gathered: Gathered): readonly Found[] {
 
 /** Nodes that answered every query, but without a value that decides whether they match. */
 export function unknownOf(graph: Graph, gathered: Gathered): readonly { readonly aid: string; readonly name: string; readonly why: string }[] {
-  const used = [...conditionsOf(graph), ...graph.filter((step) => step.kind === 'rank')];
-  const whyFor = (aid: string): string => {
-    const missing = used.filter((step) => !('is' in step) || verdictOf(step, answerOf(gathered, step.question, aid)) === 'unknown');
-    return `no value for ${[...new Set(missing.map(({ question }) => question))].join(' or ')}`;
-  };
   return verdictsOf(graph, gathered)
     .filter(({ aid, verdict }) => verdict === 'unknown' && [...gathered.keys()].every((question) => answerOf(gathered, question, aid) !== undefined))
-    .map(({ aid, name }) => ({ aid, name, why: whyFor(aid) }));
+    .map(({ aid, name }) => ({ aid, name, why: `no value for ${missingValuesOf(graph, gathered, aid).join(' or ')}` }));
+}
+
+/** The queries for which a node gave no value that the filter or ranking can use. */
+export function missingValuesOf(graph: Graph, gathered: Gathered, aid: string): readonly string[] {
+  const used = [...conditionsOf(graph), ...graph.filter((step) => step.kind === 'rank')];
+  const missing = used.filter((step) => {
+    const answer = answerOf(gathered, step.question, aid);
+    return 'is' in step ? verdictOf(step, answer) === 'unknown' : rankRows(answer?.rows ?? [], step).length === 0;
+  });
+  return [...new Set(missing.map(({ question }) => question))];
 }
 
 export function rankRows(rows: readonly Row[], { column, order, count }: Pick<Rank, 'column' | 'order' | 'count'>): readonly Row[] {

@@ -41,10 +41,10 @@ test("the guide's questions each get one plain sentence", async () => {
     expect.stringMatching(/healthy|problem/),
     expect.stringMatching(/^pi-attic has been up for /),
     expect.stringMatching(/^nas has been up .* CPU use of \d+ %; nas has .* memory free/),
-    expect.stringMatching(/^pi-attic is hot or .*\(83\.2 °C\); it is unknown for laptop and nas/),
+    expect.stringMatching(/^pi-attic is hot or .*\(83\.2 °C\).*; temperature is unknown for laptop and nas/),
     expect.stringMatching(/^(nas|pi-attic) .* and (nas|pi-attic) .* have the highest free memory\.$/),
     'nas is running ssh.',
-    expect.stringMatching(/^nas has failed services \(.*broken.*; it is unknown for laptop and pi-attic/),
+    expect.stringMatching(/^nas has failed services \(.*broken.*; services are unknown for laptop and pi-attic/),
     `pi-attic has the address ${lan.host('pi-attic').address}.`,
     expect.stringMatching(/^nas has (no )?pending updates/),
   ]);
