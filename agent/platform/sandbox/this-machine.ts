@@ -52,7 +52,7 @@ export function systemdHasController(name: 'cpu' | 'memory' | 'pids'): boolean {
   return new RegExp(`^\\d+:${name}(,\\w+)?:${place}`, 'm').test(readFileSync('/proc/self/cgroup', 'utf8'));
 }
 
-function mayBecomeOthers(): boolean {
+export function mayBecomeOthers(): boolean {
   const [, rights = '0'] = /^CapEff:\s+([0-9a-f]+)$/m.exec(readFileSync('/proc/self/status', 'utf8')) ?? [];
   return process.getuid?.() === 0 && (BigInt(`0x${rights}`) & CAP_SETUID) !== 0n;
 }

@@ -14,9 +14,10 @@ const base = await speechTree();
 const sh = async (script, host = 'laptop') => (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 120_000 })).trim();
 let room;
 
+// The laptop has systemd, so its agent runs in the hardened unit. The engines of test/lan/voice.test.ts run without it.
 const lan = useLan(
   () => [
-    { name: 'laptop', base, programs: { robonet: robonetProgram() } },
+    { name: 'laptop', kind: 'booted', base, programs: { robonet: robonetProgram() } },
     { name: 'pi-attic', programs: { robonet: robonetProgram() } },
   ],
   async () => {

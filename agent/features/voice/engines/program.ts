@@ -4,7 +4,9 @@ import { randomUUID } from 'node:crypto';
 import { closeSync, existsSync, fchmodSync, fstatSync, openSync, readSync, unlinkSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { mayBecomeOthers } from '#agent/platform/sandbox/this-machine.ts';
 import { Fault } from '#core/errors/fault.ts';
+import { literalWords } from '#core/node/systemd-words.ts';
 import { errors } from '../common/errors.ts';
 import { VOICE_LIMITS } from '../common/limits.ts';
 
@@ -19,18 +21,23 @@ export function inputPath(index: number): string {
 
 /** Returns what the program wrote to `OUTPUT` or to its standard output. */
 export async function runProgram(program: string, args: readonly string[], inputs: readonly (string | Uint8Array)[], signal: AbortSignal): Promise<Buffer> {
+  const isRoot = process.getuid?.() === 0;
+  // The agent's own unit has no right to change the user.
+  const needsUnit = isRoot && !mayBecomeOthers();
+  const contents = inputs.map((input) => Buffer.from(input));
   const output = anonymousFile('');
-  const files = [output, ...inputs.map(anonymousFile)];
+  const files = [output, ...(needsUnit ? [Buffer.concat(contents)] : contents).map(anonymousFile)];
+  const [command = '', ...words] = needsUnit ? asTransientUnit([program, ...args], contents) : [program, ...args];
   try {
     await new Promise<void>((resolve, reject) => {
-      const child = spawn(program, args, {
-        stdio: ['ignore', output, 'pipe', ...files],
+      const child = spawn(command, words, {
+        stdio: needsUnit ? [files[1], output, 'pipe'] : ['ignore', output, 'pipe', ...files],
         cwd: '/',
         env: { PATH: process.env['PATH'], LC_ALL: 'C.UTF-8' },
         timeout: VOICE_LIMITS.engineMsMax,
         killSignal: 'SIGKILL',
         signal,
-        ...(process.getuid?.() === 0 ? { uid: NOBODY, gid: NOBODY } : {}),
+        ...(isRoot && !needsUnit ? { uid: NOBODY, gid: NOBODY } : {}),
       });
       let log = '';
       const fail = (why: string): void => reject(new Fault(errors['RN-VOICE-004'], `${program} ${why}`));
@@ -44,6 +51,15 @@ export async function runProgram(program: string, args: readonly string[], input
   } finally {
     for (const file of files) closeSync(file);
   }
+}
+
+/** systemd passes on only the standard streams, so a shell splits standard input into files on a tmpfs that ends with the unit. */
+function asTransientUnit(command: readonly string[], inputs: readonly Uint8Array[]): readonly string[] {
+  const split = inputs.map(({ length }, index) => `head -c ${length} >/dev/shm/${index}; exec ${4 + index}</dev/shm/${index}`);
+  const script = [...split, 'exec "$@" 3>&1'].join('; ');
+  const properties = ['DynamicUser=yes', 'TemporaryFileSystem=/dev/shm:mode=1777', `RuntimeMaxSec=${VOICE_LIMITS.engineMsMax}ms`, 'LogLevelMax=notice'];
+  const options = ['--quiet', '--pipe', '--wait', '--collect', '--description=roboNet speech engine', '--setenv=LC_ALL=C.UTF-8'];
+  return ['systemd-run', ...options, ...properties.map((each) => `--property=${each}`), '--', ...literalWords(['/bin/sh', '-ec', script, 'sh', ...command])];
 }
 
 /** The programs need seekable files. These live in memory and lose their name before they hold data, so even a crash leaves no audio. */
