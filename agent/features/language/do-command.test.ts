@@ -155,6 +155,14 @@ describe('robonet do', () => {
     ]);
   });
 
+  it('does not say that nothing was changed when a later step fails', async () => {
+    const sentence = 'run the skill shed-work on shed, then reboot attic';
+    const { id } = JSON.parse((await said('--plan', '--json', sentence)).out);
+    expect((await agent.robonet(['do', sentence, '--confirm', id])).err).toMatch(
+      /effect +The earlier steps were done. This step changed nothing.\n +next +Check the names in the sentence.*\n +code +RN-ACT-001/,
+    );
+  });
+
   it.each([
     ['wipe the old ones', 77, '"wipe" changes something (class: irreversible), and no sentence does that'],
     ['wipe the old ones', 77, 'Which nodes do you mean? None was chosen, and nothing was done'],

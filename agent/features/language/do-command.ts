@@ -9,7 +9,7 @@ import { type Graph, graphId, stagesOf, stepOf, stepsOf, stepWords } from '#agen
 import { executePlan } from '#agent/features/workflows/execute-plan.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
-import { isFault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -92,6 +92,7 @@ async function runNow(
   const confirm = (action: string): Promise<void> => (confirmation ??= confirmed(action, plan.id, invocation, context));
   let exit: ExitCode = EXIT.ok;
   let run: StageRun;
+  let hasActed = false;
   await executePlan(plan.steps, {
     query: async (stage) => {
       const conclusion = await conclude(stage, mesh, bound(client, { signal }));
@@ -101,12 +102,24 @@ async function runNow(
       return (conclusion.found ?? targetsOf(stage, mesh.status)).map(({ name }) => name);
     },
     act: async (_, act) => {
-      const ended = await (await import('./do-act.ts')).runAction(act, run, { confirm, isDryRun: invocation.flag('dryRun') }, context);
+      const isDryRun = invocation.flag('dryRun');
+      const ended = await (await import('./do-act.ts')).runAction(act, run, { confirm, isDryRun }, context).catch((error: unknown) => {
+        throw isFault(error) ? inSentence(error, hasActed) : error;
+      });
+      hasActed = !isDryRun;
       if (ended !== EXIT.ok) exit = ended;
       return ended === EXIT.ok;
     },
   });
   return exit;
+}
+
+/** The fault of one step, reworded for the whole sentence, which has no --on. */
+function inSentence(fault: Fault, hasActed: boolean): Fault {
+  const effect = hasActed ? `The earlier steps were done. ${fault.effect.replace('Nothing was changed', 'This step changed nothing')}` : fault.effect;
+  const next = fault.next.includes('--on') ? 'Check the names in the sentence, or name other nodes.' : fault.next;
+  const { code, title, why, retry, exit, message } = fault;
+  return new Fault({ code, title, why, retry, exit, effect, next }, message, { cause: fault });
 }
 
 function effectOf(graph: Graph): string {

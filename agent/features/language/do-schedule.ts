@@ -51,7 +51,7 @@ function isOften(steps: Graph): boolean {
 
 function draftLines(id: string, steps: Graph, { nextAt, targets, risk, needed, voters, asksOthers }: Draft): readonly string[] {
   const isOrder = stepOf(steps, 'act') !== undefined;
-  const each = `${String(needed)} of ${String(voters)} voters must approve each run`;
+  const each = `${String(needed)} of ${String(voters)} voters must be online to approve each run`;
   const approval = needed === null ? 'the mesh has too few voters to approve it' : asksOthers ? each : 'no further approval is needed';
   return [
     `plan ${id}: ${isOrder ? 'changes nodes on a schedule' : 'reads only, changes nothing'}`,

@@ -48,7 +48,7 @@ describe('a sentence with a schedule', () => {
     await start();
     const { out } = await agent.robonet(['do', '--plan', sentence]);
     expect(out).toContain('schedule    every day at 03:00\n');
-    expect(out).toContain('next        Sat 2026-05-02 03:00\n  targets     attic\n  risk        service; 2 of 3 voters must approve each run\n');
+    expect(out).toContain('next        Sat 2026-05-02 03:00\n  targets     attic\n  risk        service; 2 of 3 voters must be online to approve each run\n');
     const { id } = JSON.parse((await agent.robonet(['do', '--plan', sentence, '--json'])).out) as { readonly id: string };
     expect((await agent.robonet(['do', sentence, '--dry-run'])).out).toMatch(
       /^would save this schedule and run it next at Sat 2026-05-02 03:00: schedule every day at 03:00; query attic; act/,
