@@ -99,7 +99,7 @@ export class StatusViews {
         : { state: 'refused', reason: this.#node.health.refused };
     const lobby = this.#deps.joining.lobbyMesh;
     if (joiner.lobby !== null && lobby !== null) {
-      const trust = lobby.firstUse ? `; to be sure that this is your mesh, check that \`robonet node NAME\` on a member shows that fingerprint` : '';
+      const trust = lobby.firstUse ? `; to be sure that this is your mesh, check that \`robonet nodes\` on a member lists that fingerprint` : '';
       return { state: 'lobby', reason: `waiting for approval to join the mesh "${lobby.name}" through its member ${lobby.member}${trust}` };
     }
     return { state: 'joining', reason: joiner.refusal?.text ?? 'looking for a member of the mesh' };

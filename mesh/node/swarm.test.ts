@@ -265,6 +265,20 @@ describe('joining by request', () => {
     expect(founder.swarm!.status().nodes.map((node) => node.name)).toContain('device');
   });
 
+  it.each(['request', 'invitation'])('a machine that waits for approval can join again, by %s', (way) => {
+    const world = new World(crypto);
+    const founder = found(world);
+    const device = world.add('device');
+    request(world, device);
+    world.hint(device, founder, tagOf(founder));
+    world.run(1_000);
+    const id = way === 'request' ? request(world, device) : joinByToken(world, device, invite(world, founder).token);
+    if (way === 'invitation') world.hint(device, founder, tagOf(founder));
+    world.run(5_000);
+    expect(reply(device, id)).toBe(null);
+    expect(device.swarm!.status().state).toBe(way === 'request' ? 'lobby' : 'member');
+  });
+
   it('a fingerprint that matches nobody who waits approves nobody and is recorded', () => {
     const world = new World(crypto);
     const founder = found(world);

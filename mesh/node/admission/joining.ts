@@ -136,6 +136,13 @@ export class Joining {
     this.#node.health.clearRefusal();
     this.#joiner = new Joiner(intent, command, mono + LIMITS.joinMsMax);
     this.#node.fx.persist({ kind: 'document', name: 'intent', record: encodeIntent(options) });
+    // The connection of an earlier request would make the new one a duplicate.
+    for (const { lobby, session } of [...this.#node.contexts.values()]) {
+      if (lobby !== 'guest') continue;
+      session.close('RENEW');
+      this.#node.touched.add(session);
+      if (intent.token === null && options.peers.length === 0) this.#node.dials.addHint(session.remote, mono);
+    }
     for (const text of [...options.peers, ...(intent.token?.peers ?? [])]) {
       const address = parseAddress(text, this.#node.options.port);
       if (address === undefined) continue;
