@@ -3,12 +3,13 @@
  * broken, and is then the reason. In memory (`/run`), so a boot forgets it. Holds a file only between a failure and the
  * next start; nothing is decided by it.
  */
+import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
 import { isFault } from '#core/errors/fault.ts';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { type ErrorReport, errorReport } from '#core/node/command-line/report.ts';
-import { ensureDirectory, readWholeFile, removeFile, replaceFile } from '#core/node/disk.ts';
+import { attempt, ensureDirectory, readWholeFile, removeFile, replaceFile } from '#core/node/disk.ts';
 import { END_BYTES_MAX } from './limits.ts';
 
 /** How the agent ended. */
@@ -29,6 +30,8 @@ export function rememberEnd(runDirectory: string, error: unknown, at: number): v
   unlessBroken(() => {
     ensureDirectory(runDirectory, RUN_DIRECTORY_MODE);
     replaceFile(pathIn(runDirectory), utf8(JSON.stringify({ at, code, message, next, retry } satisfies LastEnd)), END_MODE);
+    // The unit's umask removes the group's permission.
+    attempt('write', pathIn(runDirectory), () => chmodSync(pathIn(runDirectory), END_MODE));
   });
 }
 

@@ -4,7 +4,7 @@
  */
 import { gateScript } from './gate.ts';
 import { packagedExecutablePath } from '#provisioner/target/paths.ts';
-import { reclaimSocketScript, shareSocketScript } from './socket-access.ts';
+import { reclaimSocketScript, shareEndScript, shareSocketScript } from './socket-access.ts';
 
 /** Exit code that must not be answered with a restart: the configuration is wrong until somebody changes it. */
 const EXIT_BAD_CONFIGURATION = 78;
@@ -52,6 +52,7 @@ NotifyAccess=all
 ${gateOf(command)}ExecStart=${[...command, 'agent'].map(quote).join(' ')}
 ExecStartPost=-+/bin/sh -c ${quote(shareSocketScript)}
 ExecStopPost=-+/bin/sh -c ${quote(reclaimSocketScript)}
+ExecStopPost=-+/bin/sh -c ${quote(shareEndScript)}
 Restart=always
 RestartSec=2
 RestartPreventExitStatus=${String(EXIT_BAD_CONFIGURATION)}

@@ -172,7 +172,7 @@ function unicastFinding({ subject, reach, linkMs, port, isUp }: Attempt, place: 
 function mesh({ status, ended }: Examination): readonly Finding[] {
   if (status === null) {
     const silent = 'the agent is not running, so this machine is offline in the mesh';
-    if (ended === null) return [finding('mesh', 'agent', 'critical', silent, 'Start it with `robonet agent start`.')];
+    if (ended === null) return [finding('mesh', 'agent', 'critical', silent, 'Start it with `sudo robonet agent start`.')];
     return [finding('mesh', 'agent', 'critical', `${silent}; ${endWords(ended)}`, ended.next)];
   }
   const rows: Finding[] = [];
