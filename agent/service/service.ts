@@ -1,8 +1,8 @@
 /** Carries out service plans: systemctl where systemd runs the machine, a supervised process elsewhere. */
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
-import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { createClient } from '#agent/api/client.ts';
-import { forgetEnd } from '#agent/api/last-end.ts';
+import { endWords, forgetEnd, lastEnd } from '#agent/api/last-end.ts';
 import { CONFIG_DIRECTORY, RUN_DIRECTORY, SOCKET_NAME, STATE_DIRECTORY, UNIT_NAME, UNIT_PATH } from '#agent/platform/paths.ts';
 import { copyThisProgram, isThisProgram, serviceCommand } from '#agent/service/executable.ts';
 import { describeStep, planInstall, planUninstall, type ServiceFacts, type ServiceStep } from '#agent/service/plan.ts';
@@ -29,8 +29,13 @@ export async function installPlan(start: boolean): Promise<readonly ServiceStep[
   const command = serviceCommand();
   const [path = ''] = command;
   const unit = facts.packaged && facts.unit !== null ? facts.unit : unitText(command, deviceGroups());
-  const copy: readonly ServiceStep[] = facts.packaged || isThisProgram(path) ? [] : [{ kind: 'copy-program', path }];
+  const copy: readonly ServiceStep[] = facts.packaged || (isThisProgram(path) && !isPrivate(path)) ? [] : [{ kind: 'copy-program', path }];
   return [...copy, ...accessPlan(), ...planInstall(facts, { unitPath: UNIT_PATH, unitName: UNIT_NAME, unit, start })];
+}
+
+/** Release 0.1.0 leaves the executable of a signed update to root alone. */
+function isPrivate(path: string): boolean {
+  return buildIdentity.packaged && (statSync(path).mode & 0o001) === 0;
 }
 
 /** Steps before `init` and `join`. An existing service keeps its program and its unit, and an agent that was started by hand is left alone. */
@@ -75,9 +80,15 @@ export async function startService(): Promise<void> {
   const facts = await serviceFacts();
   if (facts.active || facts.supervised) return;
   forgetEnd(RUN_DIRECTORY);
-  await performStep(
-    facts.systemd && facts.unit !== null ? { kind: 'systemctl', arguments: ['start', UNIT_NAME], optional: false } : { kind: 'start-supervised' },
-  );
+  try {
+    await performStep(
+      facts.systemd && facts.unit !== null ? { kind: 'systemctl', arguments: ['start', UNIT_NAME], optional: false } : { kind: 'start-supervised' },
+    );
+  } catch (error) {
+    const end = lastEnd(RUN_DIRECTORY);
+    if (end === undefined) throw error;
+    throw new Fault('RN-AGENT-011', `the agent did not start: ${endWords(end)}`, { cause: error, effect: 'The agent is not running.', next: end.next });
+  }
 }
 
 /** Whether the agent runs, and something would start it again when it ended. */

@@ -149,6 +149,7 @@ test('CONF-08 one node has the others follow when a person at another voter agre
   expect(result.code, result.stderr).toBe(0);
   expect(document).toMatchObject({ nodes: ['laptop'], release: { build: LAST } });
   expect(await buildOf(laptop)).toBe(LAST);
+  for (const host of [laptop, server]) expect(await host.check(['stat', '-c', '%a', '/usr/local/bin/robonet'])).toBe('755\n');
   expect(await robonetOk(server, ['update', '--rollback'], { timeoutMs: 60_000 })).toMatchObject({ changed: true, to: { build: NEXT } });
   await expectHealthy([laptop, server]);
 });

@@ -2,7 +2,7 @@
  * Two executables: the one in use, and the one before it. A release takes its place by one rename, after the way back was made sure of; power may fail
  * between any two steps here.
  */
-import { existsSync, linkSync } from 'node:fs';
+import { chmodSync, existsSync, linkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { utf8 } from '#core/bytes/bytes.ts';
 import { attempt, moveAside, removeFile, replaceFile } from '#core/node/disk.ts';
@@ -33,11 +33,15 @@ export interface Placing {
 
 /** Put the release at {@link freshPath} in place of the executable; from its next start on it is on trial. */
 export function placeRelease({ executable, stateDirectory, from, to, expected }: Placing): void {
-  const previous = previousPath(executable);
+  const [previous, fresh] = [previousPath(executable), freshPath(executable)];
+  // It was private while it was unverified. The agent is also the command that every user runs.
+  attempt('write', fresh, () => {
+    chmodSync(fresh, 0o755);
+  });
   link(executable, `${previous}.new`);
   moveAside(`${previous}.new`, previous);
   replaceFile(join(stateDirectory, TRIAL_NAME), utf8(trialText({ from, to, expected })));
-  moveAside(freshPath(executable), executable);
+  moveAside(fresh, executable);
 }
 
 /** A second name, so that the executable is never missing. */

@@ -76,7 +76,7 @@ export async function updateAgent(invocation: Invocation, context: VerbContext):
     context.output.document('update', { from: { version, build }, to: release, changed, signed: comment, neighbours });
     context.output.line(
       changed
-        ? `${named(release)} is in use; \`robonet update --rollback\` returns to ${named(buildIdentity)}.`
+        ? `${named(release)} is in use; \`sudo robonet update --rollback\` returns to ${named(buildIdentity)}.`
         : `nothing to do: ${named(release)} is in use.`,
     );
     return undefined;
@@ -167,7 +167,7 @@ function namesOf(holders: Candidate['holders']): readonly string[] {
 async function previous(executable: string): Promise<Found> {
   if (!takePrevious(executable))
     throw new Fault('RN-AGENT-027', 'there is no previous release on this machine', {
-      next: 'Install the release that you want with `robonet update --file FILE`.',
+      next: 'Install the release that you want with `sudo robonet update --file FILE`; add --downgrade if it is older.',
     });
   return { release: await askRelease(freshPath(executable), 'the previous release'), comment: null, neighbours: [], source: null };
 }

@@ -87,7 +87,8 @@ async function ownTurn(client: AgentClient, before: StatusAnswer, signal: AbortS
   }
 }
 
-async function statusOf(client: AgentClient, signal: AbortSignal): Promise<StatusAnswer | undefined> {
+/** The status of the running agent; undefined if none runs. */
+export async function statusOf(client: AgentClient, signal: AbortSignal): Promise<StatusAnswer | undefined> {
   try {
     return await client.call('status', {}, { signal });
   } catch (error) {

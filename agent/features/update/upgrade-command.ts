@@ -1,8 +1,9 @@
 /** `robonet update --self`: this executable replaces the installed one. Root already runs it, so it needs no signature. */
 import { existsSync, rmSync } from 'node:fs';
 import { createClient, SOCKET_PATH } from '#agent/api/client.ts';
+import { answering } from '#agent/cli/connection.ts';
 import { copyThisProgram, serviceExecutable } from '#agent/service/executable.ts';
-import { requireRoot } from '#agent/service/service.ts';
+import { installPlan, perform, requireRoot } from '#agent/service/service.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -12,23 +13,33 @@ import { packagedExecutablePath } from '#provisioner/target/paths.ts';
 import { refuseOlder } from './offer.ts';
 import { freshPath } from './place.ts';
 import { askRelease } from './release.ts';
-import { installRelease } from './update.ts';
+import { installRelease, refuseIncompatible, statusOf } from './update.ts';
 
 export async function upgradeAgent(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
   const executable = replaceableExecutable();
   if (!existsSync(executable)) throw new Fault('RN-AGENT-027', 'no agent is installed', { next: 'Run `sudo robonet agent install`.' });
-  const from = await askRelease(executable, executable);
+  const client = createClient(SOCKET_PATH);
+  const installed = await askRelease(executable, executable);
+  // Release 0.1.0 ran its service from npm's folder, where npm replaces the file under the running agent.
+  const isInPlace = installed.build === buildIdentity.build;
+  const running = isInPlace ? (await statusOf(client, signal))?.agent : undefined;
+  const from = running === undefined ? installed : { version: running.version, build: running.build };
   const to = { version: buildIdentity.version, build: buildIdentity.build };
   refuseOlder({ ...to, signedAt: 0 }, { ...from, signedAt: 0 });
   const changed = from.build !== to.build;
   const change = `${from.version} (${from.build}) to ${to.version} (${to.build})`;
   if (invocation.flag('dryRun')) return sayWould(context, changed ? `upgrade ${change}` : 'do nothing: this build is installed');
-  if (changed) {
+  if (changed && isInPlace) {
+    await refuseIncompatible(executable, client, signal);
+    output.note('restarting the agent, whose executable was replaced; there is no previous release to roll back to');
+    for (const warning of await perform(await installPlan(true), () => undefined)) output.note(warning);
+    await answering(client, signal);
+  } else if (changed) {
     output.note(`upgrading ${change}; the old agent is restored if the new one does not work`);
     try {
       copyThisProgram(freshPath(executable));
-      await installRelease({ executable, from, to, client: createClient(SOCKET_PATH), signal, note: (text) => output.note(text) });
+      await installRelease({ executable, from, to, client, signal, note: (text) => output.note(text) });
     } finally {
       rmSync(freshPath(executable), { force: true });
     }
