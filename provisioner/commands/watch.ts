@@ -165,8 +165,8 @@ class Watch {
     if (this.#said.get(key) === text) return;
     this.#said.set(key, text);
     const { output } = this.#context;
-    const who = row === null ? 'the appliance' : `${row.name ?? row.address} (${row.address}${row.maker === null ? '' : `, ${row.maker}`})`;
-    output.line(printable(`${who}: ${text}`));
+    const who = row === null ? 'this machine' : `${row.name ?? row.address} (${row.address}${row.maker === null ? '' : `, ${row.maker}`})`;
+    output.line(printable(`${who}: ${event === 'left' ? 'not provisioned: ' : ''}${text}`));
     output.document('watch', {
       at: Date.now(),
       event,

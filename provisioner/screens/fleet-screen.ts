@@ -91,7 +91,7 @@ function resultWord(outcome: HostOutcome): string {
     case 'joined':
       return 'joined';
     case 'already-member':
-      return 'already member';
+      return outcome.upgrade === 'done' ? 'upgraded' : 'already member';
     case 'planned':
       return 'planned';
     case 'undo-planned':

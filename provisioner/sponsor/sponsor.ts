@@ -45,7 +45,11 @@ export class Sponsor {
     const result = await session.run({ argv: [program, 'status', '--json'], timeoutMs: 30_000 });
     if (result.exitCode === 127) throw new Fault('RN-PROV-022', `${session.where} cannot invite hosts: roboNet is not installed on it`);
     const reply = readReply(result, statusSchema);
-    if (reply.kind === 'refused') throw new Fault('RN-PROV-022', `${session.where} cannot invite hosts: ${reply.message}`);
+    if (reply.kind === 'refused') {
+      // Only without a running agent is creating a mesh the way forward.
+      const advice = reply.next === null || reply.code === 'RN-AGENT-001' ? {} : { next: reply.next };
+      throw new Fault('RN-PROV-022', `${session.where} cannot invite hosts: ${reply.message}`, advice);
+    }
     const { state, mesh, self } = reply.value;
     if (mesh === null || (state !== 'member' && state !== 'contested'))
       throw new Fault('RN-PROV-022', `${session.where} cannot invite hosts: it is not a member of a mesh`);

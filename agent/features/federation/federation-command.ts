@@ -201,12 +201,12 @@ function refusalOf({ to, job, why }: AskedAnswer): Fault {
     case 'not-exported':
       return new Fault('RN-MESH-084', `${mesh} does not allow ${what}`, {
         effect,
-        next: `Ask its owner to add the right ${printable(job)} with \`robonet federation allow\`.`,
+        next: `Ask its owner to allow it with \`robonet federation allow MESH ${printable(job)}\`, listing any other rights too.`,
       });
     case 'no-way':
       return new Fault('RN-MESH-084', `an intermediate mesh refused to forward the request to ${mesh}`, {
         effect,
-        next: 'Ask the owner of the intermediate mesh to give both meshes the right transit.',
+        next: 'Ask the owner of the intermediate mesh to allow `transit` for both meshes.',
       });
     case 'unknown-outcome':
       return new Fault('RN-MESH-084', `${what} started in ${mesh}, but its outcome is unknown`, {
