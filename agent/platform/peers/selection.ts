@@ -61,7 +61,7 @@ export function factsOf({ aid, name, self, liveness, trust, access, capabilities
   };
 }
 
-/** Needs as typed; what no node has and nobody counts is a slip. */
+/** Parses `--needs`, and refuses a skill or label that no node has. */
 export function termsOf(text: string, nodes: readonly NodeFacts[]): readonly Term[] {
   const terms = parseTerms(text);
   if (terms.kind === 'problem') throw new Fault('RN-TASK-003', terms.problem);
@@ -70,7 +70,10 @@ export function termsOf(text: string, nodes: readonly NodeFacts[]): readonly Ter
     if (RESOURCES.some((resource) => resource === term.what) || known.has(term.text)) continue;
     const near = nearest(term.text, [...known, ...RESOURCES]) ?? nearest(term.what, RESOURCES);
     throw new Fault('RN-TASK-001', `no node has the skill or label '${term.text}'${near === undefined ? '' : ` (did you mean ${near}?)`}`, {
-      next: 'Check the spelling, or add it under `skills` or `labels` in /etc/robonet/config.yaml on a node.',
+      next:
+        term.what === 'skill'
+          ? 'Register it with `robonet config set skills.NAME PROGRAM --node NODE`. For a skill of a plugin, check `robonet plugin list`.'
+          : 'Check the spelling, or label a node with `robonet node label NODE KEY=VALUE`.',
     });
   }
   return terms.value;
