@@ -96,6 +96,11 @@ test("each refusal has its own status and code in OpenAI's format", async () => 
   });
 });
 
+test('an embedding request for any model says why a chat model is not chosen', async () => {
+  await add('chat');
+  await expect(openai.embeddings.create({ model: 'auto', input: 'Hello' })).rejects.toThrow('no model has "embed" in its name');
+});
+
 test('a full queue refuses, a waiting request says why, and clients that disconnect free their slots', async () => {
   const server = await add('one');
   Object.assign(server.options, { msPerToken: 200, text: 'word '.repeat(1_000) });

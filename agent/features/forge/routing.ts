@@ -36,7 +36,7 @@ export function route({ strikers, unreachable }: StrikerList, needs: Needs): rea
   const placed = strikers.filter(({ aid }) => (needs.aid ?? aid) === aid);
   const all = placed.flatMap((striker) => modelsOf(striker, wanted, needs.isEmbedding === true).map((model) => ({ striker, model })));
   let left = all.filter(({ striker }) => striker.state === 'ready');
-  if (left.length === 0) throw whyNone({ strikers: placed, unreachable }, all, wanted);
+  if (left.length === 0) throw whyNone({ strikers: placed, unreachable }, all, wanted, needs.isEmbedding === true);
   const keep = (isSuitable: (candidate: Candidate) => boolean, fault: () => Fault): void => {
     if (!left.some(isSuitable)) throw fault();
     left = left.filter(isSuitable);
@@ -87,7 +87,7 @@ function modelsOf({ models }: StrikerView, wanted: string | undefined, isEmbeddi
   return models.filter(({ id }) => /embed/i.test(id) === isEmbedding).slice(0, 1);
 }
 
-function whyNone({ strikers, unreachable }: StrikerList, offering: readonly Candidate[], wanted: string | undefined): Fault {
+function whyNone({ strikers, unreachable }: StrikerList, offering: readonly Candidate[], wanted: string | undefined, isEmbedding: boolean): Fault {
   const relevant = strikers.filter((striker) => striker.models.length === 0 || offering.some((candidate) => candidate.striker === striker));
   const loading = relevant.find(({ state }) => state === 'loading');
   if (loading !== undefined) return new Fault(errors['RN-FORGE-004'], `${loading.name} on ${loading.node} is still loading its model`);
@@ -100,6 +100,8 @@ function whyNone({ strikers, unreachable }: StrikerList, offering: readonly Cand
       printable(`no striker has the model '${wanted}'; ${near === undefined ? `there are ${known.join(', ')}` : `did you mean ${near}?`}`),
     );
   }
+  if (wanted === undefined && isEmbedding && outages.length === 0)
+    return new Fault(errors['RN-FORGE-001'], 'no model has "embed" in its name', { next: 'Name an embedding model instead of "auto".' });
   const missing = wanted === undefined ? 'a suitable model (capability ai-inference)' : `the model '${wanted}'`;
   return new Fault(errors['RN-FORGE-001'], printable([`no node serves ${missing}`, ...outages].join('; ')));
 }
