@@ -4,7 +4,7 @@ import { confirmed } from '#agent/cli/confirm.ts';
 import { reportMissing } from '#agent/cli/gathered.ts';
 import { approved } from '#agent/features/approvals/approval.ts';
 import type { Conclusion } from '#agent/features/plans/conclusion.ts';
-import { type Graph, stepOf, stepWords } from '#agent/features/plans/graph.ts';
+import { callWords, type Graph, stepOf, stepWords } from '#agent/features/plans/graph.ts';
 import { conclusionDocument } from '#agent/features/plans/print-conclusion.ts';
 import { anomalyLines, answerLines } from '#agent/features/queries/ask-command.ts';
 import { COMPARED_MIN } from '#agent/features/queries/compare.ts';
@@ -71,7 +71,7 @@ export async function callIntent(
     return EXIT.ok;
   }
   if (!intent.isReadOnly && invocation.flag('dryRun')) {
-    sayWould(context, printable(`call ${call.method} with ${JSON.stringify(call.input)}`));
+    sayWould(context, printable(`call ${callWords(call)}`));
     return EXIT.ok;
   }
   output.note(...lines.map(output.notePalette.dim));

@@ -104,6 +104,7 @@ describe("a feature's vocabulary", () => {
 
   it('works in the command too', async () => {
     expect(await attic().robonet(['do', 'list the workflows'])).toMatchObject({ code: 0, out: expect.stringMatching(/^Saved workflows: \d/) });
+    expect((await attic().robonet(['do', '--plan', 'list the workflows'])).out).toMatch(/call +workflows list\n/);
   });
 });
 

@@ -79,6 +79,12 @@ export function graphId(graph: Graph): string {
   return createHash('sha256').update(JSON.stringify(graph)).digest('hex').slice(0, 16);
 }
 
+/** "workflows start (name: backup)". */
+export function callWords({ method, input }: Extract<Step, { readonly kind: 'call' }>): string {
+  const values = Object.entries(input ?? {}).map(([name, value]) => `${name}: ${typeof value === 'string' ? value : JSON.stringify(value)}`);
+  return `${method.replace('.', ' ')}${values.length === 0 ? '' : ` (${values.join(', ')})`}`;
+}
+
 /** The step of this kind. */
 export function stepOf<Kind extends Step['kind']>(graph: Graph, kind: Kind): Extract<Step, { readonly kind: Kind }> | undefined {
   return graph.find((step): step is Extract<Step, { readonly kind: Kind }> => step.kind === kind);
@@ -110,7 +116,7 @@ export function stepWords(step: Step): string {
     case 'query':
       return `query       ${queryWords(step)}`;
     case 'call':
-      return `call        ${step.method} ${JSON.stringify(step.input)}`;
+      return `call        ${callWords(step)}`;
     case 'scatter':
       return `scatter     ask each: ${step.questions.join(', ')} (reads only)`;
     case 'gather':

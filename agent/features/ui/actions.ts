@@ -19,7 +19,9 @@ export async function perform(session: Session, action: Action, values: Readonly
   const { client, context } = session;
   const typed = (action.fields ?? []).flatMap(({ name }) => (values[name] ? [[name, values[name]] as const] : []));
   const input: Readonly<Record<string, unknown>> = { ...action.input, ...Object.fromEntries(typed) };
-  context.output.note(printable(`From the page: ${action.label} (${action.method} ${JSON.stringify(action.input)})`));
+  const subjects = Object.values(action.input).filter((value) => typeof value === 'string' && value !== '');
+  const detail = action.confirm === undefined ? subjects.join(', ') : `confirmed "${action.confirm}"`;
+  context.output.note(printable(`From the page: ${action.label}${detail === '' ? '' : ` (${detail})`}`));
   if (action.method === 'answer') {
     // An admin signs, and a voter without a key votes; `robonet approve` decides which applies.
     const { request = '', approves = false } = action.input;
