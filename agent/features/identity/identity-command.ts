@@ -70,12 +70,18 @@ export async function recoverIdentity(invocation: Invocation, context: VerbConte
   const dryRun = invocation.flag('dryRun');
   const request = { nextKey: given.text, recovery: true, document, dryRun };
   const done = await client.call('rotate', request, { signal: context.signal, timeoutMs: ROTATE_MS_MAX });
-  const who = done.aid === own.aid ? 'this node' : done.aid;
+  const who = done.aid === own.aid || document === null ? 'this node' : describeIdentity(document);
   if (dryRun) return sayWould(context, `recover the identity of ${who} using only its next key (rotation ${String(done.rotation)}), and notify every member`);
   context.output.document('rotation', { ...done, recovered: true });
   context.output.line(`Recovered the identity of ${who} on this device with a new key (rotation ${String(done.rotation)}). The old key is now refused.`);
   sayNextKey(context.output);
   return undefined;
+}
+
+/** The agent has already validated the document. */
+function describeIdentity(document: string): string {
+  const { name, fingerprint } = JSON.parse(document) as IdentityDocument;
+  return printable(`${name} (${fingerprint})`);
 }
 
 /** Which log the rotation continues: this device's own, a member's account of it, or (nobody is left to ask) the escrow's. */

@@ -2,12 +2,13 @@
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
+import { nodeNameOf } from '#mesh/admission/names.ts';
 import type { RotationOrder } from '#mesh/driver/mesh-node.ts';
 import { readIdentityDocument } from '#mesh/hcth/identity-document.ts';
 import { parseNextKey } from '#mesh/hcth/next-key.ts';
 import type { RotateRequest } from './contract.ts';
 
-export async function start({ node, settings, binding, use }: Platform): Promise<Service<'identity'>> {
+export async function start({ node, settings, liveSettings, binding, use }: Platform): Promise<Service<'identity'>> {
   const { presence } = await use('discovery');
   return {
     api: {
@@ -19,7 +20,13 @@ export async function start({ node, settings, binding, use }: Platform): Promise
         return { aid, fingerprint, name: settings.name, binding: binding(), incarnation, rotation, nextKey, replaces };
       },
       rotate: async (request) => {
-        const done = await node.rotate(rotationOrder(request));
+        const order = rotationOrder(request);
+        if (order.document !== null && !order.dryRun && node.status().mesh === null) {
+          // The name must be in effect before the first member is contacted, and only if the recovery is valid.
+          await node.rotate({ ...order, dryRun: true });
+          liveSettings.setDefaultName(nodeNameOf(order.document.name));
+        }
+        const done = await node.rotate(order);
         presence.refreshAdvertisement();
         return done;
       },

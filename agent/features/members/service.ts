@@ -5,7 +5,7 @@ import type { Platform, Service } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatHostPort, parseHostPort } from '#core/terminal/address.ts';
 
-export async function start({ node, settings, api, use, fatal }: Platform): Promise<Service<'members'>> {
+export async function start({ node, settings, liveSettings, api, use, fatal }: Platform): Promise<Service<'members'>> {
   const { presence } = await use('discovery');
   // After creating, joining or leaving a mesh, different rules apply.
   const changed = (): Promise<StatusAnswer> => {
@@ -36,6 +36,7 @@ export async function start({ node, settings, api, use, fatal }: Platform): Prom
       },
       leave: async ({ votersLost }) => {
         await node.leave(votersLost);
+        liveSettings.setDefaultName(undefined);
         return changed();
       },
       invite: (request) => node.invite(request),

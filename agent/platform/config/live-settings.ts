@@ -24,11 +24,12 @@ export interface FeatureConfig {
 }
 
 /** The last confirmed overlay, and the local values that it was resolved against. A damaged file is rebuilt from the store. */
-export function savedSettings(stateDirectory: string): { readonly overlay: Values; readonly local: Values } {
+export function savedSettings(stateDirectory: string): { readonly overlay: Values; readonly local: Values; readonly defaultName?: unknown } {
   const file = readTextFile(join(stateDirectory, SAVED_NAME), SAVED_BYTES_MAX);
   try {
     const saved: unknown = file.kind === 'text' ? JSON.parse(file.text) : null;
-    if (isMap(saved) && isMap(saved['overlay']) && isMap(saved['local'])) return { overlay: saved['overlay'], local: saved['local'] };
+    if (isMap(saved) && isMap(saved['overlay']) && isMap(saved['local']))
+      return { overlay: saved['overlay'], local: saved['local'], defaultName: saved['defaultName'] };
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
   }
@@ -42,6 +43,7 @@ export class LiveSettings {
   readonly local: Values;
   /** The agent's own settings without the overlay. */
   readonly base: Values;
+  #defaultName: string | undefined;
   readonly #stateDirectory: string;
   readonly #log: Log;
   readonly #listeners = new Set<(keys: readonly string[]) => void>();
@@ -57,6 +59,7 @@ export class LiveSettings {
     this.#stateDirectory = stateDirectory;
     this.#log = log;
     const saved = savedSettings(stateDirectory);
+    if (typeof saved.defaultName === 'string') this.#defaultName = saved.defaultName;
     const wasEdited = (key: string): boolean => this.local[key] !== undefined && !isDeepStrictEqual(this.local[key], saved.local[key]);
     this.replace(Object.fromEntries(Object.entries(saved.overlay).filter(([key]) => !wasEdited(key))));
   }
@@ -67,10 +70,9 @@ export class LiveSettings {
 
   /** Takes effect at once. Without `save`, a restart undoes it. */
   replace(overlay: Values): void {
-    const [before, after] = [
-      { ...this.base, ...this.#overlay },
-      { ...this.base, ...overlay },
-    ];
+    const name = this.local['name'] ?? this.#defaultName ?? this.base['name'];
+    const before: Values = { ...this.base, ...this.#overlay, name: this.settings.name };
+    const after: Values = { ...this.base, name, ...overlay };
     const changed = Object.keys({ ...before, ...after }).filter((key) => !isDeepStrictEqual(before[key], after[key]));
     this.#overlay = overlay;
     if (changed.length === 0) return;
@@ -90,8 +92,16 @@ export class LiveSettings {
     }
   }
 
+  /** Saves a name to use in place of the host name; undefined returns to the host name. A `name` setting still wins. */
+  setDefaultName(name: string | undefined): void {
+    if (name === this.#defaultName) return;
+    this.#defaultName = name;
+    this.save();
+    this.replace(this.#overlay);
+  }
+
   save(): void {
-    replaceFile(join(this.#stateDirectory, SAVED_NAME), utf8(JSON.stringify({ overlay: this.#overlay, local: this.local })));
+    replaceFile(join(this.#stateDirectory, SAVED_NAME), utf8(JSON.stringify({ overlay: this.#overlay, local: this.local, defaultName: this.#defaultName })));
   }
 
   /** Calls back when a key that matches has changed. Returns the unsubscribe function. */
