@@ -12,7 +12,7 @@ import { inParallel } from '#provisioner/fleet/fleet.ts';
 import { findRootAccess } from '#provisioner/inspect/inspect.ts';
 import { asRoot } from '#provisioner/ssh/as-root.ts';
 import type { SshSession } from '#provisioner/ssh/session.ts';
-import { hostsOf } from './targets.ts';
+import { hostOf, hostsOf } from './targets.ts';
 import { makeWorkbench } from './workbench.ts';
 
 const pullParallel = 10;
@@ -84,12 +84,19 @@ export async function pullEscrow(invocation: Invocation, context: VerbContext): 
   }
   const bench = makeWorkbench(invocation, context);
   const results = await inParallel(hosts, pullParallel, async (named) => {
-    const host = bench.reach.bind(named);
+    let host = bench.reach.bind(named);
+    let fingerprint: string | undefined;
     let session: SshSession | null = null;
     try {
-      session = await host.connect(signal);
+      session = await host.connect(signal).catch((error: unknown) => {
+        const known = isFault(error, 'RN-PROV-001') ? store.lastReached(named.label) : undefined;
+        if (known === undefined || known.destination === host.destination) throw error;
+        host = bench.reach.bind({ ...hostOf(known.destination), label: named.label });
+        fingerprint = known.fingerprint;
+        return host.connect(signal);
+      });
       const root = asRoot(session, await findRootAccess(session, host.sudoPassword, signal));
-      const taken = await collectNextKey(root, store, host.label, { signal });
+      const taken = await collectNextKey(root, store, host.label, { signal, fingerprint, destination: host.destination });
       output.line(
         `${printable(host.label)}: next key of ${printable(taken.name)} (${taken.fingerprint}) for rotation ${String(taken.rotation)} is in ${taken.path}`,
       );

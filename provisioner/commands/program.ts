@@ -98,7 +98,7 @@ export const program: ProgramSpec = {
         {
           name: 'pull',
           summary: 'fetch the next key from a device and delete it there',
-          arguments: [{ form: '[host...]', text: 'host, as for provisioning' }],
+          arguments: [{ form: '[host...]', text: 'a name from `escrow list`, or a host as for provisioning' }],
           options: [...inventoryOptions, { flags: '-y, --yes', text: 'do not prompt' }, dryRunOption, ...loginOptions],
           examples: [['provision escrow pull attic', 'after a rotation, or for a device installed by hand']],
           exits: [

@@ -11,7 +11,7 @@ import type { FleetHost } from '#provisioner/fleet/colonize-host.ts';
 import type { Asker } from '#provisioner/screens/asker.ts';
 import { openSsh } from '#provisioner/ssh/connect.ts';
 import type { HostKeyMode, NewHostKey } from '#provisioner/ssh/host-keys.ts';
-import type { HostTarget } from '#provisioner/ssh/host-name.ts';
+import { formatHostTarget, type HostTarget } from '#provisioner/ssh/host-name.ts';
 import { passwordAttemptCountMax, secretFileBytesMax } from '#provisioner/ssh/limits.ts';
 import { RouteResolver, TRANSPORTS, type Transport } from '#provisioner/ssh/resolve.ts';
 import type { Route } from '#provisioner/ssh/route.ts';
@@ -89,6 +89,7 @@ export class Reach {
     };
     return {
       label: host.label,
+      destination: formatHostTarget({ host: host.host, user: host.user ?? this.#options.user, port: host.port ?? this.#options.port }),
       sudoPassword: () => this.#sudoPassword(host, loginPassword),
       connect: async (signal) =>
         openSsh(await this.route(host), {

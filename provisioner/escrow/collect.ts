@@ -27,7 +27,7 @@ export async function collectNextKey(
   root: Session,
   store: EscrowStore,
   host: string,
-  options: { readonly signal?: AbortSignal; readonly fingerprint?: string } = {},
+  options: { readonly signal?: AbortSignal; readonly fingerprint?: string | undefined; readonly destination?: string | undefined } = {},
 ): Promise<Collected> {
   const { signal } = options;
   const reply = readReply(
@@ -39,7 +39,7 @@ export async function collectNextKey(
   const { document, digest } = store.judge(reply.value);
   if (options.fingerprint !== undefined && document.fingerprint !== options.fingerprint)
     throw new Fault('RN-PROV-060', `${host} returned the next key of ${document.fingerprint}, but its fingerprint is ${options.fingerprint}`);
-  const path = store.keep(document, host, Date.now());
+  const path = store.keep(document, host, Date.now(), options.destination);
   const argv = [agentCommand, 'identity', 'forget-next', digest, '--escrowed', '--place', escrowPlace(), '--json'];
   const told = readReply(await root.run({ argv, timeoutMs: agentTimeoutMs, signal }), z.looseObject({ type: z.literal('next-key') }));
   if (told.kind === 'refused')

@@ -20,6 +20,8 @@ export interface EscrowFile extends IdentityDocument {
   readonly nextKey: string;
   /** As the host was named on the command line. */
   readonly host: string;
+  /** The SSH destination that reached it. Files of release 0.1.0 have none. */
+  readonly destination?: string | undefined;
   /** Wall clock of this machine. */
   readonly escrowedAt: number;
 }
@@ -67,6 +69,15 @@ export class EscrowStore {
     throw new Fault('RN-PROV-061', `no next key of '${typed}' is in escrow here${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`);
   }
 
+  /** Where the one identity with this name was last reached over SSH. */
+  lastReached(typed: string): { readonly destination: string; readonly fingerprint: string } | undefined {
+    const [file, second] = this.list().flatMap((entry) => (entry.kind === 'escrow' && handles(entry.file).includes(typed.toLowerCase()) ? [entry.file] : []));
+    if (file === undefined || second !== undefined) return undefined;
+    // A scan recorded only the machine's mDNS name as the host.
+    const destination = typeof file.destination === 'string' ? file.destination : file.host === file.name ? `${file.name}.local` : file.host;
+    return { destination, fingerprint: file.fingerprint };
+  }
+
   /** Judge what a device handed over, without writing; the digest by which the device knows the key. */
   judge(document: unknown): { readonly document: IdentityDocument & { readonly nextKey: string }; readonly digest: string } {
     const read = readIdentityDocument(this.#crypto, document);
@@ -81,12 +92,12 @@ export class EscrowStore {
   }
 
   /** Keep it: on the disk and read back when this returns. An earlier file of the identity is replaced, a later one never. */
-  keep(document: IdentityDocument & { readonly nextKey: string }, host: string, now: number): string {
+  keep(document: IdentityDocument & { readonly nextKey: string }, host: string, now: number, destination?: string): string {
     const path = join(this.folder, `${document.aid}.json`);
     const before = this.#names().includes(`${document.aid}.json`) ? this.#read(path) : null;
     if (before?.kind === 'escrow' && before.file.rotation > document.rotation)
       throw new Fault('RN-PROV-063', `the key in escrow is for rotation ${before.file.rotation + 1}, the device's for rotation ${document.rotation + 1}`);
-    const file: EscrowFile = { ...document, host, escrowedAt: now };
+    const file: EscrowFile = { ...document, host, destination, escrowedAt: now };
     ensureDirectory(this.folder);
     replaceFile(path, utf8(`${JSON.stringify(file, undefined, 1)}\n`));
     // The device deletes its only copy on our word.

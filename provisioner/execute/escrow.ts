@@ -7,7 +7,11 @@ import { collectNextKey } from '#provisioner/escrow/collect.ts';
 export async function escrowNextKey(run: HostRun): Promise<void> {
   if (run.escrow === null || run.joined === null) return;
   try {
-    run.escrowed = await collectNextKey(run.target, run.escrow, run.label, { signal: run.signal, fingerprint: run.joined.fingerprint });
+    run.escrowed = await collectNextKey(run.target, run.escrow, run.label, {
+      signal: run.signal,
+      fingerprint: run.joined.fingerprint,
+      destination: run.destination,
+    });
   } catch (error) {
     if (!isFault(error)) throw error;
     run.warnings.push(`its next key is still on the device: ${error.message}; run \`provision escrow pull ${run.label}\``);

@@ -21,6 +21,8 @@ export type Progress =
 
 export interface HostRun {
   readonly label: string;
+  /** The SSH destination, as `user@host:port`. */
+  readonly destination?: string | undefined;
   /** As root. */
   readonly target: Session;
   /** Null while the host itself founds the mesh. */

@@ -21,6 +21,8 @@ import { isOutdated, type Upgrader, type UpgradeState } from './upgrade.ts';
 /** A host of a run, with the ways to reach it already bound. */
 export interface FleetHost {
   readonly label: string;
+  /** The SSH destination, as `user@host:port`. */
+  readonly destination?: string;
   readonly connect: (signal: AbortSignal) => Promise<SshSession>;
   readonly sudoPassword: () => Promise<string | null>;
 }
@@ -84,6 +86,7 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
     if (verdict.kind === 'refused') throw new Fault(verdict.code, `${host.label}: ${verdict.message}`);
     const run: HostRun = {
       label: host.label,
+      destination: host.destination,
       target: root,
       sponsor: options.found === null ? options.sponsor : null,
       peers: peersFor(options.sponsor, session),

@@ -8,7 +8,7 @@ import { createNodeCrypto } from '#core/node/crypto.ts';
 import { parseAid } from '#mesh/hcth/identity-text.ts';
 import { nextKeyText } from '#mesh/hcth/next-key.ts';
 import { program } from '#provisioner/commands/program.ts';
-import { sshdProblem, startSshd, type TestSshd } from '#test/kit/sshd.ts';
+import { freePort, sshdProblem, startSshd, type TestSshd } from '#test/kit/sshd.ts';
 import { FINGERPRINT, makeTestMesh, NEXT_KEY_DIGEST, nextKeyDocument, type TestMesh } from '#test/kit/provisioned-agent.ts';
 
 const problem = sshdProblem() ?? (process.arch === 'x64' ? null : 'the stand-in agent is laid out for x64');
@@ -264,6 +264,22 @@ describe.skipIf(problem !== null)(`colonizing over a real sshd${problem === null
     const taken = await pull();
     expect([taken.code, taken.json()]).toMatchObject([0, { hosts: [{ result: 'escrowed', fingerprint: FINGERPRINT, rotation: 1, path: escrowed() }] }]);
     expect(existsSync(gone)).toBe(true);
+    rmSync(gone);
+    // Nothing listens on the port given, so only the recorded destination can succeed.
+    writeFileSync(escrowed(), JSON.stringify({ ...JSON.parse(readFileSync(escrowed(), 'utf8')), name: '127.0.0.1' }));
+    const byName = await invoke([
+      'escrow',
+      'pull',
+      '127.0.0.1',
+      '--port',
+      String(await freePort()),
+      '--host-keys',
+      'accept-new',
+      '--identity',
+      sshd.key,
+      '--json',
+    ]);
+    expect([byName.code, byName.json()]).toMatchObject([0, { hosts: [{ result: 'escrowed', fingerprint: FINGERPRINT }] }]);
     await provision('--undo', target('admin'));
     expect(installed()).toEqual([]);
   });

@@ -47,3 +47,9 @@ export function parseHostTarget(text: string): { readonly kind: 'target'; readon
   if (port !== null && (port < 1 || port > 65_535)) return { kind: 'problem', why: `the port in "${text}" is not between 1 and 65535` };
   return { kind: 'target', target: { host, user, port } };
 }
+
+/** The inverse of `parseHostTarget`. */
+export function formatHostTarget({ host, user, port }: HostTarget): string {
+  const address = port === null ? host : `${host.includes(':') ? `[${host}]` : host}:${port}`;
+  return user === null ? address : `${user}@${address}`;
+}
