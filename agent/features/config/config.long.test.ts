@@ -97,7 +97,11 @@ test('CONF-04 an unhealthy canary stops the rollout and reverts, and the others 
   ]);
   expect(await latest()).toMatchObject({ state: 'reverted' });
   for (const stop of stops) stop();
+  expect(await ok('status')).toContain('d reverted configuration version');
   await ok('config set folders.clips /srv/clips --node d --soak 1s --check true');
+  expect(await ok('status')).not.toContain('reverted configuration version');
+  expect((await run('config set tasks_per_user 8 --label floor=0 --canary d')).err).toContain('its tasks_per_user stays 8, from the mesh layer');
+  expect((await run('config set log_level debug --node b --canary d')).err).toContain('the change is for other nodes');
   const { change } = await json('config set tasks_per_user 9 --soak 1s');
   expect([change.stages.map(({ length }) => length), everywhere('tasks_per_user')]).toEqual([
     [1, 2, 2],

@@ -14,6 +14,7 @@ import { overlayOf, resolve } from './layers.ts';
 import { CONFIG_LIMITS as LIMITS } from './limits.ts';
 import type { Assignment, Change, Edit, Entry, History } from './records.ts';
 import { assignmentOf, restoration } from './requested-edits.ts';
+import { showValue, viewSettings } from './views.ts';
 
 /** These can cut a node off, so they are always staged. */
 const NETWORK_KEYS: readonly string[] = ['port', 'interfaces', 'discovery', 'peers'];
@@ -153,11 +154,19 @@ async function planRollout(platform: Platform, { staged }: ChangeRequest, { edit
   const canary = staged?.canary === undefined ? undefined : platform.members.find(staged.canary);
   if (canary !== undefined && !affected.some(({ aid }) => aid === canary.aid))
     throw invalid(
-      `${canary.name} cannot be the canary: ${locals.get(`node:${canary.aid}`) === undefined ? 'it is offline' : 'the change does not affect it, because it has this value or overrides it'}`,
+      `${canary.name} cannot be the canary: ${whyUnaffected(platform, canary, locals.get(`node:${canary.aid}`), { edits, before, after })}`,
       'Choose another node, or leave out --canary.',
     );
   // The nodes that the mesh and this command depend on go last.
   const rank = ({ aid, self, leader, voter }: NodeView): number => (aid === canary?.aid ? -1 : Number(voter) + Number(leader) + 2 * Number(self));
   const order = affected.toSorted((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name));
   return { stages: stagesOf(order.map(({ aid }) => aid)), soakMs: staged?.soakMs ?? 0, check: staged?.check };
+}
+
+function whyUnaffected({ members }: Platform, node: NodeView, local: Values | undefined, { edits, after }: Difference): string {
+  if (local === undefined) return node.liveness === 'up' && node.access?.rights.host === false ? 'it may not run tasks yet' : 'it is offline';
+  const values = viewSettings({}, resolve(after, { aid: node.aid, local }), members.list());
+  const value = values.find(({ key }) => edits.some((edit) => edit.key === key));
+  if (value === undefined) return 'the change is for other nodes';
+  return `its ${value.key} stays ${showValue(value.value)}, from ${value.source === 'config.yaml' ? value.source : `the ${value.source} layer`}`;
 }

@@ -36,8 +36,10 @@ function rolloutProblems({ members, clock }: Platform, history: History): readon
             next: `To cancel it: \`robonet config rollback ${version - 1}\`.`,
           },
         ];
-      if (state === 'cancelled' || (state === 'reverted' && clock.now().wall - change.at > HOUR)) return [];
-      return reverts.map(({ node, why }) => ({
+      const isOutdated = clock.now().wall - change.at > HOUR || changesIn(history, 'applied').some((later) => later.version > version);
+      if (state === 'cancelled' || (state === 'reverted' && isOutdated)) return [];
+      const ofMembers = reverts.filter(({ node }) => members.list().some(({ name }) => name === node));
+      return ofMembers.map(({ node, why }) => ({
         code: 'CONFIG_REVERTED',
         severity: 'notice',
         text: `${node} reverted ${what}: ${why}`,
