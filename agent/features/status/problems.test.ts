@@ -97,6 +97,10 @@ describe('problems', () => {
   ] as const)('a node that is %s says what to do', (state, expected) => {
     expect(codes({ state, mesh: null, nodes: [node] })).toEqual([expected]);
   });
+  it('a banned node is told how to return, and not to forget the members that refuse it', () => {
+    const problems = problemsOf({ ...healthy, state: 'refused', nodes: [node, { ...other, liveness: 'down' }] }, 1, 10_000);
+    expect(problems).toMatchObject([{ code: 'REFUSED', next: expect.stringContaining('robonet node unbar a') }]);
+  });
 });
 
 it('names the skills and labels that others do not hear of', () => {

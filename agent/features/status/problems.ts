@@ -19,12 +19,14 @@ export function quorumMargin(status: StatusView): number | null {
 
 /** All problems, worst first. `interfacesUsed` is null where nobody looked; `others` are those of the agent's own parts. */
 export function problemsOf(status: StatusView, interfacesUsed: number | null, now: Millis, others: readonly Problem[] = []): readonly Problem[] {
+  // A refused node's view of the members is out of date, and it can act on none of them.
+  const isRefused = status.state === 'refused';
   const problems = [
     ...ownProblems(status, interfacesUsed),
     ...untold(status.self),
     ...meshProblems(status),
-    ...status.nodes.flatMap((node) => nodeProblems(node, now)),
-    ...commands(status),
+    ...status.nodes.flatMap((node) => (isRefused && !node.self ? [] : nodeProblems(node, now))),
+    ...(isRefused ? [] : commands(status)),
     ...waiting(status),
     ...strangers(status),
     ...others,
@@ -70,7 +72,7 @@ function ownProblems(status: StatusView, interfacesUsed: number | null): readonl
       );
       break;
     case 'refused':
-      problems.push(problem('REFUSED', 'critical', reason ?? 'the mesh has refused this node', 'Ask for a new invitation and run `robonet join` again.'));
+      problems.push(problem('REFUSED', 'critical', reason ?? 'the mesh has refused this node', refusedAdvice(status)));
       break;
     case 'contested':
       problems.push(
@@ -88,6 +90,11 @@ function ownProblems(status: StatusView, interfacesUsed: number | null): readonl
       break;
   }
   return problems;
+}
+
+function refusedAdvice({ mesh, self }: StatusView): string {
+  if (mesh === null) return 'Ask for a new invitation and run `robonet join` again.';
+  return `To join as a new node, run \`robonet leave\`, then \`sudo robonet join\`. To lift a ban, run \`robonet node unbar ${self.name}\` on a member.`;
 }
 
 function untold({ capabilities }: NodeView): readonly Problem[] {

@@ -79,7 +79,7 @@ export class SelfEvidence {
     // The other one of two voters is not believed against a member that still keeps its link to this node.
     const isKept = others.length < voters.length && [...this.#node.peers.values()].some(({ text, session }) => text !== by.text && session !== null);
     if (this.#saidRemoved.size >= (isKept ? 2 : Math.min(2, others.length)))
-      this.#node.health.markRefused(`${this.#node.nameOf(by.text)} says that this node has been removed from the mesh`);
+      this.#node.health.markRefused(`${this.#node.nameOf(by.text)} says that this node has been banned or removed from the mesh`);
   }
 
   /** Refused because another one is said to live. Not a matter of numbers: a person has to say which is the copy. */

@@ -238,6 +238,7 @@ export class Links {
           peer.text,
         );
     }
+    if (ending.by === 'peer' && ending.code === 'IDENTITY_BARRED' && session.peer !== null) this.rejected.emit(session.peer, ending.code, []);
     this.#deps.members.wakeFlush();
     this.closed.emit(peer);
   }
