@@ -212,10 +212,10 @@ export const meshFaults = {
     exit: EXIT.usage,
   },
   'RN-MESH-027': {
-    title: 'the only voter cannot be removed',
-    why: 'The mesh would be read-only without it.',
+    title: 'this change of members or voters is not possible',
+    why: "The node's role or state does not allow it, or the mesh would become read-only.",
     effect: 'Nothing was changed.',
-    next: 'Add another voter first (`robonet voters add NODE`), or remove the other members before this one.',
+    next: '`robonet status` shows the role and state of each node.',
     retry: 'never',
     exit: EXIT.notPermitted,
   },

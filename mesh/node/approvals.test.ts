@@ -224,6 +224,15 @@ describe('removing members', () => {
   });
 });
 
+test('a banned member learns of its ban as soon as the voters close its links', () => {
+  const world = new World(crypto);
+  const [one, two, , four] = meshOfNodes(world, 4, 3, { choosesVoters: false });
+  const request = ask(world, one!, { kind: 'bar', who: four!.name, reason: 'stolen' });
+  valueOf(two!, answer(world, two!, request), world);
+  world.run(1_000);
+  expect(four!.swarm!.status()).toMatchObject({ state: 'refused', stateReason: expect.stringContaining('banned') });
+});
+
 describe('MESH-09: the quorum of a class of commands', () => {
   test('is approved itself, seen by everybody, and what it cannot reach is refused with what is missing', () => {
     const world = new World(crypto);
@@ -240,7 +249,7 @@ describe('MESH-09: the quorum of a class of commands', () => {
     world.runUntil(() => one!.swarm!.status().nodes.filter(({ liveness }) => liveness === 'down').length === 2, 60_000);
     expect(refusalTo(world, one!, world.command(one!, { kind: 'forget', who: 'node-5' }))).toMatch(/RN-MESH-0(71|27) /);
     expect(refusalTo(world, one!, world.command(one!, { kind: 'bar', who: `rn1${'a'.repeat(52)}`, reason: 'x' }))).toMatch(
-      /RN-MESH-071 member-bar needs 5 of 5 voters; 3 can be reached now/,
+      /RN-MESH-071 this command needs 5 of 5 voters; 3 can be reached now/,
     );
   });
 });

@@ -137,6 +137,18 @@ describe('the repair of a lost quorum', () => {
     }
   });
 
+  test.each(['forget', 'close'] as const)('status stops asking a member to follow after `node %s`', (kind) => {
+    const { world, one, two, three, four, say, lose, repair } = stage(3);
+    lose(one, two);
+    repair(three);
+    world.run(5_000);
+    expect(view(three).repairs).toMatchObject([{ kind: 'unfollowed', nodes: ['node-4'] }]);
+    say(three, kind === 'forget' ? { kind, who: four.name } : { kind, who: four.name, replacedBy: null });
+    expect(view(three).repairs).toEqual([]);
+    world.run(60_000);
+    expect(view(three).repairs).toEqual([]);
+  });
+
   test('C-54: a member that never voted, with a key that the log has not heard of, is the heir of the only voter; and another one is its heir; trust stays', () => {
     const { world, one, two, three, four, say, lose, repair, follow, agree } = stage(1);
     lose(one);

@@ -143,7 +143,7 @@ describe('evictions', () => {
     await lan.host('four').check(['robonet', 'agent', 'stop']);
     const refused = await waitFor('it is refused', { withinMs: 20_000, evidence: lan.evidence }, () => robonetRefused(one!, ['node', 'unbar', 'guest']));
     expect(refused.value).toMatchObject({ code: 'RN-MESH-071', exit: 75 });
-    expect(refused.value.message).toContain('member-unbar needs 4 of 5 voters; 3 can be reached now');
+    expect(refused.value.message).toContain('this command needs 4 of 5 voters; 3 can be reached now');
   });
 
   test('SECU-12 an edited log and a deleted one are pointed out by the others, and the record outlives the node that acted', async () => {

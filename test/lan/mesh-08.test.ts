@@ -50,7 +50,7 @@ test('MESH-08 of two voters the survivor says what is missing, reads on, and ref
   });
   expect((await nodesOf(one)).map(({ name }) => name).toSorted()).toEqual(['one', 'two']);
   expect((await robonetRefused(one, ['invite'])).message).toContain('read-only: 1 of 2, need 2');
-  expect((await robonetRefused(one, ['drill'])).message).toBe('drill needs 2 of 2 voters; 1 can be reached now');
+  expect((await robonetRefused(one, ['drill'])).message).toBe('this command needs 2 of 2 voters; 1 can be reached now');
   expect((await apiOf(one).call('task-read', { task, offset: 0, waitMs: 0 })).task).toMatchObject({ state: 'running', attempt: 1 });
   expect(await one.check([...here, '--', 'sh', '-c', 'echo $((6 * 7))'])).toContain('42');
   await two.powerOn();

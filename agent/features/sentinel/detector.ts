@@ -1,4 +1,4 @@
-/** Judges one peer's traffic, a window at a time, by hard rules and against its baseline. Pure. */
+/** Judges one peer's traffic, a window at a time, by fixed limits and against its baseline. Pure. */
 import type { Traffic } from '#mesh/node/state/traffic.ts';
 import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
 import type { Finding, PeerRecord } from './model.ts';

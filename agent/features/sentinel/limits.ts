@@ -4,7 +4,7 @@ export const SENTINEL_LIMITS = {
   windowMs: 5_000,
   /** Windows in a minute. */
   minute: 12,
-  /** Minutes of traffic before a baseline is used. Hard rules apply at once. */
+  /** Minutes of traffic before a baseline is used. Fixed limits apply at once. */
   learningMinutes: 60,
   /** A baseline averages over this many minutes. */
   memoryMinutes: 360,
@@ -12,15 +12,15 @@ export const SENTINEL_LIMITS = {
   driftPerDay: 0.7,
   /** Fewer messages in a window are never an anomaly. */
   messagesMin: 20,
-  /** Hard rule: messages in a window. */
+  /** Fixed limit: messages in a window. */
   messagesMax: 1_000,
   /** Distinct unknown methods in a minute; more raise an alert. */
   methodsUsual: 8,
-  /** Hard rule: distinct unknown methods in a minute. */
+  /** Fixed limit: distinct unknown methods in a minute. */
   methodsMax: 20,
-  /** Hard rule: malformed requests in a minute. */
+  /** Fixed limit: malformed requests in a minute. */
   malformedMax: 10,
-  /** Hard rule: protocol violations in ten minutes. */
+  /** Fixed limit: protocol violations in ten minutes. */
   violationsMax: 2,
   /** Refused calls in a window; more raise an alert. */
   refusedMax: 500,
@@ -28,7 +28,7 @@ export const SENTINEL_LIMITS = {
   portsMax: 200,
   /** Points that lead to the next stage. A statistical anomaly scores one per window: 10 minutes. */
   stagePoints: 120,
-  /** Points per window for breaking a hard rule: 15 seconds per stage. */
+  /** Points per window for breaking a fixed limit: 15 seconds per stage. */
   hardRulePoints: 40,
   /** Quiet windows that end an alert (2 minutes). */
   alertWindows: 24,

@@ -57,7 +57,7 @@ export async function release(invocation: Invocation, context: VerbContext): Pro
   if (invocation.flag('dryRun')) return sayWould(context, `${local ? '' : 'ask for approval to '}release ${what}`);
   await approved(client, await client.call(local ? 'sentinel.release-local' : 'sentinel.release', { node: aid }, { signal }), context);
   output.document('sentinel-released', { aid, name, local });
-  output.line(`Released ${what}. Its history is kept, and hard rules still apply.`);
+  output.line(`Released ${what}. Its history is kept, and fixed limits still apply.`);
   return undefined;
 }
 

@@ -106,7 +106,9 @@ function heldLines({ stage, account }: DrainView): readonly string[] {
     ...(more === 0 ? [] : [`  ${String(more)} more tasks`]),
     ...storedWords(stored).map((text) => `  ${text}`),
     ...(vote === 'none' ? [] : [vote === 'only' ? '  it is the only voter' : '  it is a voter']),
-    ...(running.length + results.length + more === 0 && vote === 'none' && stored === undefined ? ['  no tasks or results'] : []),
+    ...(running.length + results.length + more === 0 && vote === 'none' && stored === undefined
+      ? [isGone ? '  no tasks or results' : '  no work is left, but it has not yet confirmed the drain']
+      : []),
   ];
 }
 

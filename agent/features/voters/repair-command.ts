@@ -37,7 +37,7 @@ function repairLines({ why, heir, lost, survivors, silent, entries, undecided, s
   return pairs([
     ['why', why],
     ['lost', lost.join(', ')],
-    ...survivors.map((one) => ['left', `${one.name}${one.voter ? ' (voter)' : ''}: ${String(one.entries)} entries, term ${String(one.term)}`] as const),
+    ...survivors.map((one) => ['survivor', `${one.name}${one.voter ? ' (voter)' : ''}: ${String(one.entries)} entries, term ${String(one.term)}`] as const),
     ['no answer', silent.join(', ')],
     [
       'newest log',
@@ -51,7 +51,7 @@ function repairLines({ why, heir, lost, survivors, silent, entries, undecided, s
     ],
     ['may be lost', `anything committed after entry ${String(entries)}: admissions, bans, settings`],
     ...stopped.map((what) => ['stopped', what] as const),
-    ['beware', lost.length === 0 ? '' : 'if the other voters are only partitioned, they keep committing, and one side must later discard its changes'],
+    ['warning', lost.length === 0 ? '' : 'if the other voters are only partitioned, they keep committing, and one side must later discard its changes'],
   ]);
 }
 
@@ -79,7 +79,7 @@ function followLines({ repair, voters, entries, differences, hasQuorum }: Follow
     ['verified', `${String(entries)} entries`],
     ['voters', `${voters.join(', ')}: these voters will control this machine`],
     ['changes', differences.join(', ') || 'no change to members, invitations or admission'],
-    ['beware', hasQuorum ? "this node's current voters are still reachable: follow only a repair that you made yourself" : ''],
+    ['warning', hasQuorum ? "this node's current voters are still reachable: follow only a repair that you made yourself" : ''],
   ]);
 }
 

@@ -127,7 +127,13 @@ export class Departures {
     if (mesh.log.isVoter(this.#node.self.text) && mesh.log.config.voters.length > 1)
       return this.#node.refuse(id, 'RN-MESH-027', 'this node is a voter; first run `robonet node drain` or `robonet voters remove` for it');
     if (mesh.log.decides) {
-      if (others > 0) return this.#node.refuse(id, 'RN-MESH-027', `this node is the only voter, and ${others} other members remain`);
+      if (others > 0)
+        return this.#node.refuse(
+          id,
+          'RN-MESH-027',
+          `this node is the only voter, and ${others} other members remain`,
+          'First run `robonet voters add NODE`, or remove the other members.',
+        );
       return this.#left(id);
     }
     const voter = this.#node.mesh?.log.leader ?? null;

@@ -183,7 +183,7 @@ export class ApprovalRequests {
     const up = able.filter(({ aid }) => this.isUp(aid));
     if (operationOf(order.operation)?.own === true || up.length >= needed) return undefined;
     const without = able.length < voters ? `, ${voters - able.length} of them cannot vote on it` : '';
-    return `${order.operation} needs ${needed} of ${voters} voters${without}; ${up.length} can be reached now`;
+    return `this command needs ${needed} of ${voters} voters${without}; ${up.length} can be reached now`;
   }
 
   // ---- at the leader ---------------------------------------------------------------------------------------------------

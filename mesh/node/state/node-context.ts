@@ -193,8 +193,8 @@ export class NodeContext {
     this.event(code, severity, text, aid, source, swallowed > 0 ? { ...data, swallowed } : data);
   }
 
-  refuse(id: number, code: FaultCode, text: string): void {
-    this.fx.reply({ id, kind: 'refused', refusal: { code, text } });
+  refuse(id: number, code: FaultCode, text: string, next?: string): void {
+    this.fx.reply({ id, kind: 'refused', refusal: { code, text, ...(next === undefined ? {} : { next }) } });
   }
 
   get mesh(): MeshState | null {

@@ -53,9 +53,10 @@ export class VoterChanges {
   add(id: number, who: string, witness: boolean, mesh: MeshState): void {
     const member = mesh.find(who);
     if (member === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
-    const refuse = (why: string): void => this.#node.refuse(id, 'RN-MESH-027', why);
+    const refuse = (why: string, next?: string): void => this.#node.refuse(id, 'RN-MESH-027', why, next);
     const { config } = mesh.log;
-    if (mesh.log.isVoter(member.text) && mesh.ledger.approvers.heard.has(member.text)) return refuse(`${member.name} is a voter already`);
+    if (mesh.log.isVoter(member.text) && mesh.ledger.approvers.heard.has(member.text))
+      return refuse(`${member.name} is a voter already`, `To change whether it is a witness, run \`robonet voters remove ${member.name}\` and add it again.`);
     if (!mesh.log.isVoter(member.text) && config.voters.length >= CONFIG_LIMITS.votersMax)
       return refuse(`the mesh has ${config.voters.length} voters; it can have 1 to ${CONFIG_LIMITS.votersMax}`);
     if (effectiveRole(member) === 'quarantine' || member.role === 'observer') return refuse(`${member.name} is ${effectiveRole(member)} and cannot vote`);
@@ -71,14 +72,14 @@ export class VoterChanges {
     const member = mesh.find(who);
     if (member === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
     const { voters } = mesh.log.config;
-    if (!mesh.log.isServer(member.text))
-      return this.#node.fx.reply({
-        id,
-        kind: 'refused',
-        refusal: { code: 'RN-MESH-027', text: `${member.name} is not a voter`, next: '`robonet voters` lists the voters.' },
-      });
+    if (!mesh.log.isServer(member.text)) return this.#node.refuse(id, 'RN-MESH-027', `${member.name} is not a voter`, '`robonet voters` lists the voters.');
     if (voters.length === 1 && voters[0] === member.text)
-      return this.#node.refuse(id, 'RN-MESH-027', `${member.name} is the only voter: the mesh would be read-only without it`);
+      return this.#node.refuse(
+        id,
+        'RN-MESH-027',
+        `${member.name} is the only voter: the mesh would be read-only without it`,
+        'First run `robonet voters add NODE`.',
+      );
     // A person takes it for good: the mesh does not give it back by itself (C-39).
     this.#order(id, 'voter-remove', writeVoteArgs(true), member);
   }
