@@ -10,7 +10,7 @@ import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
-import { identifyRun } from './grants.ts';
+import { GRANTED, identifyRun } from './grants.ts';
 import type { Privileges } from './order.ts';
 import type { PlacementView } from './placement.ts';
 import type { Party, TaskOrder } from './task.ts';
@@ -52,9 +52,12 @@ export async function grantSkill(invocation: Invocation, context: VerbContext): 
   if (text === '') throw new Fault('RN-CLI-001', 'nothing to grant: add --user, --device, --write, --workdir or --secret');
   const nodes = await onlineNodes(invocation, context, `skill=${input.skill}`, invocation.texts('on'));
   const what = `skill ${input.skill} on ${namesOf(nodes)}: ${text}`;
-  if ((await runOperation(invocation, context, { name: 'tasks.grant-skill', input, nodes: idsOf(nodes), what: `grant ${what}` })) === null) return;
+  const request = await runOperation(invocation, context, { name: 'tasks.grant-skill', input, nodes: idsOf(nodes), what: `grant ${what}` });
+  if (request === null) return;
   context.output.document('task-grant', { skill: input.skill, nodes: nodes.map(({ name }) => name) });
   context.output.line(printable(`Granted ${what}.`));
+  const warnings = request.outcomes.filter(({ why }) => why !== GRANTED).map(({ name, why }) => printable(`Warning: ${name}: ${why}.`));
+  if (warnings.length > 0) context.output.note(...warnings, 'Make the folder writable for a group other than root, or grant again with --user and its owner.');
 }
 
 export async function revokeSkill(invocation: Invocation, context: VerbContext): Promise<number> {

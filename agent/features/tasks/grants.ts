@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Platform } from '#agent/platform/feature.ts';
-import { findAccount } from '#agent/platform/sandbox/accounts.ts';
+import { findAccount, unwritableFolder } from '#agent/platform/sandbox/accounts.ts';
 import type { SandboxCommand } from '#agent/platform/sandbox/sandbox.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { replaceFile } from '#core/node/disk.ts';
@@ -15,6 +15,9 @@ import { commandFor } from './skills.ts';
 import type { TaskOrder } from './task.ts';
 
 export type Access = Pick<SandboxCommand, 'grant' | 'secrets'> & Partial<Pick<TaskOrder, 'command' | 'isSkill'>>;
+
+/** The outcome of a skill's grant that needs no warning. */
+export const GRANTED = 'granted';
 
 interface RunIdentity {
   /** Shown to approvers and in the audit. */
@@ -76,7 +79,8 @@ export class Grants {
   grantSkill(skill: string, { grant, secrets }: Privileges): string {
     if (grant.user !== undefined) findAccount(grant.user);
     this.#replace(skill, [{ skill, command: this.#commandOf(skill), grant, secrets }]);
-    return 'granted';
+    const folder = unwritableFolder(grant);
+    return folder === undefined ? GRANTED : `${GRANTED}, but the skill cannot write to ${folder}`;
   }
 
   revokeSkill(skill: string): string {

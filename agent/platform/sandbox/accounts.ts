@@ -46,6 +46,15 @@ export function grantedGroups(grant: Grant): readonly number[] {
   return [...new Set(stats.filter(({ gid, mode }) => gid !== 0 && ((mode >> 3) & ~mode & 0o6) !== 0).map(({ gid }) => gid))];
 }
 
+/** The first granted folder whose mode keeps the sandbox user from writing. */
+export function unwritableFolder({ user, write = [] }: Grant): string | undefined {
+  if (user !== undefined) return undefined;
+  return write.find((path) => {
+    const stats = statOf(path);
+    return stats !== undefined && (stats.mode & (stats.gid === 0 ? 0o002 : 0o022)) === 0;
+  });
+}
+
 /** The command itself reports a missing path: the agent cannot see all of them. */
 function statOf(path: string): Stats | undefined {
   let stats: Stats | undefined;
