@@ -3,6 +3,7 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { TaskView } from '#agent/features/tasks/task.ts';
+import { Fault } from '#core/errors/fault.ts';
 import { type FakeAgent, startFakeAgent } from '#test/kit/fake-agent.ts';
 import { outputFrom } from '#test/kit/streams.ts';
 
@@ -43,6 +44,22 @@ async function agentWith(end: Partial<TaskView> = {}): Promise<FakeAgent> {
 }
 
 describe('robonet run', () => {
+  it('names the task if the agent stops while it runs', async () => {
+    agent = await startFakeAgent({
+      run: () => ({ placement, task: { ...task, state: 'running', exitCode: null } }),
+      'tasks.output': outputFrom(() => {
+        throw new Fault('RN-AGENT-001', 'the agent is stopping');
+      }),
+    });
+    const { code, err } = await agent.robonet(['run', '--no-input', '--', 'sleep', '60']);
+    expect([code, err]).toEqual([69, expect.stringMatching(/may still be running[^]*`robonet task 0123456789abcdef`[^]*RN-AGENT-001/)]);
+  });
+
+  it('lists a queued task without a node or a start time', async () => {
+    agent = await startFakeAgent({ tasks: () => [{ ...task, state: 'waiting', exitCode: null, tookMs: null, position: 2 }] });
+    expect((await agent.robonet(['tasks'])).out).toMatch(/queued, position 2 +- +attic +- +- +sh/);
+  });
+
   it('gives output, errors and exit code as if the command had run here, and says where it was', async () => {
     const { code, out, err } = await (
       await agentWith()

@@ -10,7 +10,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { endNow, exitOf, replay, waitWords } from '#agent/features/tasks/replay.ts';
 import { filesAt, given, interpreterOf, sendInput } from '#agent/features/tasks/task-input.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -115,11 +115,19 @@ async function watched(client: AgentClient, { placement }: RunAnswer, task: Task
   try {
     return await replay(client, task, context, { live: invocation.flag('follow'), extra: { placement }, files });
   } catch (error) {
-    if (!context.signal.aborted) throw error;
+    if (!context.signal.aborted) throw isFault(error, 'RN-AGENT-001') ? agentLost(task, error) : error;
     const ended = await endNow(client, task);
     if (!isOver(ended)) context.output.note(`${printable(task.node.name)} has not confirmed that the command stopped; check with \`robonet task ${task.id}\``);
     return exitOf(ended);
   }
+}
+
+function agentLost({ id }: TaskView, cause: Fault): Fault {
+  return new Fault('RN-AGENT-001', cause.message, {
+    effect: 'The task was submitted, and may still be running.',
+    next: `When the agent is back, run \`robonet task ${id}\`.`,
+    cause,
+  });
 }
 
 function timeoutOf(invocation: Invocation): number {
@@ -186,9 +194,9 @@ export async function listTasks(invocation: Invocation, { output, signal }: Verb
         : position === null
           ? state
           : `queued, position ${String(position)}`,
-    printable(node.name),
+    position === null ? printable(node.name) : '-',
     printable(by.name),
-    formatRelative(startedAt, now),
+    position === null ? formatRelative(startedAt, now) : '-',
     tookMs === null ? '-' : formatDuration(tookMs),
     printable(command.join(' ').replaceAll(/\s+/g, ' ').trim()).slice(0, 60),
   ]);
