@@ -34,6 +34,7 @@ export async function listPlugins(features: readonly Feature[], invocation: Invo
   const headings = ['PLUGIN', 'VERSION', 'TIER', 'PUBLISHER', 'RATING', 'NODES'].map((heading) => ({ heading }));
   if (rows.length === 0) output.note('No plugin is installed. Create one with `robonet plugin new NAME`.');
   else output.line(...renderTable(headings, rows, output.palette.dim));
+  output.note(...plugins.flatMap(resumeHint));
   return undefined;
 }
 
@@ -41,7 +42,12 @@ export async function showPlugin(invocation: Invocation, { output, signal }: Ver
   const view = await viewOf(clientFor(invocation), invocation.argument(0) ?? '', signal);
   output.document('plugin', view);
   output.line(...renderPairs(describePlugin(view)));
+  output.note(...resumeHint(view));
   return undefined;
+}
+
+function resumeHint({ manifest: { name }, nodes }: PluginView): readonly string[] {
+  return nodes.some(({ state }) => state === 'disabled') ? [`${name} is disabled. Start it again with \`robonet plugin resume ${name}\`.`] : [];
 }
 
 export async function showLogs(invocation: Invocation, context: VerbContext): Promise<undefined> {
