@@ -141,7 +141,7 @@ function* checkActivity(activity: Activity): Generator<WorkflowProblem, undefine
   const kinds = KINDS.filter((kind) => activity[kind] !== undefined);
   if (kinds.length !== 1) return yield { path: kinds.slice(1, 2), text: `a step needs exactly one of: ${KINDS.join(', ')}` };
   const kind = kindOf(activity);
-  for (const key of Object.keys(activity)) if (key !== kind && !KEYS[kind].includes(key)) yield { path: [key], text: `does not apply to a \`${kind}\` step` };
+  for (const key of Object.keys(activity)) if (key !== kind && !KEYS[kind].includes(key)) yield { path: [key], text: `does not apply to \`${kind}\` steps` };
   if (['run', 'skill', 'call'].includes(kind) && listOf(activity.on).length > 1)
     yield { path: ['on'], text: 'expected one node; for several, list them in `for_each` and write on: ${{ item }}' };
   const timeoutMs = millisOf(activity.timeout ?? 1);

@@ -299,7 +299,8 @@ export class Executor {
       const cause = cancelled.aborted
         ? 'cancelled'
         : `${activity.approval === undefined ? 'timed out' : 'rejected by default'} after ${formatDuration(timeoutMs)}`;
-      const detail = stopped?.error ?? (cancelled.aborted || activity.approval !== undefined ? null : note);
+      const poolHint = activity.pool === undefined ? null : `check the workers with \`robonet pool status ${activity.pool}\``;
+      const detail = stopped?.error ?? (cancelled.aborted || activity.approval !== undefined ? null : (note ?? poolHint));
       return { error: detail === null ? cause : `${cause}; ${detail}` };
     } finally {
       clearTimer();

@@ -196,6 +196,11 @@ steps:
     expect((await workflow('logs', 'limits', 'big')).out).toContain('\n19999\n20000\n');
   });
 
+  it('points to the workers when a pool step times out', async () => {
+    const { a } = byName(await json('run', file('idle', 'steps:\n  a: { pool: idle, timeout: 2s }\n')));
+    expect(a).toMatchObject({ state: 'failed', note: expect.stringContaining('`robonet pool status idle`') });
+  });
+
   it('runs steps on a worker pool', async () => {
     const worker = (await mesh.agents[1].platform('workflows').use('pools')).work('double', ({ input }) => ({ n: input.n * 2 }));
     const path = file('pooled', 'steps:\n  a: { pool: double, with: { n: 4 } }\n  b: { pool: double, with: { n: "${{ steps.a.output.n }}" } }\n');
