@@ -1,7 +1,7 @@
 /**
  * The cryptographic port: everything the protocol needs from `node:crypto`, and nothing else.
  * Synchronous, so that the handshake and link machines stay pure functions of their inputs. Keys are handles: importing
- * a raw key costs several times the operation itself (notes), so it is done once and kept.
+ * a raw key costs several times the operation itself, so it is done once and kept.
  */
 
 /** A prepared ChaCha20-Poly1305 key. */

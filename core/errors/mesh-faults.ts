@@ -407,7 +407,7 @@ export const meshFaults = {
     title: 'the approval rules do not allow this request',
     why: 'The message names the rule for high-risk commands that it breaks.',
     effect: 'Nothing was changed. No approval was requested.',
-    next: '`robonet policy` shows the rules. If the command needs more voters, add one with `robonet voters add NODE`.',
+    next: '`robonet policy` shows the rules, `robonet voters` the voters, and `robonet operator list` the admins.',
     retry: 'never',
     exit: EXIT.notPermitted,
   },

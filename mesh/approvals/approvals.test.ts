@@ -59,12 +59,12 @@ describe('the quorum', () => {
   });
 
   test('Q-8: a quorum out of range is refused with the range', () => {
-    expect(quorumSettingFault(2, 5)).toBe('2 approvals are out of range: with 5 voters it can be 3 to 5');
+    expect(quorumSettingFault(2, 5)).toBe('a quorum of 2 is out of range: with 5 voters it can be 3 to 5');
     expect(quorumSettingFault(6, 5)).toContain('3 to 5');
     expect(quorumSettingFault(1, 2)).toContain('only 2');
     expect(quorumSettingFault(2.5, 5)).toContain('3 to 5');
     const log = new ApprovalLog(electorateOf(FIVE));
-    expect(log.ask(requestOf('ada', quorumSet('reboot', 2)))).toEqual(['void: 2 approvals are out of range: with 5 voters it can be 3 to 5']);
+    expect(log.ask(requestOf('ada', quorumSet('reboot', 2)))).toEqual(['void: a quorum of 2 is out of range: with 5 voters it can be 3 to 5']);
   });
 
   test('Q-8: what lowers a quorum takes as many as the command took before', () => {

@@ -23,7 +23,7 @@ export function quorumRange(voters: number): { readonly least: number; readonly 
 export function quorumSettingFault(quorum: number, voters: number): string | undefined {
   const { least, most } = quorumRange(voters);
   if (Number.isInteger(quorum) && quorum >= least && quorum <= most) return undefined;
-  return `${quorum} approvals are out of range: with ${voters} voters it can be ${least === most ? `only ${most}` : `${least} to ${most}`}`;
+  return `a quorum of ${quorum} is out of range: with ${voters} voters it can be ${least === most ? `only ${most}` : `${least} to ${most}`}`;
 }
 
 /**

@@ -107,7 +107,7 @@ describe('the quorum of a class', () => {
   test('MESH-09 is set with approval, seen on every node, and refused outside its range', async () => {
     for (const count of ['2', '6']) {
       const error = await robonetRefused(lan.host('two'), ['policy', 'quorum', 'membership', count]);
-      expect(error.message).toContain(`${count} approvals are out of range: with 5 voters it can be 3 to 5`);
+      expect(error.message).toContain(`a quorum of ${count} is out of range: with 5 voters it can be 3 to 5`);
     }
     await robonetOk(lan.host('two'), ['policy', 'quorum', 'membership', '4']);
     for (const name of NAMES)

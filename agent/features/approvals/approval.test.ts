@@ -53,7 +53,7 @@ describe('what takes approval', () => {
   it.each([
     ['vetoed', 77, { decisions: [{ aid: 'x', name: 'cellar', approves: false, person: true, why: 'not now' }] }, 'denied by cellar (not now): nothing ran'],
     ['expired', 77, {}, 'timed out with 1 of 2 approvals: nothing ran'],
-    ['stopped', 1, { outcomes: [{ aid: 'x', name: 'cellar', result: 'failed', why: 'no power' }] }, 'stopped, cellar failed: no power; done on none'],
+    ['stopped', 1, { outcomes: [{ aid: 'x', name: 'cellar', result: 'failed', why: 'no power' }] }, 'stopped, cellar failed: no power'],
   ] as const)('that is %s ends with %i and says why', async (phase, exit, more, words) => {
     course = [commandOf({ phase, ...more })];
     const { code, err } = await agent.robonet(['policy', 'admission', 'closed']);

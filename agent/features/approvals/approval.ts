@@ -1,4 +1,5 @@
 /** High-risk commands at the command line: previews them, signs them, shows what they wait for, and cancels them on Ctrl-C. */
+import { existsSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 import type { AgentClient } from '#agent/api/client.ts';
 import type { Api, InputOf } from '#agent/platform/contract.ts';
@@ -53,7 +54,7 @@ export async function approved<Value>(client: AgentClient, { request, value }: O
     if (signal.aborted) throw new Fault('RN-CLI-003', 'interrupted', { effect: await withdraw(client, request, admin, context) });
     const view = await client.call('request', { request });
     if (view.phase === 'done') return value;
-    if (!isPending(view)) throw new Fault(view.outcomes.some(({ result }) => result !== 'done') ? 'RN-ACT-003' : 'RN-MESH-072', failureWords(view));
+    if (!isPending(view)) throw failureOf(view);
     if (view.phase === 'open' || view.outcomes.length > steps) [steps, stepAt] = [view.outcomes.length, performance.now()];
     if (performance.now() - stepAt > patienceMs) {
       const text = printable(`gave up after ${formatDuration(patienceMs)} waiting for ${view.waitingFor ?? `${nextOf(view) ?? 'a node'} to finish`}`);
@@ -62,11 +63,22 @@ export async function approved<Value>(client: AgentClient, { request, value }: O
     }
     const words = progressWords(view);
     if (words !== told && performance.now() - beganAt > QUIET_MS) {
+      if (told === '' && admin === null && view.phase === 'open') noteMissingKey(context);
       told = words;
       output.note(words);
     }
     await setTimeout(POLL_MS);
   }
+}
+
+function noteMissingKey({ env, output }: VerbContext): void {
+  const path = env['ROBONET_OPERATOR_KEY'];
+  if (path && !existsSync(path)) output.note(printable(`Not signing: ROBONET_OPERATOR_KEY names ${path}, which does not exist.`));
+}
+
+function failureOf(view: CommandView): Fault {
+  const code = view.outcomes.some(({ result }) => result !== 'done') ? 'RN-ACT-003' : 'RN-MESH-072';
+  return new Fault(code, failureWords(view), view.phase === 'vetoed' || view.phase === 'expired' ? { effect: 'Nothing was changed.' } : {});
 }
 
 /** Signs if the user is an admin whose key is available, and the request is the one that the command asked for. */
@@ -121,8 +133,13 @@ export function shortId({ id }: Pick<CommandView, 'id'>): string {
 }
 
 function progressWords(view: CommandView): string {
-  if (view.phase === 'open')
-    return `Waiting for approval (${String(view.given)} of ${String(view.needed)} voters). Run \`robonet approve ${shortId(view)}\` as ${view.operators?.length > 0 ? 'another' : 'an'} admin or on another voter. Ctrl-C cancels.`;
+  if (view.phase === 'open') {
+    const isSigned = view.operators?.length > 0;
+    const progress = isSigned ? `signed by ${view.operators.join(', ')}` : `${String(view.given)} of ${String(view.needed)} voters`;
+    return printable(
+      `Waiting for approval (${progress}). Run \`robonet approve ${shortId(view)}\` as ${isSigned ? 'another' : 'an'} admin or on another voter. Ctrl-C cancels.`,
+    );
+  }
   const done = view.outcomes.length === 0 ? 'Approved.' : `Done on ${view.outcomes.map(({ name }) => name).join(', ')}.`;
   return printable(view.waitingFor == null ? `${done} Running on ${nextOf(view) ?? '-'}.` : `${done} Waiting for ${view.waitingFor}. Ctrl-C cancels.`);
 }

@@ -26,5 +26,5 @@ export function failureWords(view: CommandView): string {
   const next = bad.length === 0 && view.outcomes.length > 0 ? nextOf(view) : undefined;
   if (next !== undefined) return printable(`stopped, ${next} has not reported its result; done on ${good.join(', ')}`);
   if (view.outcomes.length === 0) return 'it was approved, but no longer had any effect; check `robonet nodes`';
-  return printable(`stopped, ${bad.join('; ') || 'the rollout timed out'}; done on ${good.join(', ') || 'none'}`);
+  return printable(`stopped, ${bad.join('; ') || 'the rollout timed out'}${good.length === 0 ? '' : `; done on ${good.join(', ')}`}`);
 }

@@ -50,7 +50,7 @@ export async function setQuorum(invocation: Invocation, context: VerbContext, pa
   const words = quorum === null ? 'the default number of voters' : `${String(quorum)} voters`;
   const what =
     command === ADMIN_QUORUM
-      ? `manual approval needs the signatures of ${String(quorum ?? 1)} of the admins`
+      ? `manual approval needs ${(quorum ?? 1) === 1 ? "one admin's signature" : `the signatures of ${String(quorum)} admins`}`
       : command === LOG_QUORUM
         ? `every decision needs the agreement of ${words}`
         : `${command} needs the approval of ${words}`;
