@@ -62,7 +62,7 @@ export async function revoke(invocation: Invocation, context: VerbContext): Prom
   await approved(client, { ...(await client.call('secrets.revoke', { name })), value: null }, context);
   context.output.document('secret-revoked', { secret });
   context.output.line(
-    `Revoked ${name}. ${dependants === '' ? 'Nothing has used it.' : `These cannot start again, and keep the value while they run: ${dependants}.`}`,
+    `Revoked ${name}. ${dependants === '' ? 'Nothing has used it.' : `It was used by ${dependants}. Services that need it stop, and running tasks keep the value.`}`,
   );
   return undefined;
 }

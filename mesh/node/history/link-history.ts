@@ -137,7 +137,7 @@ export class LinkHistory {
       if (decision.class === 'B4' && peer.session?.peer != null)
         this.#deps.conflicts.seen(peer.session.peer, peer.session.remote.host, identity, session.remote.host);
       else if (news)
-        this.#node.event(decision.code, 'warning', `${this.#node.nameOf(peer.text)}: ${decision.meaning} (${decision.case})`, peer.text, session.source, {
+        this.#node.event(decision.code, 'warning', `${this.#node.nameOf(peer.text)}: ${decision.meaning}`, peer.text, session.source, {
           case: decision.case,
           class: decision.class,
         });
@@ -179,7 +179,7 @@ export class LinkHistory {
       this.#node.event(
         'RESUMED',
         decision.class === 'B0' ? 'info' : 'notice',
-        `${this.#node.nameOf(peer.text)}: ${decision.meaning} (${decision.case})`,
+        `${this.#node.nameOf(peer.text)}: ${decision.meaning}`,
         peer.text,
         session.source,
         data,
