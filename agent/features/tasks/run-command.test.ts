@@ -55,10 +55,6 @@ describe('robonet run', () => {
     expect([code, err]).toEqual([69, expect.stringMatching(/may still be running[^]*`robonet task 0123456789abcdef`[^]*RN-AGENT-001/)]);
   });
 
-  it('points `task list` to `tasks`', async () => {
-    expect((await agent.robonet(['task', 'list'])).err).toMatch(/'list' is not a task ID[^]*`robonet tasks`/);
-  });
-
   it('lists a queued task without a node or a start time', async () => {
     agent = await startFakeAgent({ tasks: () => [{ ...task, state: 'waiting', exitCode: null, tookMs: null, position: 2 }] });
     expect((await agent.robonet(['tasks'])).out).toMatch(/queued, position 2 +- +attic +- +- +sh/);
@@ -87,6 +83,10 @@ describe('robonet run', () => {
         dryRun: false,
       },
     ]);
+  });
+
+  it('points `task list` to `tasks`', async () => {
+    expect((await (await agentWith()).robonet(['task', 'list'])).err).toMatch(/'list' is not a task ID[^]*`robonet tasks`/);
   });
 
   it('says why there, and with --dry-run nothing else', async () => {

@@ -160,7 +160,7 @@ export async function showTask(invocation: Invocation, context: VerbContext): Pr
   const typed = invocation.argument(0) ?? '';
   const { task } = await client.call('task-read', { task: typed, offset: 0, waitMs: 0 }, { signal: context.signal }).catch((error: unknown) => {
     if (!isFault(error, 'RN-AGENT-008')) throw error;
-    throw new Fault(error.code, `'${typed}' is not a task ID`, { cause: error, next: '`robonet tasks` lists the tasks.' });
+    throw new Fault('RN-AGENT-008', `'${typed}' is not a task ID`, { cause: error, next: '`robonet tasks` lists the tasks.' });
   });
   return replay(client, task, context, { live: invocation.flag('follow'), extra: {}, files: resultFilesOf(task, invocation) });
 }
