@@ -133,7 +133,7 @@ test('the client does not sign a request that differs from its command', async (
   const args = encodeOperator({ name: 'guest', role: 'admin', key: new Uint8Array(32) });
   vi.spyOn(approvals, 'request').mockImplementationOnce((command) => request({ ...command, args }));
   const words = ['operator', 'add', 'guest', `rnop1.${'A'.repeat(43)}`, '--role', 'viewer'];
-  expect((await runRobonet(agents[0].socketPath, words, undefined, envOf('owner'))).err).toContain('not what you asked for: operator-add guest admin');
+  expect((await runRobonet(agents[0].socketPath, words, undefined, envOf('owner'))).err).toContain('not what you asked for: add an operator (guest, admin,');
   const [pending] = agents[0].node.status().approvals;
   expect(pending).toMatchObject({ phase: 'open', operators: [] });
   await ok(as('owner', ['deny', pending.id.slice(0, 8)]));
