@@ -35,7 +35,8 @@ test('START at a terminal the screens are live, the shell of --keep is on the la
 test('START Ctrl-C ends it at once, with the exit code of an interruption', async () => {
   const running = startCommand(['script', '-q', '-f', '-e', '-c', `exec ${DEMONSTRATION.join(' ')}`, '/dev/null'], { keepInputOpen: true, timeoutMs: 120_000 });
   const text = (): string => stripVTControlCharacters(running.stdout());
-  await waitFor('the machines are being looked at', { withinMs: 100_000, evidence: text }, () => text().includes('provision --scan'));
+  // With the prompt: `init` also prints this command, while sudo still holds the terminal and would swallow the key.
+  await waitFor('the scan has started', { withinMs: 100_000, evidence: text }, () => text().includes('$ provision --scan'));
   running.child.stdin?.write('\u0003');
   const ended = await running.ended;
   expect(ended.code).toBe(130);
