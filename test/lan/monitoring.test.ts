@@ -206,6 +206,8 @@ test('MONR-06 the timeline is in causal order despite skewed clocks, and has the
 });
 
 test('MONR-03 peers serve the last hour of a destroyed node and mark the gap at its end', async () => {
+  // b can still suspect e after a has declared it down.
+  await until('b sees e down', async () => expect((await nodeAt('b', 'e')).liveness).toBe('down'));
   const { times, series, gaps, sources } = await json('b', 'metrics', 'e', '--since', '1h');
   expect(sources).not.toContain('e');
   expect(times[series.memory.findLastIndex((value) => value !== null)]).toBeGreaterThan(destroyedAt - 30_000);
