@@ -2,9 +2,9 @@
 import { printable } from '#core/terminal/table.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 
-/** The command with the requester's reason, which may repeat it. */
+/** The command with the requester's reason, which may repeat it. Only whole words count, so a reason cannot extend a name. */
 export function commandText({ what, reason }: CommandView): string {
-  return printable(reason.startsWith(what) ? reason : reason === '' ? what : `${what}: ${reason}`);
+  return printable(`${reason} `.startsWith(`${what} `) ? reason : reason === '' ? what : `${what}: ${reason}`);
 }
 
 /** The node that acts next. */
