@@ -4,7 +4,7 @@ import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Line, Scan } from './contract.ts';
 import { LOG_LIMITS as LIMITS } from './limits.ts';
-import { inOrder, keyOf } from './lines.ts';
+import { inOrder, keyOf, matches } from './lines.ts';
 
 const CLOCK_PROBES = 4;
 
@@ -64,7 +64,8 @@ export async function gather(platform: Platform, scan: Scan, signal: AbortSignal
   const { aheadMs, silent } = await askAll(platform, signal, async ({ aid }, ahead) => {
     const shifted = { ...scan, from: scan.from && scan.from + ahead, to: scan.to && scan.to + ahead, limit };
     for await (const page of streams.open(aid, 'logs.scan', shifted, { signal, idleTimeoutMs: LIMITS.peerTimeoutMs })) {
-      const lines = page.map((line) => ({ ...line, at: line.at - ahead }));
+      // A peer may not know a secret of this node, so its matches are masked and matched again.
+      const lines = page.map((line) => ({ ...line, at: line.at - ahead, text: redactor.mask(line.text) })).filter((line) => matches(line, scan));
       const own = lines.filter((line) => line.aid === aid);
       for (const { run, sequence } of own) lastOriginal.set(run, Math.max(sequence, lastOriginal.get(run) ?? 0));
       originals = newest([...originals, ...own]);
@@ -73,7 +74,7 @@ export async function gather(platform: Platform, scan: Scan, signal: AbortSignal
   });
   const merged = newest([...originals, ...copies.filter(({ run, sequence }) => sequence > (lastOriginal.get(run) ?? 0))]);
   return {
-    lines: merged.slice(-scan.limit).map((line) => ({ ...line, at: Math.round(line.at), text: redactor.mask(line.text) })),
+    lines: merged.slice(-scan.limit).map((line) => ({ ...line, at: Math.round(line.at) })),
     truncated: merged.length === limit,
     unreachable: silent.filter(({ aid }) => scan.aids.length === 0 || scan.aids.includes(aid)).map(({ name }) => name),
     aheadMs,

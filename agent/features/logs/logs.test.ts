@@ -5,6 +5,11 @@ let mesh: TestAgents;
 let a: TestAgent, b: TestAgent;
 const json = async (agent, ...words) => JSON.parse((await agent.robonet([...words, '--json'])).out);
 const texts = async (agent, ...words) => (await json(agent, 'logs', ...words)).lines.map(({ node, text }) => `${node}: ${text}`);
+const copiesOn = async (holder, text) => {
+  const { streams, members } = holder.platform('logs');
+  const scan = { text, level: 'info', aids: [], eventsOnly: false, limit: 10 };
+  return (await Array.fromAsync(streams.open(members.self().aid, 'logs.scan', scan))).flat();
+};
 
 beforeAll(async () => {
   mesh = await startAgents(['a', 'b']);
@@ -21,9 +26,10 @@ test('a search returns the newest matches of a long log, each once', async () =>
   expect([await texts(a, 'größe', '--until', '1h'), await texts(a, 'größe', '--on', 'a'), await texts(a, 'größe', '--level', 'notice')]).toEqual([[], [], []]);
 });
 
-test('a secret is masked, also in lines written before it was known', async () => {
+test('a secret is masked, also in lines written and copied to a peer before it was known', async () => {
   const { log, redactor } = a.platform('logs');
   log('info', 'the key is swordfish');
+  await eventually(async () => expect(await copiesOn(b, 'swordfish')).toHaveLength(1));
   redactor.add('swordfish');
   expect([await texts(a, 'the key is'), await texts(a, 'swordfish', '--on', 'a')]).toEqual([['a: the key is ***'], []]);
 });
