@@ -12,6 +12,7 @@ import type { WorkflowProblem } from './contract.ts';
 import {
   type Activity,
   activityOf,
+  hasSelection,
   type Kind,
   kindOf,
   KINDS,
@@ -36,7 +37,7 @@ const KEYS: Readonly<Record<Kind, readonly string[]>> = {
   skill: [...COMMAND_KEYS, 'args'],
   pool: ['with', 'timeout', 'retry'],
   call: ['with', 'on', 'needs', 'repeatable', 'timeout', 'retry'],
-  action: ['args', ...SELECTION_KEYS, 'timeout', 'retry'],
+  action: ['args', 'all', ...SELECTION_KEYS, 'timeout', 'retry'],
   operation: ['with', 'on', 'timeout', 'retry'],
   query: [...SELECTION_KEYS, 'timeout', 'retry'],
   notify: ['timeout', 'retry'],
@@ -160,6 +161,10 @@ function* checkActivity(activity: Activity): Generator<WorkflowProblem, undefine
   if (action === undefined) return yield { path: ['action'], text: `there is no action '${activity.action}'${suggest(activity.action, names)}` };
   const fault = hasTemplate(activity.args) ? undefined : wordsFault(action, activity.args ?? []);
   if (fault !== undefined) yield { path: ['args'], text: fault };
+  if (activity.all !== true && !hasSelection(activity))
+    yield { path: ['action'], text: 'choose its nodes with `on: NODE` or `needs`, or write `all: true` for every node' };
+  if (activity.all === true && (activity.on ?? activity.needs ?? activity.any_of) !== undefined)
+    yield { path: ['all'], text: 'selects every node; remove it, or remove `on`, `needs` and `any_of`' };
 }
 
 function* checkTrigger(trigger: Trigger): Generator<WorkflowProblem, undefined, undefined> {

@@ -69,6 +69,7 @@ export const activity = z.strictObject({
   with: z.unknown().optional().describe('the input of a pool job, a call or an operation'),
   on: texts.optional().describe('the name of a node; for an action, operation or query also a list'),
   needs: texts.optional().describe('what a node must have, as with `robonet run --needs`'),
+  all: z.boolean().optional().describe('true, for an action on every node'),
   except: z.array(text).optional().describe('a list of nodes that an action or query leaves out'),
   without: z.array(text).optional().describe('a list of needs; an action or query leaves out nodes that have one'),
   any_of: z
@@ -166,6 +167,11 @@ export function listOf(value: string | readonly string[] | undefined): readonly 
 
 export const ROLES = ['main', 'fallback', 'compensate'] as const;
 export type Role = (typeof ROLES)[number];
+
+/** Whether it restricts its nodes in any way. */
+export function hasSelection({ on, needs, except, without, any_of: alternatives }: Activity): boolean {
+  return alternatives !== undefined || [on, needs, except, without].some((value) => listOf(value).length > 0);
+}
 
 /** A step's own activity, without the keys that place it in the graph, or one of its two others. */
 export function activityOf(from: Step, role: Role): Activity | undefined {

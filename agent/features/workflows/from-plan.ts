@@ -3,7 +3,7 @@ import { ERRANDS } from '#agent/features/actions/errands.ts';
 import { type Graph, type Selector, stagesOf, type Step as PlanStep, stepOf, stepsOf } from '#agent/features/plans/graph.ts';
 import { type Timing, WEEKDAYS } from '#agent/features/plans/timing.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { type Activity, type Query, type Step, type Trigger, type Workflow } from './definition.ts';
+import { type Activity, hasSelection, type Query, type Step, type Trigger, type Workflow } from './definition.ts';
 import { errors } from './errors.ts';
 import { selectionOf } from './selection.ts';
 
@@ -55,7 +55,7 @@ export function compilePlan(plan: Graph, toCommand: (act: Act) => Activity | und
     if (hasQuery) after = queries;
     const nodes = `steps.${queries.join()}.output.nodes`;
     for (const { act, command } of acts) {
-      const targets = query === undefined ? selection : { if: nodes, on: `\${{ ${nodes} }}` };
+      const targets = query === undefined ? (hasSelection(selection) ? selection : { all: true }) : { if: nodes, on: `\${{ ${nodes} }}` };
       const action = { action: act.action, ...(act.words.length > 0 && { args: [...act.words] }), ...targets, timeout: '2h' };
       // With the query in `after`, the next stage also runs if no node matched here.
       after = [...queries, add(command === undefined ? action : { ...command, for_each: `\${{ ${nodes} }}`, on: '${{ item }}' }, act)];

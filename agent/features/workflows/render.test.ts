@@ -51,5 +51,6 @@ describe('a value in a script', () => {
   it('keeps its type in `with`, and never selects all nodes by being empty', () => {
     expect(renderActivity({ with: { a: '${{ item }}', b: ' ${{ item }}' } }, { item: [1] }).with).toEqual({ a: [1], b: ' [1]' });
     expect(() => renderActivity({ action: 'reboot', on: '${{ item }}' }, { item: [] })).toThrow('names no node');
+    expect(() => renderActivity({ action: 'reboot', needs: '${{ item }}' }, { item: '' })).toThrow('would select every node');
   });
 });

@@ -1,5 +1,5 @@
 /** Fills the templates of an activity with the values of a run. */
-import { type Activity, listOf } from './definition.ts';
+import { type Activity, hasSelection, listOf } from './definition.ts';
 import { evaluate, hasTemplate, render, renderDeep, type Scope, splitTemplate, toList, toText } from './expressions.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
 
@@ -20,6 +20,7 @@ export function renderActivity(activity: Activity, scope: Scope): Activity {
   if (activity.on !== undefined) result.on = listOf(activity.on).flatMap((name) => toList(render(name, scope)).map(toText));
   // An empty list would select every node.
   if (hasTemplate(activity.on) && result.on?.length === 0) throw new Error('`on` names no node');
+  if (activity.action !== undefined && hasSelection(activity) && !hasSelection(result)) throw new Error('`needs` is empty, which would select every node');
   if (Array.isArray(activity.run)) result.run = activity.run.map(text);
   else if (activity.run !== undefined) {
     const { script, variables } = bindScript(activity.run, scope);

@@ -241,6 +241,7 @@ steps:
       'update everything except shed, then reboot them',
       { steps: { action: { except: ['shed'] }, 'action-2': { action: 'reboot', except: ['shed'], after: ['action'] } } },
     ],
+    ['reboot all nodes', { steps: { action: { action: 'reboot', all: true } } }],
     ['workflows', { steps: { call: { call: 'workflows.list' } } }],
   ])('saves %j as a file, and overwrites none', async (sentence, expected) => {
     const path = join(mesh.folder, `saved-${sentence.length}.yaml`);
