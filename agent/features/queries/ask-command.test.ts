@@ -43,6 +43,10 @@ describe('robonet ask', () => {
     expect([code, err]).toEqual([exit, expect.stringContaining(words)]);
   });
 
+  it('prints no table if no node answered', async () => {
+    expect(await asked([missing('failed', 'stairs', 'no')])).toMatchObject({ code: 1, out: '' });
+  });
+
   it('shows only what sets a node apart, where that is asked for', async () => {
     expect((await asked(three, ['--anomalies'])).out).toBe('cellar: /, used 97 %: usual is 20 %\n');
     expect((await agent.robonet(['ask', 'disk', '--json'])).out).toContain('"anomalies":[{"name":"cellar"');

@@ -94,7 +94,7 @@ export function tellOutcomes(question: Question, outcomes: readonly Outcome[], {
     anomalies,
   });
   if (shown === 'anomalies') output.line(...anomalyLines(anomalies, answers.length, output.palette.warn));
-  if (shown === 'answers') output.line(...answerLines(question, answers, output.palette.dim));
+  if (shown === 'answers' && answers.length > 0) output.line(...answerLines(question, answers, output.palette.dim));
   const cut = answers.filter(({ left }) => left > 0).map(({ name, left }) => `${name} (${String(left)})`);
   if (cut.length > 0) output.note(`some rows were omitted, because a response has a size limit (lower for untrusted nodes): ${printable(cut.join(', '))}`);
   return reportMissing(output, answers.length, (failed ?? []).map(missing), (silent ?? []).map(missing));
