@@ -152,7 +152,7 @@ export class StatusViews {
       leader: this.#node.mesh?.log.leader === peer.text,
       liveness: this.#deps.presence.livenessOf(peer.text),
       unstable: this.#deps.presence.isUnstable(peer.text),
-      link: peer.session !== null ? 'open' : this.#node.dials.isFailing(peer.text) ? 'failing' : 'none',
+      link: peer.session !== null ? 'open' : peer.restriction === 'disconnect' || this.#node.dials.isFailing(peer.text) ? 'failing' : 'none',
       lastSeen: peer.heardWall,
       rttMs: peer.rttMs,
       address: address === undefined ? null : addressText(address),

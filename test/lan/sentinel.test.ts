@@ -115,6 +115,7 @@ describe.concurrent('Sentinel', () => {
     for (const host of [laptop, attic, cellar!]) await shows(host, 'shed', { stage: 'disconnect' });
     shed.behave('stop');
     await eventually(laptop, '! robonet ask memory --on shed');
+    expect(await sh(laptop, '! robonet run --no-input --on shed -- true 2>&1')).toContain('robonet sentinel explain shed');
     const steps = await events(attic, /"SENTINEL_(ALERT|QUARANTINE|DISCONNECT)"/);
     expect(steps.map((text) => /Next: (\w+) in \d.*Undo: `robonet sentinel release shed`/.exec(text)?.[1])).toEqual(['quarantine', 'disconnect', 'reconnect']);
     await sh(loft!, 'robonet agent start');

@@ -113,7 +113,12 @@ function requestOf({ needs, prefers, holders }: Omit<PlacementConstraints, 'on'>
 
 /** Who names a node has decided: neither trust nor load is asked about, needs are. */
 function chosenByPerson(members: readonly NodeView[], on: string, request: Request): Choice {
-  const node = factsOf(findMember(members, on));
+  const member = findMember(members, on);
+  const node = factsOf(member);
+  if (member.access?.suspended === 'quarantine' && member.link === 'failing')
+    throw new Fault('RN-TASK-001', `${node.name} cannot run it: Sentinel has restricted it, and it is not connected`, {
+      next: `Run \`robonet sentinel explain ${node.name}\`.`,
+    });
   const misses = missesOf({ ...node, trusted: true, troubles: [] }, request.needs);
   if (misses.length > 0)
     throw new Fault('RN-TASK-001', `${node.name} cannot run it: ${misses.join(', ')}`, {
