@@ -18,6 +18,7 @@ import type { TrustStep } from '#mesh/trust/explain.ts';
 import { documentFault } from '#scripts/documents/document-schemas.ts';
 import { commandOf } from '#test/kit/commands.ts';
 import { fakeRouter } from '#test/kit/fake-agent.ts';
+import { STOCK_CARD, writeBootFolder } from '#test/kit/raspberry-pi-os.ts';
 import { robonetProgram } from './program.ts';
 
 const self: NodeView = {
@@ -506,6 +507,9 @@ describe('boards', () => {
     writeFileSync(seed, 'name: shed\nmesh: home\n');
     expect((await robonet('seed', 'check', seed)).out).toContain('ask the mesh home for admission');
     await robonet('seed', 'check', seed, '--json');
+    expect((await robonet('seed', 'check', seed)).out).toContain('ssh.service');
+    const onRaspberryPiOs = join(writeBootFolder(join(folder, 'bootfs'), { ...STOCK_CARD, 'robonet.yaml': 'mesh: home\n' }), 'robonet.yaml');
+    expect((await robonet('seed', 'check', onRaspberryPiOs)).out).toBe('The seed is valid. A board would:\n  ask the mesh home for admission\n');
     writeFileSync(seed, 'name: shed\nmehs: home\n');
     expect(await robonet('seed', 'check', seed)).toMatchObject({
       code: 65,

@@ -6,10 +6,10 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { mountedPartition } from '#provisioner/image/card/boot-partition.ts';
-import { changedFiles, personalise, planCard, settingsOnCard } from '#provisioner/image/card/personalise.ts';
+import { changedFiles, personalise, planCard, seedOnCard } from '#provisioner/image/card/personalise.ts';
 import type { Sponsor } from '#provisioner/sponsor/sponsor.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
-import { needsInvitation, packedAgent, withInvitation } from './card-invitation.ts';
+import { needsInvitation, packedAgent, replacedInvitation, revokeReplaced, withInvitation } from './card-invitation.ts';
 import { seedsOf } from './card-seeds.ts';
 import { findSponsor } from './colonize.ts';
 import { makeWorkbench } from './workbench.ts';
@@ -21,23 +21,28 @@ export async function personaliseFolder(folder: string, invocation: Invocation, 
   const tools = makeWorkbench(invocation, context);
   const partition = await mountedPartition(folder);
   const [seed] = await seedsOf(invocation, tools.asker, output);
-  const plan = await planCard(partition, { ...(await settingsOnCard(partition)), ...seed });
+  const before = await seedOnCard(partition);
+  const plan = await planCard(partition, { ...before, mesh: undefined, invitation: undefined, ...seed });
+  const replaced = replacedInvitation(before, plan.seed);
   const name = plan.name ?? 'card';
   if (invocation.flag('dryRun')) {
     sayWould(
       context,
       ...(needsInvitation(plan.seed) ? [`create an invitation for ${name}`] : []),
       ...changedFiles(plan).map((file) => `write ${join(folder, file)}`),
+      ...(replaced === null ? [] : [`revoke the card's earlier invitation ${replaced}`]),
     );
     return EXIT.ok;
   }
   const sessions: Session[] = [];
   try {
-    const sponsor = (): Promise<Sponsor> => findSponsor(invocation, context, tools, sessions);
+    let found: Promise<Sponsor> | undefined;
+    const sponsor = (): Promise<Sponsor> => (found ??= findSponsor(invocation, context, tools, sessions));
     const admission = await withInvitation(plan, { invocation, context, sponsor }, async (invited) => {
       output.note(`writing ${changedFiles(plan).join(', ')}`);
       await personalise(partition, invited, () => packedAgent(invocation));
     });
+    if (replaced !== null) await revokeReplaced(replaced, { invocation, context, sponsor });
     output.line(`${name}: ${folder} is ready; eject the card, put it into the board and switch it on`);
     if (plan.needsAgent) output.note('this takes effect at the first boot; for a card that has booted before, use `provision HOST`');
     output.document('cards', { cards: [{ name, place: folder, ...admission }] });

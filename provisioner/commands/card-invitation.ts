@@ -1,8 +1,11 @@
 /** What personalising an image and a mounted card share: the invitation and the agent. */
 import type { Readable } from 'node:stream';
+import { hex } from '#core/bytes/bytes.ts';
+import { isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { DAY } from '#core/time/time.ts';
+import { parseToken } from '#mesh/admission/token.ts';
 import { findAgentImages } from '#provisioner/agents/agent-images.ts';
 import type { CardPlan } from '#provisioner/image/card/personalise.ts';
 import type { Seed } from '#provisioner/seed/seed.ts';
@@ -46,6 +49,28 @@ export async function withInvitation(
     throw error;
   }
   return { mesh, tokenId };
+}
+
+/** The ID of an invitation that `after` overwrites. One for several boards may be on other cards too, so it stays. */
+export function replacedInvitation(before: Seed, after: Seed): string | null {
+  if (before.invitation === undefined || before.invitation === after.invitation) return null;
+  const reading = parseToken(before.invitation);
+  return reading.kind === 'token' && reading.token.uses === 1 ? hex(reading.token.tokenId) : null;
+}
+
+/** The card is ready either way, so a failure is only a warning. */
+export async function revokeReplaced(tokenId: string, { context, sponsor }: Inviter): Promise<void> {
+  const isRevoked = await sponsor()
+    .then((member) => member.revoke(tokenId))
+    .catch((error: unknown) => {
+      if (isFault(error)) return false;
+      throw error;
+    });
+  context.output.note(
+    isRevoked
+      ? `revoked the card's earlier invitation ${tokenId}`
+      : `warning: the card's earlier invitation may still be valid; in its mesh, run: robonet invite revoke ${tokenId}`,
+  );
 }
 
 /** The gzipped agent, for a system that has none; all boards with such systems are 64-bit ARM. */

@@ -14,6 +14,8 @@ import { wifiSchema } from './wifi.ts';
 
 /** Name of the file, in the uppermost folder of the partition that every computer can read. */
 export const SEED_NAME = 'robonet.yaml';
+/** A boot partition with these files is Raspberry Pi OS. */
+export const CLOUD_INIT_FILES = ['user-data', 'meta-data'] as const;
 /** A larger file is no seed. */
 export const SEED_BYTES_MAX = 64 * 1024;
 

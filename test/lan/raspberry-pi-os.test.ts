@@ -7,7 +7,7 @@ import { cloudInitTree } from './lab/base-tree.ts';
 import { runChecked } from './lab/command.ts';
 import type { Host } from './lab/host/host.ts';
 import { waitFor } from './lab/wait-for.ts';
-import { statusOf } from './stage/documents.ts';
+import { robonetOk, statusOf } from './stage/documents.ts';
 import { useLan } from './stage/lan.ts';
 import { found } from './stage/mesh.ts';
 import { laptopPrograms, robonetProgram } from './stage/programs.ts';
@@ -64,6 +64,25 @@ async function wifiOf(board: Host): Promise<string> {
   await board.check(['netplan', 'generate', '--root-dir', '/root/net']);
   return board.readFile('/root/net/run/netplan/wpa-wlan0.conf');
 }
+
+test('personalising a card again revokes its earlier invitation, unless other cards may share it', async () => {
+  const laptop = lan.host('laptop');
+  writeBootFolder(laptop.path('/media/twice'), STOCK_CARD);
+  const command = ['provision', 'image', '--personalise', '/media/twice', '--agents', '/root'];
+  const personalise = async () => JSON.parse(await laptop.check([...command, '--json'])).cards[0].tokenId;
+  const open = async () =>
+    (await robonetOk(laptop, ['invite', 'list'])).invitations.filter(({ standing }) => standing === 'open').map(({ tokenId }) => tokenId);
+  const first = await personalise();
+  expect(await laptop.check([...command, '--dry-run'])).toContain(`revoke the card's earlier invitation ${first}`);
+  expect(await open()).toEqual([first]);
+  const second = await personalise();
+  expect(await open()).toEqual([second]);
+
+  const shared = await robonetOk(laptop, ['invite', '--uses', '5']);
+  await laptop.writeFile('/media/twice/robonet.yaml', `invitation: ${shared.token}\n`);
+  await personalise();
+  expect(await open()).toContain(shared.tokenId);
+});
 
 test('a card that Imager customised joins and keeps its settings', async () => {
   const board = await boot('kitchen', IMAGER_CARD, ['--ssh-key', '/root/key.pub', ...WIFI]);

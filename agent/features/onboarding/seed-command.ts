@@ -1,5 +1,6 @@
 /** `seed check` and `seed apply`: the file on a card that says what a board is to be. */
 import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { RUN_DIRECTORY, STATE_DIRECTORY } from '#agent/platform/paths.ts';
 import { followSeed, seedOrder } from '#agent/features/onboarding/seed/apply.ts';
 import { describeSeedStep } from '#agent/features/onboarding/seed/plan.ts';
@@ -8,6 +9,7 @@ import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { CLOUD_INIT_FILES } from '#provisioner/seed/seed.ts';
 
 /** Where the image mounts the partition that every computer can read. */
 const SEED_PATH = '/boot/firmware/robonet.yaml';
@@ -15,7 +17,9 @@ const SEED_PATH = '/boot/firmware/robonet.yaml';
 /** `robonet seed check FILE`. */
 export function checkSeed(invocation: Invocation, { output }: VerbContext): undefined {
   const seed = invocation.argument(0) ?? SEED_PATH;
-  const { report, steps } = seedOrder({ seed, stateDirectory: '/nonexistent', runDirectory: RUN_DIRECTORY });
+  // As on the board: Raspberry Pi OS, whose card has cloud-init's files, keeps its own name, network and SSH settings.
+  const onlyMesh = CLOUD_INIT_FILES.every((name) => existsSync(join(dirname(seed), name)));
+  const { report, steps } = seedOrder({ seed, stateDirectory: '/nonexistent', runDirectory: RUN_DIRECTORY, onlyMesh });
   if (report.state !== 'followed') throw new Fault('RN-AGENT-022', existsSync(seed) ? `${seed}: ${report.reason}` : `there is no file ${seed}`);
   output.document('seed', { state: report.state, steps: steps.map(describeSeedStep), warnings: report.warnings ?? [] });
   for (const warning of report.warnings ?? []) output.line(`warning: ${warning}`);

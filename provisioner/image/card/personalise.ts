@@ -1,7 +1,7 @@
 /** Prepares a boot partition for one board. A roboNet image needs only the seed; Raspberry Pi OS gets the agent too. */
 import type { Readable } from 'node:stream';
 import { Fault } from '#core/errors/fault.ts';
-import { readSeed, type Seed, SEED_NAME, seedComplaint } from '#provisioner/seed/seed.ts';
+import { CLOUD_INIT_FILES, readSeed, type Seed, SEED_NAME, seedComplaint } from '#provisioner/seed/seed.ts';
 import { seedText } from '#provisioner/seed/seed-text.ts';
 import type { CardMachine } from '#provisioner/seed/silent-cards.ts';
 import { CHECK_NAME } from '../start-check.ts';
@@ -28,7 +28,7 @@ export async function planCard(partition: BootPartition, seed: Seed): Promise<Ca
     throw new Fault('RN-PROV-073', 'the image is a 32-bit system, on which the agent does not run', {
       next: 'Use 64-bit Raspberry Pi OS; it needs a Pi 3, a Zero 2 W or newer.',
     });
-  if (names.includes('user-data') && names.includes('meta-data')) {
+  if (CLOUD_INIT_FILES.every((name) => names.includes(name))) {
     const { files, hostname } = await raspberryPiOsChanges(partition, seed);
     const { invitation, mesh, name, labels, peers } = seed;
     return { machine, name: name ?? hostname, seed: { invitation, mesh, name, labels, peers }, needsAgent: true, files };
@@ -44,12 +44,12 @@ export function machineOf({ names }: BootPartition): CardMachine {
   return names.includes('config.txt') && !names.includes(CHECK_NAME) ? 'Raspberry Pi' : 'PC';
 }
 
-/** The settings of a seed that is on the card already, without its mesh and invitation. */
-export async function settingsOnCard(partition: BootPartition): Promise<Seed> {
+/** The seed that is on the card already; empty if there is none. */
+export async function seedOnCard(partition: BootPartition): Promise<Seed> {
   const reading = readSeed(await partition.read(SEED_NAME));
   if (reading.kind === 'bad')
     throw new Fault('RN-PROV-077', `${SEED_NAME} on the card: ${seedComplaint(reading)}`, { next: 'Correct that line, or empty the file.' });
-  return { ...reading.seed, mesh: undefined, invitation: undefined };
+  return reading.seed;
 }
 
 export function changedFiles({ needsAgent, files }: CardPlan): readonly string[] {
