@@ -8,7 +8,7 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Scan } from './contract.ts';
 import { gather, measureClock } from './gather.ts';
 import { LOG_LIMITS as LIMITS } from './limits.ts';
-import { keyOf } from './lines.ts';
+import { keyOf, matches } from './lines.ts';
 
 type Item = OutputOf<Api['logs.follow']>;
 
@@ -26,8 +26,10 @@ export async function* follow(platform: Platform, scan: Scan, disconnected: Abor
   const tail = async (node: NodeView, ended: AbortSignal): Promise<void> => {
     const aheadMs = await measureClock(platform, node, ended);
     reported.delete(node.aid);
-    for await (const line of streams.open(node.aid, 'logs.tail', { text: scan.text, level: scan.level }, { signal: ended }))
-      if (!queue.write({ ...line, at: Math.round(line.at - aheadMs), text: redactor.mask(line.text) })) await once(queue, 'drain', { signal: ended });
+    for await (const line of streams.open(node.aid, 'logs.tail', { text: scan.text, level: scan.level }, { signal: ended })) {
+      const masked = { ...line, at: Math.round(line.at - aheadMs), text: redactor.mask(line.text) };
+      if (matches(masked, scan) && !queue.write(masked)) await once(queue, 'drain', { signal: ended });
+    }
   };
   const connect = (): void => {
     for (const node of members.list().filter(({ aid }) => scan.aids.length === 0 || scan.aids.includes(aid))) {

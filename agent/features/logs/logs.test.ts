@@ -34,6 +34,22 @@ test('a secret is masked, also in lines written and copied to a peer before it w
   expect([await texts(a, 'the key is'), await texts(a, 'swordfish', '--on', 'a')]).toEqual([['a: the key is ***'], []]);
 });
 
+test('following does not confirm a secret that only the asking node knows', async () => {
+  a.platform('logs').redactor.add('tail-secret');
+  const [seen, done] = [[] as string[], new AbortController()];
+  const following = (async () => {
+    for await (const item of a.client.stream('logs.follow', { text: 'tail-' }, { signal: done.signal })) if ('text' in item) seen.push(item.text);
+  })().catch(() => undefined);
+  for (const marker of ['tail-first', 'tail-second'])
+    await eventually(() => {
+      for (const text of ['tail-secret', marker]) b.platform('logs').log('warning', text);
+      expect(seen).toContain(marker);
+    });
+  done.abort();
+  await following;
+  expect(new Set(seen)).toEqual(new Set(['tail-first', 'tail-second']));
+});
+
 test('a trace shows a task on both nodes and marks the slowest step', async () => {
   expect((await a.robonet(['run', '--on', 'b', '--', 'sleep', '1'])).code).toBe(0);
   const [task] = (await json(a, 'tasks')).tasks;
