@@ -44,7 +44,14 @@ async function open(url, path, options) {
   return openPage(browser, Object.assign(url, { host: `127.0.0.1:${relays.at(-1).address().port}` }).href, options);
 }
 
-const shows = (text, on = page) => on.getByText(text).first().waitFor();
+async function shows(text, on = page) {
+  try {
+    await on.getByText(text).first().waitFor();
+  } catch (error) {
+    throw new Error(`the page does not show "${text}", but:\n${await on.locator('body').innerText()}`, { cause: error });
+  }
+}
+
 const go = (name, on = page) => on.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name }).click();
 
 test('from a laptop without an agent, waiting machines are approved by their fingerprint', async () => {
