@@ -3,6 +3,7 @@ import type * as z from 'zod';
 import type { FaultEntry } from '#core/errors/fault-entry.ts';
 import type { Risk as RiskClass } from '#mesh/approvals/catalogue.ts';
 import type { Access } from '#mesh/trust/rights.ts';
+import type { ActivityKind } from './activity.ts';
 
 export type { Access };
 
@@ -30,6 +31,8 @@ export interface RpcMethodSpec {
   readonly input: z.ZodType;
   readonly output: z.ZodType;
   readonly access: Access;
+  /** Each call is recorded for Sentinel as this activity of the caller. */
+  readonly activity?: ActivityKind;
 }
 
 /**
@@ -43,6 +46,8 @@ export interface StreamSpec {
   readonly upload?: z.ZodType | 'bytes';
   readonly output: z.ZodType | 'bytes';
   readonly access: Access;
+  /** Each stream is recorded for Sentinel as this activity of the caller. */
+  readonly activity?: ActivityKind;
 }
 
 /** Best-effort messages of at most 64 KiB. `access` says who may subscribe. A topic cannot share its name with a stream. */

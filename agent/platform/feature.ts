@@ -5,6 +5,7 @@ import type { Log } from '#core/log/log.ts';
 import type { VerbSpec } from '#core/node/command-line/verb.ts';
 import type { DriverClock } from '#mesh/driver/clock.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import type { Activity, ActivityKind } from './activity.ts';
 import type { Announcement } from './announcer.ts';
 import type { FeatureConfig, LiveSettings } from './config/live-settings.ts';
 import type { Redactor } from './config/redactor.ts';
@@ -66,6 +67,8 @@ export interface Feature {
   readonly panels?: () => Promise<{ readonly panels: readonly Panel[] }>;
   /** Byte-level calls that version 1 agents also make, with the right each needs. New calls go in the contract's `rpc`. */
   readonly wire?: Readonly<Record<string, Access>>;
+  /** The wire calls that are recorded for Sentinel. */
+  readonly wireActivities?: Readonly<Record<string, ActivityKind>>;
   /**
    * A service starts on first use unless it has background work. `true` starts it with the agent. A function runs when the agent starts,
    * calls `wake` once there is work, and may return its clean-up.
@@ -167,6 +170,8 @@ export interface AgentEnvironment {
 /** Everything a service may use. */
 export interface Platform extends AgentEnvironment {
   readonly members: Members;
+  /** What peers ask of this node, for Sentinel. */
+  readonly activity: Activity;
   readonly config: FeatureConfig;
   /** Requests a declared operation. Commands use `runOperation` of the approvals feature instead. */
   readonly approvals: Operations;

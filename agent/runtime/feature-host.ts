@@ -3,8 +3,9 @@ import { setMaxListeners } from 'node:events';
 import { join } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
 import { inProcessCaller } from '#agent/api/in-process.ts';
+import { Activity } from '#agent/platform/activity.ts';
 import { Announcer } from '#agent/platform/announcer.ts';
-import type { ApiRouter, Contract, Provided, Route } from '#agent/platform/contract.ts';
+import type { ApiRouter, Contract, Provided, Route, RpcContext, RpcMethodSpec } from '#agent/platform/contract.ts';
 import type { AgentEnvironment, AnyService, Feature, Platform } from '#agent/platform/feature.ts';
 import { createLeader } from '#agent/platform/leader.ts';
 import { Members } from '#agent/platform/members.ts';
@@ -23,6 +24,7 @@ export class FeatureHost {
   readonly route: ApiRouter = (method) => this.#route('api', method);
   readonly #environment: AgentEnvironment;
   readonly #members: Members;
+  readonly #activity = new Activity();
   readonly #rpc: PeerRpc;
   readonly #streams: PeerStreams;
   readonly #topics: PeerTopics;
@@ -90,6 +92,7 @@ export class FeatureHost {
       directory,
       config: this.#environment.liveSettings.forFeature(feature.name),
       members: this.#members,
+      activity: this.#activity,
       approvals: this.#operations,
       rpc: this.#rpc,
       streams: this.#streams,
@@ -111,9 +114,11 @@ export class FeatureHost {
   ): Promise<Route<NonNullable<Contract[Section]>[string], unknown> | undefined> {
     const declared = await findDeclaration(this.#environment.features, section, method);
     if (declared === undefined) return undefined;
+    const { activity } = declared.spec as Pick<RpcMethodSpec, 'activity'>;
     return {
       spec: declared.spec,
       invoke: async (input, context) => {
+        if (activity !== undefined) this.#activity.record((context as RpcContext).from, activity);
         const handler = (await this.#service(declared.feature))[section]?.[method];
         assert(handler !== undefined, 'every declared method has a handler');
         return handler(input as never, context as never);
@@ -122,6 +127,8 @@ export class FeatureHost {
   }
 
   async #callWire(feature: Feature, name: string, body: Uint8Array, from: string): Promise<Uint8Array> {
+    const activity = feature.wireActivities?.[name];
+    if (activity !== undefined) this.#activity.record(from, activity);
     const handler = (await this.#service(feature)).wire?.[name];
     assert(handler !== undefined, 'every declared wire call has a handler');
     return handler(body, from);

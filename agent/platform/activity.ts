@@ -1,0 +1,37 @@
+/** What peers ask of this node. Features record it where the request arrives, and Sentinel learns from it (docs/internals/sentinel.md). */
+
+export const ACTIVITY_KINDS = ['tasks', 'files', 'deletions', 'overwrites', 'services', 'workflows', 'alert-rules', 'secrets', 'refusals'] as const;
+
+/** Tasks started, files read, objects deleted or overwritten, definitions changed, secrets requested, and requests refused for lack of a right. */
+export type ActivityKind = (typeof ACTIVITY_KINDS)[number];
+
+export interface ActivityDetails {
+  /** 1 by default. */
+  readonly count?: number;
+  /** The operator whose signature this node has verified, on the request or on the job that it belongs to. */
+  readonly operator?: string | undefined;
+  /** It deleted or replaced data that another node wrote. Only such activity leads to a quarantine by its volume. */
+  readonly harmsOthers?: boolean;
+}
+
+type Listener = (from: string, kind: ActivityKind, details: ActivityDetails) => void;
+
+const NO_DETAILS: ActivityDetails = {};
+
+export class Activity {
+  readonly #listeners = new Set<Listener>();
+
+  /**
+   * `from` is the authenticated identity of the peer; this node's own is ignored. Record only requests as they arrive, never replication,
+   * repair or catching up. A method with `activity` in its contract is recorded by the platform.
+   */
+  record(from: string, kind: ActivityKind, details = NO_DETAILS): void {
+    for (const listener of this.#listeners) listener(from, kind, details);
+  }
+
+  /** Returns the unsubscribe function. */
+  subscribe(listener: Listener): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+}

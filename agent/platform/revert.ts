@@ -1,0 +1,33 @@
+/** How `robonet sentinel undo` reverts one node's changes: it calls the API method `FEATURE.revert-node` of each feature that declares it. */
+import * as z from 'zod';
+import type { ApiMethodSpec } from './contract.ts';
+
+/** A report names at most this many changes, and as many that were skipped. The counts are complete. */
+export const REVERT_LISTED_MAX = 20;
+
+const input = z.strictObject({
+  node: z.string().describe("the node's identity"),
+  since: z.number().describe('milliseconds since 1970'),
+  dryRun: z.boolean().default(false),
+});
+
+export const revertReportSchema = z.strictObject({
+  what: z.string().describe('a plural noun, such as "objects"'),
+  reverted: z.number().describe('in a dry run, how many would be'),
+  skipped: z.number().describe('changed by somebody else since, or no longer restorable'),
+  changes: z.array(z.strictObject({ name: z.string(), action: z.string().describe('such as "restore the earlier version"') })),
+  skips: z.array(z.strictObject({ name: z.string(), reason: z.string() })),
+});
+export type RevertReport = z.infer<typeof revertReportSchema>;
+
+/**
+ * The handler returns each item that the node changed last to its state before the node's first change since that time. It leaves
+ * alone what an operator signed and what others changed afterwards. A revert is an ordinary change, and a second run finds nothing to do.
+ */
+export const revertNodeMethod = {
+  summary: "Revert one node's changes since a time.",
+  role: 'admin',
+  risk: 'write',
+  input,
+  output: revertReportSchema,
+} as const satisfies ApiMethodSpec;
