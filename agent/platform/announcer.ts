@@ -4,6 +4,7 @@ import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { Capabilities, Condition } from '#mesh/node/state/views.ts';
 import type { LiveSettings } from './config/live-settings.ts';
 import type { EffectiveSettings } from './config/load-config.ts';
+import { failedFeatureSkill } from './health.ts';
 
 export interface Announcement {
   /** The machine itself. Nothing is announced until a feature has given it. */
@@ -11,6 +12,8 @@ export interface Announcement {
   readonly conditions?: readonly Condition[];
   /** What `--needs` can ask for, such as `ai-inference` or `skill=shrink`. */
   readonly skills?: readonly string[];
+  /** Features that failed to start. */
+  readonly failed?: readonly string[];
   readonly drain?: Capabilities['drain'];
 }
 
@@ -48,6 +51,8 @@ export class Announcer {
     const { name, labels, folders, skills } = this.#settings;
     const drain = parts.find((part) => part.drain !== undefined)?.drain;
     const all = new Set([
+      // First, because a list that is too long is cut at its end.
+      ...parts.flatMap((part) => part.failed ?? []).map(failedFeatureSkill),
       ...machine.skills,
       ...parts.flatMap((part) => part.skills ?? []),
       ...Object.keys(skills).map((skill) => `skill=${skill}`),

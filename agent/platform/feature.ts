@@ -22,6 +22,7 @@ import type {
   RpcContext,
   StreamHandlers,
 } from './contract.ts';
+import type { Health, HealthRegistry, Problem } from './health.ts';
 import type { InstrumentedIo } from './instrumented-io.ts';
 import type { Leader } from './leader.ts';
 import type { Members } from './members.ts';
@@ -77,13 +78,7 @@ export interface Feature {
   readonly service?: () => Promise<{ start(platform: Platform): Promise<AnyService> | AnyService }>;
 }
 
-/** Something a person should act on; shown by `robonet status`. */
-export interface Problem {
-  readonly code: string;
-  readonly severity: 'notice' | 'warning' | 'critical';
-  readonly text: string;
-  readonly next: string;
-}
+export type { Problem };
 
 /** One current metric value, named by Prometheus conventions. */
 export interface Sample {
@@ -115,6 +110,7 @@ interface ServiceHooks {
   readonly wire?: Readonly<Record<string, WireHandler>>;
   /** Called once the whole agent is up and its API answers. */
   ready?(): Promise<void> | void;
+  /** Problems that follow from current state. It is called every few seconds, so it must be cheap. */
   problems?(): readonly Problem[];
   metrics?(): readonly Sample[];
   /** Must answer within a fraction of a second, also while nodes are down. */
@@ -158,6 +154,8 @@ export interface AgentEnvironment {
   readonly runDirectory: string;
   readonly clock: DriverClock;
   readonly log: Log;
+  /** For parts of the platform. A feature uses `health`. */
+  readonly healthRegistry: HealthRegistry;
   readonly logFeed: LogFeed;
   /** Timed steps for `robonet trace`. */
   readonly spans: Spans;
@@ -173,6 +171,8 @@ export interface Platform extends AgentEnvironment {
   /** What peers ask of this node, for Sentinel. */
   readonly activity: Activity;
   readonly config: FeatureConfig;
+  /** Raises and clears problems, and reports background work that keeps failing. */
+  readonly health: Health;
   /** Requests a declared operation. Commands use `runOperation` of the approvals feature instead. */
   readonly approvals: Operations;
   readonly rpc: RpcClient;
@@ -185,7 +185,7 @@ export interface Platform extends AgentEnvironment {
   readonly api: ApiCaller;
   /** The feature's private folder. It may not exist yet. */
   readonly directory: string;
-  /** Aborted when the agent stops. */
+  /** Aborted when the agent stops, or when this start of the feature fails. */
   readonly signal: AbortSignal;
   /** Opens the feature's SQLite database and applies the migrations it lacks. The agent closes it. */
   database(migrations: readonly string[]): Promise<DatabaseSync>;
@@ -193,7 +193,7 @@ export interface Platform extends AgentEnvironment {
   use<Name extends keyof Provided>(name: Name): Promise<Provided[Name]>;
   /** Replaces this feature's part of what the node tells other members about itself. */
   announce(part: Announcement): void;
-  /** From all running services. */
+  /** Of this node, from all features and the platform. */
   problems(): readonly Problem[];
   metrics(): readonly Sample[];
   overview(): Promise<readonly OverviewItem[]>;

@@ -7,6 +7,7 @@ import { Activity } from '#agent/platform/activity.ts';
 import { Announcer } from '#agent/platform/announcer.ts';
 import type { ApiRouter, Contract, Provided, Route, RpcContext, RpcMethodSpec } from '#agent/platform/contract.ts';
 import type { AgentEnvironment, AnyService, Feature, Platform } from '#agent/platform/feature.ts';
+import { nextStepFor, type Problem } from '#agent/platform/health.ts';
 import { createLeader } from '#agent/platform/leader.ts';
 import { Members } from '#agent/platform/members.ts';
 import { Operations } from '#agent/platform/operations.ts';
@@ -18,6 +19,7 @@ import { assert } from '#core/errors/assert.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { findDeclaration } from './declarations.ts';
+import { START_SLOW_MS, StartFailures, withinStartLimit } from './start-failures.ts';
 import { type Stop, stopAll } from './stop-all.ts';
 
 export class FeatureHost {
@@ -32,6 +34,8 @@ export class FeatureHost {
   readonly #announcer: Announcer;
   readonly #starting = new Map<Feature, Promise<AnyService>>();
   readonly #running = new Map<Feature, AnyService>();
+  readonly #attempts = new Map<Feature, AbortController>();
+  readonly #failures: StartFailures;
   readonly #cleanUps: Stop[] = [];
   readonly #campaigns = new Set<() => Promise<void>>();
   readonly #stopping = new AbortController();
@@ -46,6 +50,7 @@ export class FeatureHost {
     this.#nodeStarted = new Promise((resolve) => (this.#onNodeStarted = resolve));
     this.#members = new Members(node);
     this.#announcer = new Announcer(node, liveSettings);
+    this.#failures = new StartFailures(environment, this.#stopping.signal, (failed) => this.#announcer.set('platform', { failed }));
     this.#rpc = new PeerRpc(node, this.#members, (method) => this.#route('rpc', method));
     this.#streams = new PeerStreams(node.streams, this.#members, (name) => this.#route('streams', name));
     this.#topics = new PeerTopics(node.topics, async (name) => (await findDeclaration(features, 'topics', name))?.spec, environment.log);
@@ -60,35 +65,32 @@ export class FeatureHost {
   async start(): Promise<void> {
     this.#onNodeStarted();
     for (const feature of this.#environment.features) {
-      if (feature.background === true) await this.#service(feature);
-      else {
-        const cleanUp = feature.background?.(this.platformFor(feature), () => this.#wake(feature));
-        if (cleanUp !== undefined) this.#cleanUps.push(cleanUp);
-      }
+      if (feature.background === true) await withinStartLimit(this.#wake(feature));
+      else this.#watch(feature);
     }
     this.#announcer.start();
   }
 
   async ready(): Promise<void> {
     this.#isReady = true;
-    for (const service of [...this.#running.values()]) await service.ready?.();
+    for (const [feature, service] of [...this.#running]) await withinStartLimit(this.#makeReady(feature, service));
   }
 
   async stop(): Promise<void> {
     this.#stopping.abort();
-    await Promise.allSettled(this.#starting.values());
+    await withinStartLimit(Promise.allSettled(this.#starting.values()));
     await Promise.all([...this.#campaigns].map(async (stop) => stop()));
     await stopAll([...this.#cleanUps, ...this.#environment.features.map((feature) => () => this.#running.get(feature)?.stop?.())]);
   }
 
-  platformFor(feature: Feature): Platform {
+  platformFor(feature: Feature, signal = this.#stopping.signal): Platform {
     const directory = join(this.#environment.stateDirectory, 'features', feature.name);
     const { node, log } = this.#environment;
     const store = new FeatureStore(node.store, `${feature.name}/`, log);
     return {
       ...this.#environment,
       store,
-      leader: createLeader({ node, store, log, signal: this.#stopping.signal, campaigns: this.#campaigns }),
+      leader: createLeader({ node, store, log, signal, campaigns: this.#campaigns }),
       directory,
       config: this.#environment.liveSettings.forFeature(feature.name),
       members: this.#members,
@@ -98,11 +100,12 @@ export class FeatureHost {
       streams: this.#streams,
       topics: this.#topics,
       api: inProcessCaller(this.route, this.#stopping.signal),
-      signal: this.#stopping.signal,
+      signal,
+      health: this.#environment.healthRegistry.for(feature.name, signal),
       database: (migrations) => this.#database(join(directory, 'data.sqlite'), migrations),
       use: (name) => this.#use(name),
       announce: (part) => this.#announcer.set(feature.name, part),
-      problems: () => [...this.#running.values()].flatMap((service) => service.problems?.() ?? []),
+      problems: () => this.#problems(),
       metrics: () => [...this.#running.values()].flatMap((service) => service.metrics?.() ?? []),
       overview: async () => (await Promise.all([...this.#running.values()].map(async (service) => service.overview?.() ?? []))).flat(),
     };
@@ -148,13 +151,43 @@ export class FeatureHost {
     return database;
   }
 
-  #wake(feature: Feature): void {
-    this.#service(feature).catch((error: unknown) => {
-      if (!this.#stopping.signal.aborted) this.#environment.log('error', `${feature.name} did not start: ${messageOf(error)}`);
-    });
+  async #makeReady(feature: Feature, service: AnyService): Promise<void> {
+    try {
+      await service.ready?.();
+    } catch (error) {
+      await this.#abandon(feature, error);
+      this.#starting.delete(feature);
+    }
   }
 
-  /** A failed start is tried again on the next use. */
+  #problems(): readonly Problem[] {
+    const hooked = [...this.#running].flatMap(([{ name }, service]): readonly Problem[] => {
+      try {
+        return service.problems?.() ?? [];
+      } catch (error) {
+        return [
+          { code: 'CHECK_FAILED', severity: 'warning', subject: name, text: `the health of ${name} is unknown: ${messageOf(error)}`, next: nextStepFor(error) },
+        ];
+      }
+    });
+    return [...this.#environment.healthRegistry.list(), ...hooked];
+  }
+
+  #watch(feature: Feature): void {
+    try {
+      const cleanUp = typeof feature.background === 'function' ? feature.background(this.platformFor(feature), () => void this.#wake(feature)) : undefined;
+      if (cleanUp !== undefined) this.#cleanUps.push(cleanUp);
+      this.#failures.clear(feature.name);
+    } catch (error) {
+      this.#failures.record(feature.name, error, () => this.#watch(feature));
+    }
+  }
+
+  async #wake(feature: Feature): Promise<void> {
+    await this.#service(feature).catch(() => undefined); // #start has reported it
+  }
+
+  /** A failed start is tried again on the next use, or after a backoff. */
   #service(feature: Feature): Promise<AnyService> {
     const known = this.#starting.get(feature);
     if (known !== undefined) return known;
@@ -167,9 +200,36 @@ export class FeatureHost {
   async #start(feature: Feature): Promise<AnyService> {
     await this.#nodeStarted;
     if (this.#stopping.signal.aborted) throw new Fault('RN-AGENT-001', 'the agent is stopping');
-    const service = (await (await feature.service?.())?.start(this.platformFor(feature))) ?? {};
-    this.#running.set(feature, service);
-    if (this.#isReady) await service.ready?.();
-    return service;
+    const attempt = new AbortController();
+    const signal = AbortSignal.any([this.#stopping.signal, attempt.signal]);
+    setMaxListeners(0, signal);
+    this.#attempts.set(feature, attempt);
+    const slow = setTimeout(() => this.#failures.recordSlow(feature.name), START_SLOW_MS).unref();
+    try {
+      const service = (await (await feature.service?.())?.start(this.platformFor(feature, signal))) ?? {};
+      this.#running.set(feature, service);
+      if (this.#isReady) await service.ready?.();
+      this.#failures.clear(feature.name);
+      return service;
+    } catch (error) {
+      await this.#abandon(feature, error);
+      throw error;
+    } finally {
+      clearTimeout(slow);
+    }
+  }
+
+  /** Ends what a failed start left running, and schedules the next start. */
+  async #abandon(feature: Feature, error: unknown): Promise<void> {
+    const service = this.#running.get(feature);
+    this.#running.delete(feature);
+    this.#attempts.get(feature)?.abort();
+    try {
+      await service?.stop?.();
+    } catch (reason) {
+      this.#environment.log('warning', `${feature.name} did not stop cleanly: ${messageOf(reason)}`);
+    }
+    this.#announcer.set(feature.name, {});
+    this.#failures.record(feature.name, error, () => void this.#wake(feature));
   }
 }

@@ -7,6 +7,7 @@ import { checkClockRate } from '#agent/platform/config/clock-rate.ts';
 import { LiveSettings } from '#agent/platform/config/live-settings.ts';
 import { Redactor } from '#agent/platform/config/redactor.ts';
 import type { AgentEnvironment, BindingView } from '#agent/platform/feature.ts';
+import { HealthRegistry } from '#agent/platform/health.ts';
 import { InstrumentedIo } from '#agent/platform/instrumented-io.ts';
 import { SOCKET_NAME } from '#agent/platform/paths.ts';
 import { LogFeed, Spans } from '#agent/platform/telemetry.ts';
@@ -22,7 +23,10 @@ import type { Transport } from '#mesh/transport/transport.ts';
 import { FeatureHost } from './feature-host.ts';
 import { type Stop, stopAll } from './stop-all.ts';
 
-export interface AgentOptions extends Omit<AgentEnvironment, 'node' | 'clock' | 'binding' | 'liveSettings' | 'redactor' | 'logFeed' | 'spans' | 'io'> {
+export interface AgentOptions extends Omit<
+  AgentEnvironment,
+  'node' | 'clock' | 'binding' | 'liveSettings' | 'redactor' | 'logFeed' | 'spans' | 'io' | 'healthRegistry'
+> {
   readonly transport?: Transport;
   readonly createNode?: typeof createMeshNode;
 }
@@ -63,6 +67,8 @@ async function startParts(
   });
   const liveSettings = new LiveSettings(options.settings, stateDirectory, log);
   const settings: AgentEnvironment['settings'] = liveSettings.settings;
+  const clock = createSystemClock(settings.clock_rate);
+  const healthRegistry = new HealthRegistry(clock, log);
   let binding: BindingView = { kind: 'none', reason: 'not read', facts: {} };
   const node = createNode({
     stateDirectory,
@@ -90,7 +96,8 @@ async function startParts(
     spans: new Spans(),
     io,
     node,
-    clock: createSystemClock(settings.clock_rate),
+    clock,
+    healthRegistry,
     binding: () => binding,
   });
   await node.start();

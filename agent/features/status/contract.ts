@@ -73,6 +73,9 @@ export const contract = {
     },
   },
   events: {
+    FEATURE_FAILED: 'a feature did not start on a node; it is retried, and the node takes no work of that kind meanwhile',
+    BACKGROUND_FAILING: 'background work on a node keeps failing; the problem clears when it next succeeds',
+    CHECK_FAILED: 'a feature could not check its own health',
     DRAINING: 'a node is draining and still holds work or data; do not unplug it yet',
     DRAINED: 'a node is drained and safe to unplug',
     UNPLUGGED_EARLY: 'a node went offline before it was drained; the event lists the affected tasks',

@@ -1,0 +1,141 @@
+/** `platform.health`: the problems of this node. The status feature merges them into the mesh-wide list (docs/internals/health.md). */
+import { Fault } from '#core/errors/fault.ts';
+import type { Log } from '#core/log/log.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { Millis } from '#core/time/time.ts';
+import type { DriverClock } from '#mesh/driver/clock.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+
+/** Something a person should act on. A critical problem sends an alert. */
+export interface Problem {
+  /** Stable, and explained under `events` in the feature's contract. */
+  readonly code: string;
+  readonly severity: 'notice' | 'warning' | 'critical';
+  /** The cause. The mesh-wide list adds the node's name. */
+  readonly text: string;
+  readonly next: string;
+  /** `mesh`: it concerns the whole mesh, so it is listed once and without a node, however many nodes report it. */
+  readonly scope?: 'mesh';
+  /** Tells apart problems with one code on one node, such as a service's name. Each subject has its own alert. */
+  readonly subject?: string;
+}
+
+export interface LoopOptions {
+  /** Default: `warning`. */
+  readonly severity?: Problem['severity'];
+  /** Default: the error's own next step, or the command that shows the log. */
+  readonly next?: string;
+  /** How long failures must last to be a problem. Default: 30 s. With 0 the first failure is one. */
+  readonly graceMs?: Millis;
+}
+
+/** Background work that repeats. It is a problem from when it has failed for the grace period until it succeeds. */
+export interface Loop {
+  succeeded(): void;
+  failed(error: unknown): void;
+  /** Runs one round and reports the outcome. Never rejects; resolves to undefined after a failure. */
+  run<Result>(round: () => Promise<Result> | Result): Promise<Result | undefined>;
+}
+
+export interface Health {
+  /** Lists the problem until `clear(key)` or the agent's restart. Raising a key again replaces its problem. Keys are private to the feature. */
+  raise(key: string, problem: Problem): void;
+  clear(key: string): void;
+  /** `activity` completes "… keeps failing", as in "pruning old metrics". Loops with the same activity share their state. */
+  loop(activity: string, options?: LoopOptions): Loop;
+  /** Runs `round` as a loop, `intervalMs` after the previous round ended, until the returned function is called or the feature stops. */
+  every(activity: string, intervalMs: Millis, round: () => unknown, options?: LoopOptions): () => void;
+}
+
+const GRACE_MS = 30_000;
+const FAILED_SKILL = 'failed-feature=';
+
+/** What a node announces while the feature is not running because its start failed. */
+export const failedFeatureSkill = (feature: string): string => FAILED_SKILL + feature;
+
+/** A node must get no work that needs a feature that failed to start there. */
+export function hasFailedFeature({ capabilities }: Pick<NodeView, 'capabilities'>, feature: string): boolean {
+  return capabilities?.skills.includes(failedFeatureSkill(feature)) === true;
+}
+
+interface Entry {
+  readonly problem: Problem;
+  /** Monotonic time from which it is listed. */
+  readonly from: Millis;
+}
+
+/** Holds what all features and platform parts have raised, in memory only. */
+export class HealthRegistry {
+  readonly #entries = new Map<string, Entry>();
+  readonly #clock: DriverClock;
+  readonly #log: Log;
+
+  constructor(clock: DriverClock, log: Log) {
+    this.#clock = clock;
+    this.#log = log;
+  }
+
+  list(): readonly Problem[] {
+    const { mono } = this.#clock.now();
+    return [...this.#entries.values()].filter(({ from }) => from <= mono).map(({ problem }) => problem);
+  }
+
+  /** The interface for one feature or platform part. Its loops end when `signal` aborts. */
+  for(owner: string, signal?: AbortSignal): Health {
+    const loop: Health['loop'] = (activity, options = {}) => this.#loop(`${owner}/loop/${activity}`, activity, options, signal);
+    return {
+      raise: (key, problem) => void this.#entries.set(`${owner}/${key}`, { problem: { subject: key, ...problem }, from: -Infinity }),
+      clear: (key) => void this.#entries.delete(`${owner}/${key}`),
+      loop,
+      every: (activity, intervalMs, round, options) => this.#repeat(loop(activity, options), intervalMs, round, signal),
+    };
+  }
+
+  #loop(key: string, activity: string, { severity = 'warning', next, graceMs = GRACE_MS }: LoopOptions, signal?: AbortSignal): Loop {
+    const succeeded = (): void => void this.#entries.delete(key);
+    const failed = (error: unknown): void => {
+      if (signal?.aborted === true) return;
+      const earlier = this.#entries.get(key);
+      if (earlier === undefined) this.#log('warning', `${activity} failed: ${messageOf(error)}`);
+      const problem = { code: 'BACKGROUND_FAILING', severity, subject: activity, text: `${activity} keeps failing: ${messageOf(error)}` };
+      this.#entries.set(key, { problem: { ...problem, next: next ?? nextStepFor(error) }, from: earlier?.from ?? this.#clock.now().mono + graceMs });
+    };
+    return {
+      succeeded,
+      failed,
+      run: async (round) => {
+        try {
+          const result = await round();
+          succeeded();
+          return result;
+        } catch (error) {
+          failed(error);
+          return undefined;
+        }
+      },
+    };
+  }
+
+  #repeat(loop: Loop, intervalMs: Millis, round: () => unknown, signal?: AbortSignal): () => void {
+    let isStopped = signal?.aborted === true;
+    const tick = async (): Promise<void> => {
+      if (!isStopped) await loop.run(round);
+      if (isStopped) loop.succeeded();
+      else timer.refresh();
+    };
+    const timer = setTimeout(() => void tick(), this.#clock.realDelay(intervalMs)).unref();
+    const stop = (): void => {
+      isStopped = true;
+      clearTimeout(timer);
+      signal?.removeEventListener('abort', stop);
+      loop.succeeded();
+    };
+    signal?.addEventListener('abort', stop);
+    return stop;
+  }
+}
+
+/** The next step for an error that no person's command caused. */
+export function nextStepFor(error: unknown): string {
+  return error instanceof Fault ? error.next : 'Read the log with `robonet logs --level warning`, and run `robonet doctor` on that node.';
+}

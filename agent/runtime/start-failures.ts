@@ -1,0 +1,68 @@
+/** Features that did not start: each is a problem, is announced to the members, and is retried with backoff. */
+import type { AgentEnvironment } from '#agent/platform/feature.ts';
+import { type Health, nextStepFor } from '#agent/platform/health.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { Millis } from '#core/time/time.ts';
+
+/** The agent carries on without a feature that takes longer to start. */
+export const START_SLOW_MS = 30_000;
+const RETRY_MS_MIN = 1000;
+const RETRY_MS_MAX = 60_000;
+
+interface Failure {
+  readonly cause: string;
+  readonly retryMs: Millis;
+  readonly timer?: NodeJS.Timeout;
+}
+
+export class StartFailures {
+  readonly #failures = new Map<string, Failure>();
+  readonly #environment: Pick<AgentEnvironment, 'clock' | 'log'>;
+  readonly #health: Health;
+  readonly #signal: AbortSignal;
+  readonly #announce: (features: readonly string[]) => void;
+
+  constructor(environment: Pick<AgentEnvironment, 'clock' | 'log' | 'healthRegistry'>, signal: AbortSignal, announce: (features: readonly string[]) => void) {
+    this.#environment = environment;
+    this.#health = environment.healthRegistry.for('features');
+    this.#signal = signal;
+    this.#announce = announce;
+  }
+
+  record(feature: string, error: unknown, retry: () => void): void {
+    if (this.#signal.aborted) return;
+    const retryMs = Math.max(RETRY_MS_MIN, Math.min(RETRY_MS_MAX, 2 * (this.#failures.get(feature)?.retryMs ?? 0)));
+    const timer = setTimeout(() => this.#signal.aborted || retry(), this.#environment.clock.realDelay(retryMs)).unref();
+    this.#set(feature, { cause: messageOf(error), retryMs, timer }, `${nextStepFor(error)} The agent keeps retrying.`);
+  }
+
+  recordSlow(feature: string): void {
+    const cause = `it is still starting after ${String(START_SLOW_MS / 1000)} s`;
+    this.#set(feature, { cause, retryMs: this.#failures.get(feature)?.retryMs ?? 0 }, 'Run `robonet doctor` on that node, and check its disks and mounts.');
+  }
+
+  clear(feature: string): void {
+    clearTimeout(this.#failures.get(feature)?.timer);
+    if (!this.#failures.delete(feature)) return;
+    this.#environment.log('notice', `${feature} has started`);
+    this.#health.clear(feature);
+    this.#announce([...this.#failures.keys()]);
+  }
+
+  #set(feature: string, failure: Failure, next: string): void {
+    const earlier = this.#failures.get(feature);
+    clearTimeout(earlier?.timer);
+    this.#failures.set(feature, failure);
+    const text = `the ${feature} feature did not start: ${failure.cause}`;
+    if (earlier?.cause !== failure.cause) this.#environment.log('error', text);
+    this.#health.raise(feature, { code: 'FEATURE_FAILED', severity: 'critical', text, next });
+    this.#announce([...this.#failures.keys()]);
+  }
+}
+
+/** Waits for `work`, but no longer than a start may take. */
+export async function withinStartLimit(work: Promise<unknown>): Promise<void> {
+  let timer: NodeJS.Timeout | undefined;
+  await Promise.race([work, new Promise((resolve) => (timer = setTimeout(resolve, START_SLOW_MS)))]);
+  clearTimeout(timer);
+}
