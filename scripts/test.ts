@@ -9,7 +9,9 @@ import { type Tally, failuresOfReport, sumOf, tallyLine, tallyOfReport } from '#
 import { condaProgram, LLAMA_CPP } from '#scripts/toolchain/conda.ts';
 
 const root = resolve(import.meta.dirname, '..');
-const stageNames = ['check', 'unit', 'fuzz', 'build', 'bin', 'lan'] as const;
+const stageNames = ['check', 'unit', 'fuzz', 'build', 'bin', 'lan', 'debian-12'] as const;
+const LONG_STAGES: readonly string[] = ['fuzz', 'debian-12'];
+const LAB_SHELL = [join(root, 'scripts', 'lab-shell.ts'), '--', process.execPath];
 /** New inputs for every target, from a seed of the commit's own: another commit tries others, a repeated run the same ones. What they find is printed with its bytes. */
 const FUZZ_SECONDS = 25;
 type StageName = (typeof stageNames)[number];
@@ -18,7 +20,7 @@ const USAGE = `usage: npm test [-- --only STAGE[,STAGE…]]
 
 stages: ${stageNames.join(', ')}
   npm test                         checks, unit tests, build, executables, one LAN journey per domain
-  npm run test:all                 also *.long.test.ts, fuzzing and every LAN use case
+  npm run test:all                 also *.long.test.ts, fuzzing, every LAN use case, and the journeys on Debian 12
   npm test -- --only check,unit    the stages that need neither root nor a build
 `;
 
@@ -42,8 +44,9 @@ const stages: Readonly<Record<StageName, (all: boolean) => Promise<StageResult>>
   lan: async (all) => {
     // The virtual LAN has no package mirror.
     if (all) condaProgram(LLAMA_CPP, 'llama-server');
-    return await vitest(all ? 'lan*' : 'lan-journeys', all, [join(root, 'scripts', 'lab-shell.ts'), '--', process.execPath]);
+    return await vitest(all ? 'lan*' : 'lan-journeys', all, LAB_SHELL);
   },
+  'debian-12': async () => await vitest('lan-journeys', false, LAB_SHELL, { ROBONET_LAB_SUITE: 'bookworm' }),
 };
 
 /** The first digits of the commit; where there is no repository, one fixed seed. */
@@ -52,13 +55,13 @@ function commitSeed(): string {
   return status === 0 ? stdout.trim() : '00000000';
 }
 
-async function vitest(project: string, all: boolean, launcher: readonly string[] = []): Promise<StageResult> {
+async function vitest(project: string, all: boolean, launcher: readonly string[] = [], env: NodeJS.ProcessEnv = {}): Promise<StageResult> {
   const folder = await mkdtemp(join(tmpdir(), 'robonet-test-'));
   const report = join(folder, 'report.json');
   try {
     const runner = join(root, 'node_modules', 'vitest', 'vitest.mjs');
     const words = ['run', '--project', project, '--reporter=default', '--reporter=json', `--outputFile.json=${report}`];
-    const code = await run([...launcher, runner, ...words, ...(all ? [] : ['--exclude', '**/*.long.test.ts'])]);
+    const code = await run([...launcher, runner, ...words, ...(all ? [] : ['--exclude', '**/*.long.test.ts'])], env);
     const document = await readReport(report);
     return { tally: tallyOfReport(document, code), failures: failuresOfReport(document) };
   } finally {
@@ -76,9 +79,9 @@ async function readReport(path: string): Promise<unknown> {
   }
 }
 
-async function run(words: readonly string[]): Promise<number> {
+async function run(words: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<number> {
   return await new Promise((settle, reject) => {
-    const child = spawn(process.execPath, words, { cwd: root, stdio: ['ignore', 'inherit', 'inherit'] });
+    const child = spawn(process.execPath, words, { cwd: root, env: { ...process.env, ...env }, stdio: ['ignore', 'inherit', 'inherit'] });
     child.on('error', reject);
     child.on('exit', (code, signal) => {
       if (signal !== null) process.stdout.write(`  ended by ${signal}\n`);
@@ -114,7 +117,7 @@ async function main(): Promise<number> {
     process[wrong === null ? 'stdout' : 'stderr'].write(wrong === null ? USAGE : `test: ${wrong}\n${USAGE}`);
     return wrong === null ? 0 : 64;
   }
-  const asked = only?.split(',') ?? stageNames.filter((name) => all || name !== 'fuzz');
+  const asked = only?.split(',') ?? stageNames.filter((name) => all || !LONG_STAGES.includes(name));
   const selected = stageNames.filter((name) => asked.includes(name));
   const unknown = asked.filter((name) => !stageNames.some((stage) => stage === name));
   if (unknown.length > 0) {
@@ -127,7 +130,7 @@ async function main(): Promise<number> {
   let isBuilt = true;
   for (const name of selected) {
     process.stdout.write(`\n== ${name}\n`);
-    if (!isBuilt && (name === 'bin' || name === 'lan')) {
+    if (!isBuilt && stageNames.indexOf(name) > stageNames.indexOf('build')) {
       process.stdout.write('  not run: there is nothing to run it on, as the build failed\n');
       continue;
     }

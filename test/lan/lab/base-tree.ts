@@ -1,15 +1,18 @@
 /**
- * The blank Debian tree every lab host starts from. Built once by `mmdebstrap` from the machine's own apt sources, cached
+ * The blank Debian tree every lab host starts from. Built once by `mmdebstrap` from the machine's Debian mirror, cached
  * outside the repository under a name derived from this recipe, and never written to again: hosts lay an overlay over it.
  */
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { chmod, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { runChecked } from './command.ts';
 
 const PACKAGES = ['openssh-server', 'avahi-daemon', 'dbus', 'sudo', 'systemd-sysv', 'iproute2', 'iputils-ping', 'libnss-mdns', 'procps', 'nftables'];
+
+/** Debian 13, on which today's Raspberry Pi OS is based, then Debian 12. */
+export const SUITES = ['trixie', 'bookworm'] as const;
 
 /** Bump when the code below (not the package list) changes what ends up in the tree. */
 const RECIPE = 3;
@@ -20,7 +23,7 @@ export const labPasswords = { pi: 'raspberry', root: 'toor' } as const;
 /** Where the tree is, building it when it is not there yet (about 20 s). */
 export async function baseTree(progress: (text: string) => void = () => undefined, extraPackages: readonly string[] = []): Promise<string> {
   const packages = [...PACKAGES, ...extraPackages];
-  const suite = await machineSuite();
+  const suite = labSuite();
   const key = createHash('sha256')
     .update(JSON.stringify([RECIPE, suite, packages, process.arch]))
     .digest('hex')
@@ -52,34 +55,31 @@ export function speechTree(): Promise<string> {
   return baseTree(undefined, ['pocketsphinx', 'pocketsphinx-en-us', 'espeak-ng', 'flite', 'alsa-utils']);
 }
 
-/** Code name of the machine's own distribution release; the hosts run the same. */
-export async function machineSuite(): Promise<string> {
-  const release = await readFile('/etc/os-release', 'utf8');
-  const suite = /^VERSION_CODENAME=(.+)$/m.exec(release)?.[1]?.replaceAll('"', '');
-  if (suite === undefined) throw new Error('/etc/os-release names no VERSION_CODENAME; the lab builds its hosts from Debian or Ubuntu packages');
+/** The Debian release that the hosts run: the first of `SUITES`, or `ROBONET_LAB_SUITE`. */
+function labSuite(): string {
+  const suite = process.env['ROBONET_LAB_SUITE'] ?? SUITES[0];
+  if (!SUITES.some((known) => known === suite)) throw new Error(`ROBONET_LAB_SUITE is "${suite}"; use ${SUITES.join(' or ')}`);
   return suite;
 }
 
 async function bootstrap(suite: string, target: string, packages: readonly string[]): Promise<void> {
-  let lines = await knownSources(suite);
-  if (lines.size === 0) {
-    await runChecked(['apt-get', 'update'], { timeoutMs: 300_000 });
-    lines = await knownSources(suite);
-  }
-  if (lines.size === 0) throw new Error(`apt knows no sources for ${suite}; look at /etc/apt/sources.list and sources.list.d`);
-  const sources = [...lines].map((line) => `deb ${line}`).join('\n');
+  const sources = await debianSources(suite);
   const config = await runChecked(['apt-config', 'dump', '--no-empty', '--format', '%f "%v";%n', 'Acquire']);
   const passedOn = config.stdout.split('\n').filter((line) => /^Acquire::(Check-|https?::|Retries)/.test(line));
   const argv = ['mmdebstrap', '--mode=root', '--variant=minbase', `--include=${packages.join(',')}`, '--aptopt=APT::Install-Recommends "false"'];
   for (const option of passedOn) argv.push(`--aptopt=${option.replace(/;$/, '')}`);
   for (const unwanted of ['/usr/share/doc/*', '/usr/share/man/*', '/usr/share/locale/*', '/usr/share/info/*']) argv.push(`--dpkgopt=path-exclude=${unwanted}`);
-  await runChecked([...argv, suite, target, '-'], { stdin: `${sources}\n`, timeoutMs: 600_000 });
+  await runChecked([...argv, suite, target, ...sources], { timeoutMs: 900_000 });
 }
 
-/** `URI SUITE COMPONENT` of the machine's own distribution; other people's repositories have no place in a blank host. */
-async function knownSources(suite: string): Promise<ReadonlySet<string>> {
-  const listing = await runChecked(['apt-get', 'indextargets', '--format', '$(SITE) $(RELEASE) $(COMPONENT)', 'Created-By: Packages']);
-  return new Set(listing.stdout.split('\n').filter((line) => line.split(' ')[1]?.startsWith(suite)));
+/** The machine's Debian mirrors, asked for `suite`. Empty on another distribution, where mmdebstrap uses its default mirror. */
+async function debianSources(suite: string): Promise<readonly string[]> {
+  const listing = await runChecked(['apt-get', 'indextargets', '--format', '$(SITE) $(CODENAME) $(COMPONENT)', 'Created-By: Packages', 'Origin: Debian']);
+  const lines = listing.stdout.split('\n').flatMap((line) => {
+    const [, site, pocket = ''] = /^(\S+) [a-z]+(-updates|-security)? main$/.exec(line) ?? [];
+    return site === undefined ? [] : [`deb ${site} ${suite}${pocket} main`];
+  });
+  return [...new Set(lines)];
 }
 
 async function customize(tree: string): Promise<void> {
