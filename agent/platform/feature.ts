@@ -1,5 +1,4 @@
 /** A feature is one folder under agent/features and one line in agent/features.ts (docs/internals/adding-a-feature.md). */
-import type { DatabaseSync } from 'node:sqlite';
 import type { EffectiveSettings } from '#agent/platform/config/load-config.ts';
 import type { Log } from '#core/log/log.ts';
 import type { VerbSpec } from '#core/node/command-line/verb.ts';
@@ -29,6 +28,7 @@ import type { Members } from './members.ts';
 import type { Operations } from './operations.ts';
 import type { Panel } from './panel.ts';
 import type { RpcClient } from './rpc.ts';
+import type { FeatureState, StateRegistry } from './state/state.ts';
 import type { StreamClient } from './streams.ts';
 import type { LogFeed, Spans } from './telemetry.ts';
 import type { TopicClient } from './topics.ts';
@@ -151,6 +151,7 @@ export interface AgentEnvironment {
   /** Masks the secrets that were read on this node. `log` already does. */
   readonly redactor: Redactor;
   readonly stateDirectory: string;
+  readonly stateRegistry: StateRegistry;
   readonly runDirectory: string;
   readonly clock: DriverClock;
   readonly log: Log;
@@ -187,8 +188,8 @@ export interface Platform extends AgentEnvironment {
   readonly directory: string;
   /** Aborted when the agent stops, or when this start of the feature fails. */
   readonly signal: AbortSignal;
-  /** Opens the feature's SQLite database and applies the migrations it lacks. The agent closes it. */
-  database(migrations: readonly string[]): Promise<DatabaseSync>;
+  /** The feature's files and databases, and the count of running time that expires their contents. */
+  readonly state: FeatureState;
   /** The interface of a required feature; starts it if needed. */
   use<Name extends keyof Provided>(name: Name): Promise<Provided[Name]>;
   /** Replaces this feature's part of what the node tells other members about itself. */

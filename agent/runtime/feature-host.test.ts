@@ -96,9 +96,9 @@ test('an error in the middle of a stream or an upload reaches the caller', async
 test('a database survives a restart and gets only the migrations it lacks', async () => {
   const shed = mesh.agents[2];
   const first = "CREATE TABLE notes (text); INSERT INTO notes VALUES ('kept')";
-  await shed.platform('sample').database([first]);
+  await shed.platform('sample').state.database({ migrations: [first] });
   await shed.stop();
   await shed.start();
-  const database = await shed.platform('sample').database([first, 'ALTER TABLE notes ADD pinned DEFAULT 0']);
+  const database = await shed.platform('sample').state.database({ migrations: [first, 'ALTER TABLE notes ADD pinned DEFAULT 0'] });
   expect(database.prepare('SELECT * FROM notes').all()).toEqual([{ text: 'kept', pinned: 0 }]);
 });

@@ -1,7 +1,6 @@
 /** Runs the features' services: starts each when it is needed, routes calls to it, and stops them in reverse dependency order. */
 import { setMaxListeners } from 'node:events';
 import { join } from 'node:path';
-import type { DatabaseSync } from 'node:sqlite';
 import { inProcessCaller } from '#agent/api/in-process.ts';
 import { Activity } from '#agent/platform/activity.ts';
 import { Announcer } from '#agent/platform/announcer.ts';
@@ -102,7 +101,7 @@ export class FeatureHost {
       api: inProcessCaller(this.route, this.#stopping.signal),
       signal,
       health: this.#environment.healthRegistry.for(feature.name, signal),
-      database: (migrations) => this.#database(join(directory, 'data.sqlite'), migrations),
+      state: this.#environment.stateRegistry.forFeature(feature.name),
       use: (name) => this.#use(name),
       announce: (part) => this.#announcer.set(feature.name, part),
       problems: () => this.#problems(),
@@ -143,14 +142,6 @@ export class FeatureHost {
     return (await this.#service(feature)).provides as Provided[Name];
   }
 
-  async #database(path: string, migrations: readonly string[]): Promise<DatabaseSync> {
-    const database = (await import('#agent/platform/database.ts')).openDatabase(path, migrations);
-    this.#cleanUps.push(() => {
-      if (database.isOpen) database.close();
-    });
-    return database;
-  }
-
   async #makeReady(feature: Feature, service: AnyService): Promise<void> {
     try {
       await service.ready?.();
@@ -170,7 +161,7 @@ export class FeatureHost {
         ];
       }
     });
-    return [...this.#environment.healthRegistry.list(), ...hooked];
+    return [...this.#environment.healthRegistry.list(), ...this.#environment.stateRegistry.problems(), ...hooked];
   }
 
   #watch(feature: Feature): void {

@@ -10,6 +10,7 @@ import type { AgentEnvironment, BindingView } from '#agent/platform/feature.ts';
 import { HealthRegistry } from '#agent/platform/health.ts';
 import { InstrumentedIo } from '#agent/platform/instrumented-io.ts';
 import { SOCKET_NAME } from '#agent/platform/paths.ts';
+import { StateRegistry } from '#agent/platform/state/state.ts';
 import { LogFeed, Spans } from '#agent/platform/telemetry.ts';
 import { isLogged } from '#core/log/log.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
@@ -25,7 +26,7 @@ import { type Stop, stopAll } from './stop-all.ts';
 
 export interface AgentOptions extends Omit<
   AgentEnvironment,
-  'node' | 'clock' | 'binding' | 'liveSettings' | 'redactor' | 'logFeed' | 'spans' | 'io' | 'healthRegistry'
+  'node' | 'clock' | 'binding' | 'liveSettings' | 'redactor' | 'logFeed' | 'spans' | 'io' | 'healthRegistry' | 'stateRegistry'
 > {
   readonly transport?: Transport;
   readonly createNode?: typeof createMeshNode;
@@ -69,6 +70,7 @@ async function startParts(
   const settings: AgentEnvironment['settings'] = liveSettings.settings;
   const clock = createSystemClock(settings.clock_rate);
   const healthRegistry = new HealthRegistry(clock, log);
+  const stateRegistry = new StateRegistry(stateDirectory, clock, log);
   let binding: BindingView = { kind: 'none', reason: 'not read', facts: {} };
   const node = createNode({
     stateDirectory,
@@ -98,12 +100,15 @@ async function startParts(
     node,
     clock,
     healthRegistry,
+    stateRegistry,
     binding: () => binding,
   });
   await node.start();
   stops.push(() => node.stop());
   checkClockRate(settings, node.status());
 
+  stateRegistry.start();
+  stops.push(() => stateRegistry.stop());
   stops.push(() => host.stop());
   await host.start();
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { HistoryStore } from '#agent/features/metrics/history-store.ts';
 import { METRICS_LIMITS as LIMITS } from '#agent/features/metrics/limits.ts';
-import { openDatabase } from '#agent/platform/database.ts';
+import { StateRegistry } from '#agent/platform/state/state.ts';
 import { DAY } from '#core/time/time.ts';
 
 const writtenByProcess = (): number => Number(/^wchar: (\d+)/m.exec(readFileSync('/proc/self/io', 'utf8'))?.[1]);
@@ -13,12 +13,11 @@ const writtenByProcess = (): number => Number(/^wchar: (\d+)/m.exec(readFileSync
 export async function measureHistoryWrites({ parent = tmpdir(), written = writtenByProcess, nodes = 3 } = {}): Promise<number> {
   const directory = mkdtempSync(join(parent, 'history-'));
   const time = { wall: 0, mono: 0 };
-  let database: ReturnType<typeof openDatabase> | undefined;
-  const open = async (migrations: readonly string[]) => (database = openDatabase(join(directory, 'data.sqlite'), migrations));
-  const store = new HistoryStore({ directory, database: open, clock: { now: () => time }, log: () => undefined } as never);
+  const registry = new StateRegistry(directory, { now: () => time }, () => undefined);
+  const store = new HistoryStore({ state: registry.forFeature('metrics'), log: () => undefined });
   const counts: number[] = [];
   try {
-    for (; time.wall <= 2 * DAY; time.wall += LIMITS.flushMs) {
+    for (; time.wall <= 2 * DAY; time.mono = time.wall += LIMITS.flushMs) {
       for (const stepMs of [LIMITS.sampleMs, LIMITS.rollupMs]) {
         const readings = Array.from({ length: LIMITS.flushMs / stepMs }, (_, index) => ({ at: time.wall + index * stepMs, values: { cpu: index } }));
         for (let node = 0; node < nodes; node += 1) await store.add({ node: `node ${node}`, stepMs }, readings);
@@ -29,7 +28,7 @@ export async function measureHistoryWrites({ parent = tmpdir(), written = writte
     }
     return counts.at(-1)! - counts[0]!;
   } finally {
-    database?.close();
+    registry.stop();
     rmSync(directory, { recursive: true });
   }
 }

@@ -1,7 +1,7 @@
 /** Usage is recorded on the node where a request was made, and summed over the mesh on demand. */
-import { existsSync } from 'node:fs';
 import type { DatabaseSync } from 'node:sqlite';
 import type { Platform } from '#agent/platform/feature.ts';
+import { DATABASE_NAME } from '#agent/platform/state/state.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { DAY } from '#core/time/time.ts';
@@ -39,14 +39,14 @@ export class Usage {
       const sums = FIGURES.map((figure) => `${figure} = ${figure} + excluded.${figure}`).join(', ');
       const add = database.prepare(`INSERT INTO usage VALUES (:day, :user, :node, :${FIGURES.join(', :')}) ON CONFLICT DO UPDATE SET ${sums}`);
       for (const row of sum(this.#pending.splice(0))) add.run({ ...row, day: this.#today() });
-      database.prepare('DELETE FROM usage WHERE day < ?').run(this.#today() - LIMITS.usageMsMax / DAY);
+      database.prepare('DELETE FROM usage WHERE day < ?').run(Math.floor(this.#platform.state.retention.cutoff(LIMITS.usageMsMax) / DAY));
     } catch (error) {
       this.#platform.log('warning', `usage was not recorded: ${messageOf(error)}`);
     }
   }
 
   async local(days: number): Promise<UsageRow[]> {
-    const database = existsSync(this.#platform.directory) ? await this.#open() : undefined;
+    const database = this.#platform.state.file({ name: DATABASE_NAME }).isInUse ? await this.#open() : undefined;
     const saved = database?.prepare(`SELECT user, node, ${FIGURES.join(', ')} FROM usage WHERE day > ?`).all(this.#today() - days) ?? [];
     return sum([...(saved as UsageRow[]), ...this.#pending]);
   }
@@ -82,7 +82,10 @@ export class Usage {
   }
 
   #open(): Promise<DatabaseSync> {
-    return (this.#database ??= this.#platform.database(MIGRATIONS));
+    return (this.#database ??= this.#platform.state.database({ migrations: MIGRATIONS, salvages: true }).catch((error: unknown) => {
+      this.#database = undefined;
+      throw error;
+    }));
   }
 }
 

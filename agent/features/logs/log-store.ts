@@ -1,10 +1,9 @@
 /** The lines of this node and the copies that it holds for peers, all in this node's time. */
-import { existsSync } from 'node:fs';
 import type { DatabaseSync } from 'node:sqlite';
 import { setImmediate } from 'node:timers/promises';
 import type { Platform } from '#agent/platform/feature.ts';
-import { HistoryDatabase } from '#agent/platform/history-database.ts';
-import { messageOf } from '#core/node/command-line/report.ts';
+import type { Loop } from '#agent/platform/health.ts';
+import { HistoryDatabase } from '#agent/platform/state/history-database.ts';
 import type { Line, Scan } from './contract.ts';
 import { LOG_LIMITS as LIMITS } from './limits.ts';
 import { matches } from './lines.ts';
@@ -15,6 +14,7 @@ const PAGE_ROWS = 500;
 export class LogStore {
   readonly #platform: Platform;
   readonly #database: HistoryDatabase;
+  readonly #writing: Loop;
   #pending: Line[] = [];
   #timer: NodeJS.Timeout | undefined;
   #flushing: Promise<void> | undefined;
@@ -22,10 +22,11 @@ export class LogStore {
 
   constructor(platform: Platform) {
     this.#platform = platform;
-    this.#database = new HistoryDatabase(platform, {
+    this.#writing = platform.health.loop('writing the searchable log');
+    this.#database = new HistoryDatabase(platform.state, {
       migrations: MIGRATIONS,
       bytesMax: LIMITS.databaseBytesMax,
-      dropOldest: (database) => database.exec('DELETE FROM lines WHERE id <= (SELECT min(id) + (max(id) - min(id)) / 10 FROM lines)'),
+      dropOldest,
     });
   }
 
@@ -33,7 +34,11 @@ export class LogStore {
     if (this.#pending.push(line) > LIMITS.pendingMax) this.#pending.shift();
     if (this.#platform.signal.aborted) return;
     if (this.#pending.length >= LIMITS.pendingMax / 4 && !this.#hasFailed) void this.flush();
-    else this.#timer ??= setTimeout(() => void this.flush(), this.#platform.clock.realDelay(LIMITS.flushMs)).unref();
+    else this.#schedule();
+  }
+
+  #schedule(): void {
+    this.#timer ??= setTimeout(() => void this.flush(), this.#platform.clock.realDelay(LIMITS.flushMs)).unref();
   }
 
   /** Never throws: the agent must outlive a full or broken disk. */
@@ -64,8 +69,9 @@ export class LogStore {
   async *#pages(from: number, to: number): AsyncGenerator<readonly Line[]> {
     const recent = this.#pending.toReversed();
     for (let start = 0; start < recent.length; start += PAGE_ROWS) yield recent.slice(start, start + PAGE_ROWS);
-    if (!existsSync(this.#platform.directory)) return;
-    const select = (await this.#database.open()).prepare('SELECT * FROM lines WHERE id < ? AND at BETWEEN ? AND ? ORDER BY id DESC LIMIT ?');
+    const database = await this.#database.existing();
+    if (database === undefined) return;
+    const select = database.prepare('SELECT * FROM lines WHERE id < ? AND at BETWEEN ? AND ? ORDER BY id DESC LIMIT ?');
     for (let before = Number.MAX_SAFE_INTEGER; ; await setImmediate()) {
       const rows = select.all(before, from, to, PAGE_ROWS) as unknown as (Line & { id: number })[];
       yield rows.map(({ at, aid, node, run, sequence, level, code, text }) => ({ at, aid, node, run, sequence, level, code, text }));
@@ -78,18 +84,27 @@ export class LogStore {
     if (this.#pending.length === 0) return;
     let written = new Set<Line>();
     try {
-      await this.#database.write((database) => write(database, (written = new Set(this.#pending))));
+      await this.#database.write((database) => write(database, (written = new Set(this.#pending)), this.#platform.state.retention.cutoff(LIMITS.keptMs)));
       this.#pending = this.#pending.filter((line) => !written.has(line));
       this.#hasFailed = false;
+      this.#writing.succeeded();
     } catch (error) {
-      if (!this.#hasFailed) this.#platform.log('warning', `the searchable log cannot be written: ${messageOf(error)}`);
+      this.#writing.failed(error);
+      if (!this.#platform.signal.aborted) this.#schedule();
       this.#hasFailed = true;
     }
   }
 }
 
-function write(database: DatabaseSync, lines: ReadonlySet<Line>): void {
-  database.prepare('DELETE FROM lines WHERE id < (SELECT min(id) + ? FROM lines) AND at < ?').run(2 * lines.size, Date.now() - LIMITS.keptMs);
+/** Takes from the node that uses the most space, so that one node's flood does not erase the lines of the others. */
+function dropOldest(database: DatabaseSync): void {
+  database.exec(`
+    WITH largest AS (SELECT aid, count(*) AS count FROM lines GROUP BY aid ORDER BY sum(length(text) + 100) DESC LIMIT 1)
+    DELETE FROM lines WHERE id IN (SELECT id FROM lines WHERE aid = (SELECT aid FROM largest) ORDER BY id LIMIT (SELECT count / 5 + 1 FROM largest))`);
+}
+
+function write(database: DatabaseSync, lines: ReadonlySet<Line>, cutoff: number): void {
+  database.prepare('DELETE FROM lines WHERE id < (SELECT min(id) + ? FROM lines) AND at < ?').run(2 * lines.size, cutoff);
   const insert = database.prepare('INSERT INTO lines VALUES (NULL, :at, :aid, :node, :run, :sequence, :level, :code, :text)');
   for (const line of lines) insert.run(line);
 }

@@ -1,8 +1,7 @@
 /** The samples of this node and the copies that it holds for peers. They wait in memory and are written in batches, to spare SD cards. */
-import { existsSync } from 'node:fs';
 import type { DatabaseSync } from 'node:sqlite';
 import type { Platform } from '#agent/platform/feature.ts';
-import { HistoryDatabase } from '#agent/platform/history-database.ts';
+import { HistoryDatabase } from '#agent/platform/state/history-database.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Reading } from './catalog.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
@@ -31,13 +30,13 @@ interface Row extends Series {
 export class HistoryStore {
   /** Why the last write failed. */
   failure: string | null = null;
-  readonly #platform: Pick<Platform, 'database' | 'directory' | 'clock' | 'log'>;
+  readonly #platform: Pick<Platform, 'state' | 'log'>;
   readonly #database: HistoryDatabase;
   #pending: Row[] = [];
 
-  constructor(platform: Pick<Platform, 'database' | 'directory' | 'clock' | 'log'>, bytesMax: number = LIMITS.databaseBytesMax) {
+  constructor(platform: Pick<Platform, 'state' | 'log'>, bytesMax: number = LIMITS.databaseBytesMax) {
     this.#platform = platform;
-    this.#database = new HistoryDatabase(platform, { migrations: MIGRATIONS, bytesMax, dropOldest });
+    this.#database = new HistoryDatabase(platform.state, { migrations: MIGRATIONS, bytesMax, dropOldest });
   }
 
   async add(series: Series, readings: readonly Reading[]): Promise<void> {
@@ -73,9 +72,9 @@ export class HistoryStore {
   }
 
   #write(database: DatabaseSync, batch: ReadonlySet<Row>): void {
-    // The limit keeps a clock that is briefly far ahead from erasing everything.
+    // The limit spreads a backlog over several writes.
     const expire = database.prepare('DELETE FROM samples WHERE (step, at, node) IN (SELECT step, at, node FROM samples WHERE step = ? AND at < ? LIMIT ?)');
-    for (const [stepMs, keptMs] of RETENTION) expire.run(stepMs, this.#platform.clock.now().wall - keptMs, Math.ceil((20 * LIMITS.flushMs) / stepMs));
+    for (const [stepMs, keptMs] of RETENTION) expire.run(stepMs, this.#platform.state.retention.cutoff(keptMs), Math.ceil((20 * LIMITS.flushMs) / stepMs));
     const addNode = database.prepare('INSERT OR IGNORE INTO nodes (aid) VALUES (?)');
     const insert = database.prepare('INSERT OR REPLACE INTO samples VALUES (?, ?, (SELECT id FROM nodes WHERE aid = ?), ?)');
     for (const { node, stepMs, reading } of batch) {
@@ -89,9 +88,9 @@ export class HistoryStore {
   }
 
   async #select({ node, stepMs }: Series, condition: string, parameters: readonly number[]): Promise<readonly Reading[]> {
-    if (!existsSync(this.#platform.directory)) return [];
     try {
-      const rows = (await this.#database.open()).prepare(`SELECT data FROM samples WHERE ${OF_NODE} AND ${condition}`).all(stepMs, node, ...parameters);
+      const rows =
+        (await this.#database.existing())?.prepare(`SELECT data FROM samples WHERE ${OF_NODE} AND ${condition}`).all(stepMs, node, ...parameters) ?? [];
       return rows.flatMap(({ data }) => (data instanceof Uint8Array ? unpackRows(data) : []));
     } catch (error) {
       this.failure = messageOf(error);

@@ -1,10 +1,10 @@
-import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { openDatabase } from '#agent/platform/database.ts';
 import { DAY, HOUR } from '#core/time/time.ts';
 import { measureHistoryWrites } from '#test/kit/history-writes.ts';
+import { stateIn } from '#test/kit/state.ts';
 import { METRIC_NAMES } from './catalog.ts';
 import { drawBars } from './chart.ts';
 import { HistoryStore } from './history-store.ts';
@@ -20,8 +20,8 @@ const readings = (from, count) => Array.from({ length: count }, (_, index) => ({
 function openStore(bytesMax?) {
   const directory = mkdtempSync(join(tmpdir(), 'history-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
-  const [path, time] = [join(directory, 'data.sqlite'), { wall: START, mono: 0 }];
-  const platform = { directory, database: async (migrations) => openDatabase(path, migrations), clock: { now: () => time }, log: () => undefined };
+  const [path, time] = [join(directory, 'features/metrics/data.sqlite'), { wall: START, mono: 0 }];
+  const platform = { state: stateIn(directory, 'metrics', { now: () => time }), log: () => undefined };
   return { store: new HistoryStore(platform as never, bytesMax), reopen: () => new HistoryStore(platform as never), path, time };
 }
 
@@ -62,11 +62,21 @@ test('samples survive a restart and expire after a day, while the means stay for
     [29 * DAY, [0, 1]],
     [31 * DAY, [0, 0]],
   ] as const) {
-    time.wall = START + ageMs;
+    [time.wall, time.mono] = [START + ageMs, ageMs];
     await store.add(series, readings(time.wall, 1));
     await store.flush();
     expect(await counts()).toEqual(expected);
   }
+});
+
+test('a clock that is weeks ahead expires nothing', async () => {
+  const { store, time } = openStore();
+  await store.add(series, readings(START, 1));
+  await store.flush();
+  time.wall += 40 * DAY;
+  await store.add(series, readings(time.wall, 1));
+  await store.flush();
+  expect(await store.read(series, 0, START)).toHaveLength(1);
 });
 
 test('a full database drops the oldest samples and keeps the newest', async () => {
@@ -81,12 +91,13 @@ test('a full database drops the oldest samples and keeps the newest', async () =
   expect(statSync(path).size).toBeLessThan(310_000);
 });
 
-test('a damaged database is reported, and new samples are still served', async () => {
+test('a damaged database is set aside, and new samples are stored', async () => {
   const { store, path } = openStore();
+  mkdirSync(join(path, '..'), { recursive: true });
   writeFileSync(path, 'not a database'.repeat(100));
   await store.add(series, readings(START, 2));
   await store.flush();
-  expect(store.failure).toContain('cannot be opened');
+  expect([store.failure, existsSync(`${path}.damaged-1`)]).toEqual([null, true]);
   expect(await store.read(series, 0, Infinity)).toHaveLength(2);
 });
 

@@ -30,9 +30,8 @@ const ANSWERS_MS_MAX = 5_000;
 
 export async function start(platform: Platform): Promise<Service<'workflows'>> {
   const { store, leader, streams, api, log } = platform;
-  const database = await platform.database(MIGRATIONS);
   // An attempt that a power cut erased from the disk would start again.
-  database.exec('PRAGMA synchronous = FULL');
+  const database = await platform.state.database({ migrations: MIGRATIONS, pragmas: 'PRAGMA synchronous = FULL', salvages: true });
   const [replicated, local] = [new Repository(store), new Repository(new LocalStore(database))];
   const repositories = [local, replicated];
   const authorizations = new Authorizations(database, (version) => repositories.some(({ definitions }) => definitions.get(version) !== undefined));

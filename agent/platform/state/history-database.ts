@@ -1,7 +1,9 @@
 /** A SQLite database for history: it has a size limit, stops growing on a nearly full disk, and makes room by dropping its oldest rows. */
 import { statfsSync } from 'node:fs';
+import { dirname } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
-import type { Platform } from './feature.ts';
+import type { StateDatabase } from './database.ts';
+import { DATABASE_NAME, type FeatureState } from './state.ts';
 
 const PAGE_BYTES = 4_096;
 const PAGES_MIN = 64;
@@ -9,6 +11,7 @@ const PAGES_MIN = 64;
 const FREE_BYTES_MIN = 64 * 1024 * 1024;
 const SQLITE_FULL = 13;
 const ATTEMPTS_MAX = 8;
+const PRAGMAS = 'PRAGMA cache_size = 32; PRAGMA wal_autocheckpoint = 128; PRAGMA journal_size_limit = 1048576';
 
 interface Options {
   readonly migrations: readonly string[];
@@ -18,34 +21,33 @@ interface Options {
 }
 
 export class HistoryDatabase {
-  readonly #platform: Pick<Platform, 'database' | 'directory'>;
+  readonly #state: FeatureState;
   readonly #options: Options;
-  #opening: Promise<DatabaseSync> | undefined;
+  #opening: Promise<StateDatabase> | undefined;
 
-  constructor(platform: Pick<Platform, 'database' | 'directory'>, options: Options) {
-    this.#platform = platform;
+  constructor(state: FeatureState, options: Options) {
+    this.#state = state;
     this.#options = options;
   }
 
+  /** For reading. Undefined while nothing has been written. */
+  async existing(): Promise<DatabaseSync | undefined> {
+    return this.#opening !== undefined || this.#state.file({ name: DATABASE_NAME }).isInUse ? this.#open() : undefined;
+  }
+
   /** A failure is tried again on the next use. */
-  open(): Promise<DatabaseSync> {
-    this.#opening ??= this.#platform
-      .database(this.#options.migrations)
-      .then((database) => {
-        database.exec('PRAGMA cache_size = 32; PRAGMA wal_autocheckpoint = 128; PRAGMA journal_size_limit = 1048576');
-        return database;
-      })
-      .catch((error: unknown) => {
-        this.#opening = undefined;
-        throw error;
-      });
+  #open(): Promise<StateDatabase> {
+    this.#opening ??= this.#state.database({ migrations: this.#options.migrations, pragmas: PRAGMAS, skipsCheck: true }).catch((error: unknown) => {
+      this.#opening = undefined;
+      throw error;
+    });
     return this.#opening;
   }
 
   /** Runs `write` in one transaction, again after each time that room was made. */
   async write(write: (database: DatabaseSync) => void): Promise<void> {
-    const database = await this.open();
-    const { bavail, bsize } = statfsSync(this.#platform.directory);
+    const database = await this.#open();
+    const { bavail, bsize } = statfsSync(dirname(database.file.path));
     const pages = bavail * bsize < FREE_BYTES_MIN ? PAGES_MIN : Math.ceil(this.#options.bytesMax / PAGE_BYTES);
     // SQLite raises a limit that is below the current size to that size.
     database.exec(`PRAGMA max_page_count = ${String(pages)}`);

@@ -1,0 +1,184 @@
+/**
+ * One file that a feature keeps. Empty marker files in `<state folder>/markers` record that it exists and that it was lost, so
+ * neither fact disappears with the feature's folder, and neither can be damaged.
+ */
+import { closeSync, existsSync, mkdirSync, renameSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { textOf, utf8 } from '#core/bytes/bytes.ts';
+import { isFault } from '#core/errors/fault.ts';
+import type { Log } from '#core/log/log.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { ensureDirectory, moveAside, openForAppend, readWholeFile, removeFile, replaceFile, STATE_FOLDER_MODE } from '#core/node/disk.ts';
+
+export const MARKERS_FOLDER = 'markers';
+const JSON_BYTES_MAX = 16 * 1024 * 1024;
+const SQLITE_SUFFIXES = ['-wal', '-shm'];
+
+/** `absent`: the file existed once, and nobody removed it through `StateFile.remove`. */
+export type Condition = 'new' | 'intact' | 'damaged' | 'absent';
+
+export interface FileSpec {
+  /** Unique within the feature, and the path within its folder unless `path` is given. */
+  readonly name: string;
+  readonly path?: string;
+  /** The feature refills the file and then calls `recovered`. Until then every `open` returns the loss, also after a restart. */
+  readonly isRebuilt?: boolean;
+}
+
+export interface Opened<Value> {
+  readonly condition: Condition;
+  readonly value: Value;
+}
+
+/** Thrown by a `load` function for contents that are wrong, as opposed to a disk that does not answer. */
+export class DamageError extends Error {}
+
+export class StateFile {
+  readonly path: string;
+  readonly #isRebuilt: boolean;
+  readonly #marker: string;
+  readonly #log: Log;
+  readonly #unwritten: Set<string>;
+
+  /** @param unwritten markers that the disk refused; the node's `StateRegistry` writes them later */
+  constructor(stateDirectory: string, feature: string, spec: FileSpec, log: Log, unwritten: Set<string>) {
+    this.path = spec.path ?? join(stateDirectory, 'features', feature, spec.name);
+    this.#isRebuilt = spec.isRebuilt ?? false;
+    this.#marker = join(stateDirectory, MARKERS_FOLDER, `${feature}.${encodeURIComponent(spec.name)}`);
+    this.#log = log;
+    this.#unwritten = unwritten;
+  }
+
+  /** Whether the file was ever created. Changes nothing, so ask before `open` if its disk may not be mounted. */
+  get isExpected(): boolean {
+    return this.#has('exists');
+  }
+
+  /** Whether the file exists or should. An unused feature need not open it. */
+  get isInUse(): boolean {
+    return this.isExpected || existsSync(this.path);
+  }
+
+  /** The loss that `recovered` has not ended yet. */
+  get loss(): 'damaged' | 'absent' | undefined {
+    return (['damaged', 'absent'] as const).find((kind) => this.#has(this.#lossMarker(kind)));
+  }
+
+  /**
+   * `load` opens the file, or starts empty if there is none. If it throws a `DamageError`, the file is set aside and `load` runs again.
+   * Any other error is passed on and changes nothing.
+   */
+  open<Value>(load: (path: string) => Value): Opened<Value> {
+    let condition: Condition = existsSync(this.path) ? 'intact' : this.isExpected ? 'absent' : 'new';
+    if (condition === 'absent') this.#lost('absent', 'is missing');
+    let value: Value;
+    try {
+      value = load(this.path);
+    } catch (error) {
+      if (!(error instanceof DamageError)) throw error;
+      this.setAside(error.message);
+      condition = 'damaged';
+      value = load(this.path);
+    }
+    this.created();
+    return { condition: (this.#isRebuilt ? this.loss : undefined) ?? condition, value };
+  }
+
+  /** The value is undefined without a readable file. `parse` throws for a value of the wrong form. */
+  readJson<Value>(parse: (json: unknown) => Value): Opened<Value | undefined> {
+    return this.open((path) => {
+      try {
+        const bytes = readWholeFile(path, JSON_BYTES_MAX);
+        return bytes === undefined ? undefined : parse(JSON.parse(textOf(bytes) ?? ''));
+      } catch (error) {
+        throw isFault(error) ? error : new DamageError('it does not hold the expected JSON', { cause: error });
+      }
+    });
+  }
+
+  /** Atomic and durable. */
+  writeJson(value: unknown): void {
+    ensureDirectory(dirname(this.path));
+    replaceFile(this.path, utf8(JSON.stringify(value)));
+    this.created();
+  }
+
+  /** Call after creating the file outside `open` and `writeJson`, once it is durable. */
+  created(): void {
+    if (existsSync(this.path)) this.#mark('exists');
+  }
+
+  /** Renames the file, which must be closed, to `NAME.damaged-N`, and records the loss. */
+  setAside(reason: string): void {
+    this.#lost('damaged', `is damaged (${reason})`);
+  }
+
+  /** Records damage that the owner has worked around, for example by skipping records. The file stays in use. */
+  reportDamage(reason: string): void {
+    this.#mark(this.#lossMarker('damaged'));
+    this.#log('error', `${this.path} is damaged (${reason})`);
+  }
+
+  /** The newest copy that was set aside. */
+  get asidePath(): string | undefined {
+    const count = this.#asideCount();
+    return count === 0 ? undefined : `${this.path}.damaged-${String(count)}`;
+  }
+
+  /** The contents are complete again. Clears the problem. */
+  recovered(): void {
+    for (const kind of ['damaged', 'absent'] as const) this.#unmark(this.#lossMarker(kind));
+  }
+
+  /** Deletes the file on purpose. */
+  remove(): void {
+    this.#unmark('exists');
+    this.recovered();
+    for (const suffix of ['', ...SQLITE_SUFFIXES]) removeFile(this.path + suffix);
+  }
+
+  #lost(kind: 'damaged' | 'absent', text: string): void {
+    // The marker comes first: after a power cut, a fresh file must not pass for a complete one.
+    this.#mark(this.#lossMarker(kind));
+    const aside = `${this.path}.damaged-${String(this.#asideCount() + 1)}`;
+    for (const suffix of SQLITE_SUFFIXES) if (existsSync(this.path + suffix)) renameSync(this.path + suffix, aside + suffix);
+    if (kind === 'damaged' && existsSync(this.path)) moveAside(this.path, aside);
+    this.#unmark('exists');
+    this.#log('error', `${this.path} ${text}${kind === 'damaged' ? `; it was kept as ${aside}` : ''}`);
+  }
+
+  #asideCount(): number {
+    let count = 0;
+    while (['', '-wal'].some((suffix) => existsSync(`${this.path}.damaged-${String(count + 1)}${suffix}`))) count += 1;
+    return count;
+  }
+
+  #lossMarker(kind: 'damaged' | 'absent'): string {
+    return this.#isRebuilt ? `rebuilding-${kind}` : kind;
+  }
+
+  #has(suffix: string): boolean {
+    return this.#unwritten.has(`${this.#marker}.${suffix}`) || existsSync(`${this.#marker}.${suffix}`);
+  }
+
+  #mark(suffix: string): void {
+    if (this.#has(suffix)) return;
+    try {
+      writeMarker(`${this.#marker}.${suffix}`);
+    } catch (error) {
+      if (suffix.startsWith('rebuilding')) throw error;
+      this.#unwritten.add(`${this.#marker}.${suffix}`);
+      this.#log('debug', `a marker waits for the disk: ${messageOf(error)}`);
+    }
+  }
+
+  #unmark(suffix: string): void {
+    this.#unwritten.delete(`${this.#marker}.${suffix}`);
+    removeFile(`${this.#marker}.${suffix}`);
+  }
+}
+
+export function writeMarker(path: string): void {
+  mkdirSync(dirname(path), { recursive: true, mode: STATE_FOLDER_MODE });
+  closeSync(openForAppend(path));
+}

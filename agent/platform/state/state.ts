@@ -1,0 +1,114 @@
+/** The one way in which features open their files and databases (docs/internals/state.md). */
+import { existsSync, readdirSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import type { Log } from '#core/log/log.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { MINUTE } from '#core/time/time.ts';
+import type { DriverClock } from '#mesh/driver/clock.ts';
+import type { Problem } from '../health.ts';
+import type { DatabaseOptions, StateDatabase } from './database.ts';
+import { type Loss, lossProblem } from './problems.ts';
+import { Retention, type RetentionRecord } from './retention.ts';
+import { type FileSpec, MARKERS_FOLDER, StateFile, writeMarker } from './state-file.ts';
+
+export interface FeatureState {
+  file(spec: FileSpec): StateFile;
+  /** Opens or creates the database, `data.sqlite` by default, and applies the migrations it lacks. The agent closes it. */
+  database(options: DatabaseOptions & Partial<FileSpec>): Promise<StateDatabase>;
+  readonly retention: Retention;
+}
+
+export const DATABASE_NAME = 'data.sqlite';
+
+/** The files of all features on this node. */
+export class StateRegistry {
+  readonly #directory: string;
+  readonly #clock: Pick<DriverClock, 'now'>;
+  readonly #log: Log;
+  readonly #unwritten = new Set<string>();
+  readonly #databases = new Map<string, StateDatabase[]>();
+  #retention: Retention | undefined;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(stateDirectory: string, clock: Pick<DriverClock, 'now'>, log: Log) {
+    this.#directory = stateDirectory;
+    this.#clock = clock;
+    this.#log = log;
+  }
+
+  /** Call once the agent holds the lock on the state folder. */
+  start(): void {
+    const tick = (): void => {
+      this.#openRetention().elapsed();
+      for (const marker of this.#unwritten) if (this.#tryWrite(() => writeMarker(marker))) this.#unwritten.delete(marker);
+    };
+    tick();
+    this.#timer = setInterval(tick, MINUTE).unref();
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+    this.#retention?.flush();
+    for (const database of [...this.#databases.values()].flat()) database.close();
+  }
+
+  forFeature(feature: string): FeatureState {
+    const file = (spec: FileSpec): StateFile => new StateFile(this.#directory, feature, spec, this.#log, this.#unwritten);
+    const retention = (): Retention => this.#openRetention();
+    return {
+      file,
+      database: async (options) => {
+        const database = new (await import('./database.ts')).StateDatabase(file({ name: DATABASE_NAME, ...options }), options);
+        const { path } = database.file;
+        this.#databases.set(path, [...(this.#databases.get(path) ?? []).filter(({ isOpen }) => isOpen), database]);
+        return database;
+      },
+      get retention() {
+        return retention();
+      },
+    };
+  }
+
+  problems(): Problem[] {
+    return this.losses().map(lossProblem);
+  }
+
+  losses(): Loss[] {
+    const folder = join(this.#directory, MARKERS_FOLDER);
+    const names = new Set([...(existsSync(folder) ? readdirSync(folder) : []), ...[...this.#unwritten].map((path) => basename(path))]);
+    return [...names].flatMap((marker): Loss[] => {
+      const [, feature, name, rebuilding, kind] = /^([^.]+)\.(.+)\.(rebuilding-)?(damaged|absent)$/.exec(marker) ?? [];
+      if (feature === undefined || name === undefined) return [];
+      return [{ feature, name: decodeURIComponent(name), kind: kind as Loss['kind'], isRebuilding: rebuilding !== undefined, marker: join(folder, marker) }];
+    });
+  }
+
+  /** Losing the count only delays deletions, so it is not reported. */
+  #openRetention(): Retention {
+    if (this.#retention !== undefined) return this.#retention;
+    const file = this.forFeature('agent').file({ name: 'running-time', path: join(this.#directory, 'running-time.json') });
+    let saved: RetentionRecord | undefined;
+    this.#tryWrite(() => {
+      saved = file.readJson(parseRetention).value;
+      file.recovered();
+    });
+    return (this.#retention = new Retention(this.#clock, saved, (record) => this.#tryWrite(() => file.writeJson(record))));
+  }
+
+  /** A disk that refuses writes is a problem of its own. */
+  #tryWrite(write: () => void): boolean {
+    try {
+      write();
+      return true;
+    } catch (error) {
+      this.#log('debug', messageOf(error));
+      return false;
+    }
+  }
+}
+
+function parseRetention(json: unknown): RetentionRecord {
+  const record = json as RetentionRecord;
+  if (![record.elapsed, ...record.periods.flatMap(([from, offset]) => [from, offset])].every(Number.isFinite)) throw new TypeError('not a number');
+  return record;
+}
