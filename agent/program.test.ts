@@ -17,7 +17,7 @@ import type { ClosedView, NodeView, StatusView } from '#mesh/node/state/views.ts
 import type { TrustStep } from '#mesh/trust/explain.ts';
 import { documentFault } from '#scripts/documents/document-schemas.ts';
 import { commandOf } from '#test/kit/commands.ts';
-import { fakeRouter } from '#test/kit/fake-agent.ts';
+import { fakeAuthority, fakeRouter } from '#test/kit/fake-agent.ts';
 import { STOCK_CARD, writeBootFolder } from '#test/kit/raspberry-pi-os.ts';
 import { robonetProgram } from './program.ts';
 
@@ -352,6 +352,7 @@ let server: ApiServer;
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'verbs-'));
   server = await serveApi({
+    authority: fakeAuthority,
     path: join(folder, 'agent.sock'),
     route: fakeRouter(handlers),
     events: { recentEvents: () => [], onEvent: () => () => undefined },

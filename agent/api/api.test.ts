@@ -8,7 +8,7 @@ import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import type { ApiHandlers } from '#agent/platform/contract.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
-import { fakeRouter } from '#test/kit/fake-agent.ts';
+import { fakeAuthority, fakeRouter } from '#test/kit/fake-agent.ts';
 import { createClient } from './client.ts';
 import { BODY_BYTES_MAX } from './limits.ts';
 import { serveApi } from './server.ts';
@@ -59,7 +59,7 @@ describe('the local API', () => {
     },
   };
   const serve = (path = join(folder, 'run', 'agent.sock')) =>
-    serveApi({ path, route: fakeRouter(handlers), events, onProblem: () => undefined }).then((server) => ({ server, path }));
+    serveApi({ path, route: fakeRouter(handlers), authority: fakeAuthority, events, onProblem: () => undefined }).then((server) => ({ server, path }));
 
   it('answers over a socket that only its owner and group may use, and removes it when closed', async () => {
     const { server, path } = await serve();

@@ -12,12 +12,13 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
 import { endWords, lastEnd } from './last-end.ts';
 import { ANSWER_BYTES_MAX, ANSWER_MS_MAX } from './limits.ts';
-import { encodeField, ERROR_TRAILER, INPUT_HEADER, STREAM_TYPES } from './protocol.ts';
+import { encodeField, ERROR_TRAILER, INPUT_HEADER, SESSION_HEADER, STREAM_TYPES } from './protocol.ts';
 
 /** Where the agent listens unless told otherwise. */
 export const SOCKET_PATH = '/run/robonet/agent.sock';
 
 const READ_BYTES = 512 * 1024;
+const NODE_MS_MAX = 5_000;
 
 export interface ClientOptions extends CallOptions {
   /** 0 waits without limit, which is the default for streams and uploads. */
@@ -30,6 +31,9 @@ export interface Endpoint {
   readonly meshId: string;
   readonly agent: Agent;
 }
+
+/** Returns the session token to send with a call, if there is one. `nodeOf` asks the agent for its identity. */
+export type SessionSource = (nodeOf: () => Promise<string>) => Promise<string | undefined>;
 
 export interface SentCall {
   readonly method: string;
@@ -47,10 +51,11 @@ export interface AgentClient extends ApiCaller<ClientOptions> {
 }
 
 /** `connect` runs before the first call, and may choose a remote member instead of the socket. */
-export function createClient(path: string, connect?: () => Promise<Endpoint | undefined>): AgentClient {
+export function createClient(path: string, connect?: () => Promise<Endpoint | undefined>, sessions?: SessionSource): AgentClient {
   let endpoint: Promise<Endpoint | undefined> | undefined;
   const remote = async (): Promise<Endpoint | undefined> => (endpoint ??= connect?.());
-  const target = { path, remote };
+  const nodeOf = async (): Promise<string> => String((await Array.fromAsync(exchange({ path, remote }, '/v1/node', undefined, { timeoutMs: NODE_MS_MAX })))[0]);
+  const target = { path, remote, session: async () => sessions?.(nodeOf) };
   const origins = new Map<string, SentCall>();
   const call = async (method: string, input: unknown, options: ClientOptions = {}): Promise<unknown> => {
     for await (const result of exchange(target, `/v1/${method}`, input, { timeoutMs: options.body === undefined ? ANSWER_MS_MAX : 0, ...options })) {
@@ -64,7 +69,8 @@ export function createClient(path: string, connect?: () => Promise<Endpoint | un
   return {
     // The agent's contracts give these results their types.
     ...({ call, stream } as ApiCaller<ClientOptions>),
-    ...target,
+    path,
+    remote,
     originOf: (id) => origins.get(id),
     async follow(limit, onEvent, signal) {
       for await (const line of exchange(target, `/v1/events?limit=${String(limit)}`, undefined, { signal })) onEvent(eventOf(line as Record<string, unknown>));
@@ -74,17 +80,20 @@ export function createClient(path: string, connect?: () => Promise<Endpoint | un
 
 /** Yields the one result of a plain method, or each item of a streaming one. Without input it is a GET. */
 async function* exchange(
-  target: Pick<AgentClient, 'path' | 'remote'>,
+  target: Pick<AgentClient, 'path' | 'remote'> & { session?(): Promise<string | undefined> },
   url: string,
   input: unknown,
   { timeoutMs = 0, signal, body }: ClientOptions,
 ): AsyncIterable<unknown> {
   const remote = await target.remote();
-  if (remote !== undefined && signal?.aborted === true) throw new Fault('RN-CLI-003', 'interrupted');
+  const wasAborted = signal?.aborted === true;
+  const session = await target.session?.();
+  if (signal?.aborted === true && (remote !== undefined || !wasAborted)) throw new Fault('RN-CLI-003', 'interrupted');
   const via = remote === undefined ? { createConnection: () => connectLocal(target.path) } : { agent: remote.agent };
   // Keep-alive lets the agent refuse an upload half-way without resetting the connection.
   const headers = body === undefined ? { 'content-type': 'application/json' } : { [INPUT_HEADER]: encodeField(input), connection: 'keep-alive' };
   const sent = request({ ...via, path: url, method: input === undefined ? 'GET' : 'POST', headers });
+  if (session !== undefined) sent.setHeader(SESSION_HEADER, session);
   const responded = new Promise<IncomingMessage>((resolve, reject) => {
     sent.on('response', resolve).on('error', (error) => reject(remote === undefined ? connectionFault(error, target.path) : connectionLost(error, remote)));
   });

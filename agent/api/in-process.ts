@@ -1,16 +1,18 @@
 /** Calls the local API from inside the agent, with the same validation as over the socket. */
 import { Readable } from 'node:stream';
 import type { ApiCaller, ApiRouter, CallOptions } from '#agent/platform/contract.ts';
+import type { Principal } from '#agent/platform/principal.ts';
 import { validate } from '#agent/platform/validate.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { authorize } from './roles.ts';
 
-export function inProcessCaller(router: ApiRouter, stopping: AbortSignal): ApiCaller {
-  const call = async (method: string, input: unknown, { caller, signal = stopping, body = Readable.from([]) }: CallOptions = {}): Promise<unknown> => {
+export function inProcessCaller(router: ApiRouter, principalOf: () => Principal, stopping: AbortSignal): ApiCaller {
+  const call = async (method: string, input: unknown, { signal = stopping, body = Readable.from([]) }: CallOptions = {}): Promise<unknown> => {
     const route = await router(method);
     if (route === undefined) throw new Fault('RN-AGENT-008', `no method ${method.slice(0, 80)}`);
-    authorize(caller, route.spec);
-    return route.invoke(validate(route.spec.input, input), { caller, signal, body });
+    const principal = principalOf();
+    authorize(principal, route.spec);
+    return route.invoke(validate(route.spec.input, input), { principal, signal, body });
   };
   async function* stream(method: string, input: unknown, options?: CallOptions): AsyncIterable<unknown> {
     yield* (await call(method, input, options)) as AsyncIterable<unknown>;

@@ -8,6 +8,9 @@ export const API_VERSION = 1;
 /** Carries the input as base64url JSON when the request body is raw bytes. */
 export const INPUT_HEADER = 'robonet-input';
 
+/** Carries an operator's session token. `GET /v1/node` returns the identity to sign it for. */
+export const SESSION_HEADER = 'robonet-session';
+
 /** The trailer that carries an error, as base64url JSON, once a streamed response has begun. */
 export const ERROR_TRAILER = 'robonet-error';
 

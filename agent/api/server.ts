@@ -7,14 +7,16 @@ import { chmodSync, mkdirSync, rmSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { dirname } from 'node:path';
 import type { Duplex } from 'node:stream';
-import type { ApiRouter, Caller } from '#agent/platform/contract.ts';
+import type { Authority } from '#agent/platform/authority.ts';
+import type { ApiRouter } from '#agent/platform/contract.ts';
 import { validate } from '#agent/platform/validate.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errorReport, messageOf } from '#core/node/command-line/report.ts';
+import type { Operator } from '#mesh/approvals/operators.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
 import { BODY_BYTES_MAX, EVENTS_MAX, STREAM_BACKLOG_BYTES_MAX, STREAMS_MAX } from './limits.ts';
-import { API_VERSION, encodeField, ERROR_TRAILER, INPUT_HEADER, STREAM_TYPES } from './protocol.ts';
+import { API_VERSION, encodeField, ERROR_TRAILER, INPUT_HEADER, SESSION_HEADER, STREAM_TYPES } from './protocol.ts';
 import { authorize } from './roles.ts';
 import { somebodyListens } from './socket.ts';
 
@@ -22,7 +24,7 @@ import { somebodyListens } from './socket.ts';
 const SOCKET_MODE = 0o660;
 const DIRECTORY_MODE = 0o750;
 
-const callers = new WeakMap<Duplex, Caller>();
+const logins = new WeakMap<Duplex, Operator>();
 
 export interface EventSource {
   recentEvents(limit: number): readonly EventRecord[];
@@ -32,6 +34,7 @@ export interface EventSource {
 export interface ApiServerOptions {
   readonly path: string;
   readonly route: ApiRouter;
+  readonly authority: Pick<Authority, 'ofClient'>;
   readonly events: EventSource;
   readonly onProblem: (text: string) => void;
 }
@@ -39,7 +42,7 @@ export interface ApiServerOptions {
 /** A listening API; `close` ends streams and removes the socket. */
 export interface ApiServer {
   /** Serves an operator's connection, within the operator's role. */
-  accept(stream: Duplex, caller: Caller): void;
+  accept(stream: Duplex, operator: Operator): void;
   close(): Promise<void>;
 }
 
@@ -70,8 +73,8 @@ export async function serveApi(options: ApiServerOptions): Promise<ApiServer> {
     options.onProblem(`the local API's socket: ${error.message}`);
   });
   return {
-    accept: (connection, caller) => {
-      callers.set(connection, caller);
+    accept: (connection, operator) => {
+      logins.set(connection, operator);
       server.emit('connection', connection);
     },
     close: () =>
@@ -95,6 +98,11 @@ async function serve(request: IncomingMessage, response: ServerResponse, options
     stream(url, response, options.events, streams);
     return;
   }
+  const principal = options.authority.ofClient(logins.get(request.socket), request.headers[SESSION_HEADER]?.toString());
+  if (request.method === 'GET' && url.pathname === '/v1/node') {
+    send(response, 200, { v: API_VERSION, result: principal.node });
+    return;
+  }
   const disconnected = new AbortController();
   response.once('close', () => {
     if (!response.writableFinished) disconnected.abort();
@@ -105,13 +113,12 @@ async function serve(request: IncomingMessage, response: ServerResponse, options
     throw new Fault('RN-AGENT-008', 'the running agent does not support this request', {
       next: 'Compare the versions in `robonet version` and `robonet status -v`, and upgrade the older one. Programs: check the route in docs/reference/api.md.',
     });
-  const caller = callers.get(request.socket);
-  authorize(caller, route.spec);
+  authorize(principal, route.spec);
   const header = request.headers[INPUT_HEADER];
   const input = validate(route.spec.input, typeof header === 'string' ? parseInput(Buffer.from(header, 'base64url')) : await readBody(request));
   // A handler that stops reading early must still be able to answer.
   const body = request.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>;
-  const result = await route.invoke(input, { caller, signal: disconnected.signal, body });
+  const result = await route.invoke(input, { principal, signal: disconnected.signal, body });
   if (route.spec.streams === undefined) send(response, 200, { v: API_VERSION, result: result ?? null });
   else await sendStream(response, route.spec.streams, result as AsyncIterable<unknown>, disconnected.signal);
 }

@@ -1,13 +1,14 @@
 /** How verbs reach the agent: its socket, and starting it where a verb may. */
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { type AgentClient, createClient, SOCKET_PATH } from '#agent/api/client.ts';
+import { type AgentClient, createClient, type Endpoint, SOCKET_PATH } from '#agent/api/client.ts';
 import { endWords, lastEnd } from '#agent/api/last-end.ts';
 import type { Api, OutputOf } from '#agent/platform/contract.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { OptionSpec } from '#core/node/command-line/verb.ts';
 import { type Environment, hasContexts } from '#mesh/driver/operator/user-folder.ts';
+import { sessionSource } from './session.ts';
 
 /** The socket option of the whole program. */
 export const socketOption: OptionSpec = { flags: '--socket <path>', text: `the agent's socket (default: ${SOCKET_PATH})`, env: 'ROBONET_SOCKET' };
@@ -35,15 +36,16 @@ export function clientFor(invocation: Invocation): AgentClient {
 export function localClient(invocation: Invocation): AgentClient {
   if ((invocation.text('context') || 'local') !== 'local')
     throw new Fault('RN-CLI-001', 'this command works only on the node itself', { next: 'Run it there, without --context.' });
-  return createClient(socketPath(invocation));
+  return createClient(socketPath(invocation), undefined, sessionSource(invocation.env));
 }
 
 function selectClient(socket: string | undefined, name: string | undefined, env: Environment): AgentClient {
-  return createClient(socket ?? SOCKET_PATH, async () => {
+  const connect = async (): Promise<Endpoint | undefined> => {
     if (!name && (socket !== undefined || !hasContexts(env))) return undefined;
     const context = await (await import('./select-context.ts')).selectContext(name || undefined, env);
     return context === undefined ? undefined : (await import('#agent/api/remote.ts')).remoteEndpoint(context, env);
-  });
+  };
+  return createClient(socket ?? SOCKET_PATH, connect, sessionSource(env));
 }
 
 /** Wait until the agent answers; not for one that has ended since and will not be started again. */

@@ -4,6 +4,7 @@ import type { FaultEntry } from '#core/errors/fault-entry.ts';
 import type { Risk as RiskClass } from '#mesh/approvals/catalogue.ts';
 import type { Access } from '#mesh/trust/rights.ts';
 import type { ActivityKind } from './activity.ts';
+import type { Principal } from './principal.ts';
 
 export type { Access };
 
@@ -132,15 +133,9 @@ export type StreamingMethod = { [Method in ApiMethod]: Api[Method] extends { str
 export type UnaryMethod = Exclude<ApiMethod, StreamingMethod>;
 export type Rpc = Declared<'rpc'>;
 
-/** An authenticated operator. */
-export interface Caller {
-  readonly name: string;
-  readonly role: Exclude<Role, 'local'>;
-}
-
 export interface ApiContext {
-  /** Absent on the node's own socket, which may call everything. The method's role has been checked. */
-  readonly caller?: Caller | undefined;
+  /** Its role has been checked against the method's. */
+  readonly principal: Principal;
   /** Aborted when the caller disconnects. */
   readonly signal: AbortSignal;
   /** Raw bytes sent with the request; empty unless the caller passed a body. Throws if the upload is cut off. */
@@ -150,6 +145,8 @@ export interface ApiContext {
 export interface RpcContext {
   /** The authenticated identity of the calling node. */
   readonly from: string;
+  /** An operator if the caller proved that, and otherwise the calling node. */
+  readonly principal: Principal;
   /** Aborted when the caller cancels or its deadline passes. */
   readonly signal: AbortSignal;
   readonly traceId: string;
@@ -158,6 +155,8 @@ export interface RpcContext {
 export interface StreamContext<Upload> {
   /** The authenticated identity of the calling node. */
   readonly from: string;
+  /** An operator if the caller proved that when it opened the stream, and otherwise the calling node. */
+  readonly principal: Principal;
   /** Aborted when the stream is over: finished, cancelled or cut off. */
   readonly signal: AbortSignal;
   /** Throws if the upload is cut off. */
@@ -191,8 +190,6 @@ export interface Route<Spec, Context> {
 export type ApiRouter = (method: string) => Promise<Route<ApiMethodSpec, ApiContext> | undefined>;
 
 export interface CallOptions {
-  /** Inside the agent: call with this operator's role. */
-  readonly caller?: Caller | undefined;
   readonly signal?: AbortSignal;
   readonly body?: AsyncIterable<Uint8Array>;
 }

@@ -6,6 +6,7 @@ import type { DriverClock } from '#mesh/driver/clock.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { Activity, ActivityKind } from './activity.ts';
 import type { Announcement } from './announcer.ts';
+import type { Authority } from './authority.ts';
 import type { FeatureConfig, LiveSettings } from './config/live-settings.ts';
 import type { Redactor } from './config/redactor.ts';
 import type {
@@ -27,6 +28,7 @@ import type { Leader } from './leader.ts';
 import type { Members } from './members.ts';
 import type { Operations } from './operations.ts';
 import type { Panel } from './panel.ts';
+import type { Principal } from './principal.ts';
 import type { RpcClient } from './rpc.ts';
 import type { FeatureState, StateRegistry } from './state/state.ts';
 import type { StreamClient } from './streams.ts';
@@ -171,6 +173,9 @@ export interface Platform extends AgentEnvironment {
   readonly members: Members;
   /** What peers ask of this node, for Sentinel. */
   readonly activity: Activity;
+  readonly authority: Authority;
+  /** The same platform, whose `api`, `rpc` and `streams` act for this principal. Without it they act as the feature itself, which may call everything. */
+  as(principal: Principal): Platform;
   readonly config: FeatureConfig;
   /** Raises and clears problems, and reports background work that keeps failing. */
   readonly health: Health;

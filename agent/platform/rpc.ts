@@ -6,9 +6,11 @@ import { randomUUID } from 'node:crypto';
 import { Fault, faultFromReport } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import type { Authority } from './authority.ts';
 import type { Access, InputOf, OutputOf, Route, Rpc, RpcContext, RpcMethodSpec } from './contract.ts';
 import type { Members } from './members.ts';
 import { pack, unpack } from './payload.ts';
+import type { Principal } from './principal.ts';
 import { validate } from './validate.ts';
 
 const TIMEOUT_MS_DEFAULT = 10_000;
@@ -28,30 +30,42 @@ export interface RpcClient {
 }
 
 type RpcRouter = (method: string) => Promise<Route<RpcMethodSpec, RpcContext> | undefined>;
-type Envelope = readonly [id: string, method: string, input: unknown, timeoutMs: number, traceId: string];
+type Envelope = readonly [id: string, method: string, input: unknown, timeoutMs: number, traceId: string, proof?: unknown];
 
-export class PeerRpc implements RpcClient {
+export class PeerRpc {
   readonly #node: MeshNode;
   readonly #members: Members;
+  readonly #authority: Authority;
   readonly #route: RpcRouter;
   /** Calls being served, by caller and id. */
   readonly #serving = new Map<string, AbortController>();
 
-  constructor(node: MeshNode, members: Members, route: RpcRouter) {
+  constructor(node: MeshNode, members: Members, authority: Authority, route: RpcRouter) {
     this.#node = node;
     this.#members = members;
+    this.#authority = authority;
     this.#route = route;
     for (const access of ACCESS_LEVELS) node.handle(`rpc.${access}`, (body, from) => this.#serve(access, body, from), access);
     node.handle(CANCEL, (body, from) => this.#cancel(body, from), 'member');
   }
 
-  async call<Method extends keyof Rpc>(node: string, method: Method, input: InputOf<Rpc[Method]>, options: RpcOptions = {}): Promise<OutputOf<Rpc[Method]>> {
+  clientFor(principalOf: () => Principal): RpcClient {
+    return { call: (node, method, input, options) => this.#call(principalOf(), node, method, input, options) };
+  }
+
+  async #call<Method extends keyof Rpc>(
+    principal: Principal,
+    node: string,
+    method: Method,
+    input: InputOf<Rpc[Method]>,
+    options: RpcOptions = {},
+  ): Promise<OutputOf<Rpc[Method]>> {
     const id = randomUUID().slice(-12);
     const { timeoutMs = TIMEOUT_MS_DEFAULT, signal, traceId = id } = options;
     const { spec } = await this.#find(method);
     const { aid, name, self } = this.#members.find(node);
     if (signal?.aborted === true) throw interrupted();
-    const body = pack([id, method, input, timeoutMs, traceId] satisfies Envelope);
+    const body = pack([id, method, input, timeoutMs, traceId, principal.proof ?? null] satisfies Envelope);
     const reply = await new Promise<Uint8Array>((resolve, reject) => {
       const cancel = (): void => {
         reject(interrupted());
@@ -60,7 +74,7 @@ export class PeerRpc implements RpcClient {
         else this.#node.request(aid, CANCEL, pack(id), TIMEOUT_MS_DEFAULT).catch(() => undefined);
       };
       signal?.addEventListener('abort', cancel, { once: true });
-      const sent = self ? this.#serve(spec.access, body, aid) : this.#node.request(aid, `rpc.${spec.access}`, body, timeoutMs);
+      const sent = self ? this.#serve(spec.access, body, aid, principal) : this.#node.request(aid, `rpc.${spec.access}`, body, timeoutMs);
       void sent.then(resolve, reject).finally(() => signal?.removeEventListener('abort', cancel));
     });
     const outcome = unpack(reply);
@@ -69,13 +83,15 @@ export class PeerRpc implements RpcClient {
     return validate(spec.output, outcome[1]) as OutputOf<Rpc[Method]>;
   }
 
-  async #serve(access: Access, body: Uint8Array, from: string): Promise<Uint8Array> {
-    const [id, method, input, timeoutMs, traceId] = this.#open(body, from);
+  /** `own` is the principal of a call that this node makes to itself. */
+  async #serve(access: Access, body: Uint8Array, from: string, own?: Principal): Promise<Uint8Array> {
+    const [id, method, input, timeoutMs, traceId, proof] = this.#open(body, from);
+    const principal = own ?? this.#authority.ofPeer(from, proof);
     const controller = new AbortController();
     const run = async (): Promise<unknown> => {
       const route = await this.#find(method, from);
       if (route.spec.access !== access) throw new Fault('RN-AGENT-008', `this request needs ${route.spec.access} access`);
-      return route.invoke(validate(route.spec.input, input), { from, traceId, signal: controller.signal });
+      return route.invoke(validate(route.spec.input, input), { from, principal, traceId, signal: controller.signal });
     };
     let timer: NodeJS.Timeout | undefined;
     const deadline = new Promise<never>((_, reject) => {

@@ -6,10 +6,15 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { StreamEnd } from '#mesh/driver/streams/stream.ts';
 import { STREAM_LIMITS } from '#mesh/streams/limits.ts';
+import type { Authority } from './authority.ts';
 import type { Declared, InputOf, MessageOf, Route, SentMessageOf, StreamContext, StreamSpec } from './contract.ts';
 import type { Members } from './members.ts';
 import { pack, unpack } from './payload.ts';
+import type { Principal } from './principal.ts';
 import { validate } from './validate.ts';
+
+/** The field of a stream's input that carries the principal's proof. Older agents ignore it. */
+const PROOF = '$proof';
 
 type Specs = Declared<'streams'>;
 type Format = z.ZodType | 'bytes';
@@ -39,22 +44,28 @@ export interface StreamClient {
   isSupportedBy(node: string): boolean;
 }
 
-export class PeerStreams implements StreamClient {
+export class PeerStreams {
   readonly #streams: MeshNode['streams'];
   readonly #members: Pick<Members, 'find'>;
+  readonly #authority: Authority;
   readonly #route: StreamRouter;
 
-  constructor(streams: MeshNode['streams'], members: Pick<Members, 'find'>, route: StreamRouter) {
+  constructor(streams: MeshNode['streams'], members: Pick<Members, 'find'>, authority: Authority, route: StreamRouter) {
     this.#streams = streams;
     this.#members = members;
+    this.#authority = authority;
     this.#route = route;
   }
 
-  isSupportedBy(node: string): boolean {
-    return this.#streams.isSupportedBy(this.#members.find(node).aid);
+  clientFor(principalOf: () => Principal): StreamClient {
+    return {
+      open: (node, name, input, options) => this.#open(principalOf(), node, name, input, options),
+      isSupportedBy: (node) => this.#streams.isSupportedBy(this.#members.find(node).aid),
+    };
   }
 
-  async *open<Name extends keyof Specs>(
+  async *#open<Name extends keyof Specs>(
+    { proof }: Principal,
     node: string,
     name: Name,
     input: InputOf<Specs[Name]>,
@@ -63,7 +74,7 @@ export class PeerStreams implements StreamClient {
     const spec = (await this.#route(name))?.spec;
     assert(spec !== undefined, 'a stream is named after the feature that declares it');
     const member = this.#members.find(node);
-    const stream = this.#streams.open(member.aid, { name, access: spec.access }, pack(input), signal);
+    const stream = this.#streams.open(member.aid, { name, access: spec.access }, pack(proof === undefined ? input : { ...input, [PROOF]: proof }), signal);
     if (spec.upload !== undefined)
       send(stream, spec.upload, upload ?? []).then(
         () => stream.end(),
@@ -89,14 +100,17 @@ export class PeerStreams implements StreamClient {
     if (route === undefined) return;
     const { spec } = route;
     this.#streams.serve({ name, access: spec.access }, async (request, stream) => {
+      const { [PROOF]: proof, ...input } = (unpack(request) ?? {}) as Record<string, unknown>;
+      const principal = this.#authority.ofPeer(stream.peer, proof);
       const context = {
         from: stream.peer,
+        principal,
         upload: receive(stream, spec.upload),
         get signal() {
           return stream.signal;
         },
       };
-      await send(stream, spec.output, (await route.invoke(validate(spec.input, unpack(request)), context)) as AsyncIterable<unknown>);
+      await send(stream, spec.output, (await route.invoke(validate(spec.input, input), context)) as AsyncIterable<unknown>);
     });
   }
 }

@@ -4,12 +4,14 @@ import { join } from 'node:path';
 import { inProcessCaller } from '#agent/api/in-process.ts';
 import { Activity } from '#agent/platform/activity.ts';
 import { Announcer } from '#agent/platform/announcer.ts';
+import { Authority } from '#agent/platform/authority.ts';
 import type { ApiRouter, Contract, Provided, Route, RpcContext, RpcMethodSpec } from '#agent/platform/contract.ts';
 import type { AgentEnvironment, AnyService, Feature, Platform } from '#agent/platform/feature.ts';
 import { nextStepFor, type Problem } from '#agent/platform/health.ts';
 import { createLeader } from '#agent/platform/leader.ts';
 import { Members } from '#agent/platform/members.ts';
 import { Operations } from '#agent/platform/operations.ts';
+import type { Principal } from '#agent/platform/principal.ts';
 import { PeerRpc } from '#agent/platform/rpc.ts';
 import { PeerStreams } from '#agent/platform/streams.ts';
 import { PeerTopics } from '#agent/platform/topics.ts';
@@ -23,6 +25,7 @@ import { type Stop, stopAll } from './stop-all.ts';
 
 export class FeatureHost {
   readonly route: ApiRouter = (method) => this.#route('api', method);
+  readonly authority: Authority;
   readonly #environment: AgentEnvironment;
   readonly #members: Members;
   readonly #activity = new Activity();
@@ -48,10 +51,11 @@ export class FeatureHost {
     this.#environment = environment;
     this.#nodeStarted = new Promise((resolve) => (this.#onNodeStarted = resolve));
     this.#members = new Members(node);
+    this.authority = new Authority(node, this.#members, environment.clock);
     this.#announcer = new Announcer(node, liveSettings);
     this.#failures = new StartFailures(environment, this.#stopping.signal, (failed) => this.#announcer.set('platform', { failed }));
-    this.#rpc = new PeerRpc(node, this.#members, (method) => this.#route('rpc', method));
-    this.#streams = new PeerStreams(node.streams, this.#members, (name) => this.#route('streams', name));
+    this.#rpc = new PeerRpc(node, this.#members, this.authority, (method) => this.#route('rpc', method));
+    this.#streams = new PeerStreams(node.streams, this.#members, this.authority, (name) => this.#route('streams', name));
     this.#topics = new PeerTopics(node.topics, async (name) => (await findDeclaration(features, 'topics', name))?.spec, environment.log);
     node.streams.onUnknown = async (name) => void (await Promise.all([this.#streams.load(name), this.#topics.load(name)]));
     this.#operations = new Operations(node, (name) => this.#route('operations', name), this.#stopping.signal);
@@ -86,8 +90,11 @@ export class FeatureHost {
     const directory = join(this.#environment.stateDirectory, 'features', feature.name);
     const { node, log } = this.#environment;
     const store = new FeatureStore(node.store, `${feature.name}/`, log);
-    return {
+    const platform: Platform = {
       ...this.#environment,
+      ...this.#clients(() => this.authority.ofAgent(feature.name)),
+      authority: this.authority,
+      as: (principal) => ({ ...platform, ...this.#clients(() => principal) }),
       store,
       leader: createLeader({ node, store, log, signal, campaigns: this.#campaigns }),
       directory,
@@ -95,10 +102,7 @@ export class FeatureHost {
       members: this.#members,
       activity: this.#activity,
       approvals: this.#operations,
-      rpc: this.#rpc,
-      streams: this.#streams,
       topics: this.#topics,
-      api: inProcessCaller(this.route, this.#stopping.signal),
       signal,
       health: this.#environment.healthRegistry.for(feature.name, signal),
       state: this.#environment.stateRegistry.forFeature(feature.name),
@@ -108,6 +112,12 @@ export class FeatureHost {
       metrics: () => [...this.#running.values()].flatMap((service) => service.metrics?.() ?? []),
       overview: async () => (await Promise.all([...this.#running.values()].map(async (service) => service.overview?.() ?? []))).flat(),
     };
+    return platform;
+  }
+
+  #clients(principalOf: () => Principal): Pick<Platform, 'api' | 'rpc' | 'streams'> {
+    const api = inProcessCaller(this.route, principalOf, this.#stopping.signal);
+    return { api, rpc: this.#rpc.clientFor(principalOf), streams: this.#streams.clientFor(principalOf) };
   }
 
   async #route<Section extends 'api' | 'operations' | 'rpc' | 'streams'>(

@@ -113,9 +113,9 @@ async function startParts(
   await host.start();
 
   const socketPath = join(options.runDirectory, SOCKET_NAME);
-  const api = await serveApi({ path: socketPath, route: host.route, events: node, onProblem: (text) => log('warning', text) });
+  const api = await serveApi({ path: socketPath, route: host.route, authority: host.authority, events: node, onProblem: (text) => log('warning', text) });
   stops.push(() => api.close());
-  node.serveOperators((stream, { name, role }) => api.accept(stream, { name, role }));
+  node.serveOperators((stream, operator) => api.accept(stream, operator));
   await host.ready();
   return { socketPath, node, host };
 }

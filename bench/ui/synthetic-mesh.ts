@@ -12,6 +12,7 @@ import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import { settingsSchema } from '#agent/platform/config/settings.ts';
 import { type Agent, startAgent } from '#agent/runtime/runtime.ts';
 import { createMeshNode } from '#mesh/driver/create-mesh-node.ts';
+import { fakeAuthority } from '#test/kit/fake-agent.ts';
 import { waitFor } from '#test/lan/lab/wait-for.ts';
 
 function startOnLoopback(folder: string, name: string): Promise<Agent> {
@@ -58,6 +59,7 @@ export async function startSyntheticMesh(size: number): Promise<{ readonly socke
   };
   const socket = join(folder, 'synthetic.sock');
   const server = await serveApi({
+    authority: fakeAuthority,
     path: socket,
     events: { recentEvents: () => [], onEvent: () => () => undefined },
     onProblem: () => undefined,

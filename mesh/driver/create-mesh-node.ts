@@ -18,6 +18,7 @@ import { type Approvals, createApprovals } from './approvals.ts';
 import type { BorderKeeper } from './border-keeper.ts';
 import { changeKey, type Rotated } from './change-key.ts';
 import { createFederation } from './create-federation.ts';
+import { createCredentials, type Credentials } from './credentials.ts';
 import type { EffectLoop } from './effect-loop.ts';
 import { type Environment, environmentOf } from './environment.ts';
 import type { Federation } from './federation.ts';
@@ -41,6 +42,7 @@ class RunningNode extends MeshCommands implements MeshNode {
   readonly #operators: OperatorGateway;
   readonly federation: Federation;
   readonly approvals: Approvals = createApprovals((command) => this.command(command));
+  readonly credentials: Credentials;
   readonly streams: Streams;
   readonly topics: Topics;
   readonly store: NodeStore;
@@ -64,6 +66,7 @@ class RunningNode extends MeshCommands implements MeshNode {
     this.#lifecycle = lifecycle;
     this.#loop = lifecycle.loop;
     this.#operators = new OperatorGateway({ crypto: env.crypto, entropy: env.entropy, swarm: () => this.#loop.swarm });
+    this.credentials = createCredentials(env.crypto, () => this.#loop.swarm);
     this.#loop.pool.operators = this.#operators;
     this.store = new NodeStore({
       crypto: this.#env.crypto,

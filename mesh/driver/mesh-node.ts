@@ -36,6 +36,7 @@ import type { PeerMonitor } from '#mesh/node/links/peer-monitor.ts';
 import type { Restriction } from '#mesh/node/state/traffic.ts';
 
 import type { Approvals } from './approvals.ts';
+import type { Credentials } from './credentials.ts';
 import type { Federation } from './federation.ts';
 import type { NextKeyWhere } from './identity-keeper.ts';
 import type { OperatorHandler } from './operator/gateway.ts';
@@ -109,6 +110,7 @@ export interface MeshNode {
   readonly topics: Topics;
 
   readonly approvals: Approvals;
+  readonly credentials: Credentials;
   /** Receives each connection on which an operator has authenticated. */
   serveOperators(handler: OperatorHandler): void;
 

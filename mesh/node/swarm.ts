@@ -48,6 +48,11 @@ export class Swarm {
     return this.#node.self;
   }
 
+  /** Every key that an identity has had; undefined if this node has never met it. */
+  signKeysOf(aid: string): readonly Uint8Array[] | undefined {
+    return (aid === this.self.text ? this.self : this.#node.peers.get(aid))?.established?.signKeys;
+  }
+
   /** Everything `robonet status` needs. */
   status(): StatusView {
     return this.#layers.views.status();

@@ -24,6 +24,9 @@ const DEFAULTS: Partial<ApiHandlers> = {
   'approvals.preview': () => ({ what: '', needed: 1, voters: 1, needsPerson: false, waitingFor: null }),
 };
 
+/** Every client is the user of the node's socket. */
+export const fakeAuthority = { ofClient: () => ({ kind: 'node', name: 'test', node: 'test', role: 'local' }) as const };
+
 /** The real contracts in front of a test's handlers. Methods without a handler are refused. */
 export function fakeRouter(handlers: Partial<ApiHandlers>, calls: (readonly [string, unknown])[] = []): ApiRouter {
   return async (method) => {
@@ -47,7 +50,7 @@ export async function startFakeAgent(answers: Partial<ApiHandlers>): Promise<Fak
   const path = join(folder, 'agent.sock');
   const calls: (readonly [ApiMethod, unknown])[] = [];
   const events = { recentEvents: () => [], onEvent: () => () => undefined };
-  const server = await serveApi({ path, route: fakeRouter(answers, calls), events, onProblem: () => undefined });
+  const server = await serveApi({ path, route: fakeRouter(answers, calls), authority: fakeAuthority, events, onProblem: () => undefined });
   return {
     calls,
     folder,

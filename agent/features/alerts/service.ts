@@ -77,13 +77,13 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
         silences: activeSilences().map(silenceView),
       }),
       'alerts.watch': (_, { signal }) => watchChanges(async () => (await current()).map(view), signal),
-      'alerts.acknowledge': async ({ alert: reference, dryRun }, { caller, signal }) => {
+      'alerts.acknowledge': async ({ alert: reference, dryRun }, { principal, signal }) => {
         const alert = (await current()).find(({ state, id, rule }) => state === 'firing' && (rule === reference || id === reference));
         if (alert === undefined) throw new Fault(errors['RN-ALERT-002'], `no firing alert has the id or rule '${reference}'`);
-        const by = caller?.name ?? members.self().name;
+        const by = principal.name;
         return view(dryRun ? alert : await atCoordinator(signal, (aid) => rpc.call(aid, 'alerts.mark', { id: alert.id, by }, { signal })));
       },
-      'alerts.silence': async ({ rule = null, node, forMs, dryRun }, { caller }) => {
+      'alerts.silence': async ({ rule = null, node, forMs, dryRun }, { principal }) => {
         const known = [...rulesOf(store.settings).map(({ name }) => name), ...store.list().map((alert) => alert.rule)];
         if (rule !== null && !known.includes(rule)) throw new Fault(errors['RN-ALERT-002'], `there is no rule '${rule}'`);
         if (activeSilences().length >= LIMITS.silencesMax) throw new Fault(errors['RN-ALERT-003'], `there are already ${String(LIMITS.silencesMax)} silences`);
@@ -92,7 +92,7 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
           rule,
           aid: node === undefined ? null : members.find(node).aid,
           until: clock.now().wall + forMs,
-          by: caller?.name ?? members.self().name,
+          by: principal.name,
         };
         await store.silenceKeys.transact({ writes: [{ kind: 'put', key: id, value: silence }], dryRun });
         return silenceView({ ...silence, id });

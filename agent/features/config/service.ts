@@ -1,4 +1,5 @@
 import type { Platform, Service } from '#agent/platform/feature.ts';
+import { fixedName } from '#agent/platform/principal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { findReflashed } from './boards.ts';
@@ -35,10 +36,10 @@ export function start(platform: Platform): Service<'config'> {
           .map((change) => viewChange(history, change, members.list()))
           .reverse();
       },
-      'config.change': async (request, { caller }) => {
+      'config.change': async (request, { principal }) => {
         await store.sync();
         const history = store.local();
-        const change = await (await import('./plan.ts')).planChange(platform, history, { ...request, by: caller?.name ?? request.by });
+        const change = await (await import('./plan.ts')).planChange(platform, history, { ...request, by: fixedName(principal) ?? request.by });
         if (change === null) return { change, request: null };
         return {
           change: viewChange(history, change, members.list()),

@@ -2,6 +2,7 @@ import type { Server } from 'node:http';
 import type { ApiContext } from '#agent/platform/contract.ts';
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { HttpEndpoint } from '#agent/platform/http/endpoint.ts';
+import { fixedName } from '#agent/platform/principal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { keyFor, userOfKey } from './api-keys.ts';
 import { Batches } from './batch.ts';
@@ -32,8 +33,8 @@ export async function start(platform: Platform): Promise<Service<'forge'>> {
     const configs = (): readonly StrikerConfig[] => local.all.map(({ config }) => config);
     if (configs().some(({ file }) => file !== undefined)) modelFiles ??= serveModelFiles(platform, configs);
   };
-  const callerOf = ({ user = 'local' }: RequestOptions, { caller, signal }: ApiContext): { user: string; signal: AbortSignal } => ({
-    user: caller?.name ?? user,
+  const callerOf = ({ user = 'local' }: RequestOptions, { principal, signal }: ApiContext): { user: string; signal: AbortSignal } => ({
+    user: fixedName(principal) ?? user,
     signal,
   });
   const refuseIfClosed = (from: string): void => {
@@ -66,9 +67,9 @@ export async function start(platform: Platform): Promise<Service<'forge'>> {
       'forge.jury': (question, context) => askJury(router, directory, { ...question, ...callerOf(question, context) }),
       'forge.batch': (batch, context) => batches.run({ ...batch, user: callerOf(batch, context).user }, context.body, context.signal),
       'forge.usage': ({ days }) => usage.meshWide(days),
-      'forge.endpoint': async ({ listen, user }, { caller }) => {
+      'forge.endpoint': async ({ listen, user }, { principal }) => {
         const status = listen === undefined ? endpoint.status() : await (listen === null ? endpoint.disable() : endpoint.enable(listen));
-        return { ...status, key: endpoint.token === undefined ? null : keyFor(endpoint.token, user ?? caller?.name ?? 'local') };
+        return { ...status, key: endpoint.token === undefined ? null : keyFor(endpoint.token, user ?? fixedName(principal) ?? 'local') };
       },
     },
     rpc: {

@@ -30,7 +30,7 @@ interface Run {
 export async function runPlan(run: Run): Promise<Result> {
   const { sentence, reading, platform, context } = run;
   const { graph, intent } = reading;
-  const api = bound(platform.api, { caller: context.caller, signal: context.signal });
+  const api = bound(platform.as(context.principal).api, { signal: context.signal });
   const call = stepOf(graph, 'call');
   if (call !== undefined && intent !== undefined) {
     const output = await callByName(api, call.method, call.input);
@@ -57,7 +57,7 @@ export async function runPlan(run: Run): Promise<Result> {
 }
 
 function runStages({ sentence, reading, mesh, platform, context }: Run, report: (result: Result) => void): Promise<void> {
-  const api = bound(platform.api, { caller: context.caller });
+  const { api } = platform.as(context.principal);
   const { verbs } = mesh.lexicon;
   let conclusion: Conclusion;
   return executePlan(reading.graph, {

@@ -63,7 +63,8 @@ describe('the sentence API', () => {
     await expect(run(sentence, await idOf('restart xyzzy on attic'))).rejects.toThrow('the plan ID is');
     const asViewer = attic()
       .platform('language')
-      .api.call('language.run', { sentence, confirm: await idOf(sentence) }, { caller: { name: 'guest', role: 'viewer' } });
+      .as({ kind: 'operator', name: 'guest', role: 'viewer', node: '' })
+      .api.call('language.run', { sentence, confirm: await idOf(sentence) });
     await expect(asViewer).rejects.toThrow(/admin/);
     await expect(run(sentence, await idOf(sentence))).rejects.toThrow(/shed: .*xyzzy\S* is not installed/);
   });

@@ -16,7 +16,7 @@ import { bound } from './stage.ts';
 import { sentenceOf, summaryOf } from './wording.ts';
 
 export function start(platform: Platform): Service<'language'> {
-  const apiOf = ({ caller, signal }: ApiContext): ApiCaller => bound(platform.api, { caller, signal });
+  const apiOf = ({ principal, signal }: ApiContext): ApiCaller => bound(platform.as(principal).api, { signal });
   const read = async (sentence: string, context: ApiContext): Promise<{ readonly mesh: Mesh; readonly reading: Reading }> => {
     const mesh = await loadMesh(apiOf(context));
     const reading = await interpret(sentence, mesh, platform.features, apiOf(context));

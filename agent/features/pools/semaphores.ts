@@ -3,6 +3,7 @@ import { Readable } from 'node:stream';
 import * as z from 'zod';
 import type { ApiContext } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { fixedName } from '#agent/platform/principal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import type { SemaphoreView } from './contract.ts';
@@ -23,7 +24,7 @@ interface Request {
 export async function* acquire(
   { store, members }: Platform,
   { name, limit, timeoutMs = Infinity }: Request,
-  { body, signal, caller }: ApiContext,
+  { body, signal, principal }: ApiContext,
 ): AsyncGenerator<{ readonly token: number | null }> {
   const deadline = performance.now() + timeoutMs;
   const released = new AbortController();
@@ -32,7 +33,7 @@ export async function* acquire(
     .on('error', () => undefined) // `signal` reports a lost connection
     .resume();
   const ended = AbortSignal.any([signal, released.signal]);
-  const list = await WaitList.join(store.at(PREFIX, claim), name, { limit, holder: caller?.name ?? members.self().name });
+  const list = await WaitList.join(store.at(PREFIX, claim), name, { limit, holder: fixedName(principal) ?? members.self().name });
   let isHeld = false;
   try {
     while (!ended.aborted) {

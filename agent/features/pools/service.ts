@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type * as z from 'zod';
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
+import { fixedName } from '#agent/platform/principal.ts';
 import { validate } from '#agent/platform/validate.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -35,12 +36,12 @@ export function start(platform: Platform): Service<'pools'> {
   const deployed = deploymentsIn(store);
   return {
     api: {
-      'pools.submit': async ({ pool, jobs, ...options }, { caller, signal }) => {
-        await client.submit(pool, jobs, { ...options, owner: caller?.name ?? '', signal });
+      'pools.submit': async ({ pool, jobs, ...options }, { principal, signal }) => {
+        await client.submit(pool, jobs, { ...options, owner: fixedName(principal) ?? '', signal });
         return null;
       },
-      'pools.run': ({ pool, ...options }, { body, caller, signal }) =>
-        client.runAll(pool, readJson(body, jobRequest), { ...options, owner: caller?.name ?? '', signal }),
+      'pools.run': ({ pool, ...options }, { body, principal, signal }) =>
+        client.runAll(pool, readJson(body, jobRequest), { ...options, owner: fixedName(principal) ?? '', signal }),
       async *'pools.map'({ workers, ...options }, { body, signal }) {
         const { deployment } = await deployments.place(workers);
         const pool = TEMPORARY_PREFIX + randomBytes(4).toString('hex');

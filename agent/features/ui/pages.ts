@@ -90,7 +90,7 @@ export class Pages {
   #mayRun({ method }: Action): boolean {
     const spec = this.#methods.get(method === 'answer' ? 'approvals.endorse' : method);
     try {
-      if (spec !== undefined) authorize(this.#session.operator, spec);
+      if (spec !== undefined) authorize({ kind: 'operator', name: '', role: 'local', ...this.#session.operator }, spec);
       return spec !== undefined;
     } catch {
       return false;

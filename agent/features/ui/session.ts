@@ -3,7 +3,7 @@ import { setTimeout } from 'node:timers/promises';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
-import type { Caller } from '#agent/platform/contract.ts';
+import type { Principal } from '#agent/platform/principal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -12,6 +12,8 @@ import { readContexts } from '#mesh/driver/operator/contexts.ts';
 import { UI_LIMITS } from './limits.ts';
 
 const PROBE_MS = 2_000;
+
+type Caller = Pick<Principal, 'name' | 'role'>;
 
 export class Session {
   readonly context: VerbContext;

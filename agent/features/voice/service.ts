@@ -49,9 +49,9 @@ export function start(platform: Platform): Service<'voice'> {
         if (!dryRun) await users.put(key, chosen);
         return withDefaults(chosen);
       },
-      'voice.record': async (attempt, { caller }) => {
+      'voice.record': async (attempt, { principal }) => {
         log('info', `voice audit: ${JSON.stringify(attempt)}`);
-        const value = { ...attempt, at: clock.now().wall, node: members.self().name, operator: caller?.name ?? null };
+        const value = { ...attempt, at: clock.now().wall, node: members.self().name, operator: principal.kind === 'operator' ? principal.name : null };
         const expired = audit.local.list('').entries.slice(0, 1 - VOICE_LIMITS.auditRecordsMax);
         await audit.transact({
           writes: [...expired.map(({ key }) => ({ kind: 'delete', key }) as const), { kind: 'put', key: `${Math.round(value.at)}-${randomUUID()}`, value }],

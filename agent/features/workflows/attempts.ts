@@ -123,9 +123,9 @@ export class Attempts {
   /** The output of a streaming method is its last item. */
   async #call({ activity, run }: AttemptRequest, isAuthorized: boolean, stop: AbortSignal): Promise<Outcome> {
     const { call = '', with: input = {} } = activity;
-    const api = this.#platform.api as UntypedApi;
+    const api = this.#platform.as({ ...this.#platform.authority.ofAgent('workflows'), via: `workflow ${run}`, role: isAuthorized ? 'admin' : 'user' })
+      .api as UntypedApi;
     const options: CallOptions = {
-      caller: { name: `workflow ${run}`, role: isAuthorized ? 'admin' : 'user' },
       signal: AbortSignal.any([stop, this.#platform.signal]),
     };
     let output: unknown;

@@ -1,6 +1,6 @@
 /** Accepts definitions, and manages the saved workflows. */
-import type { Caller } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import type { Principal } from '#agent/platform/principal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import type { Authorizations } from './authorizations.ts';
@@ -33,27 +33,27 @@ export class Registry {
   }
 
   /** Throws unless the caller may start it and it can run. Without `inputs`, missing ones are allowed. */
-  async verify(workflow: Workflow, caller: Caller | undefined, inputs?: Readonly<Record<string, string>>): Promise<void> {
+  async verify(workflow: Workflow, caller: Principal, inputs?: Readonly<Record<string, string>>): Promise<void> {
     const problems = [...(await this.check(workflow, inputs ?? {})), ...(inputs === undefined ? [] : checkInputs(workflow, inputs))];
     if (problems.length > 0) throw new Fault(errors['RN-WORKFLOW-001'], problems.slice(0, 10).map(describeProblem).join('; '));
     await this.requireRole(workflow, caller);
   }
 
   /** As `verify`, for a definition that the caller supplies. An admin thereby authorizes its steps on this node. */
-  async accept(workflow: Workflow, caller: Caller | undefined, dryRun: boolean, inputs?: Readonly<Record<string, string>>): Promise<void> {
+  async accept(workflow: Workflow, caller: Principal, dryRun: boolean, inputs?: Readonly<Record<string, string>>): Promise<void> {
     if (isScheduleName(workflow.name)) throw new Fault(errors['RN-WORKFLOW-001'], 'name: this form of name is reserved for schedules');
     await this.verify(workflow, caller, inputs);
     if (!dryRun && (await this.#isPrivileged(workflow))) this.#authorizations.add(workflow);
   }
 
-  async requireRole(workflow: Workflow, caller: Caller | undefined): Promise<void> {
-    if (caller !== undefined && caller.role !== 'admin' && (isScheduleName(workflow.name) || (await this.#isPrivileged(workflow))))
+  async requireRole(workflow: Workflow, caller: Principal): Promise<void> {
+    if (caller.role !== 'local' && caller.role !== 'admin' && (isScheduleName(workflow.name) || (await this.#isPrivileged(workflow))))
       throw new Fault('RN-MESH-131', `${workflow.name} has steps that need the role admin; ${caller.name} is a ${caller.role}`, {
         next: 'Ask an admin to run it, or to change your role.',
       });
   }
 
-  async apply(workflow: Workflow, caller: Caller | undefined, dryRun: boolean): Promise<WorkflowView> {
+  async apply(workflow: Workflow, caller: Principal, dryRun: boolean): Promise<WorkflowView> {
     const repository = this.#repository;
     await this.accept(workflow, caller, dryRun);
     const now = Math.round(this.#platform.clock.now().wall);
@@ -69,7 +69,7 @@ export class Registry {
     return this.#view(workflow, record);
   }
 
-  async remove(name: string, caller: Caller | undefined, dryRun: boolean): Promise<WorkflowView> {
+  async remove(name: string, caller: Principal, dryRun: boolean): Promise<WorkflowView> {
     const saved = this.find(name);
     const workflow = this.#repository.definition(saved.version);
     await this.requireRole(workflow, caller);

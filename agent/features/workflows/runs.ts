@@ -1,7 +1,8 @@
 /** Starts, reads and steers runs from any node. The coordinator picks the changes up from the store. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Api, Caller, ParsedInputOf } from '#agent/platform/contract.ts';
+import type { Api, ParsedInputOf } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import type { Principal } from '#agent/platform/principal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { suggest } from './check.ts';
 import type { ApprovalView, RunView } from './contract.ts';
@@ -34,7 +35,7 @@ export class Runs {
     this.#registry = registry;
   }
 
-  async start({ workflow: given, inputs, dryRun }: Input<'workflows.run'>, caller: Caller | undefined): Promise<RunView> {
+  async start({ workflow: given, inputs, dryRun }: Input<'workflows.run'>, caller: Principal): Promise<RunView> {
     if (typeof given !== 'string') {
       await this.#registry.accept(given as Workflow, caller, dryRun, inputs);
       return this.#create(given as Workflow, { inputs, origin: this.#platform.members.self().aid }, dryRun);
@@ -47,7 +48,7 @@ export class Runs {
   }
 
   /** Uses the given definition, else the saved one if it was saved after the run began, else the run's own. */
-  async retry({ run: reference, from, definition, inputs: given, dryRun }: Input<'workflows.retry'>, caller: Caller | undefined): Promise<RunView> {
+  async retry({ run: reference, from, definition, inputs: given, dryRun }: Input<'workflows.retry'>, caller: Principal): Promise<RunView> {
     await this.#catchUp();
     const previous = await this.find(reference);
     if (previous.state === 'running') throw new Fault(errors['RN-WORKFLOW-003'], `run ${previous.id} has not finished; wait for it, or cancel it`);
@@ -65,13 +66,13 @@ export class Runs {
     return this.#create(workflow, { ...source, inputs, retry, trigger: { ...previous.trigger, kind: 'manual' } }, dryRun);
   }
 
-  async cancel(reference: string, caller: Caller | undefined, dryRun: boolean): Promise<RunView> {
+  async cancel(reference: string, caller: Principal, dryRun: boolean): Promise<RunView> {
     const { active } = this.#repository;
     for (;;) {
       const run = await this.find(reference);
       const record = active.get(run.id);
       if (record === undefined) throw new Fault(errors['RN-WORKFLOW-003'], `run ${run.id} has ended already (${this.view(run).state})`);
-      const cancelled = active.put(run.id, { ...record, cancelledBy: record.cancelledBy ?? this.#nameOf(caller) });
+      const cancelled = active.put(run.id, { ...record, cancelledBy: record.cancelledBy ?? caller.name });
       if (dryRun || (await this.#repository.commit([cancelled], [active.unchanged(run.id)]))) return this.view(run);
     }
   }
@@ -90,7 +91,7 @@ export class Runs {
   }
 
   /** The first answer counts. */
-  async approve({ run: reference, step, approved, dryRun }: Input<'workflows.approve'>, caller: Caller | undefined): Promise<ApprovalView> {
+  async approve({ run: reference, step, approved, dryRun }: Input<'workflows.approve'>, caller: Principal): Promise<ApprovalView> {
     await this.#catchUp();
     const { steps, decisions } = this.#repository;
     const { id, version } = await this.find(reference);
@@ -107,7 +108,7 @@ export class Runs {
       if (others.length > 0)
         throw new Fault(errors['RN-WORKFLOW-003'], `several steps wait; name one: ${[found, ...others].map((one) => `${one.run} ${one.step}`).join(', ')}`);
       const key = `${found.run}/${found.step}`;
-      const decision = decisions.put(key, { approved, by: this.#nameOf(caller) });
+      const decision = decisions.put(key, { approved, by: caller.name });
       if (dryRun || (await this.#repository.commit([decision], [decisions.unchanged(key), steps.unchanged(key)]))) return found;
     }
   }
@@ -178,9 +179,5 @@ export class Runs {
     await this.#platform.store.get(ELECTION).catch((error: unknown) => {
       if (!isFault(error)) throw error;
     });
-  }
-
-  #nameOf(caller: Caller | undefined): string {
-    return caller?.name ?? this.#platform.members.self().name;
   }
 }

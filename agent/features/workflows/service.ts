@@ -75,19 +75,19 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
   return {
     api: {
       'workflows.check': ({ definition, inputs }) => registry.check(definition as Workflow, inputs),
-      'workflows.apply': ({ definition, dryRun }, { caller }) => registry.apply(definition as Workflow, caller, dryRun),
-      'workflows.remove': ({ name, dryRun }, { caller }) => registry.remove(name, caller, dryRun),
+      'workflows.apply': ({ definition, dryRun }, { principal }) => registry.apply(definition as Workflow, principal, dryRun),
+      'workflows.remove': ({ name, dryRun }, { principal }) => registry.remove(name, principal, dryRun),
       'workflows.list': ({ name }) => ({ workflows: registry.list().filter((one) => name === undefined || one.name === name), runs: runs.list(name) }),
-      'workflows.run': (input, { caller }) => runs.start(input, caller),
-      'workflows.retry': (input, { caller }) => runs.retry(input, caller),
-      'workflows.cancel': ({ run, dryRun }, { caller }) => runs.cancel(run, caller, dryRun),
+      'workflows.run': (input, { principal }) => runs.start(input, principal),
+      'workflows.retry': (input, { principal }) => runs.retry(input, principal),
+      'workflows.cancel': ({ run, dryRun }, { principal }) => runs.cancel(run, principal, dryRun),
       'workflows.show': async ({ run }) => runs.view(await runs.find(run)),
       'workflows.watch': ({ run, endOnly }, { signal }) => runs.watch(run, endOnly, signal),
       async *'workflows.logs'({ run, step }, { signal }) {
         yield* readLogs(api, runs.view(await runs.find(run)), step, signal);
       },
       'workflows.approvals': () => runs.approvals(),
-      'workflows.approve': (input, { caller }) => runs.approve(input, caller),
+      'workflows.approve': (input, { principal }) => runs.approve(input, principal),
       'schedule-draft': ({ steps }) => schedules.draft(steps),
       'schedule-add': ({ sentence, steps }) => schedules.add(sentence, steps),
       schedules: () => schedules.list(),

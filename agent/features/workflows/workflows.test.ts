@@ -211,7 +211,9 @@ steps:
   it("gives a step an admin's rights only as an admin submitted it", async () => {
     const platform = mesh.agents[0].platform('workflows');
     const definition = { name: 'invites', steps: { list: { call: 'invite', with: { role: 'member', uses: 1, expiresInMs: 60_000, label: null } } } };
-    await expect(platform.api.call('workflows.run', { workflow: definition }, { caller: { name: 'kim', role: 'user' } })).rejects.toMatchObject({
+    await expect(
+      platform.as({ kind: 'operator', name: 'kim', role: 'user', node: '' }).api.call('workflows.run', { workflow: definition }),
+    ).rejects.toMatchObject({
       code: 'RN-MESH-131',
     });
     const { id, version } = await platform.api.call('workflows.apply', { definition }).then(() => platform.api.call('workflows.run', { workflow: 'invites' }));

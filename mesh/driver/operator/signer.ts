@@ -21,14 +21,20 @@ interface KeyFile {
 /** By file content, so that a command asks for the passphrase once. */
 const decrypted = new Map<string, Signer>();
 
-export async function unlock(file: KeyFile, env: Environment): Promise<Signer> {
-  const { seed, isEncrypted } = file.key;
+/** Undefined if the key needs its passphrase. */
+export async function unlockQuietly(file: KeyFile, env: Environment): Promise<Signer | undefined> {
+  const { seed } = file.key;
   if (seed !== null) {
     const crypto = createNodeCrypto();
     const key = crypto.signKey(seed);
     return { publicKey: key.publicKey, sign: (message) => Promise.resolve(crypto.sign(key, message)) };
   }
-  const signer = decrypted.get(file.text) ?? (await fromAgent(file.key, env));
+  return decrypted.get(file.text) ?? fromAgent(file.key, env);
+}
+
+export async function unlock(file: KeyFile, env: Environment): Promise<Signer> {
+  const { isEncrypted } = file.key;
+  const signer = await unlockQuietly(file, env);
   if (signer !== undefined) return signer;
   if (isEncrypted && process.stdin.isTTY && process.stderr.isTTY) return askPassphrase(file);
   throw new Fault(

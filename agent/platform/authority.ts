@@ -1,0 +1,172 @@
+/** `platform.authority`: establishes principals, signs definitions, and says what their authors may do now (docs/internals/authority.md). */
+import { hex, utf8 } from '#core/bytes/bytes.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Operator } from '#mesh/approvals/operators.ts';
+import type { DriverClock } from '#mesh/driver/clock.ts';
+import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import type { EventRecord } from '#mesh/node/state/views.ts';
+import type { Author } from './author.ts';
+import type { Role } from './contract.ts';
+import type { Members } from './members.ts';
+import { describePrincipal, type Principal } from './principal.ts';
+import { type Session, verifySession } from './session.ts';
+
+const CACHED_MAX = 1_024;
+const PROOF_CHARACTERS_MAX = 2_000;
+const REMOVALS = { leave: 'has left the mesh', forget: 'was removed from the mesh', close: 'was removed from the mesh', bar: 'is banned' } as const;
+
+/** What an author may do now. */
+export interface AuthorRights {
+  /** Null if the definition must not act. `admin` alone never justifies a privileged effect; see `rightsOf`. */
+  readonly role: Exclude<Role, 'local'> | null;
+  /** Why the role is null, such as `kim is no longer an operator`. */
+  readonly ended: string | null;
+  /** The signatures were checked. False for a definition without an author. */
+  readonly isVerified: boolean;
+}
+
+/** A change for the timeline. The code must be among the contract's `events`. */
+export interface Change {
+  readonly code: string;
+  /** Such as `workflow backup was removed`; `by AUTHOR` is added. */
+  readonly text: string;
+  readonly severity?: EventRecord['severity'];
+  readonly data?: EventRecord['data'];
+}
+
+export class Authority {
+  readonly #node: Pick<MeshNode, 'credentials' | 'accessRefusal' | 'record'>;
+  readonly #members: Pick<Members, 'self' | 'list'>;
+  readonly #clock: Pick<DriverClock, 'now'>;
+  readonly #sessions = new Map<string, Session | null>();
+  readonly #signatures = new Map<string, boolean>();
+
+  constructor(node: Pick<MeshNode, 'credentials' | 'accessRefusal' | 'record'>, members: Pick<Members, 'self' | 'list'>, clock: Pick<DriverClock, 'now'>) {
+    this.#node = node;
+    this.#members = members;
+    this.#clock = clock;
+  }
+
+  /** A feature doing its own work. */
+  ofAgent(feature: string): Principal {
+    return { kind: 'agent', name: feature, node: this.#members.self().aid, role: 'local' };
+  }
+
+  /** A client of the API: an operator who has logged in, or else a user of this node's socket. */
+  ofClient(login: Operator | undefined, token: string | undefined): Principal {
+    const { aid: node, name } = this.#members.self();
+    const signed = token === undefined ? undefined : this.#operatorOf(token, node, this.#clock.now().wall);
+    if (login !== undefined) {
+      const key = hex(login.key);
+      return { kind: 'operator', name: login.name, node, role: login.role, key, proof: signed?.key === key ? token : undefined };
+    }
+    // What a viewer changes through the socket, they change as the node.
+    return signed === undefined || signed.role === 'viewer' ? { kind: 'node', name, node, role: 'local' } : { ...signed, role: 'local' };
+  }
+
+  /** The principal of a request from a member. Without a valid proof it is that member. */
+  ofPeer(from: string, proof: unknown): Principal {
+    if (typeof proof === 'string' && proof.length <= PROOF_CHARACTERS_MAX) {
+      const proven = proof.startsWith('[') ? this.#jobOf(proof, from) : this.#operatorOf(proof, from, this.#clock.now().wall);
+      if (proven !== undefined) return proven;
+    }
+    return { kind: 'node', name: this.#nameOf(from), node: from, role: 'user' };
+  }
+
+  /** The author to store with a definition. `subject` names it and its content, such as `workflow NAME VERSION`; use a digest for long content. */
+  sign({ kind, name, key, via, proof, node: origin }: Principal, subject: string): Author {
+    const { aid: node } = this.#members.self();
+    const session = origin === node && proof?.startsWith('[') === false ? proof : undefined;
+    const fields = { kind, name, node, at: Math.round(this.#clock.now().wall), index: this.#node.credentials.commitIndex() };
+    const author = { ...fields, ...(key !== undefined && { key }), ...(via !== undefined && { via }), ...(session !== undefined && { session }) };
+    return { ...author, signature: Buffer.from(this.#node.credentials.sign(utf8(statementOf(author, subject)))).toString('base64url') };
+  }
+
+  /**
+   * Cheap enough for every use. A definition without an author has the role `user`. An author only restricts a definition: a node that an
+   * operator once used could sign in their name again, so a privileged effect also needs an approval or a private record on this node.
+   */
+  rightsOf(author: Author | undefined, subject: string): AuthorRights {
+    if (author === undefined) return { role: 'user', ended: null, isVerified: false };
+    const { credentials } = this.#node;
+    const ended = (reason: string): AuthorRights => ({ role: null, ended: reason, isVerified: false });
+    const isSigned = this.#isSigned(author, subject);
+    if (isSigned === false) return ended(`its signature by ${author.name} is invalid`);
+    const isOwn = author.node === this.#members.self().aid;
+    const removal = credentials.removal(author.node);
+    if (author.key === undefined) {
+      const node = author.kind === 'node' ? author.name : this.#nameOf(author.node);
+      if (removal !== undefined) return ended(`${node} ${REMOVALS[removal]}`);
+      if (this.#members.list().find(({ aid }) => aid === author.node)?.access?.rights.work === false && !isOwn) return ended(`${node} may not start work`);
+      return { role: isOwn && author.via === undefined && author.kind !== 'key' ? 'admin' : 'user', ended: null, isVerified: isSigned === true };
+    }
+    if (removal === 'bar') return ended(`${author.name} saved it through a node that is banned`);
+    const operator = credentials.operator(author.key);
+    // This node may not have applied the entry that added the operator yet.
+    if (operator === undefined && credentials.commitIndex() < author.index) return { role: 'user', ended: null, isVerified: false };
+    if (operator === undefined) return ended(`${author.name} is no longer an operator`);
+    const isVerified =
+      isSigned === true && operator.name === author.name && (isOwn || this.#operatorOf(author.session ?? '', author.node, author.at)?.key === author.key);
+    return { role: operator.role === 'admin' && (!isVerified || author.via !== undefined) ? 'user' : operator.role, ended: null, isVerified };
+  }
+
+  /** The principal with which a definition acts, for `platform.as`. Its role is at most `user`. Throws if the author's rights have ended. */
+  ofAuthor(author: Author | undefined, subject: string, via: string): Principal {
+    const { role, ended, isVerified } = this.rightsOf(author, subject);
+    if (role === null)
+      throw new Fault('RN-MESH-131', `${via} may no longer act: ${ended ?? ''}`, { next: 'Apply it again to become its author, or remove it.' });
+    const { aid: node, name } = this.#members.self();
+    if (author === undefined) return { kind: 'node', name, node, role: 'user', via };
+    const proof = isVerified && author.key !== undefined ? JSON.stringify([author, subject, via]) : undefined;
+    return { kind: author.kind, name: author.name, node, role: role === 'viewer' ? role : 'user', key: author.key, via, proof };
+  }
+
+  /** Adds a change to this node's events, and so to `robonet timeline`. */
+  record(by: Pick<Principal, 'kind' | 'name' | 'node' | 'via'>, { code, text, severity = 'notice', data }: Change): void {
+    const through = by.kind === 'node' ? '' : ` on ${this.#nameOf(by.node)}`;
+    const author = { author: by.name, authorKind: by.kind, authorNode: by.node };
+    this.#node.record({ code, severity, text: `${text} by ${describePrincipal(by)}${through}`, data: { ...data, ...author } });
+  }
+
+  #operatorOf(token: string, node: string, at: number): Principal | undefined {
+    const session = cached(this.#sessions, `${node} ${token}`, () => verifySession(token, node));
+    const operator = session === null || session.expiresAt < at ? undefined : this.#node.credentials.operator(session.key);
+    return operator && { kind: 'operator', name: operator.name, node, role: operator.role, key: session?.key, proof: token };
+  }
+
+  #jobOf(proof: string, from: string): Principal | undefined {
+    try {
+      const [author, subject, via] = JSON.parse(proof) as [Author, string, unknown];
+      const principal = this.ofAuthor(author, subject, String(via).slice(0, 200));
+      return principal.proof === undefined ? undefined : { ...principal, node: from };
+    } catch {
+      // The request then counts as the member's own.
+      return undefined;
+    }
+  }
+
+  /** Undefined while the node's keys are unknown here. */
+  #isSigned(author: Author, subject: string): boolean | undefined {
+    const statement = statementOf(author, subject);
+    return cached(this.#signatures, `${author.signature} ${statement}`, () =>
+      this.#node.credentials.verify(author.node, utf8(statement), Buffer.from(author.signature, 'base64url')),
+    );
+  }
+
+  #nameOf(node: string): string {
+    return this.#members.list().find(({ aid }) => aid === node)?.name ?? node;
+  }
+}
+
+function statementOf({ kind, name, node, key, via, at, index }: Omit<Author, 'signature'>, subject: string): string {
+  return JSON.stringify([subject, kind, name, node, key, via, at, index]);
+}
+
+function cached<Value, Result extends Value | undefined>(cache: Map<string, Value>, key: string, compute: () => Result): Value | Result {
+  const known = cache.get(key);
+  if (known !== undefined) return known;
+  const value = compute();
+  if (cache.size >= CACHED_MAX) cache.clear();
+  if (value !== undefined) cache.set(key, value);
+  return value;
+}

@@ -1,0 +1,30 @@
+/** Who makes a request (docs/internals/authority.md). */
+import type { Role } from './contract.ts';
+
+export interface Principal {
+  /** `node` is whoever can use a node's own socket, `key` the holder of an API key, and `agent` a feature doing its own work. */
+  readonly kind: 'operator' | 'node' | 'key' | 'agent';
+  /** Of the operator, the node, the key or the feature. */
+  readonly name: string;
+  /** The identity of the node that the request came through. */
+  readonly node: string;
+  /** What it may call on this node. */
+  readonly role: Role;
+  /** An operator's public key in hexadecimal. */
+  readonly key?: string | undefined;
+  /** The stored definition that acts in its name, such as `workflow backup`. */
+  readonly via?: string | undefined;
+  /** What another node needs to believe it. Send it with a request, and pass it to `authority.ofPeer` there. */
+  readonly proof?: string | undefined;
+}
+
+/** `kim`, `shed`, `key photos` or `kim (workflow backup)`. */
+export function describePrincipal({ kind, name, via }: Pick<Principal, 'kind' | 'name' | 'via'>): string {
+  const who = kind === 'key' ? `key ${name}` : kind === 'agent' ? `the agent's ${name}` : name;
+  return via === undefined ? who : `${who} (${via})`;
+}
+
+/** The name that a caller cannot choose. Undefined on the node's own socket, whose user may act under any name. */
+export function fixedName({ role, name }: Principal): string | undefined {
+  return role === 'local' ? undefined : name;
+}

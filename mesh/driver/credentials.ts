@@ -1,0 +1,36 @@
+/** What the agent needs to sign a definition and to check who made a request: keys and membership, read without building a status. */
+import type { CryptoPort } from '#core/crypto/crypto.ts';
+import type { Operator } from '#mesh/approvals/operators.ts';
+import { labelled } from '#mesh/hcth/labels.ts';
+import type { Swarm } from '#mesh/node/swarm.ts';
+
+const LABEL = labelled('HCTH1:author');
+
+export interface Credentials {
+  /** By public key in hexadecimal. */
+  operator(key: string): Operator | undefined;
+  /** How an identity was removed from the mesh; undefined for a member or an unknown identity. */
+  removal(aid: string): 'leave' | 'forget' | 'close' | 'bar' | undefined;
+  /** The newest log entry that this node has applied; 0 without a mesh. */
+  commitIndex(): number;
+  /** Signs with this node's current key. */
+  sign(message: Uint8Array): Uint8Array;
+  /** Accepts every key that the node has had, so that a rotation ends no definition. Undefined if its keys are unknown here. */
+  verify(aid: string, message: Uint8Array, signature: Uint8Array): boolean | undefined;
+}
+
+export function createCredentials(crypto: CryptoPort, swarm: () => Swarm | null): Credentials {
+  return {
+    operator: (key) => swarm()?.ledger?.approvals.operators.get(key),
+    removal: (aid) => swarm()?.ledger?.registry.removed.get(aid)?.how,
+    commitIndex: () => swarm()?.decided?.commitIndex ?? 0,
+    sign: (message) => {
+      const self = swarm()?.self;
+      return self === undefined ? new Uint8Array(0) : crypto.sign(self.signKey, LABEL, message);
+    },
+    verify: (aid, message, signature) =>
+      swarm()
+        ?.signKeysOf(aid)
+        ?.some((key) => crypto.verify(key, signature, LABEL, message)),
+  };
+}
