@@ -55,6 +55,12 @@ export function speechTree(): Promise<string> {
   return baseTree(undefined, ['pocketsphinx', 'pocketsphinx-en-us', 'espeak-ng', 'flite', 'alsa-utils']);
 }
 
+/** The tree of `full` hosts: a container engine, btrfs and network tools. Like `cloudInitTree`, it must first be built outside the lab. */
+export function appsTree(): Promise<string> {
+  const containers = ['podman', 'crun', 'netavark', 'aardvark-dns', 'catatonit', 'iptables', 'uidmap'];
+  return baseTree(undefined, [...containers, 'btrfs-progs', 'iputils-arping', 'curl', 'sqlite3', 'busybox']);
+}
+
 /** The Debian release that the hosts run: the first of `SUITES`, or `ROBONET_LAB_SUITE`. */
 function labSuite(): string {
   const suite = process.env['ROBONET_LAB_SUITE'] ?? SUITES[0];

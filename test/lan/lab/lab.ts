@@ -5,7 +5,7 @@
 import { randomInt } from 'node:crypto';
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { baseTree } from './base-tree.ts';
+import { appsTree, baseTree } from './base-tree.ts';
 import { runChecked, runCommand } from './command.ts';
 import { Ext4Disk, type Ext4Place } from './host/ext4-disk.ts';
 import { type ExtraInterface, Host } from './host/host.ts';
@@ -105,7 +105,7 @@ export class Lab {
     const root = await makeRoot({
       name: options.name,
       directory,
-      base: options.base ?? this.#base,
+      base: options.base ?? (options.kind === 'full' ? await appsTree() : this.#base),
       authorizedKey: this.#key.publicText,
       alterations: options.alterations ?? [],
     });

@@ -4,7 +4,7 @@
  */
 import type { spawn as spawnFunction } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { baseTree } from './base-tree.ts';
+import { appsTree, baseTree } from './base-tree.ts';
 import { sweepCgroups } from './host/cgroup.ts';
 import { waitFor } from './wait-for.ts';
 
@@ -30,8 +30,8 @@ export async function runOuterNamespace(argv: readonly string[], spawn: typeof s
     return 69;
   }
   sweepCgroups();
-  // Inside there is no network to build it from.
-  await baseTree((text) => void process.stderr.write(`${text}\n`));
+  // Inside there is no network to build them from.
+  await Promise.all([baseTree((text) => void process.stderr.write(`${text}\n`)), appsTree()]);
   const isolation = ['-n', '-m', '-p', '-i', '--fork', '--kill-child=SIGKILL', '--propagation', 'private', '--mount-proc'];
   // pdeathsig: should this very process be killed, the namespace goes with it.
   const child = spawn('setpriv', ['--pdeathsig', 'KILL', 'unshare', ...isolation, 'bash', '-c', INIT, 'lab', ...argv], {

@@ -3,13 +3,10 @@
  * file makes those places below our own group and removes them again; they are the only thing of the lab that the outer
  * namespace does not take with it.
  */
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const PREFIX = 'robonet-lab-';
-
-/** v1 hierarchies a container's systemd looks at; others (cpuset, devices) need settings before they take a process. */
-const HIERARCHIES = new Set(['name=systemd', 'memory', 'cpu', 'cpuacct', 'cpu,cpuacct', 'pids', '']);
 
 /** Directories of our own group, one per usable hierarchy. */
 function ownGroups(): readonly string[] {
@@ -21,7 +18,6 @@ function ownGroups(): readonly string[] {
   const groups: string[] = [];
   for (const line of readFileSync('/proc/self/cgroup', 'utf8').trim().split('\n')) {
     const [, controllers = '', path = '/'] = /^\d+:([^:]*):(.*)$/.exec(line) ?? [];
-    if (!HIERARCHIES.has(controllers)) continue;
     const mount = mounts.find((each) =>
       controllers === '' ? each.type === 'cgroup2' : each.type === 'cgroup' && controllers.split(',').every((name) => each.options.includes(name)),
     );
@@ -35,6 +31,9 @@ export function makeCgroups(name: string): readonly string[] {
   return ownGroups().map((group) => {
     const directory = join(group, `${PREFIX}${process.env['ROBONET_LAB'] ?? 0}-${name}`);
     mkdirSync(directory, { recursive: true });
+    // A version 1 cpuset takes no process until it has processors and memory nodes.
+    if (existsSync(join(group, 'cpuset.mem_hardwall')))
+      for (const file of ['cpuset.cpus', 'cpuset.mems']) writeFileSync(join(directory, file), readFileSync(join(group, file)));
     return directory;
   });
 }

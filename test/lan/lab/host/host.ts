@@ -273,7 +273,7 @@ export class Host {
     for (const file of this.description.logFiles) {
       if (this.has(file)) parts.push(`-- ${file}`, tail(await this.readFile(file), lines));
     }
-    if (this.isOn && this.description.kind === 'booted') {
+    if (this.isOn && this.description.kind !== 'light') {
       const journal = await this.run(['journalctl', '--no-pager', '-n', String(lines), '-o', 'cat'], { timeoutMs: 5_000 });
       parts.push('-- journal', journal.stdout.trimEnd());
     }

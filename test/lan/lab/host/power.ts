@@ -1,17 +1,17 @@
 /**
- * Turns a prepared root and network namespace into a running machine, in one of two kinds. Light: sshd, D-Bus and avahi
- * under a small PID 1, in well under a second. Booted: real systemd as PID 1 under systemd-nspawn. Either way the machine
- * is one PID namespace, so killing its PID 1 is pulling its plug.
+ * Turns a prepared root and network namespace into a running machine, in one of three kinds. Light: sshd, D-Bus and avahi
+ * under a small PID 1, in well under a second. Booted: real systemd as PID 1 under systemd-nspawn. Full: booted, and able to
+ * run containers, mount loop devices and change its network. In each case the machine is one PID namespace, so killing its PID 1 is pulling its plug.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { existsSync, openSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { waitFor } from '../wait-for.ts';
 import { killCgroups, makeCgroups, removeCgroups } from './cgroup.ts';
 import type { HostRoot } from './root.ts';
 
 /** The kind of machine. */
-export type HostKind = 'light' | 'booted';
+export type HostKind = 'light' | 'booted' | 'full';
 
 /** A file system of its own and of limited size, to stage a small or full disk. */
 export interface SmallDisk {
@@ -44,12 +44,13 @@ const GONE_WITHIN_MS = 20_000;
 /** How systemd-nspawn ends where the machine asked to be started again. */
 const REBOOTS = 133;
 const LIGHT_INIT = join(import.meta.dirname, 'light-init.sh');
+const FULL_INIT = join(import.meta.dirname, 'full-init.sh');
 
 /** Boots the machine; resolves when its sshd listens. */
 export async function powerOn(options: PowerOptions): Promise<Machine> {
   const console_ = openSync(join(options.root.logs, 'console.log'), 'a');
-  const cgroups = options.kind === 'booted' ? makeCgroups(options.namespace) : [];
-  const argv = options.kind === 'booted' ? bootedArgv(options, cgroups) : lightArgv(options);
+  const cgroups = options.kind === 'light' ? [] : makeCgroups(options.namespace);
+  const argv = options.kind === 'light' ? lightArgv(options) : bootedArgv(options, cgroups);
   const [program = '', ...rest] = argv;
   const launcher = spawn(program, rest, { stdio: ['ignore', console_, console_], env: { PATH: process.env['PATH'] ?? '/usr/sbin:/usr/bin:/sbin:/bin' } });
   const consoleText = (): string => readFileSync(join(options.root.logs, 'console.log'), 'utf8').slice(-4_000);
@@ -69,7 +70,7 @@ export async function cutPower(machine: Machine): Promise<void> {
 /** Asks PID 1 to shut down in order. */
 export async function shutDown(machine: Machine, kind: HostKind): Promise<void> {
   // systemd takes SIGRTMIN+4 as "power off"; Node knows signals of that range only by number.
-  await end(machine, kind === 'booted' ? 38 : 'SIGTERM');
+  await end(machine, kind === 'light' ? 'SIGTERM' : 38);
 }
 
 /** Waits until a machine has gone down by itself; whether it is to start again. */
@@ -126,7 +127,6 @@ function bootedArgv(options: PowerOptions, cgroups: readonly string[]): readonly
     '-q',
     '-D',
     root.merged,
-    '-b',
     '-M',
     namespace,
     `--hostname=${name}`,
@@ -137,6 +137,17 @@ function bootedArgv(options: PowerOptions, cgroups: readonly string[]): readonly
   nspawn.push('--console=pipe', '--link-journal=no', '--resolv-conf=off', '--timezone=off');
   for (const disk of options.smallDisks) nspawn.push(`--tmpfs=${disk.path}:size=${disk.size},mode=755`);
   if (options.readOnly) nspawn.push('--read-only');
+  nspawn.push(...(options.kind === 'full' ? fullHostWords(root) : ['-b']));
   // The launcher enters its control groups first, so that everything of the machine is born there.
   return ['bash', '-c', 'while [ "$1" != -- ]; do echo $$ >"$1/cgroup.procs"; shift; done; shift; exec "$@"', 'boot', ...cgroups, '--', ...nspawn];
+}
+
+function fullHostWords(root: HostRoot): readonly string[] {
+  // An overlay cannot be the upper layer of another, so the engines' storage lies beside the host's root.
+  const binds = ['containers', 'docker'].map((engine) => {
+    const folder = join(dirname(root.merged), engine);
+    mkdirSync(folder, { recursive: true });
+    return `--bind=${folder}:/var/lib/${engine}`;
+  });
+  return [...binds, '--capability=CAP_NET_ADMIN', '--system-call-filter=@keyring bpf', '/bin/sh', '-ec', readFileSync(FULL_INIT, 'utf8')];
 }
