@@ -35,6 +35,7 @@ import type { StreamClient } from './streams.ts';
 import type { LogFeed, Spans } from './telemetry.ts';
 import type { TopicClient } from './topics.ts';
 import type { Vocabulary } from './vocabulary.ts';
+import type { Holding, Workloads } from './workloads.ts';
 
 import type * as z from 'zod';
 import type { FeatureStore } from './store.ts';
@@ -117,6 +118,8 @@ interface ServiceHooks {
   metrics?(): readonly Sample[];
   /** Must answer within a fraction of a second, also while nodes are down. */
   overview?(): Promise<readonly OverviewItem[]> | readonly OverviewItem[];
+  /** What this feature holds on a node. Asked often while this node drains, and also about other nodes, which may be offline. */
+  drain?(node: string): Promise<readonly Holding[]> | readonly Holding[];
   stop?(): Promise<void> | void;
 }
 
@@ -187,6 +190,8 @@ export interface Platform extends AgentEnvironment {
   readonly leader: Leader;
   readonly streams: StreamClient;
   readonly topics: TopicClient;
+  /** Starts and lists what this node runs for the mesh (docs/internals/workloads.md). */
+  readonly workloads: Workloads;
   /** This agent's local API, called in-process. */
   readonly api: ApiCaller;
   /** The feature's private folder. It may not exist yet. */

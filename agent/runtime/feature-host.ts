@@ -16,6 +16,7 @@ import { PeerRpc } from '#agent/platform/rpc.ts';
 import { PeerStreams } from '#agent/platform/streams.ts';
 import { PeerTopics } from '#agent/platform/topics.ts';
 import { FeatureStore } from '#agent/platform/store.ts';
+import { WorkloadRegistry } from '#agent/platform/workloads/registry.ts';
 import { assert } from '#core/errors/assert.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -34,6 +35,7 @@ export class FeatureHost {
   readonly #topics: PeerTopics;
   readonly #operations: Operations;
   readonly #announcer: Announcer;
+  readonly #workloads: WorkloadRegistry;
   readonly #starting = new Map<Feature, Promise<AnyService>>();
   readonly #running = new Map<Feature, AnyService>();
   readonly #attempts = new Map<Feature, AbortController>();
@@ -59,6 +61,11 @@ export class FeatureHost {
     this.#topics = new PeerTopics(node.topics, async (name) => (await findDeclaration(features, 'topics', name))?.spec, environment.log);
     node.streams.onUnknown = async (name) => void (await Promise.all([this.#streams.load(name), this.#topics.load(name)]));
     this.#operations = new Operations(node, (name) => this.#route('operations', name), this.#stopping.signal);
+    this.#workloads = new WorkloadRegistry({
+      ...environment,
+      isSelf: (aid) => aid === this.#members.self().aid,
+      hooks: async (aid) => (await Promise.all([...this.#running.values()].map(async (service) => service.drain?.(aid) ?? []))).flat(),
+    });
     setMaxListeners(0, this.#stopping.signal);
     for (const feature of features)
       for (const [name, access] of Object.entries(feature.wire ?? {})) node.handle(name, (body, from) => this.#callWire(feature, name, body, from), access);
@@ -103,6 +110,7 @@ export class FeatureHost {
       activity: this.#activity,
       approvals: this.#operations,
       topics: this.#topics,
+      workloads: this.#workloads,
       signal,
       health: this.#environment.healthRegistry.for(feature.name, signal),
       state: this.#environment.stateRegistry.forFeature(feature.name),

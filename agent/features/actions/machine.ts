@@ -1,6 +1,6 @@
 /** What actions use of the machine: its programs, and what tells one boot from another. */
-import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
+import { outputOf } from '#agent/platform/sandbox/execution.ts';
 import type { Millis } from '#core/time/time.ts';
 import { bootOfMachine, startTimeOf } from '#mesh/driver/state-lock.ts';
 
@@ -18,22 +18,16 @@ export interface Machine {
   run(command: readonly string[], timeoutMs: Millis): Promise<Ran>;
 }
 
-const ENVIRONMENT = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', LANG: 'C.UTF-8' };
-const OUTPUT_BYTES_MAX = 4 * 1024 * 1024;
-
 /** This one. */
 export function thisMachine(): Machine {
   return {
     hasSystemd: existsSync('/run/systemd/system'),
     // A container has the kernel of its host, and a first process of its own.
     boot: `${bootOfMachine()} ${startTimeOf(1) ?? ''}`,
-    run: ([program = '', ...words], timeoutMs) =>
-      new Promise((resolve) => {
-        execFile(program, words, { timeout: timeoutMs, maxBuffer: OUTPUT_BYTES_MAX, cwd: '/', env: ENVIRONMENT }, (error, stdout, stderr) => {
-          const code = error === null ? 0 : typeof error.code === 'number' ? error.code : null;
-          resolve({ code, text: `${stdout}${stderr}`.trim() || (error?.message ?? '') });
-        });
-      }),
+    run: async (command, timeoutMs) => {
+      const { code, stdout, stderr } = await outputOf(command, timeoutMs);
+      return { code, text: `${stdout}${stderr}`.trim() || (code === 0 ? '' : `${command[0] ?? ''} exited with code ${String(code)}`) };
+    },
   };
 }
 

@@ -4,8 +4,9 @@
  */
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { withVariables } from '#agent/platform/sandbox/become.ts';
+import { systemdRun } from '#agent/platform/sandbox/systemd-run.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { literalWords } from '#core/node/systemd-words.ts';
 import { SECOND } from '#core/time/time.ts';
 import { ACTION_LIMITS as LIMITS } from './limits.ts';
 import { lastLine, type Machine } from './machine.ts';
@@ -18,7 +19,7 @@ const START_MS_MAX = 30 * SECOND;
 const APT = ['-q', '-y', '-o', 'DPkg::Lock::Timeout=600', '-o', 'Dpkg::Options::=--force-confdef', '-o', 'Dpkg::Options::=--force-confold'];
 /** Without the error mode, apt exits with 0 when a source is unreachable. The log is parsed, so it must be in English. */
 const SCRIPT = `export LC_ALL=C.UTF-8 LANGUAGE=; cd "$1" && shift && echo $$ >pid && { apt-get -q update -o APT::Update::Error-Mode=any && apt-get "$@"; } >log 2>&1 </dev/null; echo $? >code.new && mv code.new code`;
-const SILENT = 'DEBIAN_FRONTEND=noninteractive';
+const SILENT = { DEBIAN_FRONTEND: 'noninteractive' };
 
 function commandOf(packages: readonly string[]): readonly string[] {
   return packages.length === 0 ? ['upgrade', '--with-new-pkgs'] : ['install', '--only-upgrade', '--no-remove', '--', ...packages];
@@ -57,17 +58,8 @@ export function updatePackages({ run, hasSystemd }: Machine, folder: string): Pe
       mkdirSync(folder, { mode: 0o700 });
       const work = ['/bin/sh', '-c', SCRIPT, 'sh', folder, ...APT, ...commandOf(packages)];
       const start = hasSystemd
-        ? [
-            'systemd-run',
-            '--quiet',
-            '--collect',
-            '--unit=robonet-packages',
-            '--description=updates of packages',
-            `--setenv=${SILENT}`,
-            '--',
-            ...literalWords(work),
-          ]
-        : ['/bin/sh', '-c', 'setsid "$@" >/dev/null 2>&1 </dev/null &', 'sh', 'env', SILENT, ...work];
+        ? systemdRun({ name: 'robonet-packages', description: 'updates of packages', mode: 'detached', variables: SILENT, command: work })
+        : ['/bin/sh', '-c', 'setsid "$@" >/dev/null 2>&1 </dev/null &', 'sh', ...withVariables(SILENT), ...work];
       const { code, text } = await run(start, START_MS_MAX);
       if (code !== 0) throw new Fault('RN-ACT-003', lastLine(text));
       return follow();

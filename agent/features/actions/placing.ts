@@ -3,8 +3,8 @@
  * stay, and exchanges it in one step. Who owned the old one owns the new one. The folder may be anybody's, who exchanges names in it meanwhile: so the script stands in the folder, makes a
  * file that was not there, and touches nothing but that open file.
  */
+import { systemdRun } from '#agent/platform/sandbox/systemd-run.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { literalWords } from '#core/node/systemd-words.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { StagingArea } from '#agent/features/files/staging-area.ts';
 import { lastLine, type Machine, type Ran } from './machine.ts';
@@ -82,10 +82,7 @@ no "the upload is malformed"`;
 export function placeFile({ run, hasSystemd }: Machine, staging: StagingArea): Performer {
   const withRights = (words: readonly string[], timeoutMs: number): Promise<Ran> => {
     const command = ['/bin/sh', '-c', BUNDLE_MODE.test(words[1] ?? '') ? BUNDLE_SCRIPT : FILE_SCRIPT, 'sh', ...words];
-    return run(
-      hasSystemd ? ['systemd-run', '--quiet', '--pipe', '--wait', '--collect', '--description=roboNet file put', '--', ...literalWords(command)] : command,
-      timeoutMs,
-    );
+    return run(hasSystemd ? systemdRun({ description: 'roboNet file put', mode: 'attached', command }) : command, timeoutMs);
   };
   const faultOf = ([path = '', digest = '', mode = '']: readonly string[]): string | undefined =>
     !PATH.test(path) || path.split('/').some((name) => name === '.' || name === '..')

@@ -18,7 +18,7 @@ import type { Parts } from './runtime/supervisor.ts';
 export async function start(platform: Platform): Promise<Service<'plugins'>> {
   const { store, config, rpc, streams } = platform;
   const [records, cache] = [new Records(platform), new PackageCache(platform)];
-  const parts: Parts = { platform, records, cache, launcher: new Launcher(platform.directory) };
+  const parts: Parts = { platform, records, cache, launcher: new Launcher(platform) };
   const registry = new Registry(platform, records, cache);
   const local = new LocalPlugins(parts);
   const reports = new Reports(platform, records, local);

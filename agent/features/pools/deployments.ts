@@ -5,12 +5,11 @@ import { isAbsolute, join } from 'node:path';
 import type { Platform } from '#agent/platform/feature.ts';
 import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
 import { PATH } from '#agent/platform/sandbox/sandbox.ts';
+import { eligibility } from '#agent/platform/workloads/eligibility.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { missesOf } from '#mesh/routing/choose.ts';
-import { parseTerms } from '#mesh/routing/terms.ts';
 import { checkTemplate } from './arguments.ts';
 import type { Deployment } from './contract.ts';
 import { errors } from './errors.ts';
@@ -56,8 +55,10 @@ export class Deployments {
   }
 
   /** Why this node would not run a program as a worker, or null. */
-  async refusal(program: Program): Promise<string | null> {
-    return this.#localObstacle(program) ?? (await this.#platform.use('tasks')).sandbox().then(() => null, messageOf);
+  refusal({ name, path }: Program): string | null {
+    // A node without the program takes no jobs, instead of failing them.
+    const isInstalled = name.includes('/') ? !isAbsolute(name) || existsSync(name) : path.split(':').some((folder) => existsSync(join(folder, name)));
+    return this.#platform.workloads.refusal() ?? (isInstalled ? null : `it has no program '${name}'`);
   }
 
   /** Checks a deployment. Returns it with nodes named by identity, and the nodes that would run it now. */
@@ -79,18 +80,11 @@ export class Deployments {
     throw new Fault(errors['RN-POOL-005'], `no node can run the workers. ${told.join('; ')}`);
   }
 
-  /** A node without the program takes no jobs, instead of failing them. */
-  #localObstacle({ name, path }: Program): string | null {
-    if (!this.#platform.settings.tasks) return 'it does not run tasks for others (`tasks: false`)';
-    const isInstalled = name.includes('/') ? !isAbsolute(name) || existsSync(name) : path.split(':').some((folder) => existsSync(join(folder, name)));
-    return isInstalled ? null : `it has no program '${name}'`;
-  }
-
   #reconcile(): void {
     const { store, members, log } = this.#platform;
     const wanted = deploymentsIn(store)
       .local.list('')
-      .entries.filter(({ value }) => obstaclesOf(members.self(), value).length === 0 && this.#localObstacle(programOf(value)) === null);
+      .entries.filter(({ value }) => obstaclesOf(members.self(), value).length === 0 && this.refusal(programOf(value)) === null);
     for (const [pool, { revision, draining, stopping }] of this.#deployed) {
       if (wanted.some((entry) => entry.key === pool && entry.revision === revision)) continue;
       this.#deployed.delete(pool);
@@ -106,9 +100,9 @@ export class Deployments {
   }
 
   async #run(pool: string, deployment: Deployment, { draining, stopping }: Deployed): Promise<void> {
-    const { log, signal } = this.#platform;
+    const { log, signal, workloads } = this.#platform;
     const { command, jsonLines, concurrency = jsonLines ? 1 : Math.min(LIMITS.concurrencyMax, availableParallelism()) } = deployment;
-    const launch = launchInSandbox(await (await this.#platform.use('tasks')).sandbox(), deployment);
+    const launch = launchInSandbox(await workloads.launcher(), pool, deployment);
     const executor = jsonLines
       ? new LineExecutor(launch, command, {
           stray: (line) => log('debug', `the worker of pool ${pool} wrote a line that is not a valid reply: ${printable(line.slice(0, 200))}`),
@@ -118,7 +112,7 @@ export class Deployments {
     const worker = new Worker({ pool, label: '', concurrency, connect: this.#connect, executor });
     if (draining.signal.aborted) worker.drain();
     draining.signal.addEventListener('abort', () => worker.drain());
-    await worker.run(AbortSignal.any([signal, stopping.signal]));
+    await workloads.track({ kind: 'worker', name: pool }, worker.run(AbortSignal.any([signal, stopping.signal])));
   }
 }
 
@@ -127,8 +121,5 @@ function programOf({ command, env }: Deployment): Program {
 }
 
 function obstaclesOf(node: NodeView, { on, needs }: Deployment): readonly string[] {
-  if (on.length > 0 && !on.includes(node.aid)) return ['not named by --on'];
-  if (node.access?.rights.host === false) return ['it may not run work'];
-  const terms = parseTerms(needs);
-  return terms.kind === 'problem' ? [terms.problem] : missesOf({ ...factsOf(node), trusted: true }, terms.value);
+  return eligibility(node, { kind: 'worker', on, needs }).obstacles;
 }

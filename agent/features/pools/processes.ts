@@ -1,11 +1,11 @@
 /** Starts a worker's program, as the user's own process or in the agent's sandbox. */
-import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import type { Readable, Writable } from 'node:stream';
-import { signalGroup } from '#agent/platform/sandbox/become.ts';
+import { spawnConfined, type Spawned } from '#agent/platform/sandbox/execution.ts';
 import { SANDBOX_LIMITS } from '#agent/platform/sandbox/limits.ts';
-import type { Sandbox } from '#agent/platform/sandbox/sandbox.ts';
-import { withWatchdog } from '#agent/platform/watchdog.ts';
+import { inProcessGroup } from '#agent/platform/sandbox/process-group.ts';
+import type { Launch as LaunchWorkload } from '#agent/platform/workloads.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
 import type { Deployment } from './contract.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
 
@@ -32,65 +32,33 @@ export type Launch = (command: readonly string[], variables: Readonly<Record<str
 
 export function launchLocally(env: Readonly<Record<string, string | undefined>>, onStderr: (chunk: Buffer) => void): Launch {
   return (command, variables) => {
-    const child = spawn('/bin/sh', withWatchdog(command), { env: { ...env, ...variables }, detached: true, stdio: ['pipe', 'pipe', 'pipe', 'pipe'] });
+    const child = spawnConfined(inProcessGroup({ argv: command, cwd: '.', environment: { ...env, ...variables } }, SANDBOX_LIMITS.graceMs), true);
     child.stderr.on('data', onStderr);
-    child.on('exit', () => signalGroup(child.pid as number, 'SIGKILL'));
-    return observe(child, (pid) => {
-      signalGroup(pid, 'SIGTERM');
-      const killer = setTimeout(signalGroup, SANDBOX_LIMITS.graceMs, pid, 'SIGKILL');
-      child.on('exit', () => clearTimeout(killer));
-    });
+    return observe(child);
   };
 }
 
-export function launchInSandbox(sandbox: Sandbox, { env, files }: Deployment): Launch {
+export function launchInSandbox(launch: LaunchWorkload, pool: string, { env, files }: Deployment): Launch {
   const contents = files.map(({ base64 }) => Buffer.from(base64, 'base64'));
   const announced = files.map(({ name, isExecutable }, index) => ({ name, isExecutable, bytes: contents[index]?.length ?? 0 }));
   return (command, variables, timeoutMs) => {
-    const confined = sandbox({
-      id: randomBytes(8).toString('hex'),
-      command,
-      environment: { ...env, ...variables },
-      timeoutMs,
-      memoryBytes: null,
-      files: announced,
-    });
-    const [program = '', ...words] = confined.argv;
-    let child: ChildProcess;
-    try {
-      child = spawn(program, words, { cwd: confined.cwd, env: confined.environment, detached: true });
-    } catch (error) {
-      confined.cleanUp();
-      throw error;
-    }
-    if (child.pid !== undefined) confined.started?.(child.pid);
-    child.on(child.pid === undefined ? 'error' : 'exit', () => confined.cleanUp());
-    const started = observe(child, (pid) => confined.stop(pid));
+    const spec = { id: randomBytes(8).toString('hex'), command, environment: { ...env, ...variables }, timeoutMs, memoryBytes: null, files: announced };
+    const started = observe(launch({ ...spec, kind: 'worker', name: pool, hasInput: true }));
     for (const content of contents) started.stdin.write(content);
     return started;
   };
 }
 
-function observe(child: ChildProcess, stop: (pid: number) => void): Process {
-  const [stdin, stdout] = [child.stdin as Writable, child.stdout as Readable];
+function observe(child: Spawned): Process {
   let tail = Buffer.alloc(0);
-  child.stderr?.on('data', (chunk: Buffer) => (tail = Buffer.concat([tail, chunk]).subarray(-LIMITS.stderrCharactersMax)));
-  stdin.on('error', () => undefined); // its exit tells the rest
-  const exit = new Promise<Exit>((resolve) => {
-    child.on('error', (error) => resolve({ code: null, reason: `did not start: ${error.message}`, stderr: '' }));
-    child.on('close', (code, signal) => {
+  child.stderr.on('data', (chunk: Buffer) => (tail = Buffer.concat([tail, chunk]).subarray(-LIMITS.stderrCharactersMax)));
+  const exit = child.exited.then(
+    (code): Exit => {
       const stderr = tail.toString();
       const lastLine = stderr.trimEnd().split('\n').at(-1) ?? '';
-      const how = code === null ? `was killed by ${String(signal)}` : `exited with code ${String(code)}`;
-      resolve({ code, reason: lastLine === '' ? how : `${how}: ${lastLine}`, stderr });
-    });
-  });
-  return {
-    stdin,
-    stdout,
-    exit,
-    stop: () => {
-      if (child.pid !== undefined && child.exitCode === null && child.signalCode === null) stop(child.pid);
+      return { code, reason: lastLine === '' ? child.describeExit() : `${child.describeExit()}: ${lastLine}`, stderr };
     },
-  };
+    (error: unknown): Exit => ({ code: null, reason: `did not start: ${messageOf(error)}`, stderr: '' }),
+  );
+  return { stdin: child.stdin as Writable, stdout: child.stdout, exit, stop: () => child.stop() };
 }

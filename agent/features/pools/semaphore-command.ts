@@ -5,7 +5,7 @@ import { constants } from 'node:os';
 import { PassThrough } from 'node:stream';
 import { clientFor } from '#agent/cli/connection.ts';
 import { signalGroup } from '#agent/platform/sandbox/become.ts';
-import { withWatchdog } from '#agent/platform/watchdog.ts';
+import { withWatchdog } from '#agent/platform/sandbox/watchdog.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';

@@ -5,17 +5,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';
 import type { Secrets } from '#agent/features/secrets/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { confinementHere } from '#agent/platform/sandbox/this-machine.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { replaceFile } from '#core/node/disk.ts';
 import type { NodeReport } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import { isSelected } from './nodes.ts';
-import { ProcessSupervisor } from './process-supervisor.ts';
 import { assignment, type Assignment, type Records } from './records.ts';
 import { Replica } from './replica.ts';
-import type { CursorLine, Supervisor } from './supervisor.ts';
-import { systemdSupervisor } from './systemd-supervisor.ts';
+import { type CursorLine, type Supervisor, supervisorOf } from './supervisor.ts';
 
 const savedState = z.object({ mesh: z.string().nullable(), revision: z.int(), assignments: z.array(assignment) });
 
@@ -23,7 +20,6 @@ export class LocalReplicas {
   readonly #platform: Platform;
   readonly #records: Records;
   readonly #secrets: Secrets;
-  readonly #confinement = confinementHere();
   readonly #supervisor: Supervisor;
   readonly #replicas = new Map<string, Replica>();
   readonly #path: string;
@@ -32,15 +28,12 @@ export class LocalReplicas {
   #isReady = false;
 
   constructor(platform: Platform, records: Records, secrets: Secrets) {
-    const { directory, stateDirectory, runDirectory, log } = platform;
+    const { directory, log } = platform;
     this.#platform = platform;
     this.#records = records;
     this.#secrets = secrets;
     this.#path = join(directory, 'replicas.json');
-    this.#supervisor =
-      this.#confinement.kind === 'systemd'
-        ? systemdSupervisor(runDirectory, this.#confinement.hasMemoryController)
-        : new ProcessSupervisor(`${stateDirectory}-services`, runDirectory);
+    this.#supervisor = supervisorOf(platform.workloads);
     try {
       if (existsSync(this.#path)) this.#saved = savedState.parse(JSON.parse(readFileSync(this.#path, 'utf8')));
     } catch (error) {
@@ -82,12 +75,11 @@ export class LocalReplicas {
 
   async close(): Promise<void> {
     await Promise.all([...this.#replicas.values()].map(({ loop }) => loop.ended));
-    await this.#supervisor.close?.();
+    await this.#supervisor.close();
   }
 
   #refusal(): string | null {
-    if (this.#confinement.kind === 'none') return `it has no sandbox: ${this.#confinement.why}`;
-    return this.#platform.settings.tasks ? null : 'its setting `tasks` is false';
+    return this.#platform.workloads.refusal();
   }
 
   #add(first: Assignment): void {

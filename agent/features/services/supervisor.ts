@@ -1,25 +1,29 @@
-/** Keeps the processes of replicas running on this machine, and restarts one that exits. */
-import type { LogLine } from './contract.ts';
+/** Runs assigned replicas on `platform.workloads`. */
+import type { CommandResult, OutputLine, ProcessState as WorkloadState, ServiceWorkload, Workloads } from '#agent/platform/workloads.ts';
+import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import type { Assignment } from './records.ts';
 
-export interface ProcessState {
-  readonly version: string;
-  /** 0 between an exit and the restart. */
-  readonly pid: number;
-  readonly restarts: number;
-  /** How the last process ended, such as "exited with code 1". */
-  readonly exit: string;
+export type ProcessState = WorkloadState;
+export type CursorLine = OutputLine;
+type Secrets = Readonly<Record<string, string>>;
+
+export interface Supervisor extends Omit<Workloads['services'], 'exec' | 'start'> {
+  start(assignment: Assignment, secrets: Secrets): Promise<void>;
+  exec(assignment: Assignment, secrets: Secrets, command: readonly string[], timeoutMs: number): Promise<CommandResult>;
 }
 
-export interface Supervisor {
-  start(assignment: Assignment, secrets: Readonly<Record<string, string>>): Promise<void> | void;
-  /** Undefined if the service is not supervised here. */
-  inspect(name: string): Promise<ProcessState | undefined> | ProcessState | undefined;
-  /** Resolves when its processes are gone. */
-  stop(name: string): Promise<void>;
-  logs(name: string, lines: number, after: string | undefined): Promise<readonly CursorLine[]> | readonly CursorLine[];
-  /** Called when the agent stops. */
-  close?(): Promise<void>;
+export function supervisorOf({ services }: Workloads): Supervisor {
+  return {
+    ...services,
+    start: (assignment, secrets) => services.start(workloadOf(assignment, secrets)),
+    exec: (assignment, secrets, command, timeoutMs) => services.exec(workloadOf(assignment, secrets), command, timeoutMs),
+  };
 }
 
-export type CursorLine = LogLine & { readonly cursor: string };
+function workloadOf(
+  { name, version, spec }: Assignment & { readonly spec: { readonly stopTimeoutMs?: number | undefined } },
+  secrets: Secrets,
+): ServiceWorkload {
+  const { command, env: environment, grant, memoryBytes = null, stopTimeoutMs = LIMITS.stopGraceMs } = spec;
+  return { name, version, command, environment, secrets, grant, memoryBytes, stopTimeoutMs, restartMs: LIMITS.restartMs, processesMax: LIMITS.processesMax };
+}

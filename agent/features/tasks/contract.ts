@@ -1,7 +1,6 @@
 /** What the tasks feature offers to clients and other features. */
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
-import type { Sandbox } from '#agent/platform/sandbox/sandbox.ts';
 import { nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { PRIORITIES } from '#mesh/queue/job.ts';
 import type { DrainStage, Ordered } from '#mesh/node/state/views.ts';
@@ -34,8 +33,6 @@ export interface TasksInterface {
   provideSkills(provider: SkillProvider): void;
   /** Runs a command for another mesh to completion. */
   runForSite(request: SiteRequest): Promise<SiteOutcome | 'failed' | 'unknown-outcome'>;
-  /** The sandbox that tasks run in. There must be only one, because it hands out user ids. */
-  sandbox(): Promise<Sandbox>;
 }
 
 export const grantList = z.object({ grants: z.array(skillGrant.extend({ node: z.string() })), unreached: z.array(z.string()) });

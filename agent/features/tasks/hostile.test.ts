@@ -15,6 +15,7 @@ import { Runner } from './runner.ts';
 import { ResultStore } from './result-store.ts';
 import { type Party, Task, type TaskOrder, type TaskView } from './task.ts';
 import { Tasks } from './tasks.ts';
+import { spawnConfined } from '#agent/platform/sandbox/execution.ts';
 import type { Sandbox } from '#agent/platform/sandbox/sandbox.ts';
 
 type Reading = RequestOf<'task.read?'>;
@@ -38,6 +39,7 @@ const view: TaskView = {
 };
 const order: TaskOrder = { id, command: ['echo', 'honest'], environment: {}, timeoutMs: 10_000, memoryBytes: null, input: false, attempt: 1 };
 const bare: Sandbox = ({ command }) => ({ argv: command, cwd: '/', environment: {}, stop: () => undefined, cleanUp: () => undefined });
+const launcherOf = (sandbox) => async () => (spec) => spawnConfined(sandbox(spec), spec.hasInput);
 
 let folder = '';
 let results: ResultStore;
@@ -67,7 +69,7 @@ const withdraw = (): boolean => false;
 const isDraining = withdraw;
 const recall = (): Promise<readonly Party[]> => Promise.resolve([]);
 const serverOf = (peers: Peers): TaskServer =>
-  new TaskServer({ peers, results, runner: new Runner(() => Promise.resolve(bare)), isOpen: true, withdraw, recall, isDraining });
+  new TaskServer({ peers, results, runner: new Runner(launcherOf(bare)), isOpen: true, withdraw, recall, isDraining });
 const textOf = async (number: string): Promise<string | undefined> => {
   const task = await results.get(number);
   return task === undefined ? undefined : Buffer.from(task.transcript.read(0, 100)).toString();
@@ -137,7 +139,7 @@ it('a command that the system does not take leaves nothing in its sandbox', asyn
   const server = new TaskServer({
     peers: lying(() => ({ task: null, output: new Uint8Array(0) })),
     results,
-    runner: new Runner(() => Promise.resolve(counting)),
+    runner: new Runner(launcherOf(counting)),
     isOpen: true,
     withdraw,
     isDraining,
@@ -169,7 +171,7 @@ it('who is trusted with work is believed before others that claim to have a resu
     mesh,
     streams: NO_STREAMS,
     folder,
-    sandbox: () => Promise.resolve(bare),
+    launcher: launcherOf(bare),
     isOpen: true,
     isDraining,
     runningPerOwnerMax: 8,

@@ -1,5 +1,6 @@
 /** Where a command goes: the nodes of a status as the routing engine sees them, then the best of them asked how busy they are. */
-import { factsOf, findMember, membersOf, nobodyFits, termsOf } from '#agent/platform/peers/selection.ts';
+import { findMember, membersOf, nobodyFits, termsOf } from '#agent/platform/peers/selection.ts';
+import { factsFor } from '#agent/platform/workloads/eligibility.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type Choice, choose, chooseSet, DECIDED_BY_PREFERENCE, missesOf, type Request } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
@@ -7,6 +8,8 @@ import type { Term } from '#mesh/routing/terms.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { atLeastOne, type Share } from './waves.ts';
+
+const taskFacts = (node: NodeView): NodeFacts => factsFor(node, 'task');
 
 /** Which nodes may run a task, and which are preferred. */
 export interface PlacementConstraints {
@@ -48,7 +51,7 @@ export type AskBusy = (node: NodeFacts, withinMs?: number) => Promise<number | n
 /** The nodes that could take a command, busy or not, or a fault that says what each lacks. `seed` tells requests apart. */
 export function fitting(status: StatusView, constraints: PlacementConstraints, seed: string): Choice {
   const members = membersOf(status);
-  const nodes = members.map(factsOf);
+  const nodes = members.map(taskFacts);
   const request = requestOf(constraints, members, seed);
   if (constraints.on !== null) return chosenByPerson(members, constraints.on, request);
   const choice = choose(nodes, request);
@@ -75,7 +78,7 @@ export async function place(status: StatusView, constraints: PlacementConstraint
 
 /** As many as were wished for, or a fault. All that fit are asked how busy they are: the best of each place may be anywhere in the ranking. */
 export async function placeSet(status: StatusView, { command, size, spread, ...constraints }: SetConstraints, askBusy: AskBusy): Promise<Choice> {
-  const nodes = membersOf(status).map(factsOf);
+  const nodes = membersOf(status).map(taskFacts);
   const request = requestOf(constraints, membersOf(status), command.join('\0'));
   if (size.count === 0) throw new Fault('RN-TASK-003', 'the number of nodes must be at least 1');
   if (spread !== null && !nodes.some(({ skills }) => skills.some((skill) => skill.startsWith(`${spread}=`))))
@@ -99,7 +102,7 @@ export async function placeSet(status: StatusView, { command, size, spread, ...c
 }
 
 function requestOf({ needs, prefers, holders }: Omit<PlacementConstraints, 'on'>, members: readonly NodeView[], seed: string): Request {
-  const nodes = members.map(factsOf);
+  const nodes = members.map(taskFacts);
   const request = { needs: termsOf(needs, nodes), preferences: termsOf(prefers, nodes), seed };
   if (holders === undefined) return request;
   const oneOf = (aids: readonly string[], miss: string): Term => ({ text: 'store', what: 'store', miss: ({ aid }) => (aids.includes(aid) ? null : miss) });
@@ -114,7 +117,7 @@ function requestOf({ needs, prefers, holders }: Omit<PlacementConstraints, 'on'>
 /** Who names a node has decided: neither trust nor load is asked about, needs are. */
 function chosenByPerson(members: readonly NodeView[], on: string, request: Request): Choice {
   const member = findMember(members, on);
-  const node = factsOf(member);
+  const node = taskFacts(member);
   if (member.access?.suspended === 'quarantine' && member.link === 'failing')
     throw new Fault('RN-TASK-001', `${node.name} cannot run it: Sentinel has restricted it, and it is not connected`, {
       next: `Run \`robonet sentinel explain ${node.name}\`.`,

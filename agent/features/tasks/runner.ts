@@ -1,10 +1,12 @@
 /** Runs commands in the sandbox of this machine, as many at one time as it can bear; everything that a command started ends with it. */
 import { availableParallelism, loadavg } from 'node:os';
 import type { Readable } from 'node:stream';
+import type { Execution } from '#agent/platform/sandbox/execution.ts';
+import type { Launch } from '#agent/platform/workloads.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { type Execution, type SkillProvider, spawnConfined, type StoreAttacher, usesStore } from './execution.ts';
+import { type SkillProvider, type StoreAttacher, usesStore } from './execution.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { LiveOutput } from './live-output.ts';
 import type { Access } from './grants.ts';
@@ -12,7 +14,6 @@ import { withOutputs } from './result-files.ts';
 import { secretMask } from './secret-mask.ts';
 import { commandFor, type Skills } from './skills.ts';
 import { interrupted, type Task, type TaskEnd, type TaskOrder } from './task.ts';
-import type { Sandbox } from '#agent/platform/sandbox/sandbox.ts';
 
 interface Running {
   readonly child: Execution;
@@ -25,20 +26,19 @@ interface Running {
 }
 
 export class Runner {
-  readonly #findSandbox: () => Promise<Sandbox>;
+  readonly #launcher: () => Promise<Launch>;
   readonly #skills: Skills;
   readonly #provided: SkillProvider;
   readonly #attachStore: StoreAttacher | undefined;
-  #sandbox: Promise<Sandbox> | null = null;
   readonly #running = new Map<string, Running>();
   readonly slots = Math.max(2, LIMITS.tasksPerCore * availableParallelism());
 
   /** The sandbox is looked for when it is first needed; its fault is the answer to whoever asked. */
-  constructor(findSandbox: () => Promise<Sandbox>, skills: Skills = {}, provided: SkillProvider = () => undefined, attachStore?: StoreAttacher) {
+  constructor(launcher: () => Promise<Launch>, skills: Skills = {}, provided: SkillProvider = () => undefined, attachStore?: StoreAttacher) {
     this.#attachStore = attachStore;
     this.#provided = provided;
     this.#skills = skills;
-    this.#findSandbox = findSandbox;
+    this.#launcher = launcher;
   }
 
   get runningCount(): number {
@@ -50,20 +50,9 @@ export class Runner {
     return busyPercentOf(loadavg()[0] ?? 0, availableParallelism(), this.#running.size >= this.slots);
   }
 
-  /** The sandbox stands, and nothing runs any more that an agent before this one has left behind. */
-  async ready(): Promise<Sandbox> {
-    this.#sandbox ??= this.#findSandbox();
-    try {
-      return await this.#sandbox;
-    } catch (error) {
-      this.#sandbox = null; // what is missing may have been installed by the next time
-      throw error;
-    }
-  }
-
   /** Start it; a fault means that nothing has run. */
   async start(order: TaskOrder & Access, task: Task): Promise<void> {
-    const sandbox = await this.ready();
+    const launch = await this.#launcher();
     const store = usesStore(order) ? await this.#attachStore?.(order) : undefined;
     const given = { ...order, ...store?.order };
     if (this.#running.has(order.id)) throw new Fault('RN-TASK-003', `task ${order.id} is already running on this node`);
@@ -73,7 +62,8 @@ export class Runner {
       provided.stop();
       throw new Fault('RN-TASK-003', "a plugin's skill has no working directory for --from-store or --to-store");
     }
-    const started = provided ?? spawnConfined(sandbox({ ...given, command: withOutputs(order, commandFor(order, this.#skills)) }), given.input);
+    const started =
+      provided ?? launch({ ...given, kind: 'task', name: order.id, command: withOutputs(order, commandFor(order, this.#skills)), hasInput: given.input });
     const child = store?.connect(started) ?? started;
     const secrets = Object.values(order.secrets ?? {});
     const masked = (pipe: Readable): Readable => (secrets.length === 0 ? pipe : pipe.pipe(secretMask(secrets)));

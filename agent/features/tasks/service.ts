@@ -22,13 +22,13 @@ export function start(platform: Platform): Service<'tasks'> {
   let grants: Promise<Grants> | undefined;
   const loadGrants = (): Promise<Grants> => (grants ??= import('./grants.ts').then((module) => new module.Grants(platform)));
   const open = async (): Promise<Tasks> => {
-    const [module, { openSandbox }] = await Promise.all([import('./tasks.ts'), import('#agent/platform/sandbox/this-machine.ts')]);
+    const module = await import('./tasks.ts');
     return new module.Tasks({
       mesh: node,
       streams,
       spans: platform.spans,
       folder,
-      sandbox: openSandbox,
+      launcher: () => platform.workloads.launcher(),
       accessFor: async (order, from) => (await loadGrants()).accessFor(order, from),
       skills: settings.skills,
       providedSkills: (order) => providedSkills?.(order),
@@ -104,7 +104,6 @@ export function start(platform: Platform): Service<'tasks'> {
     wire: { ...drains.wire, ...wireHandlers(METHODS, async (method, body, from) => (await load()).server.answer(method, body, from)) },
     provides: {
       provideSkills: (provider) => void (providedSkills = provider),
-      sandbox: async () => (await load()).runner.ready(),
       runForSite: async (request) => (await import('./site-command.ts')).runForSite(await load(), request),
     },
     metrics: () => [{ name: 'robonet_tasks_running', help: 'Tasks that run on this node.', type: 'gauge', value: opened?.runner.runningCount ?? 0 }],

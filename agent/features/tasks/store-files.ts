@@ -8,7 +8,8 @@ import { validate } from '#agent/platform/validate.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import type { Execution, StoreAttachment } from './execution.ts';
+import type { Execution } from '#agent/platform/sandbox/execution.ts';
+import type { StoreAttachment } from './execution.ts';
 import { type ResultFile, ResultFiles, type ResultSink } from './result-files.ts';
 import type { TaskOrder } from './task.ts';
 

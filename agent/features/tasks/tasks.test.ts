@@ -14,6 +14,7 @@ import { runForSite } from './site-command.ts';
 import { type RunRequest, Tasks } from './tasks.ts';
 import { isOver } from './task.ts';
 import { type Stream, TranscriptReader } from './transcript.ts';
+import { spawnConfined } from '#agent/platform/sandbox/execution.ts';
 import type { Sandbox } from '#agent/platform/sandbox/sandbox.ts';
 
 const bare: Sandbox = ({ command, environment }) => ({
@@ -131,7 +132,7 @@ function open(name: Name, isOpen = true): void {
       mesh: meshOf(name),
       streams: streamsOf(name),
       folder: join(folder, name),
-      sandbox: () => Promise.resolve(bare),
+      launcher: async () => (spec) => spawnConfined(bare(spec), spec.hasInput),
       skills: { greet: ['echo', `${name} greets`] },
       isOpen,
       isDraining: () => draining.has(name),

@@ -29,14 +29,14 @@ import { Runner } from './runner.ts';
 import { ResultStore } from './result-store.ts';
 import type { Skills } from './skills.ts';
 import { type Cancelled, copyOf, interrupted, isInterrupted, newTask, type Party, type Task, type TaskOrder, type TaskView } from './task.ts';
-import type { Sandbox } from '#agent/platform/sandbox/sandbox.ts';
+import type { Launch } from '#agent/platform/workloads.ts';
 
 export interface TasksOptions {
   readonly mesh: TaskMesh;
   readonly streams: StreamClient;
   readonly spans?: Spans;
   readonly folder: string;
-  readonly sandbox: () => Promise<Sandbox>;
+  readonly launcher: () => Promise<Launch>;
   readonly skills?: Skills;
   readonly providedSkills?: SkillProvider;
   readonly attachStore?: StoreAttacher;
@@ -97,9 +97,9 @@ export class Tasks {
   readonly #unconfirmed = new WeakSet<Task>();
 
   constructor(options: TasksOptions) {
-    const { accessFor, mesh, streams, spans, folder, sandbox, skills, isDraining, log } = options;
+    const { accessFor, mesh, streams, spans, folder, launcher, skills, isDraining, log } = options;
     this.#peers = new Peers(mesh, streams);
-    this.runner = new Runner(sandbox, skills, options.providedSkills, options.attachStore);
+    this.runner = new Runner(launcher, skills, options.providedSkills, options.attachStore);
     this.#results = new ResultStore(folder, log, (task) => spans && traceTask(spans, task, this.#peers.self.aid));
     this.#log = log;
     this.#options = options;
@@ -243,7 +243,7 @@ export class Tasks {
 
   /** End what an agent before this one has left behind. */
   async tidyUp(): Promise<void> {
-    await this.runner.ready();
+    await this.#options.launcher();
   }
 
   async close(): Promise<void> {

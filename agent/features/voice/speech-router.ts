@@ -57,13 +57,13 @@ export class SpeechRouter {
     yield yield* this.#run(
       this.#platform.config.read(meshSettings).sttServer,
       async (server) => ({ text: await transcribe(server, samples, language, signal), confidence: 1, prefixConfidence: 1 }),
-      hasPocketsphinx() ? () => recognize(samples, grammar, language, signal) : undefined,
+      hasPocketsphinx() ? () => this.#track('speech recognition', recognize(samples, grammar, language, signal)) : undefined,
     );
   }
 
   async *serveSynthesis(speech: Speech, signal: AbortSignal): AsyncGenerator<Uint8Array | null> {
     const { ttsServer, language } = this.#platform.config.read(meshSettings);
-    const builtIn = hasProgram('espeak-ng') ? () => synthesize(speech, signal) : undefined;
+    const builtIn = hasProgram('espeak-ng') ? () => this.#track('speech synthesis', synthesize(speech, signal)) : undefined;
     // A Wyoming server has one default voice and no speech rate.
     const needsBuiltIn = builtIn !== undefined && (speech.rate !== 100 || speech.language !== language);
     const bytes = toBytes(yield* this.#run(needsBuiltIn ? undefined : ttsServer, (server) => synthesizeRemotely(server, speech.text, signal), builtIn));
@@ -75,6 +75,10 @@ export class SpeechRouter {
     return [...this.#serverFaults]
       .filter(([server]) => server === sttServer || server === ttsServer)
       .map(([, { message, next }]) => ({ code: 'VOICE_SERVER_FAILED', severity: 'warning', text: message, next }));
+  }
+
+  #track<Result>(name: string, work: Promise<Result>): Promise<Result> {
+    return this.#platform.workloads.track({ kind: 'voice', name }, work);
   }
 
   async #route<Result>(skill: Skill, signal: AbortSignal, use: (node: { aid: string; name: string; self: boolean }) => Promise<Result>): Promise<Result> {

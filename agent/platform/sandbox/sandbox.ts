@@ -24,7 +24,9 @@ export interface SandboxCommand {
 export interface Confined {
   readonly argv: readonly string[];
   readonly cwd: string;
-  readonly environment: Readonly<Record<string, string>>;
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  /** Its process group is killed when the process that started it ends. */
+  readonly diesWithParent?: boolean;
   /** Call with the id of the process that was started. */
   started?(group: number): void;
   /** Ask everything that it has started to end, and end it a moment later; `group` is the process that was started, and leads a group. */
@@ -68,7 +70,7 @@ export function grantWords({ devices = [], write = [], workdir }: Grant = {}): r
 }
 
 /** The words with which a command begins, behind whatever takes its rights away. */
-export function wordsOf({ command, files = [], grant }: SandboxCommand): readonly string[] {
+export function wordsOf({ command, files = [], grant }: Pick<SandboxCommand, 'command' | 'files' | 'grant'>): readonly string[] {
   if (files.length === 0) return [...SHELL, ...grantWords(grant), ...command];
   const announced = files.flatMap(({ name, bytes, isExecutable }) => [String(bytes), name, isExecutable ? '700' : '600']);
   return [...SHELL, ...grantWords(grant), '/bin/sh', '-c', TAKE_FILES, 'sh', ...announced, '--', ...command];

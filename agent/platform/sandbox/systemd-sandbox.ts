@@ -6,14 +6,13 @@ import { createHash } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { RUN_DIRECTORY } from '#agent/platform/paths.ts';
-import { literalWords } from '#core/node/systemd-words.ts';
 import { SECOND } from '#core/time/time.ts';
 import { SANDBOX_LIMITS as LIMITS } from './limits.ts';
-import { carryOut, type Confined, PATH, type Sandbox, wordsOf, type SandboxCommand } from './sandbox.ts';
+import { type Confined, PATH, type Sandbox, wordsOf, type SandboxCommand } from './sandbox.ts';
 import { refusalOf } from './group-places.ts';
-import { unitOptions, writePasswd } from './systemd-unit.ts';
+import { killLeftovers, systemdRun, type TransientUnit, unitKiller } from './systemd-run.ts';
+import { sandboxedUnit, writePasswd } from './systemd-unit.ts';
 
-const RETRY_MS = 200;
 /** Private to each unit, and removed with it. */
 const HOME = '/tmp';
 const PASSWD_FILE = join(RUN_DIRECTORY, 'task-passwd');
@@ -22,9 +21,7 @@ const PROPERTIES = [`TasksMax=${String(LIMITS.processesMax)}`, 'CPUWeight=20', '
 
 /** Ready when nothing runs any more that an agent before this one has left behind. */
 export async function openSystemdSandbox(hasMemoryController: boolean): Promise<Sandbox> {
-  await new Promise<void>((resolve) => {
-    carryOut(['systemctl', 'stop', 'robonet-task-*.service'], resolve);
-  });
+  await killLeftovers('robonet-task-*.service');
   // Commands run without it, too.
   refusalOf(() => writePasswd(PASSWD_FILE, HOME));
   return (order) => systemdSandbox(order, hasMemoryController);
@@ -34,26 +31,25 @@ export async function openSystemdSandbox(hasMemoryController: boolean): Promise<
 export function systemdSandbox(order: SandboxCommand, hasMemoryController: boolean = true): Confined {
   // Whoever knows the number of a task may read it, and the names of units are no secret.
   const unit = `robonet-task-${createHash('sha256').update(order.id).digest('hex').slice(0, 16)}.service`;
-  const service = ['--quiet', '--pipe', '--wait', '--collect', '--service-type=exec', `--unit=${unit}`, '--description=a command of the mesh'];
   // Should the agent be killed, systemd still knows when to end it.
   const secondsMax = Math.ceil((order.timeoutMs + LIMITS.graceMs) / SECOND) + 5;
   const properties = [...PROPERTIES, `RuntimeMaxSec=${String(secondsMax)}`];
   const secretsFile = join(RUN_DIRECTORY, `${unit}.env`);
-  const options = unitOptions({ ...order, home: HOME, passwdFile: PASSWD_FILE, secretsFile, hasMemoryController, properties });
-  const words = literalWords(wordsOf(order));
+  const confined = sandboxedUnit({ ...order, home: HOME, passwdFile: PASSWD_FILE, secretsFile, hasMemoryController, properties });
+  return attachedUnit({ ...confined, name: unit, description: 'a command of the mesh', command: wordsOf(order) }, order.secrets && secretsFile);
+}
+
+/** The command must begin with the shell of `wordsOf`: when that exits, systemd stops the other processes. */
+export function attachedUnit(unit: Omit<TransientUnit, 'mode'> & { readonly name: string }, secretsFile: string | undefined): Confined {
   let hasEnded = false;
-  // Asked again until it is gone: a service that is only about to begin cannot be stopped yet.
-  const stop = (): void => {
-    if (!hasEnded) carryOut(['systemctl', 'stop', unit], () => setTimeout(stop, RETRY_MS));
-  };
   return {
-    argv: ['systemd-run', ...service, ...options, '--', ...words],
+    argv: systemdRun({ ...unit, mode: 'attached' }),
     cwd: '/',
     environment: { PATH, LANG: 'C.UTF-8' },
-    stop,
+    stop: unitKiller(unit.name, 'main', LIMITS.graceMs, () => hasEnded),
     cleanUp: () => {
       hasEnded = true; // the control group went with the service, and all that was in it
-      if (order.secrets !== undefined) rmSync(secretsFile, { force: true });
+      if (secretsFile !== undefined) rmSync(secretsFile, { force: true });
     },
   };
 }

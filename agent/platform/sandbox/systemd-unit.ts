@@ -2,9 +2,12 @@
 import { chmodSync, renameSync, writeFileSync } from 'node:fs';
 import { deviceNodes, DYNAMIC_UIDS, findAccount, grantedGroups, loginVariables, passwdWith, SANDBOX_USER } from './accounts.ts';
 import { memoryOf, type SandboxCommand } from './sandbox.ts';
+import type { TransientUnit } from './systemd-run.ts';
 
 export const ISOLATION = [
   'DynamicUser=yes',
+  // From systemd 257 on, the default is a tmpfs that counts against the memory limit.
+  'PrivateTmp=yes',
   'PrivateDevices=yes',
   // systemd tells everybody on the bus what runs, with its words and variables.
   'InaccessiblePaths=-/run/dbus',
@@ -33,8 +36,8 @@ interface Unit extends Pick<SandboxCommand, 'environment' | 'grant' | 'memoryByt
   readonly properties: readonly string[];
 }
 
-/** Options for systemd-run. A granted account keeps the resource limits, but is not isolated. */
-export function unitOptions(unit: Unit): readonly string[] {
+/** A granted account keeps the resource limits, but is not isolated. */
+export function sandboxedUnit(unit: Unit): Pick<TransientUnit, 'properties' | 'variables'> {
   const { grant = {}, secrets = {}, home } = unit;
   const account = grant.user === undefined ? undefined : findAccount(grant.user);
   const properties = [
@@ -53,8 +56,7 @@ export function unitOptions(unit: Unit): readonly string[] {
     writeFileSync(unit.secretsFile, lines.join(''), { mode: 0o600 });
     properties.push(`EnvironmentFile=${unit.secretsFile}`);
   }
-  const variables = Object.entries({ ...loginVariables(account ?? { name: SANDBOX_USER, home }), ...unit.environment });
-  return [...properties.map((property) => `--property=${property}`), ...variables.map(([name, value]) => `--setenv=${name}=${value}`)];
+  return { properties, variables: { ...loginVariables(account ?? { name: SANDBOX_USER, home }), ...unit.environment } };
 }
 
 function isolation({ grant = {}, passwdFile }: Unit): readonly string[] {

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
 import { type GroupPlace, groupPlaces } from './group-places.ts';
 import { PATH, type Sandbox } from './sandbox.ts';
+import { SYSTEMD_VERSION_MIN, systemdVersion } from './systemd-run.ts';
 
 const CAP_SETUID = 1n << 7n;
 
@@ -12,24 +13,31 @@ let ownUserSandbox: Promise<Sandbox> | undefined;
 
 /** What commands can be confined with here. */
 export type Confinement =
-  | { readonly kind: 'systemd'; readonly hasMemoryController: boolean }
+  | { readonly kind: 'systemd'; readonly version: number; readonly hasMemoryController: boolean }
   | { readonly kind: 'own-user'; readonly places: readonly GroupPlace[] }
-  | { readonly kind: 'none'; readonly why: string };
+  | { readonly kind: 'none'; readonly why: string; readonly next?: string };
 
 /** Looks, and leaves everything as it is. */
 export function confinementHere(): Confinement {
-  if (existsSync('/run/systemd/system') && existsSync('/run/dbus/system_bus_socket'))
-    return { kind: 'systemd', hasMemoryController: systemdHasController('memory') };
+  const version = existsSync('/run/systemd/system') ? systemdVersion() : undefined;
+  const hasBus = existsSync('/run/dbus/system_bus_socket');
+  if (version !== undefined && version >= SYSTEMD_VERSION_MIN && hasBus)
+    return { kind: 'systemd', version, hasMemoryController: systemdHasController('memory') };
   const missing = ['setpriv', 'prlimit'].filter((program) => !hasProgram(program));
   if (mayBecomeOthers() && missing.length === 0) return { kind: 'own-user', places: groupPlaces() };
+  if (version !== undefined && version < SYSTEMD_VERSION_MIN)
+    return { kind: 'none', why: `systemd ${String(version)} is too old`, next: `Upgrade to systemd ${String(SYSTEMD_VERSION_MIN)} or later, as in Debian 10.` };
+  if (version !== undefined)
+    return { kind: 'none', why: 'systemd runs without D-Bus', next: 'Run `apt install dbus` and `systemctl start dbus` on that node.' };
   const why = missing.length === 0 ? 'the agent is not root' : `${missing.join(' and ')} of util-linux ${missing.length === 1 ? 'is' : 'are'} missing`;
-  return { kind: 'none', why: `there is no systemd with D-Bus, and ${why}` };
+  return { kind: 'none', why: `there is no systemd, and ${why}` };
 }
 
 /** The sandbox of this machine; a fault where there is none. */
 export async function openSandbox(): Promise<Sandbox> {
   const here = confinementHere();
-  if (here.kind === 'none') throw new Fault('RN-TASK-004', `this node cannot sandbox commands: ${here.why}`);
+  if (here.kind === 'none')
+    throw new Fault('RN-TASK-004', `this node cannot sandbox commands: ${here.why}`, here.next === undefined ? {} : { next: here.next });
   if (here.kind === 'systemd') return (await import('./systemd-sandbox.ts')).openSystemdSandbox(here.hasMemoryController);
   return (ownUserSandbox ??= openOwnUserSandbox(here.places));
 }

@@ -1,9 +1,11 @@
 /** Starts plugin code in the strict sandbox, with the limits of its tier. */
 import { chmodSync, mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { type Execution, spawnConfined } from '#agent/features/tasks/execution.ts';
-import { type Mechanism, openStrictSandbox, strictMechanism } from '#agent/platform/sandbox/strict/mechanism.ts';
-import type { Mount, StrictSandbox } from '#agent/platform/sandbox/strict/strict-sandbox.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { Execution } from '#agent/platform/sandbox/execution.ts';
+import { type Mechanism, strictMechanism } from '#agent/platform/sandbox/strict/mechanism.ts';
+import type { Mount } from '#agent/platform/sandbox/strict/strict-sandbox.ts';
+import type { StrictLaunch, Workloads } from '#agent/platform/workloads.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { errors } from '../model/errors.ts';
@@ -37,9 +39,11 @@ export interface Prepared {
 
 export class Launcher {
   readonly #folder: string;
-  #sandbox: Promise<StrictSandbox> | undefined;
+  readonly #workloads: Workloads;
+  #launch: Promise<StrictLaunch> | undefined;
 
-  constructor(directory: string) {
+  constructor({ directory, workloads }: Platform) {
+    this.#workloads = workloads;
     this.#folder = join(directory, 'running');
     rmSync(this.#folder, { recursive: true, force: true });
   }
@@ -55,22 +59,31 @@ export class Launcher {
   async prepare(workload: Workload): Promise<Prepared> {
     const { name, tier, permissions, stateFolder } = workload;
     const mechanism = this.check();
-    const sandbox = await (this.#sandbox ??= openStrictSandbox(mechanism, this.#folder)).catch((error: unknown) => {
-      this.#sandbox = undefined;
+    const launch = await (this.#launch ??= this.#workloads.strictLauncher(this.#folder)).catch((error: unknown) => {
+      this.#launch = undefined;
       throw error;
     });
     const folder = this.#copy(workload);
     const limits = TIERS[tier];
     const mounts: Mount[] = [{ from: folder, to: '/plugin' }, ...(stateFolder === undefined ? [] : [{ from: stateFolder, to: '/state', isWritable: true }])];
-    const common = { ...limits, ...permissions, owner: name, workdir: '/plugin', mayWriteDevices: tier === 1, fileBytes: LIMITS.stateBytesMax };
+    const common = {
+      ...limits,
+      ...permissions,
+      kind: 'plugin' as const,
+      name,
+      owner: name,
+      workdir: '/plugin',
+      mayWriteDevices: tier === 1,
+      fileBytes: LIMITS.stateBytesMax,
+    };
     return {
       tier,
-      execute: (file, args) => spawnConfined(sandbox({ ...common, mounts, limitsOwnData: false, command: [...WITH_UMASK, `/plugin/${file}`, ...args] }), true),
+      execute: (file, args) => launch({ ...common, mounts, limitsOwnData: false, command: [...WITH_UMASK, `/plugin/${file}`, ...args] }),
       startHost: () => {
         const memoryBytes = limits.memoryBytes + (buildIdentity.packaged ? 0 : FROM_SOURCE.memoryBytes);
         const dataBytes = String(mechanism.hasMemoryController ? 0 : memoryBytes);
         const host = hostProgram([tier === 1 ? 'node' : 'quickjs', dataBytes, ...permissions.read, ...permissions.devices]);
-        const confined = sandbox({
+        const started = launch({
           ...common,
           command: [...WITH_UMASK, ...host.command],
           mounts: [...mounts, ...host.mounts],
@@ -81,7 +94,7 @@ export class Launcher {
           // The plugin has had its grace period by the time the host is stopped.
           graceMs: 0,
         });
-        return { ...spawnConfined(confined, true), limitCpu: () => confined.limitCpu(limits.cpuPercent) };
+        return { ...started, limitCpu: () => started.limitCpu(limits.cpuPercent) };
       },
       dispose: () => rmSync(folder, { recursive: true, force: true }),
     };

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Row } from '#agent/features/queries/declarations/question.ts';
-import type { Execution } from '#agent/features/tasks/execution.ts';
+import type { Execution } from '#agent/platform/sandbox/execution.ts';
 import type { TaskOrder } from '#agent/features/tasks/task.ts';
 import { refusalOf } from '#agent/platform/sandbox/group-places.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

@@ -1,7 +1,7 @@
 /** What the two kinds of plugin, JavaScript and executable, have in common. */
 import { PassThrough, type Readable, type Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
-import type { Execution } from '#agent/features/tasks/execution.ts';
+import type { Execution } from '#agent/platform/sandbox/execution.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatBytes } from '#core/terminal/size.ts';

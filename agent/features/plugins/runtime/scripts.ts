@@ -1,5 +1,5 @@
 /** Tier 4: raw scripts, each allowed for one run. */
-import type { Execution } from '#agent/features/tasks/execution.ts';
+import type { Execution } from '#agent/platform/sandbox/execution.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';

@@ -1,5 +1,6 @@
 /** What `doctor` says of the wall that commands run behind here. Pure. */
 import type { Finding } from '#agent/features/status/doctor/report.ts';
+import { PROTECT_PROC_VERSION } from '#agent/platform/sandbox/systemd-run.ts';
 import type { Confinement } from '#agent/platform/sandbox/this-machine.ts';
 
 export function commandsFinding(here: Confinement): Finding {
@@ -14,9 +15,17 @@ export function commandsFinding(here: Confinement): Finding {
     const next = 'Add cgroup_enable=memory to the kernel command line (on a Raspberry Pi: /boot/firmware/cmdline.txt) and reboot.';
     return { ...finding('the memory controller is unavailable: memory limits apply to each process, not to a whole task', next), level: 'warning' };
   }
+  if (here.kind === 'systemd' && here.version < PROTECT_PROC_VERSION)
+    return finding(
+      `each task runs as its own user in its own control group, but with systemd ${String(here.version)} it can see the command lines of other processes`,
+      `Upgrade to systemd ${String(PROTECT_PROC_VERSION)} or later, as in Debian 11.`,
+    );
   if (here.kind === 'systemd') return finding('each task runs as its own user in its own systemd control group');
   if (here.kind === 'none')
-    return finding(`this node cannot run tasks: ${here.why}`, 'No action is needed if other nodes run the tasks. Otherwise see `robonet explain RN-TASK-004`.');
+    return finding(
+      `this node cannot run tasks: ${here.why}`,
+      here.next ?? 'No action is needed if other nodes run the tasks. Otherwise see `robonet explain RN-TASK-004`.',
+    );
   const consequence = 'memory limits apply to each process, not to a whole task';
   if (here.places.length === 0)
     return finding(

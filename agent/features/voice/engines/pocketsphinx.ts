@@ -1,11 +1,12 @@
 /** Recognition with Debian's pocketsphinx. A grammar forces any sound into a sentence, so a free phone decoding supplies the confidence. */
+import { inputPath, OUTPUT } from '#agent/platform/workloads/filter.ts';
 import { denoise } from '../audio/denoise.ts';
 import { clip, toBytes } from '../audio/pcm.ts';
 import { type Grammar, toJsgf, wordsOf } from '../common/grammar.ts';
 import type { Language } from '../common/settings.ts';
 import type { Transcript } from '../common/transcript.ts';
 import { MODEL_FOLDER } from './installed.ts';
-import { inputPath, OUTPUT, runProgram } from './program.ts';
+import { runProgram } from './program.ts';
 import { dictionaryOf } from './pronunciation.ts';
 
 /** Sounds that may come between any two words. pocketsphinx leaves out the last entry. */

@@ -1,8 +1,9 @@
 /** Builds a pocketsphinx dictionary: from CMUdict where it has the word, otherwise from espeak-ng's phonemes. */
 import { readFile } from 'node:fs/promises';
+import { inputPath } from '#agent/platform/workloads/filter.ts';
 import type { Language } from '../common/settings.ts';
 import { MODEL_FOLDER } from './installed.ts';
-import { inputPath, runProgram } from './program.ts';
+import { runProgram } from './program.ts';
 import { ESPEAK_VOICES } from './synthesis.ts';
 
 const CACHED_WORDS_MAX = 5_000;

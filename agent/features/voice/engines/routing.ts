@@ -1,13 +1,15 @@
 /** Chooses the nodes that may process speech. */
+import { eligibility } from '#agent/platform/workloads/eligibility.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { type Skill, WYOMING_SKILLS } from './offer.ts';
 import { errors } from '../common/errors.ts';
 
-/** In the order to try: nodes with a Wyoming server, then this node, then by trust. Another node must have the right to receive audio. */
+/** In the order to try: nodes with a Wyoming server, then this node, then by trust; ineligible ones, such as a draining node, come last. Another node must have the right to receive audio. */
 export function nodesFor(skill: Skill, members: readonly NodeView[], ownSkills: readonly string[]): NodeView[] {
   const has = (node: NodeView, name: string): boolean => (node.self ? ownSkills : (node.capabilities?.skills ?? [])).includes(name);
-  const rank = (node: NodeView): number => (has(node, WYOMING_SKILLS[skill]) ? 4 : 0) + (node.self ? 2 : (node.trust?.score ?? 0));
+  const isEligible = (node: NodeView): boolean => eligibility(node, { kind: 'voice', on: [], needs: '' }).obstacles.length === 0;
+  const rank = (node: NodeView): number => (isEligible(node) ? 8 : 0) + (has(node, WYOMING_SKILLS[skill]) ? 4 : 0) + (node.self ? 2 : (node.trust?.score ?? 0));
   return members
     .filter((node) => has(node, skill) && (node.self || (node.liveness === 'up' && node.access?.rights.receivesAudio === true)))
     .sort((a, b) => rank(b) - rank(a) || a.name.localeCompare(b.name));

@@ -1,10 +1,11 @@
 /** Text to speech with Debian's flite or espeak-ng. */
+import { inputPath, OUTPUT } from '#agent/platform/workloads/filter.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { decodeWav } from '../audio/wav.ts';
 import { errors } from '../common/errors.ts';
 import type { Language } from '../common/settings.ts';
 import { hasProgram } from './installed.ts';
-import { inputPath, OUTPUT, runProgram } from './program.ts';
+import { runProgram } from './program.ts';
 
 export const ESPEAK_VOICES: Readonly<Record<Language, string>> = { en: 'en-us', es: 'es-419' };
 const ESPEAK_WORDS_PER_MINUTE = 155;

@@ -1,6 +1,7 @@
 /** Which mechanism this machine has for the strict sandbox. */
 import { mkdirSync } from 'node:fs';
 import type { GroupPlace } from '../group-places.ts';
+import { PROTECT_PROC_VERSION } from '../systemd-run.ts';
 import { confinementHere, hasProgram, systemdHasController } from '../this-machine.ts';
 import type { StrictSandbox } from './strict-sandbox.ts';
 
@@ -16,7 +17,13 @@ export interface MissingMechanism {
 
 export function strictMechanism(): Mechanism | MissingMechanism {
   const here = confinementHere();
-  if (here.kind === 'none') return { ...here, next: 'Run the agent as root on a machine with systemd, or with bubblewrap and util-linux.' };
+  if (here.kind === 'none') return { ...here, next: here.next ?? 'Run the agent as root on a machine with systemd, or with bubblewrap and util-linux.' };
+  if (here.kind === 'systemd' && here.version < PROTECT_PROC_VERSION)
+    return {
+      kind: 'none',
+      why: `systemd ${String(here.version)} cannot hide other processes from a plugin`,
+      next: `Upgrade to systemd ${String(PROTECT_PROC_VERSION)} or later, as in Debian 11.`,
+    };
   if (here.kind !== 'systemd' && !hasProgram('bwrap'))
     return { kind: 'none', why: 'there is neither systemd nor bubblewrap', next: 'Run `apt install bubblewrap`.' };
   const has = (name: 'cpu' | 'memory' | 'pids'): boolean =>

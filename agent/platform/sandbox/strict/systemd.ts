@@ -2,14 +2,14 @@
 import { randomBytes } from 'node:crypto';
 import { chmodSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { literalWords } from '#core/node/systemd-words.ts';
 import { deviceNodes } from '../accounts.ts';
+import { outputOf } from '../execution.ts';
 import { refusalOf } from '../group-places.ts';
-import { carryOut, PATH } from '../sandbox.ts';
+import { PATH } from '../sandbox.ts';
+import { killLeftovers, systemdRun, unitKiller } from '../systemd-run.ts';
 import { ISOLATION } from '../systemd-unit.ts';
 import { ENVIRONMENT, groupsOf, ownerDigest, SCRATCH, type StrictCommand, type StrictSandbox, SYSTEM_PATHS, UNIT_PREFIX } from './strict-sandbox.ts';
 
-const RETRY_MS = 200;
 /** The shell outlives SIGTERM, turns a signal into an exit code, and counts as one task. */
 const SHELL = ['/bin/sh', '-c', 'trap : TERM; "$@"; exit $?', 'sh'];
 /** systemd reports a failure if killed processes take longer than the stop timeout to exit. */
@@ -19,6 +19,8 @@ const EMPTY_FOLDERS = ['root', 'sys', 'sys/fs', 'sys/fs/cgroup'];
 const STRICT = [
   'PrivateNetwork=yes',
   'PrivateIPC=yes',
+  // systemd 247 has no PrivateIPC.
+  'SystemCallFilter=~shmget shmat msgget msgsnd msgrcv semget semop mq_open',
   'ProtectHostname=yes',
   'MountAPIVFS=yes',
   'ProcSubset=pid',
@@ -32,13 +34,11 @@ const STRICT = [
   'KillMode=mixed',
 ];
 
-const run = (...words: readonly string[]): Promise<void> => new Promise((resolve) => carryOut(words, resolve));
-
 let leftoversStopped: Promise<void> | undefined;
 
 /** Resolves when the units that an earlier agent left have stopped. */
 export async function openSystemd(hasMemoryController: boolean, directory: string): Promise<StrictSandbox> {
-  await (leftoversStopped ??= run('systemctl', 'stop', `${UNIT_PREFIX}-*.service`));
+  await (leftoversStopped ??= killLeftovers(`${UNIT_PREFIX}-*.service`));
   return (order) => {
     const unit = `${UNIT_PREFIX}-${randomBytes(8).toString('hex')}.service`;
     const folder = join(directory, unit);
@@ -55,25 +55,14 @@ export async function openSystemd(hasMemoryController: boolean, directory: strin
       ...limitsOf(order),
       ...(hasMemoryController || order.limitsOwnData ? [] : [`LimitDATA=${String(order.memoryBytes)}`]),
     ];
-    const options = [
-      ...['--quiet', '--pipe', '--wait', '--collect', '--service-type=exec', `--unit=${unit}`, `--description=roboNet plugin ${order.owner}`],
-      ...properties.map((property) => `--property=${property}`),
-      ...Object.entries(ENVIRONMENT).map(([name, value]) => `--setenv=${name}=${value}`),
-    ];
+    const description = `roboNet plugin ${order.owner}`;
     let hasEnded = false;
-    // A unit that is about to start cannot be stopped yet.
-    const stop = (): void => {
-      if (hasEnded) return;
-      void run('systemctl', 'kill', `--signal=${order.graceMs === 0 ? 'KILL' : 'TERM'}`, unit)
-        .then(() => run('systemctl', 'stop', unit))
-        .then(() => setTimeout(stop, RETRY_MS));
-    };
     return {
-      argv: ['systemd-run', ...options, '--', ...literalWords([...SHELL, ...order.command])],
+      argv: systemdRun({ name: unit, description, mode: 'attached', properties, variables: ENVIRONMENT, command: [...SHELL, ...order.command] }),
       cwd: '/',
       environment: { PATH, LANG: 'C.UTF-8' },
-      limitCpu: (percent) => run('systemctl', 'set-property', '--runtime', unit, `CPUQuota=${String(percent)}%`),
-      stop,
+      limitCpu: async (percent) => void (await outputOf(['systemctl', 'set-property', '--runtime', unit, `CPUQuota=${String(percent)}%`])),
+      stop: unitKiller(unit, 'all', order.graceMs, () => hasEnded),
       cleanUp: () => {
         hasEnded = true;
         refusalOf(() => rmSync(folder, { recursive: true, force: true }));

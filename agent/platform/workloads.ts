@@ -1,0 +1,111 @@
+/** `platform.workloads`: starts what this node runs for the mesh, and lists it (docs/internals/workloads.md). */
+import type { Spawned } from './sandbox/execution.ts';
+import type { SandboxCommand } from './sandbox/sandbox.ts';
+import type { StrictCommand } from './sandbox/strict/strict-sandbox.ts';
+
+export const WORKLOAD_KINDS = ['task', 'worker', 'service', 'plugin', 'voice', 'action'] as const;
+export type WorkloadKind = (typeof WORKLOAD_KINDS)[number];
+
+export interface WorkloadIdentity {
+  readonly kind: WorkloadKind;
+  /** A task's ID, or the name of a pool, service, plugin, engine or action. Processes with the same kind and name are one workload. */
+  readonly name: string;
+}
+
+/** Starts a command that runs once, with its standard streams attached. Throws if nothing was started. */
+export type Launch = (spec: WorkloadIdentity & SandboxCommand & { readonly hasInput: boolean }) => Spawned;
+export type StrictLaunch = (spec: WorkloadIdentity & StrictCommand) => Spawned & { limitCpu(percent: number): Promise<void> };
+
+/** A workload that is restarted when it exits, has a data folder and keeps a log. */
+export interface ServiceWorkload extends Pick<SandboxCommand, 'command' | 'environment' | 'grant' | 'memoryBytes' | 'secrets'> {
+  readonly name: string;
+  /** Letters and digits that `inspect` reports, also to a later agent. */
+  readonly version: string;
+  /** Time between SIGTERM and SIGKILL. */
+  readonly stopTimeoutMs: number;
+  /** Delay before it starts again after an exit. */
+  readonly restartMs: number;
+  /** Processes and threads. */
+  readonly processesMax: number;
+}
+
+export interface ProcessState {
+  readonly version: string;
+  /** 0 between an exit and the restart. */
+  readonly pid: number;
+  readonly restarts: number;
+  /** How the last process ended, such as "exited with code 1" or "ran out of memory". */
+  readonly exit: string;
+  /** Of all its processes since the last start. */
+  readonly usage?: { readonly cpuSeconds: number; readonly memoryBytes: number };
+}
+
+export interface OutputLine {
+  readonly at: number;
+  readonly text: string;
+  readonly cursor: string;
+  /** The version that wrote it, if known. */
+  readonly version?: string;
+}
+
+export interface CommandResult {
+  /** Null if it was stopped at its timeout. */
+  readonly code: number | null;
+  /** The end of its standard output and error. */
+  readonly output: string;
+}
+
+export interface DataFolder {
+  readonly name: string;
+  readonly path: string;
+  readonly bytes: number;
+}
+
+/** Supervises services with one mechanism, such as systemd. */
+export interface Driver {
+  start(spec: ServiceWorkload): Promise<void>;
+  /** Undefined if it is not supervised here. */
+  inspect(name: string): Promise<ProcessState | undefined>;
+  /** Resolves when its processes are gone. */
+  stop(name: string): Promise<void>;
+  /** The names of all that are supervised, also those that an earlier agent started. */
+  adopt(): Promise<readonly string[]>;
+  /** The program's output, and causes of an exit that only the supervisor knows. */
+  logs(name: string, lines: number, after: string | undefined): Promise<readonly OutputLine[]>;
+  /** Runs another command with the user, folder, environment and confinement of a running service. */
+  exec(spec: ServiceWorkload, command: readonly string[], timeoutMs: number): Promise<CommandResult>;
+  /** False if a connection to this port on 127.0.0.1 would reach another program. */
+  ownsPort(name: string, port: number): Promise<boolean>;
+  /** The data folders that hold files, also of stopped services. Reads them all, so it is slow. */
+  folders(): Promise<readonly DataFolder[]>;
+  /** Stops the services that cannot outlive the agent. */
+  close(): Promise<void>;
+}
+
+/** Something on a node that a person should know of before the node is unplugged or removed. */
+export interface Holding {
+  readonly kind: string;
+  readonly name: string;
+  /** A whole statement, such as "service db is running". */
+  readonly text: string;
+  /** The node is not safe to unplug while it holds this. */
+  readonly blocks: boolean;
+  /** A folder whose data stays on the node. */
+  readonly folder?: string | undefined;
+  readonly next?: string | undefined;
+}
+
+export interface Workloads {
+  /** Why this node runs no work for others, or null. */
+  refusal(): string | null;
+  /** Resolves once nothing runs that an earlier agent left. Rejects if this machine has no sandbox. */
+  launcher(): Promise<Launch>;
+  /** The same for the strict sandbox. `directory` is for the sandbox's own files. */
+  strictLauncher(directory: string): Promise<StrictLaunch>;
+  readonly services: Driver & { homeOf(name: string): string };
+  /** Lists work that is not one process, such as a pool worker between jobs, until `work` settles. */
+  track<Result>(identity: WorkloadIdentity, work: Promise<Result>): Promise<Result>;
+  list(): readonly WorkloadIdentity[];
+  /** This node's workloads and what the features' `drain` hooks add. For another node, only what the hooks know here. */
+  holdings(node: string): Promise<readonly Holding[]>;
+}

@@ -1,0 +1,56 @@
+/** Whether a node may take a workload, and whether it may keep one. Pure. */
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { missesOf } from '#mesh/routing/choose.ts';
+import type { NodeFacts } from '#mesh/routing/node-facts.ts';
+import { parseTerms } from '#mesh/routing/terms.ts';
+import { hasFailedFeature } from '../health.ts';
+import { factsOf } from '../peers/selection.ts';
+import type { WorkloadKind } from '../workloads.ts';
+
+const FEATURES: Readonly<Record<WorkloadKind, string>> = {
+  task: 'tasks',
+  worker: 'pools',
+  service: 'services',
+  plugin: 'plugins',
+  voice: 'voice',
+  action: 'actions',
+};
+
+export interface Constraints {
+  /** Default: `service`. */
+  readonly kind?: WorkloadKind;
+  /** Identities of the only nodes that may take it; empty for all. */
+  readonly on: readonly string[];
+  /** As for `--needs`. */
+  readonly needs: string;
+  /** Further reasons for eviction that only the feature knows, such as a missing secret. */
+  readonly prohibitions?: readonly string[];
+}
+
+export interface Eligibility {
+  /** Why the node gets no new workload; empty if it can. One that runs there moves when another node can take it. */
+  readonly obstacles: readonly string[];
+  /** Why the node must give the workload up even if no other can take it. */
+  readonly prohibitions: readonly string[];
+}
+
+/** A node as the routing engine sees it for one kind of workload. */
+export function factsFor(node: NodeView, kind: WorkloadKind): NodeFacts {
+  const facts = factsOf(node);
+  if (!hasFailedFeature(node, FEATURES[kind])) return facts;
+  return { ...facts, troubles: [...facts.troubles, { kind: `its ${FEATURES[kind]} feature failed to start`, critical: true }] };
+}
+
+export function eligibility(node: NodeView, { kind = 'service', on, needs, prohibitions: given = [] }: Constraints): Eligibility {
+  const terms = parseTerms(needs);
+  const facts = factsFor(node, kind);
+  const prohibitions = [
+    ...(node.access?.rights.host === false ? [`may not run work; see \`robonet node ${node.name}\``] : []),
+    ...(terms.kind === 'problem' ? [] : terms.value.flatMap((term) => (term.what === 'trust' ? (term.miss(facts) ?? []) : []))),
+    ...given,
+  ];
+  if (on.length > 0 && !on.includes(node.aid)) return { obstacles: ['not named by --on'], prohibitions };
+  // The right to host replaces the asking node's own trust, so that every node reaches the same verdict.
+  const misses = terms.kind === 'problem' ? [terms.problem] : missesOf({ ...facts, trusted: true }, terms.value);
+  return { obstacles: [...new Set([...misses, ...prohibitions])], prohibitions };
+}

@@ -1,0 +1,145 @@
+/** The list of this node's workloads. Everything that it starts is listed until it has ended. Sandboxes and drivers load on first use. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { Fault } from '#core/errors/fault.ts';
+import type { Spawned } from '../sandbox/execution.ts';
+import { type Confinement, confinementHere, openSandbox } from '../sandbox/this-machine.ts';
+import type { Driver, Holding, Launch, StrictLaunch, WorkloadIdentity, Workloads } from '../workloads.ts';
+import { holdingsOf } from './holdings.ts';
+
+const SYSTEMD_HOMES = '/var/lib/robonet-services';
+
+interface Host {
+  readonly stateDirectory: string;
+  readonly runDirectory: string;
+  readonly settings: { readonly tasks: boolean };
+  isSelf(node: string): boolean;
+  /** Calls the `drain` hook of every running feature. */
+  hooks(node: string): Promise<readonly Holding[]>;
+}
+
+export class WorkloadRegistry implements Workloads {
+  readonly #host: Host;
+  readonly #tracked = new Set<WorkloadIdentity>();
+  readonly #supervised = new Set<string>();
+  #isAdopted = false;
+  #confinement: Confinement | undefined;
+  #launcher: Promise<Launch> | undefined;
+  #driver: Promise<Driver> | undefined;
+
+  readonly services: Workloads['services'] = {
+    start: async (spec) => {
+      await (await this.#loadDriver()).start(spec);
+      this.#supervised.add(spec.name);
+    },
+    inspect: async (name) => {
+      const state = await (await this.#loadDriver()).inspect(name);
+      this.#supervised[state === undefined ? 'delete' : 'add'](name);
+      return state;
+    },
+    stop: async (name) => {
+      await (await this.#loadDriver()).stop(name);
+      this.#supervised.delete(name);
+    },
+    adopt: async () => {
+      const before = [...this.#supervised];
+      const names = await (await this.#loadDriver()).adopt();
+      for (const name of before) this.#supervised.delete(name);
+      for (const name of names) this.#supervised.add(name);
+      this.#isAdopted = true;
+      return names;
+    },
+    logs: async (...query) => (await this.#loadDriver()).logs(...query),
+    exec: async (...command) => (await this.#loadDriver()).exec(...command),
+    ownsPort: async (name, port) => (await this.#loadDriver()).ownsPort(name, port),
+    folders: async () => (await this.#loadDriver()).folders(),
+    close: async () => (await this.#driver)?.close(),
+    homeOf: (name) => join(this.#homes(), name),
+  };
+
+  constructor(host: Host) {
+    this.#host = host;
+  }
+
+  refusal(): string | null {
+    const here = this.#here();
+    if (here.kind === 'none') return `it has no sandbox: ${here.why}`;
+    return this.#host.settings.tasks ? null : 'its setting `tasks` is false';
+  }
+
+  launcher(): Promise<Launch> {
+    const open = async (): Promise<Launch> => {
+      const [sandbox, { spawnConfined }] = await Promise.all([openSandbox(), import('../sandbox/execution.ts')]);
+      return (spec) => this.#listed(spec, spawnConfined(sandbox(spec), spec.hasInput));
+    };
+    return (this.#launcher ??= open().catch((error: unknown) => {
+      this.#launcher = undefined; // what is missing may be installed by the next time
+      throw error;
+    }));
+  }
+
+  async strictLauncher(directory: string): Promise<StrictLaunch> {
+    const [{ openStrictSandbox, strictMechanism }, { spawnConfined }] = await Promise.all([
+      import('../sandbox/strict/mechanism.ts'),
+      import('../sandbox/execution.ts'),
+    ]);
+    const mechanism = strictMechanism();
+    if (mechanism.kind === 'none') throw new Fault('RN-TASK-004', `this node has no strict sandbox: ${mechanism.why}`, { next: mechanism.next });
+    const sandbox = await openStrictSandbox(mechanism, directory);
+    return (spec) => {
+      const confined = sandbox(spec);
+      return { ...this.#listed(spec, spawnConfined(confined, true)), limitCpu: (percent) => confined.limitCpu(percent) };
+    };
+  }
+
+  track<Result>(identity: WorkloadIdentity, work: Promise<Result>): Promise<Result> {
+    // A copy, because a spec also holds secrets.
+    const entry = { kind: identity.kind, name: identity.name };
+    const release = (): void => void this.#tracked.delete(entry);
+    this.#tracked.add(entry);
+    work.then(release, release);
+    return work;
+  }
+
+  list(): readonly WorkloadIdentity[] {
+    const all = [...this.#tracked, ...[...this.#supervised].map((name) => ({ kind: 'service', name }) as const)];
+    return [...new Map(all.map((each) => [`${each.kind}/${each.name}`, each])).values()];
+  }
+
+  async holdings(node: string): Promise<readonly Holding[]> {
+    const added = await this.#host.hooks(node);
+    if (!this.#host.isSelf(node)) return added;
+    // Units outlive the agent, and run even if their feature has failed.
+    if (!this.#isAdopted || this.#supervised.size > 0) await this.services.adopt();
+    return holdingsOf(this.list(), added);
+  }
+
+  #listed(identity: WorkloadIdentity, spawned: Spawned): Spawned {
+    void this.track(identity, spawned.exited);
+    return spawned;
+  }
+
+  #here(): Confinement {
+    if (this.#confinement === undefined || this.#confinement.kind === 'none') this.#confinement = confinementHere();
+    return this.#confinement;
+  }
+
+  /** Also while D-Bus is missing, so that units are found and stopped. */
+  #usesSystemd(): boolean {
+    return this.#here().kind !== 'own-user' && existsSync('/run/systemd/system');
+  }
+
+  #homes(): string {
+    return this.#usesSystemd() ? SYSTEMD_HOMES : `${this.#host.stateDirectory}-services`;
+  }
+
+  #loadDriver(): Promise<Driver> {
+    const load = async (): Promise<Driver> => {
+      const { runDirectory } = this.#host;
+      if (this.#usesSystemd()) return new (await import('./systemd-driver.ts')).SystemdDriver(runDirectory);
+      const here = this.#here();
+      return new (await import('./process-driver.ts')).ProcessDriver(this.#homes(), runDirectory, here.kind === 'own-user' ? here.places : []);
+    };
+    return (this.#driver ??= load());
+  }
+}

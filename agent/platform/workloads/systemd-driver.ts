@@ -1,0 +1,194 @@
+/** Runs each service as a transient systemd unit, which does not depend on the agent. */
+import { randomBytes } from 'node:crypto';
+import { chmodSync, existsSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import * as z from 'zod';
+import { SECOND } from '#core/time/time.ts';
+import { outputOf, spawnConfined } from '../sandbox/execution.ts';
+import { grantWords, wordsOf } from '../sandbox/sandbox.ts';
+import { attachedUnit } from '../sandbox/systemd-sandbox.ts';
+import { listUnits, systemdRun } from '../sandbox/systemd-run.ts';
+import { sandboxedUnit, writePasswd } from '../sandbox/systemd-unit.ts';
+import { systemdHasController } from '../sandbox/this-machine.ts';
+import type { CommandResult, DataFolder, Driver, OutputLine, ProcessState, ServiceWorkload } from '../workloads.ts';
+import { dataFolders, PortOwners, resultOf, type RunAsRoot } from './probes.ts';
+import { readProc, residentBytes } from './processes.ts';
+
+/** Earlier and later agents find units, versions and folders by these. */
+const UNIT_PREFIX = 'robonet-service-';
+const DESCRIPTION_PREFIX = 'roboNet service ';
+const STATE_FOLDER = 'robonet-services';
+const HOMES = `/var/lib/${STATE_FOLDER}`;
+/** Where systemd keeps the folders of dynamic users. `HOMES` links to them. */
+const PRIVATE_HOMES = `/var/lib/private/${STATE_FOLDER}`;
+
+const CLD_EXITED = '1';
+const UNIT_NOT_LOADED = 5;
+/** systemd's journal messages for "out of memory" and "process could not be executed". */
+const CAUSES = ['fe6faa94e7774663a0da52717891d8ef', '641257651c1b4ec9a8624d7a40a9e1e7'];
+
+/** journalctl gives a message with control characters as bytes, and one above 4 KB as null. */
+const journalEntry = z.object({
+  __CURSOR: z.string(),
+  __REALTIME_TIMESTAMP: z.string(),
+  MESSAGE: z.union([z.string(), z.array(z.int())]).catch('(line too long)'),
+  ROBONET_VERSION: z.string().optional().catch(undefined),
+});
+
+const unitOf = (name: string): string => `${UNIT_PREFIX}${name}.service`;
+
+/** The agent has given up the right to read other users' files. */
+const runAsRoot: RunAsRoot = (script, words) =>
+  run(
+    systemdRun({ description: 'roboNet inspection', mode: 'attached', properties: ['LogLevelMax=notice'], command: ['/bin/sh', '-c', script, 'sh', ...words] }),
+  );
+
+export class SystemdDriver implements Driver {
+  readonly #runDirectory: string;
+  readonly #ports = new PortOwners(runAsRoot);
+
+  constructor(runDirectory: string) {
+    this.#runDirectory = runDirectory;
+  }
+
+  async start(spec: ServiceWorkload): Promise<void> {
+    const { name, version, command, grant } = spec;
+    const script = this.#fileOf(name, 'sh');
+    const words = [...grantWords(grant), '/bin/sh', '-c', 'exec "$@"', 'sh', ...command];
+    writeFileSync(script, `exec ${words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ')}\n`);
+    chmodSync(script, 0o644);
+    writePasswd(this.#fileOf(name, 'passwd'), join(HOMES, name));
+    const unit = this.#confined(spec, this.#fileOf(name, 'env'), [
+      'Restart=always',
+      `RestartSec=${String(spec.restartMs)}ms`,
+      'StartLimitIntervalSec=0',
+      `TimeoutStopSec=${String(spec.stopTimeoutMs)}ms`,
+      'CPUAccounting=yes',
+      `SyslogIdentifier=${name}`,
+      `LogExtraFields=ROBONET_VERSION=${version}`,
+    ]);
+    await run(systemdRun({ ...unit, name: unitOf(name), description: DESCRIPTION_PREFIX + version, mode: 'supervised', command: ['/bin/sh', script] }));
+  }
+
+  async inspect(name: string): Promise<ProcessState | undefined> {
+    const unit = await show(name, 'LoadState,Description,MainPID,NRestarts,Result,ExecMainCode,ExecMainStatus,ExecStart,CPUUsageNSec,MemoryCurrent');
+    if (unit('LoadState') !== 'loaded') return undefined;
+    const pid = Number(unit('MainPID'));
+    // Units of earlier agents have a `$` in their command and may be unable to start again. Each is replaced once it has exited anyway.
+    if (pid === 0 && unit('ExecStart').includes('$')) return this.stop(name).then(() => undefined);
+    const ended = `${unit('ExecMainCode') === CLD_EXITED ? 'exited with code' : 'was killed by signal'} ${unit('ExecMainStatus')}`;
+    // An unknown figure is "[not set]" or 2^64 - 1.
+    const figure = (key: string): number => (Number(unit(key)) < 2 ** 63 ? Number(unit(key)) : 0);
+    return {
+      version: unit('Description').slice(DESCRIPTION_PREFIX.length),
+      pid,
+      restarts: Number(unit('NRestarts')),
+      exit: unit('Result') === 'oom-kill' ? 'ran out of memory' : ended,
+      usage: {
+        cpuSeconds: figure('CPUUsageNSec') / 1e9,
+        memoryBytes: figure('MemoryCurrent') || (pid === 0 ? 0 : residentBytes(pidsOf(await show(name, 'ControlGroup')))),
+      },
+    };
+  }
+
+  async stop(name: string): Promise<void> {
+    await run(['systemctl', 'stop', unitOf(name)], { acceptedCode: UNIT_NOT_LOADED, timeoutMs: 0 });
+    for (const extension of ['env', 'passwd', 'sh']) rmSync(this.#fileOf(name, extension), { force: true });
+  }
+
+  async adopt(): Promise<readonly string[]> {
+    return (await listUnits(unitOf('*'))).map((unit) => unit.slice(UNIT_PREFIX.length, -'.service'.length));
+  }
+
+  async logs(name: string, lines: number, after: string | undefined): Promise<readonly OutputLine[]> {
+    const range = [`--lines=${String(lines)}`, ...(after === undefined ? [] : [`--cursor=${after}`])];
+    const matches = [`_SYSTEMD_UNIT=${unitOf(name)}`, '+', `UNIT=${unitOf(name)}`, '_UID=0', ...CAUSES.map((id) => `MESSAGE_ID=${id}`)];
+    const text = await run(['journalctl', '--quiet', '--output=json', '--output-fields=MESSAGE,ROBONET_VERSION', ...range, ...matches]);
+    return text
+      .split('\n')
+      .filter(Boolean)
+      .map(parseEntry)
+      .filter(({ cursor }) => cursor !== after);
+  }
+
+  async exec(spec: ServiceWorkload, command: readonly string[], timeoutMs: number): Promise<CommandResult> {
+    const user = (await show(spec.name, 'User'))('User');
+    // As another user, the command would take over the service's folder.
+    if (user === '') throw new Error(`service ${spec.name} is not running on this node`);
+    const name = `robonet-check-${randomBytes(8).toString('hex')}.service`;
+    const secretsFile = join(this.#runDirectory, `${name}.env`);
+    const unit = this.#confined(spec, secretsFile, [
+      `User=${user}`,
+      `JoinsNamespaceOf=${unitOf(spec.name)}`,
+      `RuntimeMaxSec=${String(timeoutMs + 5 * SECOND)}ms`,
+      'TimeoutStopSec=1s',
+      'LogLevelMax=notice',
+    ]);
+    const check = { ...unit, name, description: `roboNet check of service ${spec.name}`, command: wordsOf({ command, grant: spec.grant }) };
+    return resultOf(spawnConfined(attachedUnit(check, secretsFile), false), timeoutMs);
+  }
+
+  async ownsPort(name: string, port: number): Promise<boolean> {
+    const unit = await show(name, 'DynamicUser,UID,ControlGroup');
+    return this.#ports.owns(name, port, unit('DynamicUser') === 'yes' ? Number(unit('UID')) : undefined, () => pidsOf(unit));
+  }
+
+  async folders(): Promise<readonly DataFolder[]> {
+    return existsSync(HOMES) ? dataFolders(runAsRoot, HOMES, [PRIVATE_HOMES, HOMES]) : [];
+  }
+
+  close(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  #confined(spec: ServiceWorkload, secretsFile: string, more: readonly string[]): ReturnType<typeof sandboxedUnit> {
+    const { name, environment, secrets, processesMax } = spec;
+    return sandboxedUnit({
+      ...spec,
+      // A file keeps the values exact across `daemon-reload`.
+      environment: {},
+      secrets: { ...environment, ...secrets },
+      home: join(HOMES, name),
+      passwdFile: this.#fileOf(name, 'passwd'),
+      secretsFile,
+      hasMemoryController: systemdHasController('memory'),
+      properties: [
+        `StateDirectory=${STATE_FOLDER}/${name}`,
+        'StateDirectoryMode=0700',
+        // systemd 257 mounts a dynamic user's folder noexec.
+        `ExecPaths=-${join(PRIVATE_HOMES, name)}`,
+        `TasksMax=${String(processesMax)}`,
+        ...more,
+      ],
+    });
+  }
+
+  #fileOf(name: string, extension: string): string {
+    return join(this.#runDirectory, `${unitOf(name)}.${extension}`);
+  }
+}
+
+type Properties = (key: string) => string;
+
+async function show(name: string, keys: string): Promise<Properties> {
+  const shown = await run(['systemctl', 'show', `--property=${keys}`, unitOf(name)]);
+  return (key) => new RegExp(`^${key}=(.*)$`, 'm').exec(shown)?.[1] ?? '';
+}
+
+function pidsOf(unit: Properties): readonly number[] {
+  const group = unit('ControlGroup');
+  const file = ['/sys/fs/cgroup', '/sys/fs/cgroup/systemd'].map((root) => join(root, group, 'cgroup.procs')).find(existsSync);
+  return group === '' || file === undefined ? [] : (readProc(file).match(/\d+/g) ?? []).map(Number);
+}
+
+function parseEntry(json: string): OutputLine {
+  const { __CURSOR: cursor, __REALTIME_TIMESTAMP: micros, MESSAGE: message, ROBONET_VERSION: version } = journalEntry.parse(JSON.parse(json));
+  const text = typeof message === 'string' ? message : Buffer.from(message).toString();
+  return { cursor, at: Math.floor(Number(micros) / 1_000), text, ...(version !== undefined && { version }) };
+}
+
+async function run(command: readonly string[], { acceptedCode = 0, timeoutMs }: { acceptedCode?: number; timeoutMs?: number } = {}): Promise<string> {
+  const { code, stdout, stderr } = await outputOf(command, timeoutMs);
+  if (code !== 0 && code !== acceptedCode) throw new Error(`${command[0] ?? ''} failed: ${stderr.trim() || String(code)}`);
+  return stdout;
+}
