@@ -1,4 +1,5 @@
 /** `platform.workloads`: starts what this node runs for the mesh, and lists it (docs/internals/workloads.md). */
+import type { Principal } from './principal.ts';
 import type { Spawned } from './sandbox/execution.ts';
 import type { SandboxCommand } from './sandbox/sandbox.ts';
 import type { StrictCommand } from './sandbox/strict/strict-sandbox.ts';
@@ -10,6 +11,8 @@ export interface WorkloadIdentity {
   readonly kind: WorkloadKind;
   /** A task's ID, or the name of a pool, service, plugin, engine or action. Processes with the same kind and name are one workload. */
   readonly name: string;
+  /** Whom it runs for, if that is known on this node. */
+  readonly principal?: Pick<Principal, 'kind' | 'name' | 'via'> | undefined;
 }
 
 /** Starts a command that runs once, with its standard streams attached. Throws if nothing was started. */
@@ -17,8 +20,7 @@ export type Launch = (spec: WorkloadIdentity & SandboxCommand & { readonly hasIn
 export type StrictLaunch = (spec: WorkloadIdentity & StrictCommand) => Spawned & { limitCpu(percent: number): Promise<void> };
 
 /** A workload that is restarted when it exits, has a data folder and keeps a log. */
-export interface ServiceWorkload extends Pick<SandboxCommand, 'command' | 'environment' | 'grant' | 'memoryBytes' | 'secrets'> {
-  readonly name: string;
+export interface ServiceWorkload extends Omit<WorkloadIdentity, 'kind'>, Pick<SandboxCommand, 'command' | 'environment' | 'grant' | 'memoryBytes' | 'secrets'> {
   /** Letters and digits that `inspect` reports, also to a later agent. */
   readonly version: string;
   /** Time between SIGTERM and SIGKILL. */

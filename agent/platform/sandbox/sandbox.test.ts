@@ -39,7 +39,7 @@ function statusOf(process: string): string {
 const CLEANED = { timeout: 10_000 };
 
 describe('a command in the sandbox of systemd (K-7)', () => {
-  const { argv, environment } = systemdSandbox(order);
+  const { argv, environment } = systemdSandbox(order, '/run/robonet');
 
   it('has a user, a group and limits of its own, and ends with the agent that asked for it', () => {
     for (const property of ['DynamicUser=yes', 'CapabilityBoundingSet=', 'MemoryMax=67108864', 'TasksMax=128', 'RuntimeMaxSec=16'])
@@ -47,12 +47,12 @@ describe('a command in the sandbox of systemd (K-7)', () => {
   });
 
   it('is limited per process only where the memory controller is missing', () => {
-    expect(systemdSandbox(order, false).argv).toContain('--property=LimitDATA=67108864');
+    expect(systemdSandbox(order, '/run/robonet', false).argv).toContain('--property=LimitDATA=67108864');
     expect(argv.join()).not.toContain('LimitDATA');
   });
 
   it('gets no more memory than the machine can spare, whatever was asked for', () => {
-    const [, bytes] = /MemoryMax=(\d+)/.exec(systemdSandbox({ ...order, memoryBytes: 2 ** 50 }).argv.join(' ')) ?? [];
+    const [, bytes] = /MemoryMax=(\d+)/.exec(systemdSandbox({ ...order, memoryBytes: 2 ** 50 }, '/run/robonet').argv.join(' ')) ?? [];
     expect(Number(bytes)).toBeLessThan(totalmem());
   });
 

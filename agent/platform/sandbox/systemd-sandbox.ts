@@ -5,7 +5,6 @@
 import { createHash } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { RUN_DIRECTORY } from '#agent/platform/paths.ts';
 import { SECOND } from '#core/time/time.ts';
 import { SANDBOX_LIMITS as LIMITS } from './limits.ts';
 import { type Confined, PATH, type Sandbox, wordsOf, type SandboxCommand } from './sandbox.ts';
@@ -15,27 +14,27 @@ import { sandboxedUnit, writePasswd } from './systemd-unit.ts';
 
 /** Private to each unit, and removed with it. */
 const HOME = '/tmp';
-const PASSWD_FILE = join(RUN_DIRECTORY, 'task-passwd');
+const PASSWD_FILE = 'task-passwd';
 
 const PROPERTIES = [`TasksMax=${String(LIMITS.processesMax)}`, 'CPUWeight=20', 'OOMPolicy=continue', `TimeoutStopSec=${String(LIMITS.graceMs)}ms`];
 
 /** Ready when nothing runs any more that an agent before this one has left behind. */
-export async function openSystemdSandbox(hasMemoryController: boolean): Promise<Sandbox> {
+export async function openSystemdSandbox(runDirectory: string, hasMemoryController: boolean): Promise<Sandbox> {
   await killLeftovers('robonet-task-*.service');
   // Commands run without it, too.
-  refusalOf(() => writePasswd(PASSWD_FILE, HOME));
-  return (order) => systemdSandbox(order, hasMemoryController);
+  refusalOf(() => writePasswd(join(runDirectory, PASSWD_FILE), HOME));
+  return (order) => systemdSandbox(order, runDirectory, hasMemoryController);
 }
 
 /** Exported for its test. */
-export function systemdSandbox(order: SandboxCommand, hasMemoryController: boolean = true): Confined {
+export function systemdSandbox(order: SandboxCommand, runDirectory: string, hasMemoryController: boolean = true): Confined {
   // Whoever knows the number of a task may read it, and the names of units are no secret.
   const unit = `robonet-task-${createHash('sha256').update(order.id).digest('hex').slice(0, 16)}.service`;
   // Should the agent be killed, systemd still knows when to end it.
   const secondsMax = Math.ceil((order.timeoutMs + LIMITS.graceMs) / SECOND) + 5;
   const properties = [...PROPERTIES, `RuntimeMaxSec=${String(secondsMax)}`];
-  const secretsFile = join(RUN_DIRECTORY, `${unit}.env`);
-  const confined = sandboxedUnit({ ...order, home: HOME, passwdFile: PASSWD_FILE, secretsFile, hasMemoryController, properties });
+  const secretsFile = join(runDirectory, `${unit}.env`);
+  const confined = sandboxedUnit({ ...order, home: HOME, passwdFile: join(runDirectory, PASSWD_FILE), secretsFile, hasMemoryController, properties });
   return attachedUnit({ ...confined, name: unit, description: 'a command of the mesh', command: wordsOf(order) }, order.secrets && secretsFile);
 }
 

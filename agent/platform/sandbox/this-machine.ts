@@ -34,11 +34,11 @@ export function confinementHere(): Confinement {
 }
 
 /** The sandbox of this machine; a fault where there is none. */
-export async function openSandbox(): Promise<Sandbox> {
+export async function openSandbox(runDirectory: string): Promise<Sandbox> {
   const here = confinementHere();
   if (here.kind === 'none')
     throw new Fault('RN-TASK-004', `this node cannot sandbox commands: ${here.why}`, here.next === undefined ? {} : { next: here.next });
-  if (here.kind === 'systemd') return (await import('./systemd-sandbox.ts')).openSystemdSandbox(here.hasMemoryController);
+  if (here.kind === 'systemd') return (await import('./systemd-sandbox.ts')).openSystemdSandbox(runDirectory, here.hasMemoryController);
   return (ownUserSandbox ??= openOwnUserSandbox(here.places));
 }
 

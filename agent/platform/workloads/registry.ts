@@ -22,6 +22,8 @@ export class WorkloadRegistry implements Workloads {
   readonly #host: Host;
   readonly #tracked = new Set<WorkloadIdentity>();
   readonly #supervised = new Set<string>();
+  /** Of the services that this agent has started. */
+  readonly #principals = new Map<string, WorkloadIdentity['principal']>();
   #isAdopted = false;
   #confinement: Confinement | undefined;
   #launcher: Promise<Launch> | undefined;
@@ -31,6 +33,7 @@ export class WorkloadRegistry implements Workloads {
     start: async (spec) => {
       await (await this.#loadDriver()).start(spec);
       this.#supervised.add(spec.name);
+      this.#principals.set(spec.name, spec.principal);
     },
     inspect: async (name) => {
       const state = await (await this.#loadDriver()).inspect(name);
@@ -40,6 +43,7 @@ export class WorkloadRegistry implements Workloads {
     stop: async (name) => {
       await (await this.#loadDriver()).stop(name);
       this.#supervised.delete(name);
+      this.#principals.delete(name);
     },
     adopt: async () => {
       const before = [...this.#supervised];
@@ -69,7 +73,7 @@ export class WorkloadRegistry implements Workloads {
 
   launcher(): Promise<Launch> {
     const open = async (): Promise<Launch> => {
-      const [sandbox, { spawnConfined }] = await Promise.all([openSandbox(), import('../sandbox/execution.ts')]);
+      const [sandbox, { spawnConfined }] = await Promise.all([openSandbox(this.#host.runDirectory), import('../sandbox/execution.ts')]);
       return (spec) => this.#listed(spec, spawnConfined(sandbox(spec), spec.hasInput));
     };
     return (this.#launcher ??= open().catch((error: unknown) => {
@@ -94,7 +98,7 @@ export class WorkloadRegistry implements Workloads {
 
   track<Result>(identity: WorkloadIdentity, work: Promise<Result>): Promise<Result> {
     // A copy, because a spec also holds secrets.
-    const entry = { kind: identity.kind, name: identity.name };
+    const entry = { kind: identity.kind, name: identity.name, principal: identity.principal };
     const release = (): void => void this.#tracked.delete(entry);
     this.#tracked.add(entry);
     work.then(release, release);
@@ -102,7 +106,7 @@ export class WorkloadRegistry implements Workloads {
   }
 
   list(): readonly WorkloadIdentity[] {
-    const all = [...this.#tracked, ...[...this.#supervised].map((name) => ({ kind: 'service', name }) as const)];
+    const all = [...this.#tracked, ...[...this.#supervised].map((name) => ({ kind: 'service', name, principal: this.#principals.get(name) }) as const)];
     return [...new Map(all.map((each) => [`${each.kind}/${each.name}`, each])).values()];
   }
 
