@@ -5,7 +5,8 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { type ApiServer, serveApi } from '#agent/api/server.ts';
 import type { PendingBoard } from '#agent/features/discovery/contract.ts';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
-import { problemsOf } from '#agent/features/status/problems.ts';
+import { ownProblems } from '#agent/features/status/problems.ts';
+import { verdictOf } from '#agent/features/status/verdict.ts';
 import { raftOf, SANDBOX } from '#agent/features/status/self-report.ts';
 import type { DrainView } from '#agent/features/tasks/contract.ts';
 import type { ApiHandlers, ApiMethod } from '#agent/platform/contract.ts';
@@ -118,7 +119,11 @@ const answer = (): StatusAnswer => ({
   sandbox: SANDBOX,
   agent: { version: '1', build: 'b', pid: 1, uptimeMs: 1, port: 7_411, stateDirectory: '/x', configuration: null, interfaces: [], rssBytes: 1 },
   pending: [board],
-  problems: problemsOf(view, 1, 1_000_000),
+  ...verdictOf(
+    view,
+    new Map([view.self, ...view.nodes].map(({ aid, self }) => [aid, { report: { problems: self ? ownProblems(view, 1) : [], omitted: 0, wall: null } }])),
+    1_000_000,
+  ),
 });
 const note = <Value>(method: ApiMethod, request: unknown, value: Value): Value => {
   calls.push([method, request]);
@@ -170,6 +175,7 @@ const held = { since: 1, vote: 'held', running: [{ id: '3fa9c2d10b6e77a4', comma
 let drained: DrainView[] = [];
 const handlers: Partial<ApiHandlers> = {
   status: answer,
+  'status.checked': answer,
   init: (request) => note('init', request, answer()),
   'approvals.add-operator': () => ({ request: null, value: null }),
   join: (request) => note('join', request, answer()),
@@ -534,7 +540,7 @@ describe('status', () => {
     view = { ...member, degraded: ['ledger'] };
     const { code, out } = await robonet('status');
     expect(code).toBe(1);
-    expect(out.split('\n')[1]).toContain('critical stored state is degraded: ledger');
+    expect(out.split('\n')[1]).toContain('critical attic: stored state is degraded: ledger');
   });
 
   it('is one document with problems for scripts', async () => {

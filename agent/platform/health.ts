@@ -15,9 +15,9 @@ export interface Problem {
   readonly text: string;
   readonly next: string;
   /** `mesh`: it concerns the whole mesh, so it is listed once and without a node, however many nodes report it. */
-  readonly scope?: 'mesh';
-  /** Tells apart problems with one code on one node, such as a service's name. Each subject has its own alert. */
-  readonly subject?: string;
+  readonly scope?: 'mesh' | undefined;
+  /** Tells apart problems with one code on one node, such as a service's name. A new subject is sent as news of the alert. */
+  readonly subject?: string | undefined;
 }
 
 export interface LoopOptions {

@@ -20,9 +20,16 @@ export function problemsOf(alerts: readonly Alert[], settings: AlertSettings, vi
   const firing = alerts.filter((alert) => alert.state === 'firing' && alert.acknowledgedBy === null && !COVERED_RULES.has(alert.rule) && !view(alert).silenced);
   const failures = alerts.flatMap((alert) => pendingOf(alert, settings)).filter(({ error }) => error !== null);
   return [
-    ...firing.map(({ rule, severity, summary }) => ({ code: 'ALERT_FIRING', severity, text: summary, next: `robonet alerts acknowledge ${rule}` })),
+    ...firing.map(({ rule, severity, summary }) => ({
+      code: 'ALERT_FIRING',
+      scope: 'mesh' as const,
+      severity,
+      text: summary,
+      next: `robonet alerts acknowledge ${rule}`,
+    })),
     ...[...Map.groupBy(failures, ({ receiver }) => receiver)].map(([receiver, [first, ...others]]): Problem => ({
       code: 'ALERT_UNDELIVERED',
+      scope: 'mesh',
       severity: 'warning',
       text: `${others.length === 0 ? 'an alert was' : `${String(others.length + 1)} alerts were`} not delivered to ${receiver}: ${first?.error ?? ''}`,
       next: 'Delivery is retried for a day. Check the receiver, or change it with `robonet alerts apply`.',

@@ -16,7 +16,10 @@ export function configProblems(platform: Platform, history: History, resolutions
     const next = `Choose the value: \`robonet config set ${resolution.key} VALUE --node ${members.self().name}\`.`;
     return text === null ? [] : [{ code: 'CONFIG_CONFLICT', severity: 'warning', text, next }];
   });
-  return [...conflicts, ...rolloutProblems(platform, history), ...restoreOffers(platform, history)];
+  return [
+    ...conflicts,
+    ...[...rolloutProblems(platform, history), ...restoreOffers(platform, history)].map((problem): Problem => ({ ...problem, scope: 'mesh' })),
+  ];
 }
 
 function rolloutProblems({ members, clock }: Platform, history: History): readonly Problem[] {

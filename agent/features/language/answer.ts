@@ -6,6 +6,7 @@ import { named, type Verbs } from '#agent/features/plans/verbs.ts';
 import { COMPARED_MIN } from '#agent/features/queries/compare.ts';
 import type { Question, Row } from '#agent/features/queries/declarations/question.ts';
 import { cell } from '#agent/features/queries/values.ts';
+import type { ListedProblem } from '#agent/features/status/verdict.ts';
 import { describeNodes } from './describe.ts';
 import { counted, filterWords, listOf, measureWords, predicateOf, valueWords } from './wording.ts';
 
@@ -16,19 +17,27 @@ export interface Details {
   readonly answers: Answers;
 }
 
-export function answerOf(stage: Graph, conclusion: Conclusion, verbs: Verbs): string {
+export function answerOf(stage: Graph, conclusion: Conclusion, verbs: Verbs, problems: readonly ListedProblem[] = []): string {
   const names = [...new Set(conclusion.answered.flatMap(({ answers }) => answers.map(({ name }) => name)))];
   const offline = conclusion.silent.filter(({ why }) => why === 'offline').map(({ name }) => name);
   const mute = [...conclusion.silent, ...conclusion.failed].map(({ name }) => name).filter((name) => !offline.includes(name));
   const clauses = [
     ...(names.length === 0 ? [] : mainClauses(stage, conclusion, names, verbs)),
     ...unknownClauses(stage, conclusion, verbs),
+    ...meshClauses(stage, problems),
     ...(offline.length === 0 ? [] : [`${listOf(offline)} ${offline.length === 1 ? 'is' : 'are'} offline`]),
     ...(mute.length === 0 ? [] : [`${listOf(mute)} did not answer`]),
   ];
   const text = clauses.join('; ');
   // A node's name keeps its case.
   return `${[...names, ...offline, ...mute].some((name) => text.startsWith(`${name} `) || text.startsWith(`${name},`)) ? text : text.charAt(0).toUpperCase() + text.slice(1)}.`;
+}
+
+/** A question about the health of all nodes is also answered with the problems that are on no node. */
+function meshClauses(stage: Graph, problems: readonly ListedProblem[]): readonly string[] {
+  const texts = problems.filter(({ nodes = [], severity }) => nodes.length === 0 && severity !== 'notice').map(({ text }) => text);
+  if (texts.length === 0 || stepOf(stage, 'scatter')?.questions.includes('health') !== true || (stepOf(stage, 'query')?.on.length ?? 0) > 0) return [];
+  return [`the mesh has ${counted(texts.length, 'problem')}: ${listOf(texts, 3)}`];
 }
 
 /** The missing values, after the alternatives of an "or" that can be ruled out without them. */

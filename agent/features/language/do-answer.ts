@@ -37,7 +37,7 @@ export interface StageRun {
 export function printAnswer({ plan, stage, mesh, conclusion }: StageRun, { output }: VerbContext): ExitCode {
   const { verbs } = mesh.lexicon;
   const { answered, anomalies, failed, silent } = conclusion;
-  const answer = answerOf(stage, conclusion, verbs);
+  const answer = answerOf(stage, conclusion, verbs, mesh.status.problems);
   const count = Math.max(0, ...answered.map(({ answers }) => answers.length));
   output.document('sentence', { ...plan, answer, ...conclusionDocument(conclusion, verbs) });
   output.line(printable(answer));

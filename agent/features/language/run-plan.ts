@@ -70,7 +70,7 @@ function runStages({ sentence, reading, mesh, platform, context }: Run, report: 
       conclusion = await conclude(stage, mesh, api);
       const isQuestion = stepOf(stage, 'act') === undefined;
       if (isQuestion || conclusion.found?.length === 0) {
-        const answer = answerOf(stage, conclusion, verbs);
+        const answer = answerOf(stage, conclusion, verbs, isQuestion ? mesh.status.problems : []);
         report({ answer: isQuestion ? answer : answer.replace(/\.$/, ', so nothing was done.'), rows: rowsOf(stage, conclusion, verbs), request: null });
       }
       return (conclusion.found ?? targetsOf(stage, mesh.status)).map(({ name }) => name);

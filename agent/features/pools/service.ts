@@ -90,7 +90,7 @@ export function start(platform: Platform): Service<'pools'> {
     rpc: { ...server.rpc, 'pools.refusal': (program) => deployments.refusal(program) },
     streams: server.streams,
     provides: inProcess(platform, client, connect),
-    problems: () => problemsIn(store).local.list('').entries[0]?.value ?? [],
+    problems: () => (problemsIn(store).local.list('').entries[0]?.value ?? []).map((problem) => ({ ...problem, scope: 'mesh' })),
     metrics: () => (server.local()?.views() ?? []).filter(({ name }) => !isTemporary(name)).flatMap(samplesOf),
   };
 }

@@ -58,6 +58,8 @@ function meshOf(observer: string): AskedMesh {
   };
 }
 
+const healthy = { refresh: async () => undefined, current: () => ({ checks: new Map([['rn1attic', { report: {} }]]), problems: [] }) };
+
 function stage(name: string, files: FactChanges): string {
   stageFacts(join(folder, name), files);
   return join(folder, name);
@@ -68,7 +70,7 @@ beforeAll(() => {
   for (const [at, name] of NAMES.entries()) {
     const facts = { 'proc/loadavg': '0.00 0 0 1/1 1', 'proc/uptime': '61.9 1', 'proc/meminfo': 'MemTotal: 1000 kB\nMemAvailable: 250 kB\n' };
     const heat = { 'sys/class/thermal/thermal_zone0/type': 'cpu-thermal', 'sys/class/thermal/thermal_zone0/temp': String(40_000 + at * 10_000) };
-    nodes.set(name, new Questions(meshOf(name), openFacts(stage(name, { ...facts, ...heat }))));
+    nodes.set(name, new Questions(meshOf(name), openFacts(stage(name, { ...facts, ...heat })), healthy));
   }
 });
 afterAll(() => {

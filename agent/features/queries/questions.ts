@@ -6,12 +6,13 @@ import { select } from '#agent/platform/peers/selection.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { nearest } from '#core/terminal/suggest.ts';
-import type { Millis } from '#core/time/time.ts';
+import { type Millis, SECOND } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { type AnswerRows, packAnswer, unpackAnswer } from './answer-codec.ts';
-import type { Answerer } from './answers/answer.ts';
-import { disk, health, inventory, load, memory, temperature } from './answers/machine.ts';
+import type { Answerer, HealthSource } from './answers/answer.ts';
+import { disk, inventory, load, memory, temperature } from './answers/machine.ts';
+import { health, healthOf } from './answers/health.ts';
 import { logs } from './answers/logs.ts';
 import { ping, processes } from './answers/others.ts';
 import { ports } from './answers/ports.ts';
@@ -79,10 +80,12 @@ export class Questions {
   source: QuerySource | undefined;
   readonly #mesh: AskedMesh;
   readonly #facts: FactsRoot;
+  readonly #health: HealthSource;
   readonly #fresh = new Fresh<readonly Row[]>();
   readonly #outside: Outside;
 
-  constructor(mesh: AskedMesh, facts: FactsRoot) {
+  constructor(mesh: AskedMesh, facts: FactsRoot, health: HealthSource) {
+    this.#health = health;
     this.#mesh = mesh;
     this.#facts = facts;
     this.#outside = new Outside(mesh);
@@ -105,6 +108,11 @@ export class Questions {
       const nodes = [...select(this.#mesh.status(), { needs: wanted, on })].sort((a, b) => (a.name < b.name ? -1 : 1));
       return Promise.all(nodes.map((node) => this.#askOne(node, answerOf, deadlineMs)));
     };
+    if (question?.name === 'health') {
+      await this.#health.refresh(() => SECOND);
+      const current = this.#health.current();
+      return askAll(needs, async (node) => ({ rows: healthOf(node, current), left: 0 }));
+    }
     if (question !== undefined) return askAll(needs, (node) => this.#answerOf(node, question, deadlineMs, subject));
     if (source?.questions().some(({ name }) => name === typed) !== true) return unknownQuestion(typed);
     return askAll(`${needs} query=${typed}`, async ({ aid }) => ({ rows: await source.ask(typed, aid, deadlineMs), left: 0 }));
@@ -112,7 +120,7 @@ export class Questions {
 
   #own({ name }: Question & { readonly name: QuestionName }, wanted: string | undefined): Promise<readonly Row[]> {
     const subject = questionOf(name)?.subjects?.find((known) => known === wanted);
-    return this.#fresh.get(`${name} ${subject ?? ''}`, async () => ANSWERERS[name]({ facts: this.#facts, mesh: this.#mesh, subject }));
+    return this.#fresh.get(`${name} ${subject ?? ''}`, async () => ANSWERERS[name]({ facts: this.#facts, mesh: this.#mesh, health: this.#health, subject }));
   }
 
   async #askOne(node: NodeView, answerOf: (node: NodeView) => Promise<AnswerRows>, deadlineMs: Millis): Promise<Outcome> {

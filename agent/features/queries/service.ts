@@ -3,7 +3,7 @@ import { type Platform, type Service, wireHandlers } from '#agent/platform/featu
 import { Questions } from './questions.ts';
 
 export async function start({ node, use }: Platform): Promise<Service<'queries'>> {
-  const queries = new Questions(node, (await use('hardware')).facts);
+  const queries = new Questions(node, (await use('hardware')).facts, await use('status'));
   return {
     api: { ask: (request) => queries.ask(request), 'queries.installed': () => queries.source?.questions() ?? [] },
     provides: { extend: (source) => void (queries.source = source) },

@@ -4,11 +4,14 @@ import { EVENTS_MAX } from '#agent/api/limits.ts';
 import type { PendingBoard } from '#agent/features/discovery/contract.ts';
 import type { DoctorReport } from '#agent/features/status/doctor/report.ts';
 import type { Contract } from '#agent/platform/contract.ts';
-import type { OverviewItem, Problem } from '#agent/platform/feature.ts';
+import type { OverviewItem } from '#agent/platform/feature.ts';
 import { address, nothing } from '#agent/platform/inputs.ts';
 import type { HealReport } from '#mesh/node/log/heal-report.ts';
 import type { EventRecord, StatusView } from '#mesh/node/state/views.ts';
+import type { MaxAge } from './health-checks.ts';
+import { type HealthReport, healthReport } from './report.ts';
 import type { RaftView, SandboxView } from './self-report.ts';
+import type { Check, Located, Verdict } from './verdict.ts';
 
 /** What is true of the agent process itself. */
 export interface AgentView {
@@ -24,20 +27,39 @@ export interface AgentView {
 }
 
 /** What `robonet status --json` shows. */
-export type StatusAnswer = StatusView & {
-  /** Null without a mesh. */
-  readonly raft: RaftView | null;
-  readonly sandbox: SandboxView;
-  readonly agent: AgentView;
-  /** Of members only. */
-  readonly pending: readonly PendingBoard[];
-  readonly problems: readonly Problem[];
-};
+export type StatusAnswer = StatusView &
+  Verdict & {
+    /** Null without a mesh. */
+    readonly raft: RaftView | null;
+    readonly sandbox: SandboxView;
+    readonly agent: AgentView;
+    /** Of members only. */
+    readonly pending: readonly PendingBoard[];
+  };
+
+/** The mesh-wide list of problems, for other features. */
+export interface HealthInterface {
+  ownReport(): HealthReport;
+  /** Asks the members whose last answer is too old. */
+  refresh(maxAge: MaxAge): Promise<void>;
+  /** From the last answers; `checks` is by identity. */
+  current(): { readonly checks: ReadonlyMap<string, Check>; readonly problems: readonly Located[] };
+}
 
 export const contract = {
+  rpc: {
+    'status.report': { summary: "This node's problems and clock.", access: 'read', input: z.object({ bytesMax: z.int().min(0) }), output: healthReport },
+  },
   api: {
     status: {
-      summary: 'This node, its mesh and current problems.',
+      summary: 'This node, its mesh and the problems known here. It asks no other node.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.custom<StatusAnswer>(),
+    },
+    'status.checked': {
+      summary: 'The same as `status`, after asking every member for its problems. Takes up to three seconds.',
       role: 'viewer',
       risk: 'read',
       input: nothing,
@@ -76,6 +98,9 @@ export const contract = {
     FEATURE_FAILED: 'a feature did not start on a node; it is retried, and the node takes no work of that kind meanwhile',
     BACKGROUND_FAILING: 'background work on a node keeps failing; the problem clears when it next succeeds',
     CHECK_FAILED: 'a feature could not check its own health',
+    HEALTH_UNKNOWN: 'a member is online, but did not report its problems: it is frozen, unreachable from here or runs an older version',
+    PROBLEMS_OMITTED: 'a member has more problems than fit in its report; `robonet status` on it lists all',
+    CLOCK_WRONG: "a node's clock is not set, or is more than two minutes from the clocks of the other nodes",
     DRAINING: 'a node is draining and still holds work or data; do not unplug it yet',
     DRAINED: 'a node is drained and safe to unplug',
     UNPLUGGED_EARLY: 'a node went offline before it was drained; the event lists the affected tasks',
@@ -98,5 +123,8 @@ export const contract = {
 declare module '#agent/platform/contract.ts' {
   interface Contracts {
     status: typeof contract;
+  }
+  interface Provided {
+    status: HealthInterface;
   }
 }

@@ -55,7 +55,16 @@ const agent = z.strictObject({
   rssBytes: count,
 });
 
-const problem = z.strictObject({ code: text, severity: z.enum(['notice', 'warning', 'critical']), text, next: text.describe('suggested fix') });
+const problem = z.strictObject({
+  code: text,
+  severity: z.enum(['notice', 'warning', 'critical']),
+  text,
+  next: text.describe('suggested fix'),
+  node: name.nullable().describe('null unless it is on exactly one node'),
+  nodes: z.array(name).describe('all nodes that have it; empty for the mesh as a whole'),
+});
+
+const unchecked = z.strictObject({ node: name, reason: z.enum(['offline', 'asleep', 'drained', 'older-version', 'silent', 'refused', 'not-asked']) });
 
 /** The fields of a status, as the API gives them. */
 const statusFields = {
@@ -75,7 +84,8 @@ const statusFields = {
   sandbox,
   agent,
   pending: z.array(pending).describe('discovered boards that have not yet requested to join, as they describe themselves'),
-  problems: z.array(problem).describe('worst first'),
+  problems: z.array(problem).describe('of the whole mesh, worst first'),
+  unchecked: z.array(unchecked).describe('nodes that may have further problems'),
 };
 
 export const documents = {

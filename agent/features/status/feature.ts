@@ -5,10 +5,11 @@ import { commands } from './commands.ts';
 export const status: Feature = {
   name: 'status',
   requires: ['discovery', 'hardware'],
-  exports: ['problems.ts', 'quorum-text.ts', 'status-command.ts'],
+  exports: ['problems.ts', 'quorum-text.ts', 'read-status.ts', 'status-command.ts', 'verdict.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   service: () => import('./service.ts'),
+  background: true,
 };

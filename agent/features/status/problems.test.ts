@@ -1,5 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { problemsOf, quorumMargin } from '#agent/features/status/problems.ts';
+import { ownProblems, quorumMargin } from '#agent/features/status/problems.ts';
+import { fitted } from '#agent/features/status/report.ts';
+import { verdictOf } from '#agent/features/status/verdict.ts';
+import { DAY } from '#core/time/time.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { SOME_CAPABILITIES } from '#test/kit/small-world.ts';
 
@@ -56,6 +59,8 @@ const healthy: StatusView = {
   strangers: [],
   barred: [],
 };
+const reportOf = (problems = [], wall = null) => ({ report: { problems, omitted: 0, wall, uptimeMs: 0, previousRun: null } });
+const problemsOf = (status, used, now) => verdictOf(status, new Map([['rn1a', reportOf(ownProblems(status, used))]]), now).problems;
 const codes = (status: Partial<StatusView>, used: number | null = 1): readonly string[] =>
   problemsOf({ ...healthy, ...status }, used, 10_000).map(({ severity, code }) => `${severity} ${code}`);
 
@@ -110,4 +115,63 @@ it('names the skills and labels that others do not hear of', () => {
   };
   expect(problemsWith(64)).toEqual([]);
   expect(problemsWith(66)).toMatchObject([{ code: 'SKILLS_UNTOLD', text: expect.stringMatching(/omitted: shelf65=yes, shelf66=yes$/) }]);
+});
+
+describe('the mesh-wide list', () => {
+  const third = { ...other, aid: 'rn1c', name: 'c' };
+  const verdict = (checks, nodes = [node, other, third]) =>
+    verdictOf({ ...healthy, nodes }, new Map(checks.map((check, index) => [nodes[index].aid, check])), 0);
+  const failing = { code: 'X', severity: 'critical', text: 'it fails', next: 'Fix it.' };
+  const now = Date.UTC(2026, 5, 1);
+  const clocks = (walls, nodes?) =>
+    verdict(
+      walls.map((wall) => reportOf([], wall)),
+      nodes,
+    ).problems.map(({ severity, text }) => `${severity} ${text}`);
+
+  it("names another node's problem and where to fix it", () => {
+    expect(verdict([reportOf(), reportOf([failing]), reportOf()])).toEqual({
+      problems: [{ code: 'X', severity: 'critical', text: 'b: it fails', next: 'On b: Fix it.', node: 'b', nodes: ['b'] }],
+      unchecked: [],
+    });
+  });
+  it('lists once what several nodes report', () => {
+    const shared = (text) => ({ ...failing, code: 'Y', scope: 'mesh', text });
+    expect(verdict([reportOf([failing]), reportOf([failing, shared('1 left')]), reportOf([shared('2 left')])]).problems).toMatchObject([
+      { text: 'a, b: it fails', node: null, nodes: ['a', 'b'] },
+      { text: '1 left', node: null, nodes: [] },
+    ]);
+  });
+  it('says what is unknown about a frozen, an older and a stopped node', () => {
+    expect(verdict([reportOf(), { failure: 'silent', detail: 'no answer' }, { failure: 'older-version', detail: '' }])).toMatchObject({
+      problems: [
+        { code: 'HEALTH_UNKNOWN', severity: 'warning', node: 'b' },
+        { code: 'HEALTH_UNKNOWN', severity: 'notice', node: 'c' },
+      ],
+      unchecked: [{ reason: 'silent' }, { reason: 'older-version' }],
+    });
+    expect(verdict([reportOf(), reportOf(), reportOf([failing])], [node, other, { ...third, liveness: 'stopped' }])).toMatchObject({
+      problems: [{ code: 'NODE_DOWN', node: 'c' }],
+      unchecked: [{ node: 'c', reason: 'offline' }],
+    });
+  });
+  it.each(['suspect', 'down', 'stopped'])('has no problem with a laptop that is %s, and does not call it checked', (liveness) => {
+    const laptop = { ...other, liveness, unstable: true, capabilities: { ...SOME_CAPABILITIES, sleeps: true } };
+    expect(verdict([reportOf()], [node, laptop])).toEqual({ problems: [], unchecked: [{ node: 'b', reason: 'asleep' }] });
+  });
+  it('judges clocks by the majority, also when the wrong one asks', () => {
+    expect(clocks([now, now + 60_000, now - 30_000])).toEqual([]);
+    expect(clocks([now + 40 * DAY, now, now])).toEqual(['critical a: the clock is 40 d ahead of the other nodes']);
+    expect(clocks([now, now, now - 600_000])).toEqual(['warning c: the clock is 10 min behind the other nodes']);
+    expect(clocks([0, 0, now])).toEqual(['critical a, b: the clock is not set: it reads the year 1970']);
+  });
+  it('names both of two clocks that differ, unless only one has network time', () => {
+    expect(clocks([now, now + 20 * DAY], [node, other])).toHaveLength(2);
+    const unset = { ...other, conditions: [{ kind: 'clock-unsynchronised', severity: 'notice', text: '', until: null }] };
+    expect(clocks([now, now + 20 * DAY], [node, unset])).toEqual(['critical b: the clock is 20 d ahead of the other nodes', 'notice b: ']);
+  });
+  it('keeps the worst problems in a small frame, and counts the others', () => {
+    const { problems, omitted } = fitted(reportOf([...Array(100).fill({ ...failing, severity: 'notice' }), failing]).report, 1000);
+    expect([problems[0].severity, problems.length + omitted, omitted > 0]).toEqual(['critical', 101, true]);
+  });
 });

@@ -1,14 +1,9 @@
-/**
- * What a person should know first: everything wrong in a status, worst first, each with what to do. Pure. The list is what
- * decides the exit code of `robonet status`.
- */
+/** The problems that follow from a node's view of itself, of the mesh and of each member. Pure. */
 import type { Problem } from '#agent/platform/feature.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
 import type { Millis } from '#core/time/time.ts';
 import { advertisedSkills } from '#mesh/node/links/facts-codec.ts';
 import type { DrainStage, NodeView, StatusView } from '#mesh/node/state/views.ts';
-
-const ORDER = ['critical', 'warning', 'notice'] as const;
 
 /** How many more voters may fall silent before nothing can be decided; negative when that has happened. */
 export function quorumMargin(status: StatusView): number | null {
@@ -17,24 +12,16 @@ export function quorumMargin(status: StatusView): number | null {
   return voters.filter((node) => node.self || node.liveness === 'up' || node.liveness === 'suspect').length - status.mesh.quorum;
 }
 
-/** All problems, worst first. `interfacesUsed` is null where nobody looked; `others` are those of the agent's own parts. */
-export function problemsOf(status: StatusView, interfacesUsed: number | null, now: Millis, others: readonly Problem[] = []): readonly Problem[] {
-  // A refused node's view of the members is out of date, and it can act on none of them.
-  const isRefused = status.state === 'refused';
-  const problems = [
-    ...ownProblems(status, interfacesUsed),
-    ...untold(status.self),
-    ...meshProblems(status),
-    ...status.nodes.flatMap((node) => (isRefused && !node.self ? [] : nodeProblems(node, now))),
-    ...(isRefused ? [] : commands(status)),
-    ...waiting(status),
-    ...strangers(status),
-    ...others,
-  ];
-  return problems.sort((a, b) => ORDER.indexOf(a.severity) - ORDER.indexOf(b.severity));
+/** What only this node knows of itself. `interfacesUsed` is null if unknown. */
+export function ownProblems(status: StatusView, interfacesUsed: number | null): readonly Problem[] {
+  return [...stateProblems(status, interfacesUsed), ...untold(status.self), ...strangers(status)];
 }
 
-function ownProblems(status: StatusView, interfacesUsed: number | null): readonly Problem[] {
+export function meshProblems(status: StatusView): readonly Problem[] {
+  return [...quorumProblems(status), ...(status.state === 'refused' ? [] : commands(status)), ...waiting(status)];
+}
+
+function stateProblems(status: StatusView, interfacesUsed: number | null): readonly Problem[] {
   const problems: Problem[] = [];
   if (interfacesUsed === 0)
     problems.push(problem('NO_INTERFACE', 'critical', 'no usable LAN interface', 'Run `robonet doctor` to see why each interface was skipped.'));
@@ -106,7 +93,7 @@ function untold({ capabilities }: NodeView): readonly Problem[] {
 
 const REPAIR_PROBLEMS = { stalled: 'QUORUM_STALLED', offered: 'REPAIR_OFFERED', unfollowed: 'REPAIR_UNFOLLOWED', forked: 'LEDGER_FORKED' } as const;
 
-function meshProblems(status: StatusView): readonly Problem[] {
+function quorumProblems(status: StatusView): readonly Problem[] {
   const { mesh } = status;
   if (mesh === null || status.state !== 'member') return [];
   const problems: Problem[] = [];
@@ -126,16 +113,26 @@ function meshProblems(status: StatusView): readonly Problem[] {
   for (const { kind, text, next } of mesh.repairs) problems.push(problem(REPAIR_PROBLEMS[kind], kind === 'unfollowed' ? 'warning' : 'critical', text, next));
   if (mesh.parting !== null) problems.push(problem('LEDGER_FORKED', 'critical', mesh.parting.text, mesh.parting.next));
   const others = status.nodes.filter((node) => !node.self);
-  if (others.length > 0 && others.every(isGone))
+  if (others.every(isGone) && !others.every((node) => isAsleep(node) || node.capabilities?.drain === 'done'))
     problems.push(problem('ISOLATED', 'critical', `none of the ${String(others.length)} other nodes can be reached`, 'Run `robonet doctor`.'));
   return problems;
 }
 
-function nodeProblems(node: NodeView, now: Millis): readonly Problem[] {
+/** Each text names the node. A machine that sleeps is expected to come and go. */
+export function memberProblems(node: NodeView, now: Millis): readonly Problem[] {
   const problems: Problem[] = [];
   const drain = node.capabilities?.drain;
   if (drain !== undefined) problems.push(drainProblem(node, drain));
-  else if (!node.self && node.liveness === 'down') {
+  else if (!node.self && node.liveness === 'stopped' && !isAsleep(node))
+    problems.push(
+      problem(
+        'NODE_DOWN',
+        'warning',
+        `${node.name} is offline: its agent was stopped`,
+        `Power it on, or run \`sudo robonet agent start\` on it. If it is permanently gone, run \`robonet node forget ${node.name}\`.`,
+      ),
+    );
+  else if (!node.self && node.liveness === 'down' && !isAsleep(node)) {
     const since = node.lastSeen === null ? 'not seen since this node started' : `last seen ${formatRelative(node.lastSeen, now)}`;
     problems.push(
       problem(
@@ -177,9 +174,9 @@ function nodeProblems(node: NodeView, now: Millis): readonly Problem[] {
         'It was cloned while running, or its key was stolen. Run `robonet leave` on that machine to give it a new identity.',
       ),
     );
-  if (!node.self && node.liveness === 'suspect')
+  if (!node.self && node.liveness === 'suspect' && !isAsleep(node))
     problems.push(problem('NODE_SUSPECT', 'notice', `${node.name} is not responding`, 'Wait a few seconds while it is probed.'));
-  if (node.unstable)
+  if (node.unstable && node.capabilities?.sleeps !== true)
     problems.push(
       problem(
         'NODE_UNSTABLE',
@@ -193,7 +190,7 @@ function nodeProblems(node: NodeView, now: Millis): readonly Problem[] {
       problem('NODE_NOT_REACHED', 'notice', `${node.name} is online, but not reachable from here`, 'Run `robonet doctor` to find what blocks the connection.'),
     );
   for (const condition of node.conditions) {
-    if (condition.until !== null) continue;
+    if (condition.until !== null || (isAsleep(node) && isGone(node))) continue;
     problems.push(
       problem(
         condition.kind.toUpperCase().replaceAll('-', '_'),
@@ -221,8 +218,12 @@ function drainProblem(node: NodeView, stage: DrainStage): Problem {
     : problem('DRAINING', 'notice', `${name} is draining: do not unplug it yet`, `${look} the remaining work.`);
 }
 
-function isGone({ liveness }: NodeView): boolean {
-  return liveness === 'down' || liveness === 'stopped';
+export function isGone({ self, liveness }: NodeView): boolean {
+  return !self && (liveness === 'down' || liveness === 'stopped');
+}
+
+export function isAsleep({ self, liveness, capabilities }: NodeView): boolean {
+  return !self && liveness !== 'up' && capabilities?.sleeps === true;
 }
 
 function settleWords(node: NodeView, lead: string): string {

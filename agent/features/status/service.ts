@@ -1,55 +1,101 @@
-/** The status feature inside the running agent. */
+/** The status feature inside the running agent. It works while the features that it uses do not. */
+import type { Provided } from '#agent/platform/contract.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
-import { problemsOf } from './problems.ts';
+import { SECOND } from '#core/time/time.ts';
+import type { StatusAnswer } from './contract.ts';
+import { HealthChecks } from './health-checks.ts';
+import { ownProblems } from './problems.ts';
+import { fitted, type HealthReport } from './report.ts';
+import { recordRun } from './run-record.ts';
 import { raftOf, SANDBOX } from './self-report.ts';
+import { locateProblems, verdictOf } from './verdict.ts';
 
-export async function start(platform: Platform): Promise<Service<'status'>> {
-  const { node, settings, stateDirectory } = platform;
-  const { presence, pendingBoards } = await platform.use('discovery');
-  const { watch, facts } = await platform.use('hardware');
-  return {
-    api: {
-      status: () => {
-        const status = node.status();
-        const interfaces = presence.discovery.verdicts().map(({ name, used, text }) => ({ name, used, text }));
-        return {
-          ...status,
-          raft: raftOf(status, { wall: Date.now(), leftMs: node.leaseMs() }),
-          sandbox: SANDBOX,
-          agent: {
-            version: buildIdentity.version,
-            build: buildIdentity.build,
-            pid: process.pid,
-            uptimeMs: Math.round(performance.now()),
-            port: node.port,
-            stateDirectory,
-            configuration: settings.source,
-            interfaces,
-            rssBytes: process.memoryUsage.rss(),
-          },
-          pending: status.state === 'member' ? pendingBoards(status.requests) : [],
-          problems: problemsOf(status, interfaces.filter(({ used }) => used).length, Date.now(), platform.problems()),
-        };
+/** Answers this recent serve several views at once. */
+const FRESH_MS = SECOND;
+/** Without a new check, older answers are left out. */
+const VALID_MS = 10 * SECOND;
+
+export function start(platform: Platform): Service<'status'> {
+  const { node, settings, stateDirectory, clock } = platform;
+  const startedAt = clock.now().mono;
+  const run = recordRun(platform);
+  let discovery: Provided['discovery'] | undefined;
+  const interfaces = (): StatusAnswer['agent']['interfaces'] | undefined => {
+    // The platform reports a feature that did not start.
+    if (discovery === undefined)
+      platform.use('discovery').then(
+        (found) => (discovery = found),
+        () => undefined,
+      );
+    return discovery?.presence.discovery.verdicts().map(({ name, used, text }) => ({ name, used, text }));
+  };
+  interfaces();
+  const ownReport = (): HealthReport => {
+    const { wall, mono } = clock.now();
+    const problems = [...ownProblems(node.status(), interfaces()?.filter(({ used }) => used).length ?? null), ...platform.problems()];
+    return { problems, omitted: 0, wall: clock.rate === 1 ? wall : null, uptimeMs: mono - startedAt, previousRun: run.previous };
+  };
+  const checks = new HealthChecks(platform, ownReport);
+  const answer = (maxAgeMs: number): StatusAnswer => {
+    const status = node.status();
+    return {
+      ...status,
+      raft: raftOf(status, { wall: Date.now(), leftMs: node.leaseMs() }),
+      sandbox: SANDBOX,
+      agent: {
+        version: buildIdentity.version,
+        build: buildIdentity.build,
+        pid: process.pid,
+        uptimeMs: Math.round(performance.now()),
+        port: node.port,
+        stateDirectory,
+        configuration: settings.source,
+        interfaces: interfaces() ?? [],
+        rssBytes: process.memoryUsage.rss(),
       },
+      pending: status.state === 'member' ? (discovery?.pendingBoards(status.requests) ?? []) : [],
+      ...verdictOf(status, checks.current(maxAgeMs), Date.now()),
+    };
+  };
+  const checkedAnswer = async (): Promise<StatusAnswer> => {
+    await checks.refresh(() => FRESH_MS);
+    return answer(Infinity);
+  };
+  return {
+    provides: {
+      ownReport,
+      refresh: (maxAge) => checks.refresh(maxAge),
+      current: () => {
+        const current = checks.current();
+        return { checks: current, problems: locateProblems(node.status(), current, Date.now()) };
+      },
+    },
+    rpc: { 'status.report': ({ bytesMax }) => fitted(ownReport(), bytesMax) },
+    api: {
+      status: () => answer(VALID_MS),
+      'status.checked': checkedAnswer,
       'status.overview': () => platform.overview(),
       events: ({ limit }) => node.recentEvents(limit),
       'heal-report': async () => ({ report: await node.healReport() }),
       doctor: async ({ peers }) => {
         const { kind, reason } = platform.binding();
+        const hardware = await platform.use('hardware').catch(() => undefined); // the verdict reports it
         return (await import('./doctor/doctor.ts')).runDoctor({
           selfName: settings.name,
-          discovery: presence.discovery,
+          discovery: discovery?.presence.discovery,
           discoveryEnabled: settings.discovery,
           status: () => node.status(),
+          verdict: checkedAnswer(),
           ping: (aid) => node.ping(aid),
           peers: [...settings.peers, ...peers],
           portDefault: settings.port,
           stateDirectory,
-          board: { facts, runDirectory: platform.runDirectory },
-          binding: `identity ${node.status().self.fingerprint}, binding ${kind} (${reason}); profile: ${watch.profileReason}`,
+          board: hardware && { facts: hardware.facts, runDirectory: platform.runDirectory },
+          binding: `identity ${node.status().self.fingerprint}, binding ${kind} (${reason}); profile: ${hardware?.watch.profileReason ?? 'unknown'}`,
         });
       },
     },
+    stop: () => run.stop(),
   };
 }

@@ -1,7 +1,7 @@
 /** `status` and `nodes`: the mesh at a glance, problems first. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { closedWords, conditionWords, machineWords, onlineWords, roleWords, rttWords, trustWords } from '#agent/cli/node-text.ts';
-import type { OverviewItem, Problem } from '#agent/platform/feature.ts';
+import type { OverviewItem } from '#agent/platform/feature.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { Output } from '#core/node/command-line/output.ts';
@@ -9,12 +9,14 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import type { StatusAnswer } from './contract.ts';
 import { quorumWords } from './quorum-text.ts';
+import { readCheckedStatus } from './read-status.ts';
+import { uncheckedText } from './verdict.ts';
 
 /** `robonet status`. */
 export async function showStatus(invocation: Invocation, { output, signal }: VerbContext): Promise<ExitCode> {
   const client = clientFor(invocation);
   const [status, overview] = await Promise.all([
-    client.call('status', {}, { signal }),
+    readCheckedStatus(client, signal),
     // An older agent lacks the method.
     client.call('status.overview', {}, { signal }).catch(() => []),
   ]);
@@ -28,7 +30,7 @@ export function printStatus(status: StatusAnswer, output: Output, overview: read
   if (output.json) return;
   const paint = output.palette;
   const figures = overview.length === 0 ? [] : [printable(overview.map(({ text }) => text).join('; '))];
-  output.line(headline(status), ...problemLines(status.problems, output), ...figures);
+  output.line(headline(status), ...problemLines(status, output), ...figures);
   if (status.nodes.length > 0) output.line('', ...nodeTable(status, output));
   if (output.verbose) {
     const { agent } = status;
@@ -51,13 +53,18 @@ function headline(status: StatusAnswer): string {
   return `mesh ${printable(mesh.name)}${state}: ${nodes}; leader ${printable(leader)}, term ${String(mesh.term)}; ${quorumWords(status)}`;
 }
 
-function problemLines(problems: readonly Problem[], output: Output): readonly string[] {
+/** An older agent sends no `unchecked`. */
+function problemLines({ problems, unchecked = [], nodes }: StatusAnswer, output: Output): readonly string[] {
   const paint = output.palette;
-  if (problems.length === 0) return [paint.good('no problems')];
-  return problems.flatMap((problem) => {
+  const unknown = uncheckedText(unchecked);
+  if (problems.length === 0 && unknown === null) return [paint.good('no problems')];
+  if (problems.length === 0)
+    return [printable(`${String(nodes.length - unchecked.length)} of ${String(nodes.length)} nodes checked and healthy; ${unknown ?? ''}`)];
+  const lines = problems.flatMap((problem) => {
     const colour = problem.severity === 'critical' ? paint.bad : problem.severity === 'warning' ? paint.warn : paint.accent;
     return [`${colour(problem.severity.padEnd(8))} ${printable(problem.text)}`, `         ${paint.dim(printable(problem.next))}`];
   });
+  return unknown === null ? lines : [...lines, paint.dim(printable(unknown))];
 }
 
 function nodeTable(status: StatusAnswer, output: Output): readonly string[] {

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { authorize } from '#agent/api/roles.ts';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
+import { readCheckedStatus } from '#agent/features/status/read-status.ts';
 import type { ApiCaller, ApiMethodSpec } from '#agent/platform/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import type { Action } from '#agent/platform/panel.ts';
@@ -26,6 +27,7 @@ export class Pages {
   readonly #panels: readonly CorePanel[];
   readonly #methods: ReadonlyMap<string, ApiMethodSpec>;
   readonly #metrics = recent(5 * SECOND, () => this.#session.client.call('metrics.current', {}));
+  readonly #health = recent(3 * SECOND, () => readCheckedStatus(this.#session.client));
   readonly #alerts = recent(SECOND, () => this.#session.client.call('alerts.list', {}));
 
   private constructor(session: Session, panels: readonly CorePanel[], methods: ReadonlyMap<string, ApiMethodSpec>) {
@@ -42,6 +44,8 @@ export class Pages {
 
   /** A panel that fails shows its error; only an unreachable mesh fails the whole page. */
   async render(route: Route, signal: AbortSignal): Promise<Page> {
+    // The agent keeps the members' answers, and the status that follows includes them.
+    await this.#health();
     const snapshot = await this.#snapshot(await this.#session.status());
     const blocks = await this.#session.whileReachable(this.#load(route, snapshot, signal).catch((error: unknown) => [failureBlock(error)]));
     const { mesh, self } = snapshot.status;

@@ -7,7 +7,8 @@ export function statusProblems({ status, saved }: Repository): readonly Problem[
   return status.list().flatMap(({ key: name, value: { told } }): Problem[] => {
     if (told === null) return [];
     const schedule = saved.get(name)?.schedule;
-    if (schedule === undefined) return [{ code: 'WORKFLOW_FAILED', severity: 'warning', text: told.text, next: `robonet workflow show ${name}` }];
+    if (schedule === undefined)
+      return [{ code: 'WORKFLOW_FAILED', scope: 'mesh', severity: 'warning', text: told.text, next: `robonet workflow show ${name}` }];
     const id = schedule.id.slice(0, 8);
     const next = `See \`robonet schedule show ${id}\`; \`robonet schedule dismiss ${id}\` clears this.`;
     return [{ code: 'SCHEDULE_TELLS', severity: 'warning', text: `"${schedule.sentence}": ${told.text}`, next }];
@@ -17,6 +18,7 @@ export function statusProblems({ status, saved }: Repository): readonly Problem[
 export function approvalProblem({ run, workflow, step, message }: ApprovalView): Problem {
   return {
     code: 'WORKFLOW_APPROVAL',
+    scope: 'mesh',
     severity: 'notice',
     text: `${workflow} waits for approval: ${message}`,
     next: `robonet workflow approve ${run} '${step}'`,

@@ -1,9 +1,13 @@
 /** What a node looks at to answer a question about itself. */
 import type { FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
+import type { HealthInterface } from '#agent/features/status/contract.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { Row } from '#agent/features/queries/declarations/question.ts';
 
+export type HealthSource = Pick<HealthInterface, 'refresh' | 'current'>;
+
 export interface Around {
+  readonly health: HealthSource;
   readonly facts: FactsRoot;
   readonly mesh: Pick<MeshNode, 'status' | 'ping'>;
   /** One of the question's `subjects`: only rows about it are wanted. */

@@ -15,9 +15,6 @@ export const inventory: Answerer = ({ mesh }) => {
   return [{ model: model ?? profile, arch, cores: cpu.cores, memory: memoryBytes, os, kernel, agent: agentVersion }];
 };
 
-export const health: Answerer = ({ mesh }) =>
-  mesh.status().self.conditions.flatMap(({ kind, severity, text, until }) => (until === null ? [{ condition: kind, severity, cause: text }] : []));
-
 export const temperature: Answerer = ({ facts }) => [{ temperature: new Sensors(facts).read().temperatureCelsius }];
 
 export const memory: Answerer = ({ facts }) => {

@@ -12,6 +12,8 @@ import { commandsFinding } from '#agent/features/status/doctor/commands.ts';
 import { type Attempt, type DiskFacts, examine } from '#agent/features/status/doctor/examine.ts';
 import { reach } from '#agent/features/status/doctor/reach.ts';
 import type { DoctorReport } from '#agent/features/status/doctor/report.ts';
+import { isAsleep } from '#agent/features/status/problems.ts';
+import type { Verdict } from '#agent/features/status/verdict.ts';
 import { confinementHere } from '#agent/platform/sandbox/this-machine.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { parseHostPort } from '#core/terminal/address.ts';
@@ -23,9 +25,12 @@ const ATTEMPTS_MAX = 128;
 
 export interface DoctorInputs {
   readonly selfName: string;
-  readonly discovery: Discovery;
+  /** Undefined while the discovery feature is not running. */
+  readonly discovery: Discovery | undefined;
   readonly discoveryEnabled: boolean;
   readonly status: (() => StatusView) | null;
+  /** Known only to a running agent. */
+  readonly verdict?: Promise<Verdict>;
   /** Round trip over the link with a member; rejects where there is none. */
   readonly ping: ((aid: string) => Promise<{ readonly rttMs: number }>) | null;
   /** Typed now and configured addresses. */
@@ -36,23 +41,28 @@ export interface DoctorInputs {
   readonly ended?: LastEnd | undefined;
   readonly binding: string | null;
   /** Known only to a running agent. */
-  readonly board?: { readonly facts: FactsRoot; readonly runDirectory: string };
+  readonly board?: { readonly facts: FactsRoot; readonly runDirectory: string } | undefined;
 }
 
 /** Everything at once; takes about as long as its slowest part. */
 export async function runDoctor(inputs: DoctorInputs): Promise<DoctorReport> {
   const began = performance.now();
-  const [probe, attempts] = await Promise.all([inputs.discoveryEnabled ? inputs.discovery.probe(PROBE_MS) : null, attemptAll(inputs)]);
+  const [probe = null, attempts, verdict = null] = await Promise.all([
+    inputs.discoveryEnabled ? inputs.discovery?.probe(PROBE_MS) : null,
+    attemptAll(inputs),
+    inputs.verdict,
+  ]);
   const findings = examine({
     selfName: inputs.selfName,
-    verdicts: inputs.discovery.verdicts(),
+    verdicts: inputs.discovery?.verdicts() ?? null,
+    verdict,
     probe,
     attempts,
     disk: examineDisk(inputs.stateDirectory),
     status: inputs.status?.() ?? null,
     ended: inputs.ended ?? null,
     binding: inputs.binding,
-    wallYear: new Date().getUTCFullYear(),
+    wall: Date.now(),
   });
   // Only the agent knows what the agent may do.
   const commands = inputs.status === null ? [] : [commandsFinding(confinementHere()), pluginsFinding(strictMechanism())];
@@ -62,7 +72,7 @@ export async function runDoctor(inputs: DoctorInputs): Promise<DoctorReport> {
 
 function attemptAll(inputs: DoctorInputs): Promise<readonly Attempt[]> {
   const members = (inputs.status?.().nodes ?? []).flatMap((node) => {
-    const place = node.self || node.address === null ? undefined : placeOf(node.address, inputs.portDefault);
+    const place = node.self || isAsleep(node) || node.address === null ? undefined : placeOf(node.address, inputs.portDefault);
     return place === undefined ? [] : [{ subject: node.name, fingerprint: node.fingerprint, aid: node.aid, up: node.liveness === 'up', ...place }];
   });
   const known = new Set(members.map(({ host, port }) => `${host} ${String(port)}`));

@@ -37,7 +37,8 @@ const healthy: Examination = {
   status: null,
   ended: null,
   binding: null,
-  wallYear: 2026,
+  verdict: null,
+  wall: Date.UTC(2026, 0, 1),
 };
 
 function texts(change: Partial<Examination>, check: string): readonly string[] {
@@ -122,7 +123,7 @@ describe('doctor', () => {
     expect(texts(broken('EACCES'), 'disk')[0]).toBe('critical: state cannot be read: EACCES: open');
     expect(texts({ disk: { ...healthy.disk, freeBytes: 1_000 } }, 'disk')[0]).toBe('critical: only 1000 B free');
     expect(texts({ disk: { ...healthy.disk, fsyncMs: 900 } }, 'disk')[0]).toContain('900 ms');
-    expect(texts({ wallYear: 1970 }, 'clock')[0]).toContain('critical');
+    expect(texts({ wall: 0 }, 'clock')[0]).toContain('critical');
   });
 });
 

@@ -6,6 +6,9 @@ import { endWords, type LastEnd } from '#agent/api/last-end.ts';
 import type { Finding, FindingLevel } from '#agent/features/status/doctor/report.ts';
 import type { MulticastProbe } from '#agent/features/discovery/discovery.ts';
 import type { Reach } from '#agent/features/status/doctor/reach.ts';
+import { EARLIEST_WALL } from '#agent/features/status/clocks.ts';
+import { isAsleep } from '#agent/features/status/problems.ts';
+import { uncheckedText, type Verdict } from '#agent/features/status/verdict.ts';
 import { formatHostPort } from '#core/terminal/address.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -39,7 +42,10 @@ export interface DiskFacts {
 
 export interface Examination {
   readonly selfName: string;
-  readonly verdicts: readonly InterfaceVerdict[];
+  /** Null while the discovery feature is not running. */
+  readonly verdicts: readonly InterfaceVerdict[] | null;
+  /** The mesh-wide problems; null when the agent is not running. */
+  readonly verdict: Verdict | null;
   /** Null where discovery is switched off. */
   readonly probe: MulticastProbe | null;
   readonly attempts: readonly Attempt[];
@@ -49,7 +55,7 @@ export interface Examination {
   /** What ended the agent, where it does not run. */
   readonly ended: LastEnd | null;
   readonly binding: string | null;
-  readonly wallYear: number;
+  readonly wall: number;
 }
 
 const FSYNC_SLOW_MS = 500;
@@ -57,7 +63,16 @@ const FREE_BYTES_MIN = 64 * 1024 * 1024;
 
 /** All findings, in the order in which the questions build on each other. */
 export function examine(facts: Examination): readonly Finding[] {
-  return [...interfaces(facts), ...multicast(facts), ...peers(facts), ...mesh(facts), ...timing(facts), ...versions(facts), ...machine(facts)];
+  return [
+    ...interfaces(facts),
+    ...multicast(facts),
+    ...peers(facts),
+    ...mesh(facts),
+    ...timing(facts),
+    ...versions(facts),
+    ...machine(facts),
+    ...problems(facts),
+  ];
 }
 
 function finding(check: string, subject: string, level: FindingLevel, text: string, next: string | null = null): Finding {
@@ -77,7 +92,26 @@ function timing({ status, disk, attempts }: Examination): readonly Finding[] {
   return [finding('timing', profile, 'notice', `this voter was recently too slow: ${faults.join('; ')}`, next)];
 }
 
+/** Problems whose finding has a check of its own. */
+const CHECKS: Readonly<Record<string, string>> = { CLOCK_WRONG: 'clock', STATE_DEGRADED: 'identity' };
+/** `interfaces` and `mesh` report these for this node. */
+const EXAMINED = ['NO_INTERFACE', 'UNJOINED'];
+
+function problems({ verdict, status }: Examination): readonly Finding[] {
+  if (verdict === null) return [];
+  const conditions = status?.self.conditions.map(({ kind }) => kind) ?? [];
+  const found = verdict.problems.flatMap(({ code, severity, text, next, node, nodes }) => {
+    const isOwn = node === status?.self.name;
+    const condition = isOwn ? conditions.find((kind) => kind === code.toLowerCase().replaceAll('_', '-')) : undefined;
+    if (condition !== undefined) return [finding('condition', condition, severity, text, next)];
+    return EXAMINED.includes(code) && nodes.includes(status?.self.name ?? '') ? [] : [finding(CHECKS[code] ?? 'problem', code, severity, text, next)];
+  });
+  const unknown = uncheckedText(verdict.unchecked);
+  return unknown === null ? found : [...found, finding('problem', 'other nodes', 'notice', unknown)];
+}
+
 function interfaces({ verdicts }: Examination): readonly Finding[] {
+  if (verdicts === null) return [];
   const rows = verdicts.map((verdict) => finding('interface', verdict.name, 'ok', verdict.text));
   if (verdicts.some((verdict) => verdict.used)) return rows;
   const text = 'no usable interface is on a LAN, so no other node can be discovered or reached';
@@ -87,7 +121,8 @@ function interfaces({ verdicts }: Examination): readonly Finding[] {
   ];
 }
 
-function multicast({ probe }: Examination): readonly Finding[] {
+function multicast({ probe, verdicts }: Examination): readonly Finding[] {
+  if (verdicts === null) return [];
   if (probe === null)
     return [finding('multicast-out', 'all', 'notice', 'discovery is disabled in the configuration; nodes use only `peers` and known addresses')];
   return probe.interfaces.flatMap(({ name, looped, heard }) => [
@@ -195,7 +230,7 @@ function mesh({ status, ended }: Examination): readonly Finding[] {
         status.state === 'unjoined' ? 'Create a mesh with `robonet init NAME`, or join one with `robonet join`.' : 'Run `robonet status` for the next step.',
       ),
     );
-  for (const node of status.nodes) if (!node.self && node.liveness !== 'up' && node.address === null) rows.push(noAddress(node));
+  for (const node of status.nodes) if (!node.self && node.liveness !== 'up' && node.address === null && !isAsleep(node)) rows.push(noAddress(node));
   return rows;
 }
 
@@ -241,24 +276,22 @@ function diskFault({ code, text }: NonNullable<DiskFacts['fault']>, freeBytes: n
   }
 }
 
-function machine({ disk, status, binding, wallYear }: Examination): readonly Finding[] {
+function machine({ disk, verdict, binding, wall }: Examination): readonly Finding[] {
   const rows: Finding[] = [];
-  rows.push(
-    wallYear >= 2025
-      ? finding('clock', 'wall clock', 'ok', `the clock is plausible (year ${String(wallYear)})`)
-      : finding(
-          'clock',
-          'wall clock',
-          'critical',
-          `the clock is set to the year ${String(wallYear)}, so invitations appear expired or not yet valid`,
-          'Enable network time (`timedatectl set-ntp true`), or fit a clock battery.',
-        ),
-  );
-  for (const condition of status?.self.conditions ?? [])
-    if (condition.until === null) rows.push(finding('condition', condition.kind, condition.severity, condition.text));
+  const year = String(new Date(wall).getUTCFullYear());
+  if (verdict === null && wall < EARLIEST_WALL)
+    rows.push(
+      finding(
+        'clock',
+        'wall clock',
+        'critical',
+        `the clock is set to the year ${year}, so invitations appear expired or not yet valid`,
+        'Enable network time (`timedatectl set-ntp true`), or fit a clock battery.',
+      ),
+    );
+  else if (verdict?.problems.some(({ code }) => code === 'CLOCK_WRONG') !== true)
+    rows.push(finding('clock', 'wall clock', 'ok', `the clock is plausible (year ${year})`));
   if (binding !== null) rows.push(finding('identity', 'hardware binding', 'ok', binding));
-  for (const flag of status?.degraded ?? [])
-    rows.push(finding('identity', 'state', 'critical', `stored state is degraded: ${flag}`, 'See `robonet explain STATE_DEGRADED`.'));
   if (!disk.exists) rows.push(finding('disk', disk.path, 'notice', 'no state yet: the agent has never run on this machine'));
   else if (disk.fault !== null) rows.push(finding('disk', disk.path, 'critical', ...diskFault(disk.fault, disk.freeBytes)));
   else if (disk.freeBytes !== null && disk.freeBytes < FREE_BYTES_MIN)

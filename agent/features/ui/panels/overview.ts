@@ -1,6 +1,7 @@
 /** The first page: problems, the map and all nodes. */
 import type { NodeMetrics } from '#agent/features/metrics/contract.ts';
 import { quorumWords } from '#agent/features/status/quorum-text.ts';
+import { uncheckedText } from '#agent/features/status/verdict.ts';
 import type { Cell, Figures, Unit } from '#agent/platform/panel.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { waitingCount } from './approvals.ts';
@@ -18,9 +19,11 @@ export const overviewPanel: CorePanel = {
     const metrics = new Map((await request.metrics()).flatMap(({ aid, stale, values }) => (stale ? [] : [[aid, values] as const])));
     const nodes = (status.nodes.length === 0 ? [status.self] : status.nodes).toSorted((a, b) => byName(a.name, b.name));
     const problems = status.problems.filter(({ code }) => !SHOWN_UNDER_APPROVALS.includes(code));
+    const unknown = uncheckedText((status.unchecked ?? []).filter(({ reason }) => reason !== 'offline'));
+    const unchecked = unknown === null ? [] : [{ tone: 'active' as const, text: `Health ${unknown}`, next: '' }];
     const hasSensor = [...metrics.values()].some((values) => 'temperature' in values);
     return [
-      { kind: 'notices', notices: problems.map(({ severity, text, next }) => ({ tone: SEVERITY_TONES[severity], text, next })) },
+      { kind: 'notices', notices: [...problems.map(({ severity, text, next }) => ({ tone: SEVERITY_TONES[severity], text, next })), ...unchecked] },
       figures(request, nodes),
       {
         kind: 'map',

@@ -1,4 +1,5 @@
 /** Answers a request, or prepares the change that it asks for. Changes nothing. */
+import { readCheckedStatus } from '#agent/features/status/read-status.ts';
 import type { AgentClient } from '#agent/api/client.ts';
 import type { AlertView } from '#agent/features/alerts/contract.ts';
 import { VOICE_LIMITS } from '../common/limits.ts';
@@ -60,7 +61,7 @@ export async function resolve(request: Request, client: AgentClient, language: L
       return answer({ parts: [messages.privacy(recognizers, server, VOICE_LIMITS.auditRecordsMax)], pages: [] });
     }
     default:
-      return answer(summarizeStatus(await client.call('status', {}, { signal }), messages));
+      return answer(summarizeStatus(await readCheckedStatus(client, signal), messages));
   }
 }
 

@@ -132,9 +132,9 @@ describe('answers', () => {
   const node = (name, liveness = 'up') => ({ name, liveness, self: false, conditions: [] });
 
   test('forty nodes: the exceptions come first, and details on "more"', () => {
-    const hot = { ...node('pi-attic'), conditions: [{ severity: 'warning', until: null, text: 'it is at 83 °C' }] };
-    const nodes = [...Array.from({ length: 38 }, (_, index) => node(`n${index}`)), hot, node('nas', 'down')];
-    const { parts, pages } = summarizeStatus({ nodes, self: nodes[0], problems: [] }, MESSAGES.en);
+    const problems = [{ severity: 'warning', nodes: ['pi-attic'], text: 'pi-attic: it is at 83 °C' }];
+    const nodes = [...Array.from({ length: 38 }, (_, index) => node(`n${index}`)), node('pi-attic'), node('nas', 'down')];
+    const { parts, pages } = summarizeStatus({ nodes, self: nodes[0], problems, unchecked: [{ node: 'nas' }] }, MESSAGES.en);
     expect(run([{ type: 'reply', reply: { kind: 'answer', parts }, pages }, 'more', 'more']).said).toEqual([
       '38 nodes are fine, 2 are not: pi-attic and nas. Say more for details.',
       'pi-attic: it is at 83 °C. nas does not answer.',

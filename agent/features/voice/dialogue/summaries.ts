@@ -17,17 +17,20 @@ export function paginate(items: readonly Part[]): Part[][] {
   return Array.from({ length: Math.ceil(items.length / PAGE_ITEMS) }, (_, page) => items.slice(page * PAGE_ITEMS, (page + 1) * PAGE_ITEMS));
 }
 
-export function summarizeStatus({ nodes, self, problems }: Pick<StatusAnswer, 'nodes' | 'self' | 'problems'>, messages: Messages): Summary {
+export function summarizeStatus(
+  { nodes, self, problems, unchecked }: Pick<StatusAnswer, 'nodes' | 'self' | 'problems' | 'unchecked'>,
+  messages: Messages,
+): Summary {
   const members = nodes.length === 0 ? [self] : nodes;
-  const isOffline = (node: NodeView): boolean => !node.self && node.liveness !== 'up';
-  const detailsOf = (node: NodeView): Part[] =>
-    isOffline(node)
-      ? [messages.offline(node.name)]
-      : node.conditions.filter(({ until, severity }) => until === null && severity !== 'notice').map(({ text }) => inEnglish(`${node.name}: ${text}`));
+  const serious = problems.filter(({ severity }) => severity !== 'notice');
+  const detailsOf = ({ name }: NodeView): Part[] =>
+    unchecked.some(({ node }) => node === name)
+      ? [messages.offline(name)]
+      : serious.filter((problem) => problem.nodes.includes(name)).map(({ text }) => inEnglish(text));
   const exceptions = members.filter((node) => detailsOf(node).length > 0);
   const names = exceptions.map(({ name }) => name);
   const named = names.length > NAMES_MAX + 1 ? [...names.slice(0, NAMES_MAX), messages.others(names.length - NAMES_MAX)] : names;
-  const others = problems.filter(({ severity, text }) => severity !== 'notice' && !names.some((name) => text.startsWith(name)));
+  const others = serious.filter((problem) => problem.nodes.length === 0);
   return {
     parts: [
       names.length === 0 ? messages.allFine(members.length) : messages.someNotFine(members.length - names.length, names.length, listOf(named, messages.and)),

@@ -1,0 +1,92 @@
+/** Asks members for their health reports, only when somebody wants a verdict, and keeps the answers in memory. */
+import type { Platform } from '#agent/platform/feature.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { type Millis, SECOND } from '#core/time/time.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import type { HealthReport } from './report.ts';
+import type { Check } from './verdict.ts';
+
+const TIMEOUT_MS = 3 * SECOND;
+/** A report must fit one frame, and frames between nodes that do not yet trust each other are small. */
+const BYTES_NEWCOMER = 3200;
+const BYTES = 32_000;
+
+interface Answer {
+  readonly check: Check;
+  /** Monotonic. */
+  readonly at: Millis;
+  readonly incarnation: number | null;
+}
+
+/** How old an answer may be, given the node and that answer. */
+export type MaxAge = (node: NodeView, last: Check) => Millis;
+
+export class HealthChecks {
+  readonly #platform: Platform;
+  readonly #ownReport: () => HealthReport;
+  readonly #answers = new Map<string, Answer>();
+  readonly #requests = new Map<string, Promise<void>>();
+
+  constructor(platform: Platform, ownReport: () => HealthReport) {
+    this.#platform = platform;
+    this.#ownReport = ownReport;
+  }
+
+  /** Asks the online members whose answer is too old. Takes at most three seconds, and never rejects. */
+  async refresh(maxAge: MaxAge): Promise<void> {
+    const { members, clock } = this.#platform;
+    const online = members.online().filter(({ self }) => !self);
+    const ids = new Set(online.map(({ aid }) => aid));
+    for (const aid of this.#answers.keys()) if (!ids.has(aid)) this.#answers.delete(aid);
+    const isDue = (node: NodeView): boolean => {
+      const last = this.#answers.get(node.aid);
+      if (last === undefined || last.incarnation !== node.incarnation) return true;
+      // An older agent counts each unknown call against the caller, and is upgraded only by a restart.
+      if ('failure' in last.check && last.check.failure === 'older-version') return false;
+      return clock.now().mono - last.at >= maxAge(node, last.check);
+    };
+    await Promise.all(online.filter(isDue).map((node) => this.#request(node)));
+  }
+
+  /** This node's report, and the answers of the last `maxAgeMs`, advanced to the present. */
+  current(maxAgeMs = Infinity): ReadonlyMap<string, Check> {
+    const { mono } = this.#platform.clock.now();
+    const checks = new Map<string, Check>([[this.#platform.members.self().aid, { report: this.#ownReport() }]]);
+    for (const [aid, { check, at }] of this.#answers) {
+      const ageMs = mono - at;
+      if (ageMs > maxAgeMs) continue;
+      if ('failure' in check) checks.set(aid, check);
+      else
+        checks.set(aid, {
+          report: { ...check.report, uptimeMs: check.report.uptimeMs + ageMs, wall: check.report.wall === null ? null : check.report.wall + ageMs },
+        });
+    }
+    return checks;
+  }
+
+  #request(node: NodeView): Promise<void> {
+    const { aid, incarnation } = node;
+    const request =
+      this.#requests.get(aid) ??
+      this.#ask(node).then((check) => {
+        this.#answers.set(aid, { check, at: this.#platform.clock.now().mono, incarnation });
+        this.#requests.delete(aid);
+      });
+    this.#requests.set(aid, request);
+    return request;
+  }
+
+  async #ask({ aid, trust }: NodeView): Promise<Check> {
+    const { rpc, streams } = this.#platform;
+    try {
+      if (!streams.isSupportedBy(aid)) return { failure: 'older-version', detail: '' };
+      const bytesMax = trust?.may.includes('call-read-only') === true ? BYTES : BYTES_NEWCOMER;
+      return { report: await rpc.call(aid, 'status.report', { bytesMax }, { timeoutMs: TIMEOUT_MS }) };
+    } catch (error) {
+      if (isFault(error, 'RN-AGENT-008') && error.message.includes('does not support')) return { failure: 'older-version', detail: '' };
+      if (isFault(error, 'RN-MESH-021') || isFault(error, 'RN-AGENT-002')) return { failure: 'silent', detail: 'it did not answer in time' };
+      return { failure: isFault(error, 'RN-MESH-023') ? 'silent' : 'refused', detail: messageOf(error) };
+    }
+  }
+}
