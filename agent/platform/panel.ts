@@ -111,6 +111,8 @@ export interface Panel {
   readonly title: string;
   /** The label of a search box, if the panel wants one. */
   readonly search?: string;
+  /** A figure on the overview page; undefined while the feature is unused. */
+  tile?(api: ApiCaller): Promise<Figures['figures'][number] | undefined>;
   /** Called every few seconds while the panel is open. What it throws is shown with its next step. */
   load(request: PanelRequest): Promise<readonly Block[]>;
 }

@@ -1,4 +1,5 @@
 /** Checks the whole file and shows the difference, then applies the settings, the services and the removals, in this order. */
+import { dirname, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
@@ -7,7 +8,9 @@ import { confirm } from '#agent/features/approvals/run-operation.ts';
 import { invalid, loadCatalog } from '#agent/features/config/catalog.ts';
 import { previewChange, resultLines, submitChange } from '#agent/features/config/submit-change.ts';
 import type { Applied, ServiceSpec } from '#agent/features/services/contract.ts';
-import { awaitRollout, reportRollout } from '#agent/features/services/rollout-progress.ts';
+import { readEnvFiles } from '#agent/features/services/env-file.ts';
+import { SERVICE_LIMITS } from '#agent/features/services/limits.ts';
+import { awaitRollout, reportRollout, viewOf } from '#agent/features/services/rollout-progress.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -35,21 +38,28 @@ interface ServiceRequest {
 
 export async function apply(invocation: Invocation, context: VerbContext, features: readonly Feature[]): Promise<number | undefined> {
   const { output, signal } = context;
-  const file = await load(invocation.argument(0) ?? '', features);
+  const path = invocation.argument(0) ?? '';
+  const file = await load(path, features);
   const client = clientFor(invocation);
   const prune = invocation.flag('prune');
   const settings = await previewChange(invocation, context, { edits: file.edits, prune });
   const changesSettings = settings.version !== undefined;
   const running = await client.call('services.list', {}, { signal });
+  const removed = prune ? running.filter(({ name }) => !file.services.has(name)) : [];
+  const removals = removed.map(({ name }) => name);
   const deployments = [];
-  for (const [name, wanted] of file.services) {
+  const unchanged: string[] = [];
+  for (const [name, { spec, envFiles }] of file.services) {
+    const wanted = { ...spec, env: { ...readEnvFiles(envFiles.map((each) => resolve(dirname(path), each))), ...spec.env } };
     const current = running.find((service) => service.name === name);
     const request = { name, spec: { ...wanted, generation: current?.spec.generation }, ifRevision: current?.revision ?? 0, reason: invocation.text('reason') };
-    // The settings may add the labels that the service needs.
-    const { change, diff } = await client.call('services.apply', { ...request, dryRun: true, skipPlacement: changesSettings }, { signal });
-    if (change !== 'unchanged') deployments.push({ request, change, diff });
+    // The settings may add the labels that the service needs, and a removal may free its port.
+    const displaced = removed.filter((other) => spec.port !== undefined && other.spec.port === spec.port).map((other) => other.name);
+    const skipPlacement = changesSettings || displaced.length > 0;
+    const { change, diff } = await client.call('services.apply', { ...request, dryRun: true, skipPlacement }, { signal });
+    if (change === 'unchanged') unchanged.push(name);
+    else deployments.push({ request, change, diff, displaced });
   }
-  const removals = prune ? running.map(({ name }) => name).filter((name) => !file.services.has(name)) : [];
   const changes = [
     ...settings.lines,
     ...deployments.flatMap(({ request, diff }) => diff.map((line) => printable(`service ${request.name}: ${line}`))),
@@ -61,15 +71,23 @@ export async function apply(invocation: Invocation, context: VerbContext, featur
 
   if (changesSettings) output.line(...resultLines(await submitChange(invocation, context, { edits: file.edits, prune, ifVersion: settings.version })));
   let exit: number = EXIT.ok;
-  for (const { request } of deployments) {
+  const pending = new Set(removals);
+  const remove = async (name: string): Promise<void> => {
+    if (!pending.delete(name)) return;
+    const { unconfirmed } = await client.call('services.stop', { name }, { signal, timeoutMs: SERVICE_LIMITS.stopTimeoutMsMax + MINUTE });
+    output.line(printable(`Removed ${name}.${unconfirmed.length === 0 ? '' : ` It stops on ${unconfirmed.join(', ')} after a reconnection.`}`));
+  };
+  for (const { request, displaced } of deployments) {
+    for (const name of displaced) await remove(name);
     const { request: approval, version } = await deploy(client, request, changesSettings ? GOSSIP_MS_MAX : 0, signal);
     await approved(client, { request: approval, value: null }, context);
     exit = Math.max(exit, reportRollout(await awaitRollout(client, request.name, version, context), version, context));
   }
-  for (const name of removals) {
-    const { unconfirmed } = await client.call('services.stop', { name }, { signal, timeoutMs: MINUTE });
-    output.line(printable(`Removed ${name}.${unconfirmed.length === 0 ? '' : ` It stops on ${unconfirmed.join(', ')} after a reconnection.`}`));
+  for (const name of unchanged) {
+    const view = await viewOf(client, name, context);
+    if (view.state === 'degraded') exit = Math.max(exit, reportRollout(view, view.version, context));
   }
+  for (const name of removals) await remove(name);
   output.document('apply', {
     changes,
     configVersion: settings.version ?? null,

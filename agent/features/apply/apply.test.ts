@@ -72,6 +72,19 @@ test('only --prune removes what the file leaves out', async () => {
   expect([values('tasks_per_user'), values('labels')[1], await services()]).toEqual([[8, 8], {}, []]);
 });
 
+test('a service takes its checks, timeouts and variables from the file', async () => {
+  writeFileSync(join(mesh.folder, 'db.env'), 'A=file\nB="two words"\n');
+  const fields = 'health_cmd: test -e ready, start_period: 5m, stop_timeout: 30, env_file: db.env, env: {A: own}';
+  expect(await apply(`services:\n  db: {command: x, replicas: 0, ${fields}}`, '--yes')).toMatchObject({ code: 0 });
+  const [{ spec }] = await mesh.agents[0].client.call('services.list', { name: 'db' });
+  expect(spec).toMatchObject({
+    healthCommand: ['sh', '-c', 'test -e ready'],
+    startPeriodMs: 300_000,
+    stopTimeoutMs: 30_000,
+    env: { A: 'own', B: 'two words' },
+  });
+});
+
 test("a feature's settings are read nested or dotted", () => {
   const catalog = [{ name: 'web.port', schema: z.int().default(80), entrySchema: null }];
   for (const text of ['settings: {web.port: 81}', 'settings: {web: {port: "81"}}'])

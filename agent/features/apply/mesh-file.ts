@@ -7,22 +7,26 @@ import { isMap } from '#agent/platform/config/values.ts';
 import { grantSchema } from '#agent/platform/sandbox/grant.ts';
 import type { FileProblem } from '#core/node/user-files/problem.ts';
 import { readSettings } from '#core/node/user-files/read-settings.ts';
+import { parseDuration } from '#core/terminal/duration.ts';
+import type { Parsed } from '#core/terminal/parsed.ts';
 import { parseBytes } from '#core/terminal/size.ts';
 
 type Edit = ChangeRequest['edits'][number];
 
 export interface MeshFile {
   readonly edits: readonly Edit[];
-  readonly services: ReadonlyMap<string, ServiceSpec>;
+  readonly services: ReadonlyMap<string, { readonly spec: ServiceSpec; readonly envFiles: readonly string[] }>;
 }
 
-const size = z.string().transform((text, context) => {
-  const bytes = parseBytes(text);
-  if (bytes.kind === 'problem') context.addIssue({ code: 'custom', message: bytes.problem });
-  return bytes.kind === 'value' ? bytes.value : z.NEVER;
-});
+const quantity = (parse: (text: string) => Parsed<number>): z.ZodType<number, string> =>
+  z.string().transform((text, context) => {
+    const result = parse(text);
+    if (result.kind === 'problem') context.addIssue({ code: 'custom', message: result.problem });
+    return result.kind === 'value' ? result.value : z.NEVER;
+  });
+const wordsOf = (given: string | readonly string[]): readonly string[] => (typeof given === 'string' ? ['sh', '-c', given] : given);
 
-const { command, replicas, needs, on, env, secrets, port, health, memoryBytes } = serviceSpec.shape;
+const { command, replicas, needs, on, env, secrets, port, health, memoryBytes, startPeriodMs, stopTimeoutMs } = serviceSpec.shape;
 const service = z
   .strictObject({
     command: z.union([z.string().min(1), command]).describe('a shell command, or a list of the program and its arguments'),
@@ -33,18 +37,29 @@ const service = z
     secrets,
     port: port.describe('a port from 1 to 65535'),
     health: health.describe('an HTTP path such as /healthz'),
-    memory: size.pipe(memoryBytes.unwrap()).optional().describe('a size of at least 4M, such as 256M'),
+    health_cmd: z
+      .union([z.string().min(1), command])
+      .optional()
+      .describe('a shell command, or a list of the program and its arguments'),
+    start_period: quantity(parseDuration).pipe(startPeriodMs.unwrap()).optional().describe('a duration from 1s to 1h'),
+    stop_timeout: quantity(parseDuration).pipe(stopTimeoutMs.unwrap()).optional().describe('a duration from 1s to 10m'),
+    env_file: z.array(z.string().min(1)).default([]).describe('paths of environment files, relative to this file'),
+    memory: quantity(parseBytes).pipe(memoryBytes.unwrap()).optional().describe('a size of at least 4M, such as 256M'),
     ...grantSchema.shape,
   })
-  .transform(({ command: words, needs: terms, memory, user, devices, write, workdir, ...rest }): ServiceSpec => {
+  .transform(({ command: words, needs: terms, memory, user, devices, write, workdir, health_cmd, start_period, stop_timeout, env_file, ...rest }) => {
     const grant = Object.entries({ user, devices, write, workdir }).filter(([, value]) => value !== undefined);
-    return {
+    const spec: ServiceSpec = {
       ...rest,
-      command: typeof words === 'string' ? ['sh', '-c', words] : words,
+      command: wordsOf(words),
+      healthCommand: health_cmd === undefined ? undefined : wordsOf(health_cmd),
+      startPeriodMs: start_period,
+      stopTimeoutMs: stop_timeout,
       needs: [terms].flat().join(','),
       memoryBytes: memory,
       grant: grant.length === 0 ? undefined : Object.fromEntries(grant),
     };
+    return { spec, envFiles: env_file };
   });
 
 export function readMeshFile(text: string, catalog: readonly Setting[]): MeshFile | { readonly problems: readonly FileProblem[] } {

@@ -5,6 +5,7 @@ import { grantOptions } from '#agent/cli/workload-options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
+import { parseDuration } from '#core/terminal/duration.ts';
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
 import { parseBytes } from '#core/terminal/size.ts';
 
@@ -18,6 +19,10 @@ const specOptions: readonly OptionSpec[] = [
   { flags: '--on <node>', text: 'use only this node (repeatable)', repeatable: true, complete: nodeNames },
   { flags: '--port <number>', text: 'check that it accepts connections on this port', parse: parseWhole },
   { flags: '--health <path>', text: 'check that this HTTP path on --port returns 2xx or 3xx' },
+  { flags: '--health-cmd <command>', text: "check that this shell command exits with 0, as the service's user" },
+  { flags: '--start-period <duration>', text: 'time to pass the first health check (a new service: 2m)', parse: parseDuration },
+  { flags: '--stop-timeout <duration>', text: 'time between SIGTERM and SIGKILL (a new service: 10s)', parse: parseDuration },
+  { flags: '--env-file <file>', text: 'read variables from a file of NAME=value lines on this computer (repeatable)', repeatable: true },
   { flags: '--env <name=value>', text: 'set an environment variable (repeatable)', repeatable: true },
   { flags: '--memory <size>', text: "memory limit (a new service: half of the node's)", parse: parseBytes },
   { flags: '--detach', text: 'do not wait until the replicas are healthy' },
@@ -49,8 +54,12 @@ const verbs: readonly VerbSpec[] = [
     name: 'list',
     summary: 'show services and the health of their replicas',
     arguments: [{ form: '[name]', text: 'only this service, with its definition' }],
-    examples: [['robonet service list', 'all services']],
-    exits: [unknown, agentSilent],
+    options: [{ flags: '--check', text: 'exit with 1 unless every listed service is healthy' }],
+    examples: [
+      ['robonet service list', 'all services'],
+      ['robonet service list web --check', 'for a script'],
+    ],
+    exits: [[EXIT.failed, 'with --check, a service is not healthy'], unknown, agentSilent],
     run: async (invocation, context) => (await import('./service-command.ts')).listServices(invocation, context),
   },
   {
@@ -73,8 +82,9 @@ const verbs: readonly VerbSpec[] = [
     arguments: [nameArgument, commandArgument],
     options: [
       { flags: '--restart', text: 'restart the replicas, for example after replacing the program or a secret' },
-      { flags: '--rollback', text: 'return to the previous version' },
-      { flags: '--unset <field>', text: 'remove needs, on, port, health, memory, grant, or a variable by its name (repeatable)', repeatable: true },
+      { flags: '--rollback', text: 'return to the last version that was healthy' },
+      { flags: '--adopt', text: 'become its author, so that it runs with your rights' },
+      { flags: '--unset <field>', text: 'remove an option such as port, health-cmd or grant, or a variable by its name (repeatable)', repeatable: true },
       ...specOptions,
     ],
     examples: [
@@ -93,6 +103,32 @@ const verbs: readonly VerbSpec[] = [
     examples: [['robonet service stop web', 'to keep the definition, use `update --replicas 0` instead']],
     exits: [[EXIT.tryAgain, 'a node is unreachable, and stops its replica when it is back'], unknown, agentSilent],
     run: async (invocation, context) => (await import('./service-command.ts')).stopService(invocation, context),
+  },
+  {
+    name: 'restore',
+    summary: 'start a stopped service again with its last definition',
+    arguments: [nameArgument],
+    options: specOptions,
+    examples: [['robonet service restore web', 'a grant or a secret needs approval again']],
+    exits: [...deployExits, unknown],
+    run: async (invocation, context) => (await import('./deploy-command.ts')).restoreService(invocation, context),
+  },
+  {
+    name: 'history',
+    summary: 'show who changed a service, and which versions were healthy',
+    arguments: [{ form: '[name]', text: 'only this service' }],
+    examples: [['robonet service history', 'all services, also stopped ones']],
+    exits: [unknown, agentSilent],
+    run: async (invocation, context) => (await import('./history-command.ts')).showHistory(invocation, context),
+  },
+  {
+    name: 'dismiss',
+    summary: 'stop reporting the data that a service left on a node; deletes nothing',
+    arguments: [nameArgument],
+    options: [{ flags: '--on <node>', text: 'the node that has the data', complete: nodeNames }, dryRunOption],
+    examples: [['robonet service dismiss web --on attic-pi', 'after copying what you need']],
+    exits: [[EXIT.badInput, 'the service has left no data there'], agentSilent],
+    run: async (invocation, context) => (await import('./service-command.ts')).dismissData(invocation, context),
   },
 ];
 

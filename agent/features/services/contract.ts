@@ -2,7 +2,9 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
 import { approvalReason, nodeReference, nothing } from '#agent/platform/inputs.ts';
+import { revertNodeMethod } from '#agent/platform/revert.ts';
 import { grantSchema } from '#agent/platform/sandbox/grant.ts';
+import { HOUR, SECOND } from '#core/time/time.ts';
 import { errors } from './errors.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 
@@ -10,7 +12,7 @@ export const serviceName = z.string().regex(/^[a-z0-9][a-z0-9-]{0,39}$/, { error
 const variable = z.string().regex(/^[A-Za-z_]\w{0,63}$/, { error: 'expected the name of an environment variable' });
 const text = z.string().refine((value) => !value.includes('\0'), { error: 'contains a zero byte' });
 
-/** A service without its name. */
+/** A service without its name. A new field must be optional and have no default, or the versions of stored services would change. */
 export const serviceSpec = z.strictObject({
   command: z.array(text).min(1).readonly().describe('the program and its arguments'),
   replicas: z.int().min(0).max(LIMITS.replicasMax).default(1).describe('at most one runs on each node'),
@@ -24,6 +26,19 @@ export const serviceSpec = z.strictObject({
     .regex(/^\/[!-~]{0,200}$/, { error: 'expected an HTTP path such as /healthz' })
     .optional()
     .describe('HTTP path on `port` that must return 2xx or 3xx'),
+  healthCommand: z.array(text).min(1).readonly().optional().describe('a program and its arguments that must exit with 0'),
+  startPeriodMs: z
+    .int()
+    .min(SECOND, { error: 'expected at least 1s' })
+    .max(HOUR, { error: 'expected at most 1h' })
+    .optional()
+    .describe('time for a new process to pass its first health check'),
+  stopTimeoutMs: z
+    .int()
+    .min(SECOND, { error: 'expected at least 1s' })
+    .max(LIMITS.stopTimeoutMsMax, { error: 'expected at most 10m' })
+    .optional()
+    .describe('time between SIGTERM and SIGKILL'),
   memoryBytes: z
     .int()
     .min(4 * 1024 * 1024, { error: 'expected at least 4M' })
@@ -38,11 +53,18 @@ const replicaStatus = z.object({
   state: z.enum(['starting', 'healthy', 'failing', 'stopping', 'unreachable']),
   restarts: z.int(),
   detail: z.string().nullable().describe('why it is not healthy'),
+  failures: z.int().optional().describe('exits and failed starts since it last stayed up for a minute'),
+  isStable: z.boolean().optional().describe('it has been up for a minute'),
+  cpuPercent: z.number().optional().describe('100 is one core'),
+  memoryBytes: z.number().optional(),
 });
 export type ReplicaStatus = z.infer<typeof replicaStatus>;
 
 const nodeReport = z.object({ refusal: z.string().nullable(), replicas: z.array(replicaStatus.extend({ name: serviceName })) });
 export type NodeReport = z.infer<typeof nodeReport>;
+
+export const dataFolder = z.object({ name: serviceName, path: z.string().max(500) });
+export type DataFolder = z.infer<typeof dataFolder>;
 
 export const serviceView = z.strictObject({
   name: serviceName,
@@ -53,6 +75,12 @@ export const serviceView = z.strictObject({
   state: z.enum(['healthy', 'starting', 'updating', 'degraded']),
   replicas: z.array(replicaStatus.extend({ node: z.string(), aid: z.string() })),
   unplaced: z.string().nullable().describe('why some replicas have no node'),
+  stalled: z.string().nullable().optional().describe('why the definition is not being rolled out'),
+  author: z.string().nullable().optional().describe('whose rights it runs with'),
+  leftBehind: z
+    .array(z.object({ node: z.string(), path: z.string() }))
+    .optional()
+    .describe('folders with data on nodes where it no longer runs'),
 });
 export type ServiceView = z.infer<typeof serviceView>;
 
@@ -67,11 +95,25 @@ const applied = z.object({
 });
 export type Applied = z.infer<typeof applied>;
 
-const logLine = z.object({ at: z.number(), text: z.string() });
+export const changeAction = z.enum(['created', 'updated', 'scaled', 'stopped', 'restored', 'undone']);
+export type ChangeAction = z.infer<typeof changeAction>;
+export const historyEntry = z.object({
+  name: serviceName,
+  at: z.number().nullable().describe('null for a definition that an older agent stored'),
+  action: changeAction,
+  author: z.string().nullable(),
+  spec: serviceSpec.nullable().describe('null after a stop'),
+  version: z.string().nullable(),
+  outcome: z.enum(['healthy', 'failed']).nullable().describe('null if unknown'),
+});
+export type HistoryEntry = z.infer<typeof historyEntry>;
+
+const logLine = z.object({ at: z.number(), text: z.string(), version: z.string().optional() });
 export type LogLine = z.infer<typeof logLine>;
 export const nodeLogLine = logLine.extend({ node: z.string(), isError: z.boolean().describe("`text` says why this node's log cannot be read") });
 export type NodeLogLine = z.infer<typeof nodeLogLine>;
 
+const named = z.strictObject({ name: serviceName });
 const logQuery = { name: serviceName, lines: z.int().min(1).max(LIMITS.logLinesMax).default(100) };
 
 export const contract = {
@@ -89,9 +131,35 @@ export const contract = {
         dryRun: z.boolean().default(false),
         /** Accept it even if no node can run it now. */
         skipPlacement: z.boolean().default(false),
+        /** Become its author, even if nothing else changes. */
+        adopt: z.boolean().default(false),
       }),
       output: applied,
     },
+    'services.restart': { summary: 'Restart the replicas of a service, one at a time.', role: 'admin', risk: 'write', input: named, output: applied },
+    'services.rollback': { summary: 'Return a service to its last healthy version.', role: 'admin', risk: 'write', input: named, output: applied },
+    'services.scale': {
+      summary: 'Change the number of replicas.',
+      role: 'admin',
+      risk: 'write',
+      input: named.extend({ replicas: z.union([z.int(), z.string().trim().regex(/^\d+$/, { error: 'expected a whole number' })]) }),
+      output: applied,
+    },
+    'services.history': {
+      summary: 'The changes of a service, oldest first; without a name, those of all services, also stopped ones.',
+      role: 'viewer',
+      risk: 'read',
+      input: named.partial(),
+      output: z.array(historyEntry),
+    },
+    'services.dismiss': {
+      summary: 'Stop reporting the data that a service left on a node. Deletes nothing.',
+      role: 'admin',
+      risk: 'write',
+      input: named.extend({ node: nodeReference, dryRun: z.boolean().default(false) }),
+      output: z.object({ path: z.string() }),
+    },
+    'services.revert-node': revertNodeMethod,
     'services.list': {
       summary: 'All services, or one, with the state of each replica. Needs no quorum.',
       role: 'viewer',
@@ -117,6 +185,7 @@ export const contract = {
   },
   rpc: {
     'services.report': { summary: 'The replicas on this node, and whether it accepts more.', access: 'read', input: nothing.loose(), output: nodeReport },
+    'services.folders': { summary: 'The service folders on this node that hold data.', access: 'read', input: nothing.loose(), output: z.array(dataFolder) },
   },
   streams: {
     'services.tail': {
@@ -129,6 +198,10 @@ export const contract = {
   errors,
   events: {
     SERVICE_PLACED: 'the scheduler changed where a service runs, or which version a replica runs',
+    SERVICE_CHANGED: 'a service was created, updated, scaled, stopped or restored',
+    SERVICE_STALLED: 'an update failed and the last healthy version runs instead, or the author or approval of a service is no longer valid',
+    SERVICE_DATA_LEFT: 'a service no longer runs on a node that has data in its folder',
+    SERVICE_UNADOPTED: 'a service with a grant or a secret has no recorded author',
     SERVICE_FAILING: 'a replica on this node cannot start, has exited, or fails its health check',
     SERVICE_DEGRADED: 'a service has fewer replicas on reachable nodes than it should',
   },

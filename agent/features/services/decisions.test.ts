@@ -1,11 +1,15 @@
 import { describe, expect, test } from 'vitest';
 import { Health } from './health.ts';
+import { reversalOf, rollbackVersion, withChange } from './history.ts';
 import { plan } from './plan.ts';
+import { versionOf } from './versions.ts';
 
-/** "a1" is version 1 on node a, healthy and fit unless more words follow. */
+/** "a1" is version 1 on node a, up and healthy unless more words follow. `from=bc` lists the nodes that it has tried. */
 function replica(text) {
-  const [[node, version], standing = 'fit', health] = text.split(' ');
-  return { node, version, standing, isHealthy: ['lost', 'away'].includes(standing) ? undefined : health !== 'failing' };
+  const [[node, version], ...words] = text.split(' ');
+  const standing = words.find((word) => ['lost', 'away', 'forbidden'].includes(word)) ?? 'up';
+  const condition = words.find((word) => ['unknown', 'failing', 'looping'].includes(word)) ?? (standing === 'up' ? 'healthy' : 'unknown');
+  return { node, version, standing, condition, hasData: words.includes('data'), tried: /from=(\w+)/.exec(text)?.[1].split('') };
 }
 
 test.each([
@@ -15,15 +19,48 @@ test.each([
   ['keeps a lost replica that nobody can replace', 1, '1', ['a1 lost'], '', 'a1'],
   ['waits for a restarting agent', 1, '1', ['a1 away'], 'b', 'a1'],
   ['leaves a quarantined node', 1, '1', ['a1 forbidden'], '', ''],
-  ['leaves draining nodes one at a time', 2, '1', ['a1 unfit', 'b1 unfit'], 'cd', 'b1 c1'],
-  ['updates one replica', 2, '2', ['a1', 'b1'], '', 'a2 b1'],
-  ['halts at a failing update', 2, '2', ['a2 fit failing', 'b1'], '', 'a2 b1'],
-  ['does not spread a failing update by failover', 2, '2', ['a2 fit failing', 'b1 lost'], 'c', 'a2 c1'],
-  ['updates a failing replica first', 2, '3', ['a1', 'b2 fit failing'], '', 'a1 b3'],
-  ['keeps the healthy replica when scaling down', 1, '1', ['a1 fit failing', 'b1'], '', 'b1'],
-])('the scheduler %s', (_title, count, version, replicas, free, expected) => {
-  const planned = plan({ count, version, replicas: replicas.map(replica), free: free.split('') });
-  expect(planned.map((each) => each.node + each.version).join(' ')).toBe(expected);
+  ['leaves draining nodes one at a time', 2, '1', ['a1', 'b1'], 'cd', 'b1 c1'],
+  ['updates one replica', 2, '2', ['a1', 'b1'], 'ab', 'a2 b1'],
+  ['halts at a failing update', 2, '2', ['a2 failing', 'b1'], 'ab', 'a2 b1'],
+  ['does not spread a failing update by failover', 2, '2', ['a2 failing', 'b1 lost'], 'ac', 'a2 c1'],
+  ['does not spread a failing update by a reboot', 2, '2', ['a2 failing', 'b1 unknown'], 'ab', 'a2 b1'],
+  ['does not spread a failing update by scaling', 3, '2', ['a2 failing', 'b1'], 'abc', 'a2 b1 c1'],
+  ['does not continue an update whose only replica is lost', 2, '2', ['a2 lost', 'b1'], 'b', 'a2 b1'],
+  ['updates a failing replica first', 2, '3', ['a1', 'b2 failing'], 'ab', 'a1 b3'],
+  ['keeps the healthy replica when scaling down', 1, '1', ['a1 failing', 'b1'], 'ab', 'b1'],
+  ['moves a replica in a crash loop', 1, '1', ['a1 looping'], 'ab', 'b1'],
+  ['returns a replica that fails everywhere to its data', 1, '1', ['b1 looping from=a'], 'ab', 'a1'],
+  ['then leaves it there', 1, '1', ['a1 looping from=ab'], 'abc', 'a1'],
+  ['tries a failing update on another node', 1, '2', ['a2 looping'], 'ab', 'b2'],
+  ['does not try it away from its data', 1, '2', ['a2 looping data'], 'ab', 'a1'],
+  ['restores the healthy version on the original node', 1, '2', ['b2 looping from=a'], 'ba', 'a1'],
+])('the scheduler %s', (_title, count, version, replicas, suitable, expected) => {
+  const planned = plan({ count, version, replicas: replicas.map(replica), proven: ['1'], failed: [], candidates: () => suitable.split('') });
+  expect(planned.replicas.map((each) => each.node + each.version).join(' ')).toBe(expected);
+});
+
+test('a stored definition keeps the version that earlier releases gave it', () => {
+  expect(versionOf({ command: ['httpd'], replicas: 1, needs: '', on: [], env: {}, secrets: {}, stopTimeoutMs: undefined })).toBe(
+    'e7fc560ac1267afb3f4c24211426ca4c',
+  );
+});
+
+describe('history', () => {
+  const change = (node, at, action = 'updated') => ({ node, at, action, spec: { command: [`${node}${at}`] } });
+
+  test('a rollback skips versions that were never healthy', () => {
+    expect(rollbackVersion('3', ['2', '1'], { proven: ['1'], failed: [] })).toBe('1');
+    expect(rollbackVersion('1', ['3', '2'], { proven: ['1'], failed: [] })).toBeUndefined();
+    expect(rollbackVersion('3', ['2', '1'], { proven: [], failed: [] })).toBe('2');
+  });
+
+  test("one node's many changes do not push out the state before them", () => {
+    let history = [change('owner', 1, 'created'), change('owner', 2)];
+    for (let at = 10; at < 100; at += 1) history = withChange(history, change('rogue', at));
+    expect(history).toHaveLength(20);
+    expect(reversalOf(history, 'rogue', 5)).toEqual({ kind: 'revert', spec: { command: ['owner2'] } });
+    expect(reversalOf([...history, change('owner', 100)], 'rogue', 5).kind).toBe('impossible');
+  });
 });
 
 describe('health', () => {
@@ -38,6 +75,24 @@ describe('health', () => {
   test('a slow start gets two minutes', () => {
     const health = new Health();
     expect([0, 1, 2, 119, 120].map((seconds) => health.observe(running, 'down', seconds * 1_000)).indexOf(true)).toBe(4);
+  });
+
+  test('the start period can be set', () => {
+    const health = new Health(300_000);
+    expect([0, 299, 300].map((seconds) => health.observe(running, 'down', seconds * 1_000)).indexOf(true)).toBe(2);
+  });
+
+  test('a crash loop backs off, until a process has stayed up for a minute', () => {
+    const health = new Health();
+    const delays = Array.from({ length: 8 }, () => {
+      health.onStarted();
+      health.observe({ ...running, pid: 0 }, null, 0);
+      return health.backoffMs / 1_000;
+    });
+    expect(delays).toEqual([0, 0, 4, 8, 16, 32, 60, 60]);
+    health.onStarted();
+    for (const at of [0, 60_000]) health.observe(running, null, at);
+    expect([health.backoffMs, health.status]).toMatchObject([0, { state: 'healthy', restarts: 8 }]);
   });
 
   test('a crash loop is failing even if another program answers on the port', () => {

@@ -1,19 +1,11 @@
 import { expect, test } from 'vitest';
 import { startFakeAgent } from '#test/kit/fake-agent.ts';
-import { diffOf } from './records.ts';
+import { diffOf } from './versions.ts';
 
-const UNIT = 'robonet-service-web.service';
 const JOURNAL = [
-  `Started ${UNIT} - roboNet service a54755e5.`,
-  'serving /srv/www',
-  `Stopping ${UNIT} - roboNet service a54755e5...`,
-  `${UNIT}: Deactivated successfully.`,
-  `Stopped ${UNIT} - roboNet service a54755e5.`,
-  `Started ${UNIT} - roboNet service 1c91ab0b.`,
-  'cannot open /srv/www-2',
-  `${UNIT}: A process of this unit has been killed by the OOM killer.`,
-  `${UNIT}: Main process exited, code=exited, status=1/FAILURE`,
-  `${UNIT}: Failed with result 'exit-code'.`,
+  { text: 'serving /srv/www', version: 'a54755e5' },
+  { text: 'cannot open /srv/www-2', version: '1c91ab0b' },
+  { text: 'A process of this unit has been killed by the OOM killer.' },
 ];
 const spec = { command: ['httpd'], replicas: 1, needs: '', on: [], env: {}, secrets: {} };
 const version = '1c91ab0b';
@@ -24,7 +16,7 @@ async function failedUpdate(option) {
     'services.list': () => [{ name: 'web', spec, previous: spec, revision: 2, version, replicas, unplaced: null, state: 'degraded' }],
     'services.apply': () => ({ change: 'updated', diff: [], version, needsApproval: false, request: null }),
     async *'services.logs'() {
-      yield* JOURNAL.map((text) => ({ at: 0, text, node: 'pi', isError: false }));
+      yield* JOURNAL.map((line) => ({ at: 0, ...line, node: 'pi', isError: false }));
     },
   });
   const { code, err } = await agent.robonet(['service', 'update', 'web', option]);
@@ -35,7 +27,7 @@ async function failedUpdate(option) {
 
 test('a failed update prints only the output and causes of the new version, and suggests a rollback', async () => {
   const err = await failedUpdate('--restart');
-  expect(err.match(/(?<=^pi \| ).*/gm)).toEqual(JOURNAL.slice(6, 8));
+  expect(err.match(/(?<=^pi \| ).*/gm)).toEqual(JOURNAL.slice(1).map(({ text }) => text));
   expect(err).toContain('--rollback');
 });
 

@@ -10,6 +10,7 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { ServiceSpec } from './contract.ts';
+import { readEnvFiles } from './env-file.ts';
 import { errors } from './errors.ts';
 import { awaitRollout, reportRollout, viewOf } from './rollout-progress.ts';
 
@@ -18,6 +19,9 @@ const UNSET = new Map<string, Partial<ServiceSpec>>([
   ['on', { on: [] }],
   ['port', { port: undefined, health: undefined }],
   ['health', { health: undefined }],
+  ['health-cmd', { healthCommand: undefined }],
+  ['start-period', { startPeriodMs: undefined }],
+  ['stop-timeout', { stopTimeoutMs: undefined }],
   ['memory', { memoryBytes: undefined }],
   ['grant', { grant: undefined }],
 ]);
@@ -30,11 +34,20 @@ export async function runService(invocation: Invocation, context: VerbContext): 
 export async function updateService(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { name, spec, previous, revision } = await viewOf(clientFor(invocation), invocation.argument(0) ?? '', context);
   const base = invocation.flag('rollback') ? previous : spec;
-  if (base === null) throw new Fault(errors['RN-SERVICE-002'], `${name} has no previous version`, { next: 'Give the new command or options instead.' });
+  if (base === null) throw new Fault(errors['RN-SERVICE-002'], `${name} has no earlier healthy version`, { next: 'Give the new command or options instead.' });
   const kept = invocation
     .texts('unset')
     .reduce<ServiceSpec>(without, { ...base, replicas: spec.replicas, ...(invocation.flag('restart') ? { generation: revision } : {}) });
   return deploy(invocation, context, withOptions(kept, invocation), revision);
+}
+
+export async function restoreService(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const name = invocation.argument(0) ?? '';
+  const history = await clientFor(invocation).call('services.history', { name }, { signal: context.signal });
+  const last = history.findLast(({ spec }) => spec !== null)?.spec;
+  if (last == null || history.at(-1)?.spec !== null)
+    throw new Fault(errors['RN-SERVICE-002'], `${name} is not stopped`, { next: `To undo an update, run \`robonet service update ${name} --rollback\`.` });
+  return deploy(invocation, context, withOptions(last, invocation), 0);
 }
 
 function without(spec: ServiceSpec, field: string): ServiceSpec {
@@ -47,16 +60,20 @@ function without(spec: ServiceSpec, field: string): ServiceSpec {
 
 function withOptions(base: ServiceSpec, invocation: Invocation): ServiceSpec {
   const [command, on, grant] = [invocation.arguments.slice(1), invocation.texts('on'), grantOf(invocation)];
+  const check = invocation.text('healthCmd');
   return {
     ...base,
     command: command.length > 0 ? command : base.command,
     replicas: invocation.number('replicas') ?? base.replicas,
     needs: invocation.texts('needs').join(',') || base.needs,
     on: on.length > 0 ? on : base.on,
-    env: { ...base.env, ...variablesOf(invocation, 'env') },
+    env: { ...base.env, ...readEnvFiles(invocation.texts('envFile')), ...variablesOf(invocation, 'env') },
     secrets: { ...base.secrets, ...variablesOf(invocation, 'secret') },
     port: invocation.number('port') ?? base.port,
     health: invocation.text('health') ?? base.health,
+    healthCommand: check === undefined ? base.healthCommand : ['sh', '-c', check],
+    startPeriodMs: invocation.number('startPeriod') ?? base.startPeriodMs,
+    stopTimeoutMs: invocation.number('stopTimeout') ?? base.stopTimeoutMs,
     memoryBytes: invocation.number('memory') ?? base.memoryBytes,
     grant: grant === undefined ? base.grant : { ...base.grant, ...grant },
   };
@@ -66,7 +83,7 @@ async function deploy(invocation: Invocation, context: VerbContext, spec: Servic
   const { output, signal } = context;
   const client = clientFor(invocation);
   const name = invocation.argument(0) ?? '';
-  const input = { name, spec, ifRevision, reason: invocation.text('reason') };
+  const input = { name, spec, ifRevision, reason: invocation.text('reason'), ...(invocation.flag('adopt') && { adopt: true }) };
   const { change, diff, needsApproval, version } = await client.call('services.apply', { ...input, dryRun: true }, { signal });
   if (invocation.flag('dryRun')) {
     const what = `${change === 'created' ? 'create' : 'update'} ${name}${needsApproval ? ' after approval' : ''} (${diff.join('; ')})`;
@@ -83,5 +100,5 @@ async function deploy(invocation: Invocation, context: VerbContext, spec: Servic
     ? await viewOf(client, name, context)
     : await awaitRollout(client, name, version, context, invocation.flag('rollback'));
   output.document('service-status', view);
-  return reportRollout(view, version, context);
+  return reportRollout(view, version, context, invocation.flag('detach') && change !== 'unchanged');
 }

@@ -21,7 +21,8 @@ export const errors = defineErrors({
   'RN-SERVICE-003': {
     title: 'the service is not healthy',
     why: 'A replica cannot start, has exited, or fails its health check.',
-    effect: 'The definition is stored and the node keeps trying. An update does not continue to other replicas.',
+    effect:
+      'The definition is stored and the node keeps trying. An update does not continue to other replicas, and one that keeps failing gives way to the last healthy version.',
     next: 'Read `robonet service logs NAME`, then use `robonet service update` or `robonet service stop`.',
     retry: 'never',
     exit: EXIT.failed,

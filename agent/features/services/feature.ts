@@ -6,7 +6,7 @@ import { commands } from './commands.ts';
 export const services: Feature = {
   name: 'services',
   requires: ['approvals', 'secrets'],
-  exports: ['rollout-progress.ts'],
+  exports: ['env-file.ts', 'limits.ts', 'rollout-progress.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
@@ -15,9 +15,9 @@ export const services: Feature = {
   service: () => import('./service.ts'),
   background: ({ store, directory }, wake) => {
     const check = (): void => {
-      if (store.local.list('trusted/', { limit: 1 }).entries.length > 0 || existsSync(directory)) wake();
+      if (store.local.list('trusted/definitions/', { limit: 1 }).entries.length > 0 || existsSync(directory)) wake();
     };
     check();
-    return store.onChange('trusted/', check);
+    return store.onChange('trusted/definitions/', check);
   },
 };

@@ -1,41 +1,78 @@
 /** Turns observations of one version of a replica into its state. Pure. */
 import type { ReplicaStatus } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
-import type { ProcessState } from './supervisor.ts';
+
+interface Observation {
+  /** 0 between an exit and the restart. */
+  readonly pid: number;
+  readonly restarts: number;
+  readonly exit: string;
+}
 
 export class Health {
-  status: Omit<ReplicaStatus, 'version'> = { state: 'starting', restarts: 0, detail: null };
-  #process = { pid: 0, since: 0, hasPassed: false, failures: 0 };
-  /** The supervisor counts from zero after each restart that a failed check caused. */
+  readonly #startPeriodMs: number;
+  #state: Pick<ReplicaStatus, 'state' | 'detail'> = { state: 'starting', detail: null };
+  #process = { pid: 0, since: 0, hasPassed: false, failedChecks: 0 };
+  /** The supervisor's counts, which begin at zero whenever the agent starts the replica. Undefined until an adopted replica is seen. */
+  #supervised: { readonly restarts: number; readonly exits: number } | undefined;
   #earlierRestarts = 0;
+  #failures = 0;
+  #isStable = false;
 
-  /** `failure` is the result of the health check. Returns whether the process must be restarted. */
-  observe({ pid, restarts, exit }: Omit<ProcessState, 'version'>, failure: string | null, now: number): boolean {
-    this.status = { ...this.status, restarts: this.#earlierRestarts + restarts };
-    if (pid === 0) {
-      this.fail(`the command ${exit}`);
-      return false;
-    }
-    if (pid !== this.#process.pid) {
-      if (this.#process.pid !== 0 && this.status.state !== 'failing') this.fail('the command exited and was restarted');
-      this.#process = { pid, since: now, hasPassed: false, failures: 0 };
-    }
-    const current = this.#process;
-    if (failure === null) {
-      current.failures = 0;
-      current.hasPassed = true;
-      if (now - current.since >= LIMITS.minUptimeMs) this.status = { ...this.status, state: 'healthy', detail: null };
-      return false;
-    }
-    current.failures += 1;
-    const mustRestart = current.hasPassed ? current.failures >= LIMITS.failedChecksMax : now - current.since >= LIMITS.startMsMax;
-    if (current.hasPassed || mustRestart) this.fail(failure);
-    else if (this.status.state === 'starting') this.status = { ...this.status, detail: failure };
-    if (mustRestart) this.#earlierRestarts += restarts + 1;
-    return mustRestart;
+  constructor(startPeriodMs: number = LIMITS.startPeriodMs) {
+    this.#startPeriodMs = startPeriodMs;
   }
 
-  fail(detail: string): void {
-    this.status = { ...this.status, state: 'failing', detail };
+  get status(): Omit<ReplicaStatus, 'version'> {
+    return { ...this.#state, restarts: this.#earlierRestarts + (this.#supervised?.restarts ?? 0), failures: this.#failures, isStable: this.#isStable };
+  }
+
+  /** How long to wait before the next start. 0 until it has failed several times in a row. */
+  get backoffMs(): number {
+    return this.#failures < LIMITS.crashLoopFailures
+      ? 0
+      : Math.min(LIMITS.backoffMsMax, LIMITS.restartMs * 2 ** (this.#failures - LIMITS.crashLoopFailures + 1));
+  }
+
+  onStarted(): void {
+    if (this.#supervised !== undefined) this.#earlierRestarts += this.#supervised.restarts + 1;
+    this.#supervised = { restarts: 0, exits: 0 };
+    this.#process = { ...this.#process, pid: 0 };
+  }
+
+  /** `failure` is the result of the health check. Returns whether the replica must be stopped, to start again after `backoffMs`. */
+  observe({ pid, restarts, exit }: Observation, failure: string | null, now: number): boolean {
+    const exits = restarts + Number(pid === 0);
+    const seen = this.#supervised?.exits ?? restarts;
+    this.#supervised = { restarts, exits: Math.max(seen, exits) };
+    if (exits > seen) this.fail(pid === 0 ? `the command ${exit}` : 'the command exited and was restarted', exits - seen);
+    if (pid === 0) return this.backoffMs > 0;
+    if (pid !== this.#process.pid) {
+      if (this.#process.pid !== 0 && this.#state.state !== 'failing') this.fail('the command exited and was restarted');
+      this.#process = { pid, since: now, hasPassed: false, failedChecks: 0 };
+    }
+    if (failure !== null) return this.#onFailedCheck(failure, now);
+    this.#process.failedChecks = 0;
+    this.#process.hasPassed = true;
+    const uptimeMs = now - this.#process.since;
+    if (uptimeMs >= (this.#failures > 1 ? LIMITS.recoveryUptimeMs : LIMITS.minUptimeMs)) this.#state = { state: 'healthy', detail: null };
+    this.#isStable = uptimeMs >= LIMITS.stableUptimeMs;
+    if (this.#isStable) this.#failures = 0;
+    return false;
+  }
+
+  fail(detail: string, failures = 1): void {
+    this.#state = { state: 'failing', detail };
+    this.#failures += failures;
+    this.#isStable = false;
+  }
+
+  #onFailedCheck(failure: string, now: number): boolean {
+    const current = this.#process;
+    current.failedChecks += 1;
+    const mustRestart = current.hasPassed ? current.failedChecks >= LIMITS.failedChecksMax : now - current.since >= this.#startPeriodMs;
+    if (current.hasPassed || mustRestart) this.fail(failure, Number(mustRestart));
+    else if (this.#state.state === 'starting') this.#state = { state: 'starting', detail: failure };
+    return mustRestart;
   }
 }

@@ -9,8 +9,10 @@ export const SERVICE_LIMITS = {
   specBytesMax: 8 * 1024,
   /** Processes and threads of one replica. */
   processesMax: 1_024,
-  /** Time between SIGTERM and SIGKILL. */
+  /** Default time between SIGTERM and SIGKILL. */
   stopGraceMs: 10 * SECOND,
+  /** The longest that a definition may ask for. */
+  stopTimeoutMsMax: 10 * MINUTE,
   /** Delay before a replica that exited starts again. */
   restartMs: 2 * SECOND,
   /** A process must stay up this long to count as healthy. */
@@ -22,8 +24,31 @@ export const SERVICE_LIMITS = {
   responseMsMax: 3 * SECOND,
   /** Failed checks in a row after which a replica is restarted. */
   failedChecksMax: 3,
-  /** A new process is restarted if it passes no check within this time. */
-  startMsMax: 2 * MINUTE,
+  /** By default, a new process is restarted if it passes no check within this time. */
+  startPeriodMs: 2 * MINUTE,
+  /** A health command fails after this time. */
+  healthCommandMsMax: 10 * SECOND,
+  /** Failures in a row that make a crash loop. The delay before each further start doubles, up to the maximum. */
+  crashLoopFailures: 3,
+  backoffMsMax: MINUTE,
+  /** After repeated failures, a process must stay up this long to count as healthy. */
+  recoveryUptimeMs: 10 * SECOND,
+  /** Earlier failures are forgotten once a process has been up this long. */
+  stableUptimeMs: MINUTE,
+  /** Other nodes that a replica in a crash loop tries before it returns to its own. */
+  movesMax: 2,
+  /** Healthy versions, and failed ones, that the scheduler remembers for a service. */
+  outcomesMax: 20,
+  /** Entries in a service's history, and their size as JSON. */
+  historyEntriesMax: 20,
+  historyBytesMax: 26 * 1024,
+  /** Stopped services that can be restored. */
+  stoppedMax: 32,
+  /** Time between a node's checks of which service folders hold data, and the least time between two. */
+  folderScanMs: MINUTE,
+  folderScanMsMin: 2 * SECOND,
+  /** A service may lack replicas this long before that is critical, so that a failover sends no alert. */
+  outageGraceMs: 90 * SECOND,
   /** Replicas stay on a node this long after its agent stopped in order, as for an upgrade. */
   stoppedGraceMs: MINUTE,
   /** An agent that has just started waits this long for other members before it acts without them. */

@@ -4,21 +4,20 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';
 import type { Secrets } from '#agent/features/secrets/contract.ts';
-import type { Platform } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { replaceFile } from '#core/node/disk.ts';
 import type { NodeReport } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import { isSelected } from './nodes.ts';
-import { assignment, type Assignment, type Records } from './records.ts';
+import type { Parts } from './parts.ts';
+import { assignment, type Assignment } from './records.ts';
 import { Replica } from './replica.ts';
-import { type CursorLine, type Supervisor, supervisorOf } from './supervisor.ts';
+import type { CursorLine, Supervisor } from './supervisor.ts';
 
 const savedState = z.object({ mesh: z.string().nullable(), revision: z.int(), assignments: z.array(assignment) });
 
 export class LocalReplicas {
-  readonly #platform: Platform;
-  readonly #records: Records;
+  readonly #parts: Parts;
   readonly #secrets: Secrets;
   readonly #supervisor: Supervisor;
   readonly #replicas = new Map<string, Replica>();
@@ -27,50 +26,56 @@ export class LocalReplicas {
   #saved: z.infer<typeof savedState> = { mesh: null, revision: 0, assignments: [] };
   #isReady = false;
 
-  constructor(platform: Platform, records: Records, secrets: Secrets) {
-    const { directory, log } = platform;
-    this.#platform = platform;
-    this.#records = records;
+  constructor(parts: Parts, secrets: Secrets, supervisor: Supervisor) {
+    this.#parts = parts;
     this.#secrets = secrets;
-    this.#path = join(directory, 'replicas.json');
-    this.#supervisor = supervisorOf(platform.workloads);
+    this.#supervisor = supervisor;
+    this.#path = join(parts.platform.directory, 'replicas.json');
     try {
       if (existsSync(this.#path)) this.#saved = savedState.parse(JSON.parse(readFileSync(this.#path, 'utf8')));
     } catch (error) {
-      log('warning', `${this.#path} is unreadable and will be rebuilt: ${messageOf(error)}`);
+      parts.platform.log('warning', `${this.#path} is unreadable and will be rebuilt: ${messageOf(error)}`);
     }
   }
 
   /** Catches up with the store first, if a quorum responds in time: replicas may have moved while this node was off. */
   async resume(): Promise<void> {
-    const { store, signal } = this.#platform;
+    const { store, signal } = this.#parts.platform;
     const deadline = performance.now() + LIMITS.startupGraceMs;
-    while (!signal.aborted && performance.now() < deadline && (await store.list('', { limit: 1 }).catch(() => null)) === null)
-      await sleep(LIMITS.startingCheckMs);
+    let isCurrent = false;
+    while (!isCurrent && !signal.aborted && performance.now() < deadline) {
+      isCurrent = (await store.list('', { limit: 1 }).catch(() => null)) !== null;
+      if (!isCurrent) await sleep(LIMITS.startingCheckMs);
+    }
     for (const each of this.#saved.assignments) this.#add(each);
     this.#isReady = true;
     this.sync();
+    // Units that the file lacks, because it was lost or could not be written.
+    if (isCurrent && !signal.aborted) for (const name of await this.#supervisor.adopt()) if (!this.#replicas.has(name)) await this.#supervisor.stop(name);
   }
 
+  /** A node that the mesh refuses no longer receives the store, so it stops its replicas by itself. */
   sync(): void {
-    if (!this.#isReady || this.#platform.signal.aborted) return;
-    const { self, mesh } = this.#platform.node.status();
-    const { revision, assignments } = mesh === null ? { revision: 0, assignments: [] } : this.#records.assignedTo(self.aid);
-    if (mesh?.id === this.#saved.mesh && revision < this.#saved.revision) return;
+    const { platform, records } = this.#parts;
+    if (!this.#isReady || platform.signal.aborted) return;
+    const { self, mesh, state } = platform.node.status();
+    const isMember = mesh !== null && state !== 'refused';
+    const { revision, assignments } = isMember ? records.assignedTo(self.aid) : { revision: 0, assignments: [] };
+    if (isMember && mesh.id === this.#saved.mesh && revision < this.#saved.revision) return;
     for (const each of assignments) if (!this.#replicas.has(each.name)) this.#add(each);
     for (const [name, replica] of this.#replicas) replica.assign(assignments.find((each) => each.name === name));
     this.#save(mesh?.id ?? null, revision);
   }
 
   report(): NodeReport {
-    return { refusal: this.#refusal(), replicas: [...this.#replicas].map(([name, { status }]) => ({ name, ...status })) };
+    return { refusal: this.#parts.platform.workloads.refusal(), replicas: [...this.#replicas].map(([name, { status }]) => ({ name, ...status })) };
   }
 
   async logs(name: string, lines: number, after: string | undefined): Promise<readonly CursorLine[]> {
     const current = this.#replicas.get(name)?.assignment;
     // After an agent restart, the redactor does not know the secrets of an adopted replica yet.
     if (current !== undefined && after === undefined) await this.#readSecrets(current);
-    return (await this.#supervisor.logs(name, lines, after)).map((line) => ({ ...line, text: this.#platform.redactor.mask(line.text) }));
+    return (await this.#supervisor.logs(name, lines, after)).map((line) => ({ ...line, text: this.#parts.platform.redactor.mask(line.text) }));
   }
 
   async close(): Promise<void> {
@@ -78,27 +83,28 @@ export class LocalReplicas {
     await this.#supervisor.close();
   }
 
-  #refusal(): string | null {
-    return this.#platform.workloads.refusal();
-  }
-
   #add(first: Assignment): void {
-    const onStopped = (): void => {
-      this.#replicas.delete(first.name);
-      this.sync();
-    };
-    this.#replicas.set(
-      first.name,
-      new Replica(first, { supervisor: this.#supervisor, signal: this.#platform.signal, admit: (each) => this.#admit(each), onStopped }),
-    );
+    const replica = new Replica(first, {
+      supervisor: this.#supervisor,
+      signal: this.#parts.platform.signal,
+      admit: (each) => this.#admit(each),
+      readSecrets: (each) => this.#readSecrets(each),
+      onStopped: () => {
+        this.#replicas.delete(first.name);
+        this.sync();
+      },
+    });
+    this.#replicas.set(first.name, replica);
   }
 
-  async #admit(wanted: Assignment): Promise<Record<string, string>> {
-    const refusal = this.#refusal();
+  /** Any trusted member can write a placement, so this node checks it again. */
+  #admit({ name, version, spec, author }: Assignment): void {
+    const { platform, records, permissions } = this.#parts;
+    const refusal = platform.workloads.refusal();
     if (refusal !== null) throw new Error(`this node runs no services: ${refusal}`);
-    if (!this.#records.isAllowed(wanted.name, wanted.spec) || !isSelected(this.#platform.members.self(), wanted.spec))
-      throw new Error('this version is not approved for this node');
-    return this.#readSecrets(wanted);
+    const count = records.placementOf(name).replicas.filter((replica) => replica.version === version).length;
+    const why = isSelected(platform.members.self(), spec) ? permissions.refusal(name, spec, author, count) : 'it is not named by --on';
+    if (why !== null) throw new Error(`this version may not run on this node: ${why}`);
   }
 
   async #readSecrets({ name, spec }: Assignment): Promise<Record<string, string>> {
@@ -108,18 +114,16 @@ export class LocalReplicas {
   }
 
   #save(mesh: string | null, revision: number): void {
-    const { directory, log } = this.#platform;
+    const { directory, health } = this.#parts.platform;
     const next = { mesh, revision, assignments: [...this.#replicas.values()].map((replica) => replica.assignment) };
     if (JSON.stringify(next.assignments) === JSON.stringify(this.#saved.assignments)) return;
-    try {
+    void health.loop("saving the list of this node's services").run(() => {
       if (next.assignments.length === 0) rmSync(directory, { recursive: true, force: true });
       else {
         mkdirSync(directory, { recursive: true, mode: 0o700 });
         replaceFile(this.#path, Buffer.from(JSON.stringify(next)));
       }
       this.#saved = next;
-    } catch (error) {
-      log('warning', `the list of this node's services was not saved: ${messageOf(error)}`);
-    }
+    });
   }
 }

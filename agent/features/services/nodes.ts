@@ -1,23 +1,25 @@
 /** Which members can run a service, and what they report. */
 import type { Secrets } from '#agent/features/secrets/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { factsOf } from '#agent/platform/peers/selection.ts';
+import { eligibility } from '#agent/platform/workloads/eligibility.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { missesOf } from '#mesh/routing/choose.ts';
-import { parseTerms } from '#mesh/routing/terms.ts';
 import type { NodeReport, ServiceSpec } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
+import type { Records } from './records.ts';
+import { portsOf } from './versions.ts';
 
 /** Undefined for a node that does not respond. */
 export type Reports = (node: string) => Promise<NodeReport | undefined>;
 
 export class Nodes {
   readonly #platform: Platform;
+  readonly #records: Records;
   readonly #secrets: Secrets;
 
-  constructor(platform: Platform, secrets: Secrets) {
+  constructor(platform: Platform, records: Records, secrets: Secrets) {
     this.#platform = platform;
+    this.#records = records;
     this.#secrets = secrets;
   }
 
@@ -29,28 +31,22 @@ export class Nodes {
     return this.find(id)?.name ?? id.slice(0, 15);
   }
 
+  withNames(spec: ServiceSpec): ServiceSpec {
+    return { ...spec, on: spec.on.map((id) => this.find(id)?.name ?? id) };
+  }
+
   isOnline(id: string): boolean {
     return this.#platform.members.online().some(({ aid }) => aid === id);
   }
 
   /** Why a node gets no new replica; empty if it can. */
-  obstacles(node: NodeView, spec: ServiceSpec): readonly string[] {
-    if (!isSelected(node, spec)) return ['not named by --on'];
-    const terms = parseTerms(spec.needs);
-    const facts = { ...factsOf(node), trusted: true };
-    return [...new Set([...(terms.kind === 'problem' ? [terms.problem] : missesOf(facts, terms.value)), ...this.prohibitions(node, spec)])];
+  obstacles(node: NodeView, name: string, spec: ServiceSpec): readonly string[] {
+    return [...this.#eligibility(node, spec).obstacles, ...this.#portConflicts(node.aid, name, spec)];
   }
 
   /** Why a node must give up a replica even if no other can take it. */
   prohibitions(node: NodeView, spec: ServiceSpec): readonly string[] {
-    const terms = parseTerms(spec.needs);
-    return [
-      ...(node.access?.rights.host === false ? [`may not run work; see \`robonet node ${node.name}\``] : []),
-      ...(terms.kind === 'problem' ? [] : terms.value.flatMap((term) => (term.what === 'trust' ? (term.miss(factsOf(node)) ?? []) : []))),
-      ...Object.values(spec.secrets).flatMap((name) =>
-        this.#secrets.readers(name).includes(node.aid) ? [] : [`has no secret ${name}; see \`robonet secret set\``],
-      ),
-    ];
+    return this.#eligibility(node, spec).prohibitions;
   }
 
   /** Asks each node at most once. */
@@ -64,25 +60,45 @@ export class Nodes {
   }
 
   /** Why each of these nodes gets no replica, or null if one of them can take it. */
-  async whyNone(nodes: readonly NodeView[], spec: ServiceSpec, reports: Reports): Promise<string | null> {
+  async whyNone(nodes: readonly NodeView[], name: string, spec: ServiceSpec, reports: Reports): Promise<string | null> {
     const reasons = await Promise.all(
       nodes
         .filter((node) => isSelected(node, spec))
         .map(async (node) => {
-          const reason = this.obstacles(node, spec).join(', ') || (await reports(node.aid))?.refusal;
+          const reason = this.obstacles(node, name, spec).join(', ') || (await reports(node.aid))?.refusal;
           return reason === null ? null : `${node.name}: ${reason ?? 'no response; its agent may be too old for services'}`;
         }),
     );
     return reasons.includes(null) ? null : reasons.slice(0, 8).join('; ') || 'each node runs at most one replica';
   }
 
+  #eligibility(node: NodeView, { on, needs, secrets }: ServiceSpec): ReturnType<typeof eligibility> {
+    const missing = Object.values(secrets).filter((name) => !this.#secrets.readers(name).includes(node.aid));
+    return eligibility(node, { on, needs, prohibitions: missing.map((name) => `has no secret ${name}; see \`robonet secret set\``) });
+  }
+
+  #portConflicts(node: string, name: string, spec: ServiceSpec): readonly string[] {
+    const wanted = portsOf(spec);
+    if (wanted.length === 0) return [];
+    const others = this.#records.assignedTo(node).assignments.filter((other) => other.name !== name);
+    return others.flatMap((other) => portsOf(other.spec).flatMap((port) => (wanted.includes(port) ? [`service ${other.name} uses port ${String(port)}`] : [])));
+  }
+
+  /** Gives up when the node goes down, so that waiting for it does not delay a failover. */
   async #ask(node: string): ReturnType<Reports> {
     if (!this.isOnline(node)) return undefined;
+    const { rpc, members } = this.#platform;
+    const down = new AbortController();
+    const unsubscribe = members.onChange(() => {
+      if (!this.isOnline(node)) down.abort();
+    });
     try {
-      return await this.#platform.rpc.call(node, 'services.report', {}, { timeoutMs: LIMITS.responseMsMax });
+      return await rpc.call(node, 'services.report', {}, { timeoutMs: LIMITS.responseMsMax, signal: down.signal });
     } catch (error) {
-      if (isFault(error)) return undefined;
+      if (isFault(error) || down.signal.aborted) return undefined;
       throw error;
+    } finally {
+      unsubscribe();
     }
   }
 }

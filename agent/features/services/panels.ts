@@ -1,7 +1,9 @@
 /** Services on the web page. */
 import type { ApiCaller } from '#agent/platform/contract.ts';
 import type { Action, Block, Cell, Panel, Tone } from '#agent/platform/panel.ts';
+import { describeGrant } from '#agent/platform/sandbox/grant.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { ServiceView } from './contract.ts';
 
 const TONES: Readonly<Record<string, Tone>> = { healthy: 'good', starting: 'active', updating: 'active', stopping: 'muted' };
@@ -10,6 +12,15 @@ export const panels: readonly Panel[] = [
   {
     id: 'services',
     title: 'Services',
+    async tile(api) {
+      // Listing would start the feature on a mesh that does not use it.
+      if (!(await api.call('status.overview', {})).some(({ name }) => name === 'services')) return undefined;
+      const services = await api.call('services.list', {});
+      const unhealthy = services.filter(({ state }) => state !== 'healthy');
+      const text = `${services.length - unhealthy.length} of ${services.length}`;
+      const note = unhealthy.map(({ name, state }) => `${name} is ${state}`).join(', ') || 'All healthy';
+      return { label: 'Services', value: { text, link: { panel: 'services' } }, note };
+    },
     async load({ api, item }) {
       const services = await api.call('services.list', { name: item });
       if (item !== undefined && services[0] !== undefined) return servicePage(api, services[0]);
@@ -24,18 +35,19 @@ export const panels: readonly Panel[] = [
             `${healthy} of ${spec.replicas}`,
             nodes || null,
             spec.port ?? null,
+            ...usageCells(replicas),
           ],
           actions: [stop(service)],
         };
       });
       const empty = 'No services yet. See `robonet service run --help`.';
-      return [{ kind: 'table', title: 'All services', columns: ['Service', 'State', 'Healthy', 'Nodes', 'Port'], rows, empty }];
+      return [{ kind: 'table', title: 'All services', columns: ['Service', 'State', 'Healthy', 'Nodes', 'Port', 'CPU', 'Memory'], rows, empty }];
     },
   },
 ];
 
 async function servicePage(api: ApiCaller, service: ServiceView): Promise<readonly Block[]> {
-  const { name, state, spec, replicas, unplaced } = service;
+  const { name, state, spec, replicas, unplaced, stalled = null, author = null, leftBehind = [] } = service;
   const log = await readLog(api, name).catch(messageOf);
   return [
     {
@@ -46,15 +58,18 @@ async function servicePage(api: ApiCaller, service: ServiceView): Promise<readon
         ['Command', { text: spec.command.join(' '), code: true }],
         ['Needs', spec.needs || null],
         ['Not placed', unplaced],
+        ['Stalled', stalled],
+        ['Data left behind', leftBehind.map(({ node, path }) => `${path} on ${node}`).join(', ') || null],
+        ['Author', author],
       ],
-      actions: [stop(service)],
+      actions: [...changes(service), stop(service)],
     },
     {
       kind: 'table',
       title: 'Replicas',
-      columns: ['Node', 'State', 'Restarts', 'Detail'],
+      columns: ['Node', 'State', 'Restarts', 'CPU', 'Memory', 'Detail'],
       rows: replicas.map((each) => ({
-        cells: [{ text: each.node, link: { panel: 'nodes', item: each.node } }, stateCell(each.state), each.restarts, each.detail],
+        cells: [{ text: each.node, link: { panel: 'nodes', item: each.node } }, stateCell(each.state), each.restarts, ...usageCells([each]), each.detail],
       })),
       empty: 'No replica is placed.',
     },
@@ -66,12 +81,32 @@ function stateCell(state: string): Cell {
   return { text: state, tone: TONES[state] ?? 'critical' };
 }
 
+/** Summed over the replicas that report them. */
+function usageCells(replicas: ServiceView['replicas']): readonly Cell[] {
+  const sum = (field: 'cpuPercent' | 'memoryBytes'): number | null =>
+    replicas.reduce<number | null>((total, { [field]: value }) => (value === undefined ? total : (total ?? 0) + value), null);
+  return [
+    { value: sum('cpuPercent'), unit: 'percent' },
+    { value: sum('memoryBytes'), unit: 'bytes' },
+  ];
+}
+
+function changes({ name, spec, previous }: ServiceView): readonly Action[] {
+  const privileges = previous === null ? '' : describeGrant(previous.grant, previous.secrets);
+  const confirm = `Return ${name} to \`${previous?.command.join(' ') ?? ''}\`${privileges === '' ? '' : ` with ${privileges}`}?`;
+  return [
+    { label: 'Restart', method: 'services.restart', input: { name }, confirm: `Restart ${name}, one replica at a time?` },
+    { label: 'Scale', method: 'services.scale', input: { name }, fields: [{ name: 'replicas', label: `Replicas (now ${spec.replicas})` }] },
+    ...(previous === null ? [] : [{ label: 'Roll back', method: 'services.rollback', input: { name }, confirm } as const]),
+  ];
+}
+
 function stop({ name }: ServiceView): Action {
   return { label: 'Stop', method: 'services.stop', input: { name }, confirm: `Stop ${name} on all nodes and remove its definition?`, danger: true };
 }
 
 async function readLog(api: ApiCaller, name: string): Promise<string> {
   const lines: string[] = [];
-  for await (const { node, text } of api.stream('services.logs', { name })) lines.push(`${node}  ${text}`);
+  for await (const { at, node, text } of api.stream('services.logs', { name })) lines.push(`${formatTimestamp(at)}  ${node}  ${text}`);
   return lines.join('\n');
 }

@@ -1,55 +1,200 @@
-/** One scheduling step for one service. Pure. */
+/** One scheduling step for one service. Pure; docs/internals/services.md explains the rules. */
+import type { ReplicaStatus } from './contract.ts';
+import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 
 export interface PlannedReplica {
   readonly node: string;
   readonly version: string;
+  /** The nodes that it left because it failed there, starting with its original one. */
+  readonly tried?: readonly string[] | undefined;
 }
 
-/**
- * How suitable a replica's node is. `away`: unreachable, but expected back. `lost`: dead or cut off.
- * `unfit`: reachable, but draining or no longer matching. `forbidden`: it may not run the service.
- */
-export type Standing = 'fit' | 'away' | 'lost' | 'unfit' | 'forbidden';
+/** `away`: unreachable, but expected back. `lost`: dead or cut off. `forbidden`: the node may not run the replica. */
+export type Standing = 'up' | 'away' | 'lost' | 'forbidden';
+
+/** `stable`: healthy for some time. `looping`: it has failed several times in a row. `unknown`: starting, or not reported. */
+export type Condition = 'stable' | 'healthy' | 'unknown' | 'failing' | 'looping';
 
 export interface ObservedReplica extends PlannedReplica {
   readonly standing: Standing;
-  /** Undefined if its node has not reported. */
-  readonly isHealthy: boolean | undefined;
+  readonly condition: Condition;
+  /** Whether a move would leave data behind. */
+  readonly hasData: boolean;
 }
 
-interface Situation {
+export interface Plan {
+  readonly replicas: readonly PlannedReplica[];
+  /** Versions that were healthy on all replicas, the latest first. */
+  readonly proven: readonly string[];
+  /** Versions whose rollout failed, the latest first. */
+  readonly failed: readonly string[];
+}
+
+export interface Situation extends Plan {
   readonly count: number;
+  /** The version that the definition asks for. */
   readonly version: string;
   readonly replicas: readonly ObservedReplica[];
-  /** Suitable nodes without a replica, the best first. */
-  readonly free: readonly string[];
+  /** The reachable nodes that can start a version, the best first, with or without a replica. Empty if its approval has ended. */
+  candidates(version: string): readonly string[];
 }
 
-const KEEP_ORDER: readonly Standing[] = ['fit', 'unfit', 'away', 'lost'];
+const KEEP_ORDER: readonly Standing[] = ['up', 'away', 'lost', 'forbidden'];
 
-/** Replaces lost replicas at once. Stops at most one healthy replica, and only while all updated ones are healthy. */
-export function plan({ count, version, replicas, free }: Situation): readonly PlannedReplica[] {
-  const spare = [...free];
-  const moved = (replica: ObservedReplica): ObservedReplica => {
-    const node = spare.shift();
-    return node === undefined ? replica : { node, version: replica.version, standing: 'fit', isHealthy: undefined };
-  };
-  const rank = ({ standing, isHealthy }: ObservedReplica): number => 2 * KEEP_ORDER.indexOf(standing) + (isHealthy === true ? 0 : 1);
-  // Without a replacement, a lost replica stays assigned: it may still run, and resumes when its node is back.
-  const next = replicas
-    .filter(({ standing }) => standing !== 'forbidden')
-    .sort((a, b) => rank(a) - rank(b))
-    .slice(0, count)
-    .map((replica) => (replica.standing === 'lost' ? moved(replica) : replica));
-  for (const node of spare.splice(0, count - next.length)) next.push({ node, version, standing: 'fit', isHealthy: undefined });
+const isHealthy = ({ condition }: ObservedReplica): boolean => condition === 'healthy' || condition === 'stable';
+const isFailing = ({ condition }: ObservedReplica): boolean => condition === 'failing' || condition === 'looping';
+const withFirst = (first: string, list: readonly string[]): string[] => [...new Set([first, ...list])].slice(0, LIMITS.outcomesMax);
 
-  const live = next.filter(({ standing }) => standing !== 'lost');
-  const due = live.filter((replica) => (replica.standing === 'fit' ? replica.version !== version : replica.standing === 'unfit' && spare.length > 0));
-  const isSteady = live.every((replica) => replica.isHealthy === true || (replica.standing === 'unfit' && replica.version !== version));
-  const chosen = due.find(({ isHealthy }) => isHealthy === false) ?? (isSteady ? due[0] : undefined);
-  return next
-    .map((replica) =>
-      replica === chosen ? { node: (replica.standing === 'unfit' ? moved(replica) : replica).node, version } : { node: replica.node, version: replica.version },
-    )
-    .sort((a, b) => (a.node < b.node ? -1 : 1));
+export function conditionOf(status: Omit<ReplicaStatus, 'version'> | undefined): Condition {
+  if (status?.state === 'healthy') return status.isStable === true ? 'stable' : 'healthy';
+  if (status?.state !== 'failing') return 'unknown';
+  // Older agents report only restarts.
+  return (status.failures ?? status.restarts) >= LIMITS.crashLoopFailures ? 'looping' : 'failing';
+}
+
+/** Replaces lost replicas at once. Stops at most one healthy replica, and only while the updated ones are healthy. */
+export function plan(situation: Situation): Plan {
+  const step = new Step(situation);
+  step.recordProof();
+  step.scaleDown();
+  step.replaceLost();
+  step.recoverFailing();
+  step.scaleUp();
+  step.roll();
+  return step.result();
+}
+
+class Step {
+  readonly #situation: Situation;
+  #replicas: ObservedReplica[];
+  #proven: readonly string[];
+  #failed: readonly string[];
+
+  constructor(situation: Situation) {
+    this.#situation = situation;
+    this.#replicas = situation.replicas.map((replica) => (replica.condition === 'stable' ? { ...replica, tried: undefined } : replica));
+    this.#proven = situation.proven;
+    this.#failed = situation.failed;
+  }
+
+  recordProof(): void {
+    const reachable = this.#replicas.filter(({ standing }) => standing === 'up' || standing === 'away');
+    const version = reachable.find(isHealthy)?.version;
+    if (version === undefined) return;
+    if (this.#proven.length > 0 && !reachable.every((replica) => isHealthy(replica) && replica.version === version)) return;
+    this.#proven = withFirst(version, this.#proven);
+    this.#failed = this.#failed.filter((other) => other !== version);
+  }
+
+  scaleDown(): void {
+    const rank = (replica: ObservedReplica): number =>
+      8 * KEEP_ORDER.indexOf(replica.standing) + 4 * Number(!isHealthy(replica)) + 2 * Number(!this.#fits(replica, replica.version)) + Number(!replica.hasData);
+    this.#replicas = this.#replicas.sort((a, b) => rank(a) - rank(b)).slice(0, this.#situation.count);
+  }
+
+  /** Without a replacement, a lost replica stays assigned: it may still run, and resumes when its node is back. */
+  replaceLost(): void {
+    for (const replica of this.#replicas.filter(({ standing }) => standing === 'lost' || standing === 'forbidden')) {
+      const own = this.#failed.includes(replica.version) ? [] : [replica.version];
+      const isReplaced = [...own, ...this.#versionsToStart()].some((version) => this.#assign(replica, version, this.#free(version)[0]));
+      if (!isReplaced && replica.standing === 'forbidden') this.#replicas = this.#replicas.filter((other) => other !== replica);
+    }
+  }
+
+  /** A replica in a crash loop tries other nodes. If an update fails on those too, the replica returns to the last healthy version. */
+  recoverFailing(): void {
+    const { version: wanted } = this.#situation;
+    for (const replica of this.#replicas.filter(({ standing }) => standing === 'up')) {
+      const { node, version, condition, hasData, tried = [] } = replica;
+      if (condition === 'looping' && !this.#failed.includes(version)) {
+        const isProven = this.#proven.includes(version);
+        // A new version may fail because of the data, and would then look healthy in an empty folder.
+        const mayMove = (isProven || (version === wanted && !hasData)) && !tried.includes(node) && tried.length < LIMITS.movesMax;
+        if (
+          mayMove &&
+          this.#assign(
+            replica,
+            version,
+            this.#free(version).find((other) => !tried.includes(other)),
+            [...tried, node],
+          )
+        )
+          continue;
+        if (this.#fallback(version) !== undefined && version !== this.#proven[0]) this.#failed = withFirst(version, this.#failed);
+        else if (!tried.includes(node)) this.#assign(replica, version, this.#origin(replica, version), [...tried, node]);
+      }
+      const fallback = this.#fallback(version);
+      if (this.#failed.includes(version) && !isHealthy(replica) && fallback !== undefined) this.#assign(replica, fallback, this.#nodeFor(replica, fallback));
+    }
+  }
+
+  scaleUp(): void {
+    for (const version of this.#versionsToStart())
+      for (const node of this.#free(version).slice(0, this.#situation.count - this.#replicas.length)) this.#replicas.push(starting(node, version));
+  }
+
+  /** Updates one replica, or moves one off a node that is draining or no longer matches. */
+  roll(): void {
+    const { version: wanted } = this.#situation;
+    const present = this.#replicas.filter(({ standing }) => standing !== 'lost');
+    const up = present.filter(({ standing }) => standing === 'up');
+    const updated = this.#replicas.filter(({ version }) => version === wanted);
+    // A lost replica says nothing about its version.
+    const isWorking = updated.length === 0 || (updated.some(isHealthy) && updated.every((replica) => isHealthy(replica) || replica.standing === 'lost'));
+    const mayUpdate = !this.#failed.includes(wanted) && (wanted === this.#proven[0] || isWorking);
+    const outdated = mayUpdate ? up.filter(({ version }) => version !== wanted) : [];
+    const update = (replica: ObservedReplica): boolean => this.#assign(replica, wanted, this.#nodeFor(replica, wanted));
+    const move = (replica: ObservedReplica): boolean => this.#assign(replica, replica.version, this.#free(replica.version)[0]);
+    const misplaced = up.filter((replica) => !this.#fits(replica, replica.version));
+    if (outdated.filter(isFailing).some(update) || misplaced.filter(isFailing).some(move)) return;
+    // A replica of an abandoned update may never become healthy, so the rollout does not wait for it.
+    if (outdated.filter((replica) => !isHealthy(replica) && !this.#proven.includes(replica.version)).some(update)) return;
+    if (present.every(isHealthy) && !outdated.some(update)) misplaced.some(move);
+  }
+
+  result(): Plan {
+    const replicas = this.#replicas.map(({ node, version, tried }) => (tried === undefined ? { node, version } : { node, version, tried }));
+    return { replicas: replicas.sort((a, b) => (a.node < b.node ? -1 : 1)), proven: this.#proven, failed: this.#failed };
+  }
+
+  /** What an additional replica runs, in order of preference. */
+  #versionsToStart(): readonly string[] {
+    const { version: wanted } = this.#situation;
+    const fallback = this.#fallback(wanted);
+    const isSuspect = this.#failed.includes(wanted) || this.#replicas.some((replica) => replica.version === wanted && isFailing(replica));
+    return isSuspect && fallback !== undefined ? [fallback] : [wanted];
+  }
+
+  /** The last healthy version, unless that is `version` itself or cannot start anywhere. */
+  #fallback(version: string): string | undefined {
+    const [last] = this.#proven;
+    return last === undefined || last === version || this.#situation.candidates(last).length === 0 ? undefined : last;
+  }
+
+  #fits({ node }: ObservedReplica, version: string): boolean {
+    return this.#situation.candidates(version).includes(node);
+  }
+
+  #free(version: string): readonly string[] {
+    return this.#situation.candidates(version).filter((node) => !this.#replicas.some((replica) => replica.node === node));
+  }
+
+  /** The node that a failing replica first left, which has its data. */
+  #origin(replica: ObservedReplica, version: string): string | undefined {
+    return isHealthy(replica) ? undefined : this.#free(version).find((node) => node === replica.tried?.[0]);
+  }
+
+  #nodeFor(replica: ObservedReplica, version: string): string | undefined {
+    return this.#origin(replica, version) ?? (this.#fits(replica, version) ? replica.node : this.#free(version)[0]);
+  }
+
+  /** Returns false, and changes nothing, without a node. */
+  #assign(replica: ObservedReplica, version: string, node: string | undefined, tried?: readonly string[]): boolean {
+    if (node !== undefined) this.#replicas = this.#replicas.map((other) => (other === replica ? { ...starting(node, version), tried } : other));
+    return node !== undefined;
+  }
+}
+
+function starting(node: string, version: string): ObservedReplica {
+  return { node, version, standing: 'up', condition: 'unknown', hasData: false };
 }

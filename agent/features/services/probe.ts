@@ -5,10 +5,28 @@ import { connect } from 'node:net';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { ServiceSpec } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
+import type { Assignment } from './records.ts';
+import type { Supervisor } from './supervisor.ts';
 
-/** Why the check failed, or null if it passed. */
-export async function probe({ port, health }: Pick<ServiceSpec, 'port' | 'health'>): Promise<string | null> {
-  if (port === undefined) return null;
+const OUTPUT_CHARACTERS_MAX = 200;
+
+/** Why a check failed, or null if all passed. */
+export async function probe(assignment: Assignment, supervisor: Supervisor, readSecrets: () => Promise<Record<string, string>>): Promise<string | null> {
+  const { port, health, healthCommand } = assignment.spec;
+  if (port !== undefined) {
+    const failure = await probePort(port, health);
+    if (failure !== null) return failure;
+    if (!(await supervisor.ownsPort(assignment.name, port))) return `another program listens on port ${String(port)}`;
+  }
+  if (healthCommand === undefined) return null;
+  const { code, output } = await supervisor.exec(assignment, await readSecrets(), healthCommand, LIMITS.healthCommandMsMax);
+  if (code === 0) return null;
+  // Every member can read a replica's status, and the output could hold a secret.
+  const shown = Object.keys(assignment.spec.secrets).length > 0 ? '' : (output.trim().split('\n').at(-1) ?? '').slice(0, OUTPUT_CHARACTERS_MAX);
+  return `the health command ${code === null ? 'did not finish' : `exited with code ${String(code)}`}${shown === '' ? '' : `: ${shown}`}`;
+}
+
+async function probePort(port: number, health: ServiceSpec['health']): Promise<string | null> {
   const target = { host: '127.0.0.1', port, signal: AbortSignal.timeout(LIMITS.responseMsMax) };
   try {
     if (health === undefined) {

@@ -1,75 +1,116 @@
-/** The keys of services in the replicated store (docs/internals/services.md). */
-import { createHash } from 'node:crypto';
+/** The keys of services in the replicated store (docs/internals/services.md). Older agents ignore, and drop, the optional fields. */
 import * as z from 'zod';
+import { authorSchema } from '#agent/platform/author.ts';
 import type { FeatureStore } from '#agent/platform/store.ts';
-import { formatBytes } from '#core/terminal/size.ts';
-import { serviceSpec, type ServiceSpec } from './contract.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { nearest } from '#core/terminal/suggest.ts';
+import type { Entry } from '#mesh/store/types.ts';
+import { changeAction, dataFolder, type DataFolder, serviceName, serviceSpec, type ServiceSpec } from './contract.ts';
+import { errors } from './errors.ts';
+import { type Change, rollbackVersion } from './history.ts';
+import { versionOf } from './versions.ts';
 
-export const KEYS = { definitions: 'trusted/definitions/', placements: 'trusted/placements/', approvals: 'approved/' } as const;
+export const KEYS = { definitions: 'trusted/definitions/', placements: 'trusted/placements/', histories: 'trusted/histories/' } as const;
 
 const storedSpec = z.object(serviceSpec.shape);
-const definition = z.object({ spec: storedSpec, previous: storedSpec.nullable() });
-const placement = z.object({ replicas: z.array(z.object({ node: z.string(), version: z.string() })).readonly(), versions: z.record(z.string(), storedSpec) });
+const names = z.array(z.string()).readonly();
 
+const definition = z.object({
+  spec: storedSpec,
+  previous: storedSpec.nullable(),
+  author: authorSchema.optional(),
+  /** Changes with each request to roll `spec` out, so that a failed version can be tried again. */
+  attempt: z.int().optional(),
+});
 export type Definition = z.infer<typeof definition>;
+
+const placement = z.object({
+  replicas: z.array(z.object({ node: z.string(), version: z.string(), tried: names.optional() })).readonly(),
+  /** The versions that run, and the last healthy one. */
+  versions: z.record(z.string(), storedSpec),
+  authors: z.record(z.string(), authorSchema).default({}),
+  proven: names.default([]),
+  failed: names.default([]),
+  attempt: z.int().optional(),
+  /** Nodes whose left-behind data the owner has acknowledged. */
+  dismissed: names.default([]),
+});
 export type Placement = z.infer<typeof placement>;
 
-export const assignment = z.object({ name: z.string().regex(/^[a-z0-9][a-z0-9-]{0,39}$/), version: z.string(), spec: storedSpec });
+const UNPLACED: Placement = { replicas: [], versions: {}, authors: {}, proven: [], failed: [], dismissed: [] };
+
+const change = z.object({ at: z.number(), node: z.string(), action: changeAction, spec: storedSpec.nullable(), author: authorSchema.optional() });
+
+export const assignment = z.object({ name: serviceName, version: z.string(), spec: storedSpec, author: authorSchema.optional() });
 export type Assignment = z.infer<typeof assignment>;
 
 export class Records {
   readonly definitions: FeatureStore<Definition>;
   readonly placements: FeatureStore<Placement>;
-  readonly approvals: FeatureStore<boolean>;
+  readonly histories: FeatureStore<readonly Change[]>;
+  /** Under `NODE/folders`. */
+  readonly folders: FeatureStore<readonly DataFolder[]>;
 
   constructor(store: FeatureStore) {
     this.definitions = store.at(KEYS.definitions, definition);
     this.placements = store.at(KEYS.placements, placement);
-    this.approvals = store.at(KEYS.approvals, z.boolean());
+    this.histories = store.at(KEYS.histories, z.array(change).readonly());
+    this.folders = store.at('nodes/', z.array(dataFolder).readonly());
   }
 
-  replicasOf(name: string): Placement['replicas'] {
-    return this.placements.local.get(name)?.value.replicas ?? [];
+  all(): readonly Entry<Definition>[] {
+    return this.definitions.local.list('').entries;
   }
 
-  /** An approval covers one version, and ends when the service is stopped. */
-  isAllowed(name: string, spec: ServiceSpec): boolean {
-    if (Object.keys({ ...spec.grant, ...spec.secrets }).length === 0) return true;
-    const approvedAt = this.approvals.local.get(`${name}/${versionOf(spec)}`)?.revision ?? 0;
-    return approvedAt >= (this.definitions.local.get(name)?.created ?? Infinity);
+  find(name: string): Entry<Definition> {
+    const entry = this.definitions.local.get(name);
+    if (entry !== undefined) return entry;
+    if (this.historyOf(name).length > 0)
+      throw new Fault(errors['RN-SERVICE-001'], `there is no service '${name}'; it was stopped`, { next: `Run \`robonet service restore ${name}\`.` });
+    const near = nearest(
+      name,
+      this.all().map(({ key }) => key),
+    );
+    throw new Fault(errors['RN-SERVICE-001'], `there is no service '${name}'${near === undefined ? '' : ` (did you mean ${near}?)`}`);
+  }
+
+  /** A version that is being tried again does not count as failed. */
+  placementOf(name: string): Placement {
+    const stored = this.placements.local.get(name)?.value ?? UNPLACED;
+    const wanted = this.definitions.local.get(name)?.value;
+    if (wanted === undefined || wanted.attempt === stored.attempt) return stored;
+    return { ...stored, attempt: wanted.attempt, failed: stored.failed.filter((version) => version !== versionOf(wanted.spec)) };
+  }
+
+  historyOf(name: string): readonly Change[] {
+    return this.histories.local.get(name)?.value ?? [];
+  }
+
+  foldersOn(node: string): readonly DataFolder[] {
+    return this.folders.local.list(`${node}/folders`).entries[0]?.value ?? [];
+  }
+
+  /** What a rollback returns to. */
+  rollbackOf({ key: name, value: { spec, previous } }: Entry<Definition>): ServiceSpec | null {
+    const placed = this.placementOf(name);
+    const history = this.historyOf(name);
+    const sinceCreation = history.slice(
+      Math.max(
+        0,
+        history.findLastIndex(({ action }) => action === 'created'),
+      ),
+    );
+    const earlier = [previous, ...sinceCreation.map((each) => each.spec).reverse(), ...Object.values(placed.versions)].filter((each) => each !== null);
+    const known = earlier.map(versionOf);
+    return earlier[known.indexOf(rollbackVersion(versionOf(spec), known, placed) ?? '')] ?? null;
   }
 
   assignedTo(node: string): { readonly revision: number; readonly assignments: readonly Assignment[] } {
     const { entries, revision } = this.placements.local.list('');
-    const assignments = entries.flatMap(({ key: name, value: { replicas, versions } }) => {
+    const assignments = entries.flatMap(({ key: name, value: { replicas, versions, authors } }) => {
       const version = replicas.find((replica) => replica.node === node)?.version ?? '';
-      return assignment.safeParse({ name, version, spec: versions[version] }).data ?? [];
+      return assignment.safeParse({ name, version, spec: versions[version], author: authors[version] }).data ?? [];
     });
     return { revision, assignments };
   }
-}
-
-/** Scaling keeps the version, and so restarts nothing. */
-export function versionOf(spec: ServiceSpec): string {
-  return createHash('sha256')
-    .update(canonical({ ...spec, replicas: undefined }))
-    .digest('hex')
-    .slice(0, 32);
-}
-
-export function diffOf(before: Readonly<Record<string, unknown>>, after: Readonly<Record<string, unknown>>): string[] {
-  const show = (value: unknown): string => canonical(value ?? '').replace(/^(?:""|\[\]|\{\})$/, '(none)');
-  const size = (value: unknown): string => (typeof value === 'number' ? formatBytes(value) : show(value));
-  return Object.keys(serviceSpec.shape)
-    .filter((field) => show(before[field]) !== show(after[field]))
-    .map((field) => {
-      if (field === 'generation') return 'restart: all replicas';
-      return field === 'memoryBytes' ? `memory: ${size(before[field])} -> ${size(after[field])}` : `${field}: ${show(before[field])} -> ${show(after[field])}`;
-    });
-}
-
-function canonical(value: unknown): string {
-  return JSON.stringify(value, (_key, part: unknown) =>
-    typeof part === 'object' && part !== null && !Array.isArray(part) ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1))) : part,
-  );
 }

@@ -1,98 +1,146 @@
-/** Creates, changes, lists and removes services. */
+/** Creates, changes and removes services. Each change is one transaction that also extends the history. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Author } from '#agent/platform/author.ts';
 import type { Api, ParsedInputOf } from '#agent/platform/contract.ts';
-import type { Platform } from '#agent/platform/feature.ts';
 import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
+import type { Principal } from '#agent/platform/principal.ts';
 import { describeGrant } from '#agent/platform/sandbox/grant.ts';
+import { validate } from '#agent/platform/validate.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { nearest } from '#core/terminal/suggest.ts';
 import { parseTerms } from '#mesh/routing/terms.ts';
-import type { Entry, Write } from '#mesh/store/types.ts';
-import type { Applied, ReplicaStatus, ServiceSpec, ServiceView } from './contract.ts';
+import type { Check, Entry, Write } from '#mesh/store/types.ts';
+import { type Applied, type ChangeAction, serviceSpec, type ServiceSpec } from './contract.ts';
 import { errors } from './errors.ts';
+import { type Change, withChange } from './history.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
-import type { Nodes, Reports } from './nodes.ts';
-import { type Definition, diffOf, KEYS, type Records, versionOf } from './records.ts';
+import type { Parts } from './parts.ts';
+import { subjectOf } from './permissions.ts';
+import { type Definition, KEYS } from './records.ts';
+import { diffOf, isPrivileged, versionOf } from './versions.ts';
+
+type Request = Pick<ParsedInputOf<Api['services.apply']>, 'name' | 'spec'> & Partial<ParsedInputOf<Api['services.apply']>> & { readonly action?: ChangeAction };
 
 const refused = (text: string, next: string): Fault => new Fault(errors['RN-SERVICE-002'], text, { next });
 const conflict = (name: string): Fault => refused(`${name} was changed by another command`, 'Check `robonet service list` and try again.');
 
 export class Registry {
-  readonly #platform: Platform;
-  readonly #records: Records;
-  readonly #nodes: Nodes;
+  readonly #parts: Parts;
 
-  constructor(platform: Platform, records: Records, nodes: Nodes) {
-    this.#platform = platform;
-    this.#records = records;
-    this.#nodes = nodes;
+  constructor(parts: Parts) {
+    this.#parts = parts;
   }
 
-  async apply({ name, spec: given, ifRevision, reason, dryRun, skipPlacement }: ParsedInputOf<Api['services.apply']>): Promise<Applied> {
-    const { store, members } = this.#platform;
-    const existing = await this.#records.definitions.get(name);
+  async apply({ name, spec: given, ifRevision, reason, dryRun = false, skipPlacement, adopt, action }: Request, by: Principal): Promise<Applied> {
+    const { platform, records, nodes, permissions } = this.#parts;
+    const existing = await records.definitions.get(name);
     const before = existing?.value.spec;
-    const spec = { ...given, on: [...new Set(given.on.map((node) => (before?.on.includes(node) === true ? node : members.find(node).aid)))].sort() };
+    const on = given.on.map((node) => (before?.on.includes(node) === true ? node : platform.members.find(node).aid));
+    const spec = { ...given, on: [...new Set(on)].sort() };
     const version = versionOf(spec);
-    const diff = diffOf(before === undefined ? {} : this.#withNames(before), this.#withNames(spec));
-    const needsApproval = !this.#records.isAllowed(name, spec);
-    if (before !== undefined && diff.length === 0 && !needsApproval)
-      return { change: 'unchanged', diff, version: versionOf(before), needsApproval, request: null };
+    const isNewVersion = before === undefined || versionOf(before) !== version;
+    const isAdoption = !isNewVersion && (adopt === true || permissions.revocation(name, spec, existing?.value.author) !== null);
+    const diff = diffOf(before === undefined ? {} : nodes.withNames(before), nodes.withNames(spec));
+    const isRetry = diff.length === 0 && records.placementOf(name).failed.includes(version);
+    if (isRetry) diff.push('retry: the version that failed');
+    if (isAdoption) diff.push(`author: ${existing?.value.author?.name ?? '(none)'} -> ${by.name}`);
+    const needsApproval = permissions.needsApproval(name, spec) || (isAdoption && isPrivileged(spec));
+    if (diff.length === 0 && !needsApproval) return { change: 'unchanged', diff, version, needsApproval, request: null };
     const revision = existing?.revision ?? 0;
     if (ifRevision !== undefined && ifRevision !== revision)
       throw ifRevision === 0 ? refused(`${name} already exists with another definition`, `Use \`robonet service update ${name}\`.`) : conflict(name);
-    const isNewVersion = before === undefined || versionOf(before) !== version;
     if (isNewVersion) this.#check(name, spec);
-    if (isNewVersion && !skipPlacement) await this.#checkPlacement(name, spec);
+    if (isNewVersion && skipPlacement !== true) await this.#checkPlacement(name, spec);
 
-    const previous = (isNewVersion ? before : existing?.value.previous) ?? null;
-    const key = KEYS.definitions + name;
-    const checks = [{ kind: 'revision', key, equals: revision }] as const;
-    const write: Write<unknown> = { kind: 'put', key, value: { spec, previous } };
+    const author = platform.authority.sign(by, subjectOf(name, spec));
+    const definition: Definition = {
+      spec,
+      previous: (isNewVersion ? before : existing?.value.previous) ?? null,
+      author: isNewVersion || isAdoption || needsApproval ? author : existing?.value.author,
+      attempt: isNewVersion || isRetry ? revision : existing?.value.attempt,
+    };
+    const { checks, writes } = this.#record(name, existing, action ?? this.#actionOf(name, before, spec), spec, author);
+    writes.push({ kind: 'put', key: KEYS.definitions + name, value: definition });
     const result = { change: before === undefined ? 'created' : 'updated', diff, version, needsApproval, request: null } as const;
     if (needsApproval && !dryRun) {
-      const writes: Write<unknown>[] = [
-        write,
-        ...this.#unusedApprovals(name, version),
-        { kind: 'put', key: `${KEYS.approvals}${name}/${version}`, value: true },
-      ];
-      const summary = `with ${describeGrant(spec.grant, spec.secrets)}: ${spec.command.join(' ')}`;
-      return { ...result, request: (await store.requestApproval({ checks, writes }, reason ?? summary)).request };
+      const where = `${String(spec.replicas)} of ${nodes.withNames(spec).on.join(', ') || 'all nodes'}`;
+      const summary = `on ${where} with ${describeGrant(spec.grant, spec.secrets)}: ${spec.command.join(' ')}`;
+      const transaction = { checks, writes: [...writes.reverse(), ...permissions.approve(name, spec, author)] };
+      return { ...result, request: (await platform.store.requestApproval(transaction, reason ?? summary)).request };
     }
-    if (!(await store.transact({ checks, writes: [write], dryRun })).succeeded) throw conflict(name);
+    if (!(await platform.store.transact({ checks, writes, dryRun })).succeeded) throw conflict(name);
     return result;
   }
 
-  async list(name: string | undefined): Promise<ServiceView[]> {
-    const reports = this.#nodes.reports();
-    const entries = name === undefined ? this.#records.definitions.local.list('').entries : [this.find(name)];
-    return Promise.all(entries.map((entry) => this.#view(entry, reports)));
+  /** Applies an edit of the current definition. */
+  async edit(name: string, by: Principal, edit: (current: Entry<Definition>) => ServiceSpec): Promise<Applied> {
+    await this.#parts.records.definitions.get(name);
+    const current = this.#parts.records.find(name);
+    return this.apply({ name, spec: validate(serviceSpec, edit(current)), ifRevision: current.revision }, by);
+  }
+
+  rollBack(name: string, by: Principal): Promise<Applied> {
+    return this.edit(name, by, (current) => {
+      const spec = this.#parts.records.rollbackOf(current);
+      if (spec === null) throw refused(`${name} has no earlier healthy version`, `See \`robonet service history ${name}\`.`);
+      return { ...spec, replicas: current.value.spec.replicas };
+    });
   }
 
   /** Returns the names of the nodes on which it may still run. */
-  async stop(name: string, signal: AbortSignal): Promise<string[]> {
-    await this.#records.definitions.get(name);
-    this.find(name);
-    const replicas = this.#records.replicasOf(name);
-    await this.#platform.store.transact({ writes: [KEYS.definitions, KEYS.placements].map((prefix) => ({ kind: 'delete', key: prefix + name })) });
-    const deadline = performance.now() + 2 * LIMITS.stopGraceMs;
-    const unconfirmed = replicas.map(async ({ node }) => {
-      for (; this.#nodes.isOnline(node) && performance.now() < deadline; await sleep(100, undefined, { signal }))
-        if ((await this.#nodes.reports()(node))?.replicas.some((replica) => replica.name === name) === false) return [];
-      return [this.#nodes.nameOf(node)];
+  async stop(name: string, by: Principal, signal: AbortSignal): Promise<string[]> {
+    const { records, nodes } = this.#parts;
+    await records.definitions.get(name);
+    const { replicas, versions } = records.placementOf(name);
+    await this.remove(name, by, 'stopped');
+    const unconfirmed = replicas.map(async ({ node, version }) => {
+      const deadline = performance.now() + LIMITS.stopGraceMs + (versions[version]?.stopTimeoutMs ?? LIMITS.stopGraceMs);
+      for (; nodes.isOnline(node) && performance.now() < deadline; await sleep(100, undefined, { signal }))
+        if ((await nodes.reports()(node))?.replicas.some((replica) => replica.name === name) === false) return [];
+      return [nodes.nameOf(node)];
     });
     return (await Promise.all(unconfirmed)).flat();
   }
 
-  find(name: string): Entry<Definition> {
-    const { local } = this.#records.definitions;
-    const entry = local.get(name);
-    if (entry !== undefined) return entry;
-    const near = nearest(
-      name,
-      local.list('').entries.map(({ key }) => key),
-    );
-    throw new Fault(errors['RN-SERVICE-001'], `there is no service '${name}'${near === undefined ? '' : ` (did you mean ${near}?)`}`);
+  async remove(name: string, by: Principal, action: ChangeAction): Promise<void> {
+    const { platform, records } = this.#parts;
+    const { checks, writes } = this.#record(name, records.find(name), action, null, platform.authority.sign(by, subjectOf(name, null)));
+    const stopped = records.histories.local.list('').entries.filter(({ key }) => records.definitions.local.get(key) === undefined);
+    const expired = stopped.sort((a, b) => b.revision - a.revision).slice(LIMITS.stoppedMax - 1);
+    const keys = [KEYS.definitions + name, KEYS.placements + name, ...expired.map(({ key }) => KEYS.histories + key)];
+    const deletions = keys.map((key): Write<unknown> => ({ kind: 'delete', key }));
+    if (!(await platform.store.transact({ checks, writes: [...deletions, ...writes] })).succeeded) throw conflict(name);
+  }
+
+  /** The part that all changes share: the history entry, and the end of the approvals that the change withdraws. */
+  #record(
+    name: string,
+    existing: Entry<Definition> | undefined,
+    action: ChangeAction,
+    spec: ServiceSpec | null,
+    author: Author,
+  ): { checks: Check[]; writes: Write<unknown>[] } {
+    const { records, permissions } = this.#parts;
+    const stored = records.histories.local.get(name);
+    const history = stored?.value ?? [];
+    // Older agents change the definition without the history.
+    const isRecorded = existing === undefined || existing.revision === stored?.revision;
+    const earlier: readonly Change[] = isRecorded ? history : [...history, { at: 0, node: '', action: 'updated', spec: existing.value.spec }];
+    return {
+      checks: [
+        { kind: 'revision', key: KEYS.definitions + name, equals: existing?.revision ?? 0 },
+        { kind: 'revision', key: KEYS.histories + name, equals: stored?.revision ?? 0 },
+      ],
+      writes: [
+        ...permissions.withdraw(name, spec),
+        { kind: 'put', key: KEYS.histories + name, value: withChange(earlier, { at: author.at, node: author.node, action, spec, author }) },
+      ],
+    };
+  }
+
+  #actionOf(name: string, before: ServiceSpec | undefined, spec: ServiceSpec): ChangeAction {
+    if (before !== undefined) return versionOf(before) === versionOf(spec) && before.replicas !== spec.replicas ? 'scaled' : 'updated';
+    const last = this.#parts.records.historyOf(name).findLast((change) => change.spec !== null)?.spec;
+    return last != null && versionOf(last) === versionOf(spec) ? 'restored' : 'created';
   }
 
   #check(name: string, spec: ServiceSpec): void {
@@ -100,55 +148,17 @@ export class Registry {
       throw refused('a health path needs a port', 'Add --port with the port that the service listens on.');
     if (Buffer.byteLength(JSON.stringify(spec)) > LIMITS.specBytesMax)
       throw refused(`the definition is larger than ${String(LIMITS.specBytesMax)} bytes`, 'Copy long scripts to the nodes with `robonet file put`.');
-    if (this.#records.definitions.local.list('').entries.filter(({ key }) => key !== name).length >= LIMITS.servicesMax)
+    if (this.#parts.records.all().filter(({ key }) => key !== name).length >= LIMITS.servicesMax)
       throw refused(`a mesh has at most ${String(LIMITS.servicesMax)} services`, 'Remove one with `robonet service stop`.');
     const terms = parseTerms(spec.needs);
     if (terms.kind === 'problem') throw new Fault('RN-TASK-003', terms.problem);
   }
 
   async #checkPlacement(name: string, spec: ServiceSpec): Promise<void> {
-    const members = this.#platform.members.list();
+    const { platform, nodes } = this.#parts;
+    const members = platform.members.list();
     termsOf(spec.needs, members.map(factsOf));
-    const why = spec.replicas === 0 ? null : await this.#nodes.whyNone(members, spec, this.#nodes.reports());
+    const why = spec.replicas === 0 ? null : await nodes.whyNone(members, name, spec, nodes.reports());
     if (why !== null) throw new Fault('RN-TASK-001', `no node can run ${name}. ${why}`);
   }
-
-  /** Only an approved transaction can delete approvals, so each one cleans up after the earlier ones. */
-  #unusedApprovals(name: string, next: string): readonly Write<unknown>[] {
-    const spec = this.#records.definitions.local.get(name)?.value.spec;
-    const used = [next, spec && versionOf(spec), ...this.#records.replicasOf(name).map(({ version }) => version)];
-    const { entries } = this.#records.approvals.local.list(`${name}/`);
-    return entries.filter(({ key }) => !used.includes(key.slice(name.length + 1))).map(({ key }) => ({ kind: 'delete', key: KEYS.approvals + key }));
-  }
-
-  #withNames(spec: ServiceSpec): ServiceSpec {
-    return { ...spec, on: spec.on.map((id) => this.#nodes.find(id)?.name ?? id) };
-  }
-
-  async #view({ key: name, value: { spec, previous }, revision }: Entry<Definition>, reports: Reports): Promise<ServiceView> {
-    const version = versionOf(spec);
-    const replicas = await Promise.all(
-      this.#records.replicasOf(name).map(async (replica) => {
-        const report = await reports(replica.node);
-        const unreported: Omit<ReplicaStatus, 'version'> = { state: report === undefined ? 'unreachable' : 'starting', restarts: 0, detail: null };
-        const { state, restarts, detail } = report?.replicas.find((each) => each.name === name && each.version === replica.version) ?? unreported;
-        return { node: this.#nodes.nameOf(replica.node), aid: replica.node, version: replica.version, state, restarts, detail };
-      }),
-    );
-    const usable = replicas.filter(({ aid, version: running }) => {
-      const node = this.#nodes.find(aid);
-      return node !== undefined && this.#nodes.isOnline(aid) && (running === version || this.#nodes.obstacles(node, spec).length === 0);
-    });
-    const others = this.#platform.members.list().filter(({ aid }) => !usable.some((replica) => replica.aid === aid));
-    const unplaced = usable.length < spec.replicas ? await this.#nodes.whyNone(others, spec, reports) : null;
-    replicas.sort((a, b) => a.node.localeCompare(b.node));
-    const view = { name, spec: this.#withNames(spec), previous: previous && this.#withNames(previous), revision, version, replicas, unplaced };
-    return { ...view, state: stateOf(view) };
-  }
-}
-
-function stateOf({ spec, version, replicas, unplaced }: Omit<ServiceView, 'state'>): ServiceView['state'] {
-  if (unplaced !== null || replicas.some(({ state }) => state === 'failing' || state === 'unreachable')) return 'degraded';
-  if (replicas.length > spec.replicas || replicas.some((replica) => replica.version !== version)) return 'updating';
-  return replicas.filter(({ state }) => state === 'healthy').length === spec.replicas ? 'healthy' : 'starting';
 }

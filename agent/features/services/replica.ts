@@ -6,13 +6,14 @@ import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import { Loop } from './loop.ts';
 import { probe } from './probe.ts';
 import type { Assignment } from './records.ts';
-import type { Supervisor } from './supervisor.ts';
+import type { ProcessState, Supervisor } from './supervisor.ts';
 
 interface Host {
   readonly supervisor: Supervisor;
   readonly signal: AbortSignal;
-  /** Returns the values of its secrets. Throws if it may not start here. */
-  admit(assignment: Assignment): Promise<Record<string, string>>;
+  /** Throws if it may not start here. */
+  admit(assignment: Assignment): void;
+  readSecrets(assignment: Assignment): Promise<Record<string, string>>;
   onStopped(): void;
 }
 
@@ -21,24 +22,27 @@ export class Replica {
   assignment: Assignment;
   readonly #host: Host;
   #isWanted = true;
-  #health = new Health();
+  #health: Health;
+  #usage: { readonly at: number; readonly cpuSeconds: number; readonly figures: Pick<ReplicaStatus, 'cpuPercent' | 'memoryBytes'> } | undefined;
 
   constructor(assignment: Assignment, host: Host) {
     this.assignment = assignment;
     this.#host = host;
+    this.#health = new Health(assignment.spec.startPeriodMs);
     this.loop = new Loop(() => this.#step(), host.signal);
   }
 
   get status(): ReplicaStatus {
-    return { version: this.assignment.version, ...this.#health.status, ...(this.#isWanted ? {} : { state: 'stopping' }) };
+    return { version: this.assignment.version, ...this.#health.status, ...this.#usage?.figures, ...(this.#isWanted ? {} : { state: 'stopping' }) };
   }
 
   /** Undefined stops it. */
   assign(next: Assignment | undefined): void {
-    if (next?.version === (this.#isWanted ? this.assignment.version : undefined)) return;
-    this.#isWanted = next !== undefined;
+    const isSame = next?.version === (this.#isWanted ? this.assignment.version : undefined);
     this.assignment = next ?? this.assignment;
-    this.#health = new Health();
+    if (isSame) return;
+    this.#isWanted = next !== undefined;
+    this.#health = new Health(this.assignment.spec.startPeriodMs);
     this.loop.wake();
   }
 
@@ -48,7 +52,7 @@ export class Replica {
       return await (this.#isWanted ? this.#check(this.assignment, health) : this.#stop());
     } catch (error) {
       health.fail(messageOf(error));
-      return LIMITS.checkMs;
+      return Math.max(LIMITS.checkMs, health.backoffMs);
     }
   }
 
@@ -56,12 +60,28 @@ export class Replica {
     const { supervisor } = this.#host;
     const { name, version, spec } = assignment;
     const running = await supervisor.inspect(name);
-    if (running?.version === version && !health.observe(running, await probe(spec), performance.now()))
-      return health.status.state === 'starting' ? LIMITS.startingCheckMs : LIMITS.checkMs;
-    const secrets = await this.#host.admit(assignment);
+    this.#measure(running?.usage);
+    if (running?.version === version) {
+      const failure = running.pid === 0 ? null : await probe(assignment, supervisor, () => this.#host.readSecrets(assignment));
+      if (!health.observe(running, failure, performance.now())) return intervalOf(health, spec.healthCommand !== undefined);
+      await supervisor.stop(name);
+      return health.backoffMs;
+    }
+    this.#host.admit(assignment);
+    const secrets = await this.#host.readSecrets(assignment);
     if (running !== undefined) await supervisor.stop(name);
-    if (health === this.#health) await supervisor.start(assignment, secrets);
+    if (health !== this.#health) return 0;
+    await supervisor.start(assignment, secrets);
+    health.onStarted();
     return LIMITS.startingCheckMs;
+  }
+
+  #measure(usage: ProcessState['usage']): void {
+    const [at, last] = [performance.now(), this.#usage];
+    if (usage === undefined) return void (this.#usage = undefined);
+    const { cpuSeconds, memoryBytes } = usage;
+    const cpuPercent = last === undefined ? undefined : Math.max(0, Math.round((1e6 * (cpuSeconds - last.cpuSeconds)) / (at - last.at)) / 10);
+    this.#usage = { at, cpuSeconds, figures: { cpuPercent, memoryBytes } };
   }
 
   async #stop(): Promise<number | null> {
@@ -70,4 +90,10 @@ export class Replica {
     this.#host.onStopped();
     return null;
   }
+}
+
+/** After an exit it looks more often than the supervisor restarts, so that it can delay the next start. A command costs more than a connection. */
+function intervalOf({ status: { state, failures = 0 } }: Health, runsCommand: boolean): number {
+  if (state === 'starting') return runsCommand ? LIMITS.restartMs / 2 : LIMITS.startingCheckMs;
+  return state === 'failing' && failures > 0 ? LIMITS.restartMs * 0.75 : LIMITS.checkMs;
 }

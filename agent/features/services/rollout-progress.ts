@@ -8,24 +8,26 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { ServiceView } from './contract.ts';
 import { errors } from './errors.ts';
-import { linesOfVersion } from './journal-lines.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 
 const POLL_MS = 300;
 const FAILURE_LINES = 10;
-const STALLED_MS = LIMITS.startMsMax + 3 * LIMITS.stopGraceMs;
 
-/** Prints the result and returns the exit code. */
-export function reportRollout(view: ServiceView, version: string, { output }: VerbContext): number {
+/** Prints the result and returns the exit code. `isUnderWay`: the command has changed the service and not waited for the effect. */
+export function reportRollout(view: ServiceView, version: string, { output }: VerbContext, isUnderWay = false): number {
   const healthy = view.replicas.filter((replica) => replica.state === 'healthy' && replica.version === version).map(({ node }) => node);
   output.line(
     printable(
       `${view.name}: ${String(healthy.length)} of ${String(view.spec.replicas)} replicas healthy${healthy.length > 0 ? ` on ${healthy.join(', ')}` : ''}`,
     ),
   );
-  if (view.unplaced === null) return EXIT.ok;
-  output.complain(printable(`Some replicas wait for a suitable node: ${view.unplaced}`));
-  return EXIT.partlyFailed;
+  for (const { node, path } of view.leftBehind ?? []) output.complain(printable(`${view.name} has left data in ${path} on ${node}.`));
+  const failing = isUnderWay ? [] : view.replicas.filter(({ state }) => state === 'failing');
+  for (const { node, detail } of failing) output.complain(printable(`${view.name} is failing on ${node}: ${detail ?? ''}`));
+  if (view.stalled != null) output.complain(printable(`${view.name} is stalled: ${view.stalled}`));
+  if (view.unplaced !== null) output.complain(printable(`Some replicas wait for a suitable node: ${view.unplaced}`));
+  if (failing.length > 0 || view.stalled != null) return EXIT.failed;
+  return view.unplaced !== null || (!isUnderWay && view.state === 'degraded') ? EXIT.partlyFailed : EXIT.ok;
 }
 
 export async function awaitRollout(client: AgentClient, name: string, version: string, context: VerbContext, isRollback = false): Promise<ServiceView> {
@@ -38,6 +40,8 @@ export async function awaitRollout(client: AgentClient, name: string, version: s
         effect: 'Its definition applies.',
         next: `Run \`robonet service list ${name}\`.`,
       });
+    if (view.stalled != null)
+      throw new Fault(errors['RN-SERVICE-003'], printable(`${name} is stalled: ${view.stalled}`), { next: `Read \`robonet service logs ${name}\`.` });
     const updated = view.replicas.filter((replica) => replica.version === version && replica.state !== 'unreachable');
     for (const { node, state, detail } of updated) {
       if (state === 'failing') throw await failure(client, isRollback ? { ...view, previous: null } : view, node, detail ?? '', context);
@@ -52,9 +56,15 @@ export async function awaitRollout(client: AgentClient, name: string, version: s
     const isComplete = view.replicas.every((replica) => replica.version === version || replica.state === 'unreachable');
     const waitedMs = performance.now() - progressAt;
     if (view.unplaced !== null && isIdle && (isComplete || waitedMs > LIMITS.startupGraceMs)) return view;
-    if (waitedMs > STALLED_MS)
+    if (waitedMs > patienceFor(view))
       throw new Fault(errors['RN-SERVICE-003'], `${name} makes no progress`, { next: `Run \`robonet service list ${name}\` and \`robonet status\`.` });
   }
+}
+
+/** Time for one replica to stop and for its successor to start. */
+function patienceFor({ spec, previous }: ServiceView): number {
+  const stopMs = Math.max(spec.stopTimeoutMs ?? 0, previous?.stopTimeoutMs ?? 0);
+  return (spec.startPeriodMs ?? LIMITS.startPeriodMs) + stopMs + 3 * LIMITS.stopGraceMs;
 }
 
 async function failure(
@@ -64,8 +74,9 @@ async function failure(
   detail: string,
   { output, signal }: VerbContext,
 ): Promise<Fault> {
-  const log = await Array.fromAsync(client.stream('services.logs', { name, node }, { signal }), ({ text }) => text);
-  for (const text of linesOfVersion(log, version).slice(-FAILURE_LINES)) output.note(printable(`${node} | ${text}`));
+  const log = await Array.fromAsync(client.stream('services.logs', { name, node }, { signal }));
+  const lastOfOther = log.findLastIndex((line) => (line.version ?? version) !== version);
+  for (const { text } of log.slice(lastOfOther + 1).slice(-FAILURE_LINES)) output.note(printable(`${node} | ${text}`));
   const undo = previous === null ? `robonet service stop ${name}` : `robonet service update ${name} --rollback`;
   return new Fault(errors['RN-SERVICE-003'], printable(`${name} is failing on ${node}: ${detail}`), {
     next: `Correct it with \`robonet service update ${name}\`, or run \`${undo}\`.`,

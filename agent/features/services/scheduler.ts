@@ -1,97 +1,122 @@
 /** Assigns replicas to nodes. It acts on the leader of the log, and every write is a compare-and-swap. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Platform } from '#agent/platform/feature.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { ServiceSpec } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
-import type { Nodes, Reports } from './nodes.ts';
-import { type ObservedReplica, plan, type Standing } from './plan.ts';
-import { type Definition, KEYS, type Records, versionOf } from './records.ts';
+import type { Reports } from './nodes.ts';
+import type { Parts } from './parts.ts';
+import { conditionOf, type ObservedReplica, plan, type Standing } from './plan.ts';
+import { type Assignment, type Definition, KEYS, type Placement } from './records.ts';
+import { versionOf } from './versions.ts';
 
 export class Scheduler {
-  readonly #platform: Platform;
-  readonly #records: Records;
-  readonly #nodes: Nodes;
+  readonly #parts: Parts;
   /** When each node was last seen online. */
   readonly #seenAt = new Map<string, number>();
   readonly #startedAt = performance.now();
 
-  constructor(platform: Platform, records: Records, nodes: Nodes) {
-    this.#platform = platform;
-    this.#records = records;
-    this.#nodes = nodes;
+  constructor(parts: Parts) {
+    this.#parts = parts;
   }
 
+  /** One service's error does not keep the others from being scheduled. */
   async round(): Promise<void> {
-    const { entries } = this.#records.definitions.local.list('');
+    const { platform, records, nodes } = this.#parts;
+    const entries = records.all();
     if (entries.length === 0) return;
-    const online = this.#platform.members.online();
+    const online = platform.members.online();
     for (const { aid } of online) this.#seenAt.set(aid, performance.now());
     if (!online.some(({ self, leader }) => self && leader)) return;
-    const reports = this.#nodes.reports();
-    for (const entry of entries) await this.#schedule(entry, reports);
+    const reports = nodes.reports();
+    const errors: unknown[] = [];
+    for (const entry of entries) await this.#schedule(entry, reports).catch((error: unknown) => errors.push(error));
+    if (errors.length > 0) throw errors[0];
   }
 
-  async #schedule({ key: name, value: { spec }, revision }: Entry<Definition>, reports: Reports): Promise<void> {
-    const stored = this.#records.placements.local.get(name);
-    const before = stored?.value.replicas ?? [];
-    const version = versionOf(spec);
-    const specs = { ...stored?.value.versions, [version]: spec };
-    const current = before.map((replica) => ({ ...replica, standing: this.#standing(replica.node, spec, specs[replica.version] ?? spec) }));
-    const isPlaced = current.length >= spec.replicas && current.every(({ standing }) => standing === 'fit' || standing === 'away');
-    const free = isPlaced
-      ? []
-      : await this.#free(
-          spec,
-          before.map(({ node }) => node),
-          reports,
-        );
-    const isSettled = current.every((replica) => (replica.standing === 'fit' ? replica.version === version : replica.standing !== 'forbidden'));
-    if (isSettled && free.length === 0 && current.length <= spec.replicas) return;
+  async #schedule({ key: name, value: { spec, author }, revision }: Entry<Definition>, reports: Reports): Promise<void> {
+    const { platform, records } = this.#parts;
+    const stored = records.placements.local.get(name);
+    const before = records.placementOf(name);
+    const wanted = versionOf(spec);
+    const known = new Map<string, Assignment>(
+      Object.entries(before.versions).map(([version, earlier]) => [version, { name, version, spec: earlier, author: before.authors[version] }]),
+    ).set(wanted, { name, version: wanted, spec, author });
+    const observed = await Promise.all(before.replicas.map((replica) => this.#observe(replica, known.get(replica.version), reports)));
+    const fitting = new Map([...known].map(([version, each]) => [version, this.#fitting(each, spec.replicas)]));
+    const step = (isWilling: (node: string) => boolean): ReturnType<typeof plan> =>
+      plan({ ...before, count: spec.replicas, version: wanted, replicas: observed, candidates: (version) => fitting.get(version)?.filter(isWilling) ?? [] });
 
-    const observed = current.map(async (replica): Promise<ObservedReplica> => {
-      const status = (await reports(replica.node))?.replicas.find((each) => each.name === name && each.version === replica.version);
-      return { ...replica, isHealthy: status && status.state === 'healthy' };
-    });
-    const replicas = plan({ count: spec.replicas, version, replicas: await Promise.all(observed), free });
-    if (isDeepStrictEqual(replicas, before)) return;
-    const versions = Object.fromEntries(replicas.map((replica) => [replica.version, specs[replica.version]]));
-    const { succeeded } = await this.#platform.store.transact({
+    // Only the nodes that would get a replica are asked whether they accept one.
+    const unwilling = new Set<string>();
+    let planned = step(() => true);
+    for (;;) {
+      const added = planned.replicas.filter(({ node }) => !before.replicas.some((replica) => replica.node === node));
+      const refusing = (await Promise.all(added.map(async ({ node }) => ((await reports(node))?.refusal === null ? [] : [node])))).flat();
+      if (refusing.length === 0) break;
+      for (const node of refusing) unwilling.add(node);
+      planned = step((node) => !unwilling.has(node));
+    }
+
+    const kept = [...known.values()].filter(({ version }) => version === planned.proven[0] || planned.replicas.some((replica) => replica.version === version));
+    const next: Placement = {
+      ...before,
+      ...planned,
+      versions: Object.fromEntries(kept.map((each) => [each.version, each.spec])),
+      authors: Object.fromEntries(kept.flatMap((each) => (each.author === undefined ? [] : [[each.version, each.author]]))),
+      dismissed: before.dismissed.filter((node) => !planned.replicas.some((replica) => replica.node === node)),
+    };
+    if (isDeepStrictEqual(next, before)) return;
+    const { succeeded } = await platform.store.transact({
       checks: [
         { kind: 'revision', key: KEYS.definitions + name, equals: revision },
         { kind: 'revision', key: KEYS.placements + name, equals: stored?.revision ?? 0 },
       ],
-      writes: [{ kind: 'put', key: KEYS.placements + name, value: { replicas, versions } }],
+      writes: [{ kind: 'put', key: KEYS.placements + name, value: next }],
     });
-    const where = replicas.map((replica) => `${this.#nodes.nameOf(replica.node)} (${replica.version.slice(0, 7)})`).join(', ') || 'no node';
-    if (succeeded) this.#platform.node.record({ code: 'SERVICE_PLACED', severity: 'info', text: `service ${name} is placed on ${where}` });
+    if (succeeded && this.#describe(next) !== this.#describe(before))
+      platform.node.record({ code: 'SERVICE_PLACED', severity: 'info', text: `service ${name} is placed on ${this.#describe(next)}` });
   }
 
-  #standing(id: string, wanted: ServiceSpec, running: ServiceSpec): Standing {
-    const node = this.#nodes.find(id);
-    if (node === undefined) return 'forbidden';
-    if (this.#nodes.isOnline(id)) {
+  #describe({ replicas }: Placement): string {
+    return replicas.map(({ node, version }) => `${this.#parts.nodes.nameOf(node)} (${version.slice(0, 7)})`).join(', ') || 'no node';
+  }
+
+  async #observe(replica: Placement['replicas'][number], running: Assignment | undefined, reports: Reports): Promise<ObservedReplica> {
+    if (running === undefined) return { ...replica, standing: 'forbidden', condition: 'unknown', hasData: false };
+    const status = (await reports(replica.node))?.replicas.find(({ name, version }) => name === running.name && version === running.version);
+    return { ...replica, standing: this.#standing(replica.node, running), condition: conditionOf(status), hasData: this.#hasData(replica.node, running.name) };
+  }
+
+  #hasData(node: string, name: string): boolean {
+    return this.#parts.records.foldersOn(node).some((folder) => folder.name === name);
+  }
+
+  #standing(id: string, { name, spec, author }: Assignment): Standing {
+    const { nodes, permissions } = this.#parts;
+    const node = nodes.find(id);
+    if (node === undefined || permissions.revocation(name, spec, author) !== null) return 'forbidden';
+    if (nodes.isOnline(id)) {
       if (node.capabilities === null) return 'away';
-      if (this.#nodes.prohibitions(node, running).length > 0) return 'forbidden';
-      return this.#nodes.obstacles(node, wanted).length > 0 ? 'unfit' : 'fit';
+      return nodes.prohibitions(node, spec).length > 0 ? 'forbidden' : 'up';
     }
     const seenAt = this.#seenAt.get(id);
     const graceMs = node.liveness === 'stopped' ? LIMITS.stoppedGraceMs : seenAt === undefined ? LIMITS.startupGraceMs : 0;
     return node.liveness === 'suspect' || performance.now() - (seenAt ?? this.#startedAt) < graceMs ? 'away' : 'lost';
   }
 
-  /** Prefers nodes where the port is unused, then those that never sleep, then those with fewer replicas and more memory. */
-  async #free(spec: ServiceSpec, taken: readonly string[], reports: Reports): Promise<readonly string[]> {
-    const fitting = this.#platform.members.online().filter((node) => !taken.includes(node.aid) && this.#nodes.obstacles(node, spec).length === 0);
-    const placements = this.#records.placements.local.list('').entries;
-    const cost = ({ aid, capabilities }: NodeView): number => {
-      const hosted = placements.flatMap(({ value }) => value.replicas.filter(({ node }) => node === aid).map(({ version }) => value.versions[version]));
-      const isPortTaken = spec.port !== undefined && hosted.some((other) => other?.port === spec.port);
-      return (2 * Number(isPortTaken) + Number(capabilities?.sleeps === true)) * LIMITS.servicesMax + hosted.length;
-    };
-    fitting.sort((a, b) => cost(a) - cost(b) || (b.capabilities?.memoryBytes ?? 0) - (a.capabilities?.memoryBytes ?? 0));
-    const willing = await Promise.all(fitting.map(async ({ aid }) => ((await reports(aid))?.refusal === null ? [aid] : [])));
-    return willing.flat();
+  /** Prefers nodes that have the service's data, then those that never sleep, then those with fewer replicas and more memory. */
+  #fitting({ name, spec, author }: Assignment, count: ServiceSpec['replicas']): readonly string[] {
+    const { platform, records, nodes, permissions } = this.#parts;
+    if (permissions.refusal(name, spec, author, Math.min(count, spec.replicas)) !== null) return [];
+    const placed = records.placements.local.list('').entries.flatMap(({ value }) => value.replicas);
+    const cost = ({ aid, capabilities }: NodeView): number =>
+      (2 * Number(!this.#hasData(aid, name)) + Number(capabilities?.sleeps === true)) * LIMITS.servicesMax + placed.filter(({ node }) => node === aid).length;
+    return platform.members
+      .online()
+      .filter((node) => nodes.obstacles(node, name, spec).length === 0)
+      .map((node) => ({ aid: node.aid, cost: cost(node), memoryBytes: node.capabilities?.memoryBytes ?? 0 }))
+      .sort((a, b) => a.cost - b.cost || b.memoryBytes - a.memoryBytes)
+      .map(({ aid }) => aid);
   }
 }

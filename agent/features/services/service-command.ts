@@ -1,23 +1,30 @@
-/** `robonet service list`, `logs` and `stop`. */
+/** `robonet service list`, `logs`, `stop` and `dismiss`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
+import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
+import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { ServiceView } from './contract.ts';
+import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 
 const COLUMNS = ['SERVICE', 'HEALTHY', 'NODE', 'PORT', 'VERSION', 'RESTARTS', 'STATE'].map((heading) => ({ heading }));
 
-export async function listServices(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+export async function listServices(invocation: Invocation, { output, signal }: VerbContext): Promise<number> {
   const name = invocation.argument(0);
   const services = await clientFor(invocation).call('services.list', { name }, { signal });
   output.document('service-list', { services });
   if (services.length === 0) output.note('No services. Start one with `robonet service run NAME -- COMMAND`.');
   else output.line(...renderTable(COLUMNS, services.flatMap(rowsOf), output.palette.dim));
+  for (const service of services) {
+    if (service.stalled != null) output.line(printable(`${service.name} is stalled: ${service.stalled}`));
+    for (const { node, path } of service.leftBehind ?? []) output.line(printable(`${service.name} has left data in ${path} on ${node}`));
+  }
   if (name !== undefined) output.line('', ...Object.entries(services[0]?.spec ?? {}).map(([field, value]) => printable(`${field}: ${JSON.stringify(value)}`)));
-  return undefined;
+  return invocation.flag('check') && services.some(({ state }) => state !== 'healthy') ? EXIT.failed : EXIT.ok;
 }
 
 function rowsOf({ name, spec, version, replicas, unplaced }: ServiceView): string[][] {
@@ -40,7 +47,7 @@ export async function showLogs(invocation: Invocation, { output, signal }: VerbC
   for await (const line of clientFor(invocation).stream('services.logs', query, { signal })) {
     output.document('service-log', line);
     if (line.isError) output.complain(printable(`no log from ${line.node}: ${line.text}`));
-    else output.line(printable(`${line.node} | ${line.text}`));
+    else output.line(printable(`${formatTimestamp(line.at)} ${line.node} | ${line.text}`));
     isComplete &&= !line.isError;
     await output.drained(signal);
   }
@@ -55,10 +62,20 @@ export async function stopService(invocation: Invocation, context: VerbContext):
     const nodes = (await client.call('services.list', { name }, { signal })).flatMap(({ replicas }) => replicas.map(({ node }) => node));
     return sayWould(context, printable(`remove ${name}${nodes.length === 0 ? '' : ` and stop it on ${nodes.join(', ')}`}`));
   }
-  const { unconfirmed } = await client.call('services.stop', { name }, { signal, timeoutMs: MINUTE });
+  const { unconfirmed } = await client.call('services.stop', { name }, { signal, timeoutMs: LIMITS.stopTimeoutMsMax + MINUTE });
   output.document('service-stop', { name, unconfirmed });
   output.line(`Removed ${name}.`);
   if (unconfirmed.length === 0) return EXIT.ok;
   output.complain(printable(`It may still run on ${unconfirmed.join(', ')}. A node stops its replica when it reconnects.`));
   return EXIT.tryAgain;
+}
+
+export async function dismissData(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const [name, node, dryRun] = [invocation.argument(0) ?? '', invocation.text('on'), invocation.flag('dryRun')];
+  if (node === undefined) throw new Fault('RN-CLI-001', `name the node that has the data: \`robonet service dismiss ${name} --on NODE\``);
+  const { path } = await clientFor(invocation).call('services.dismiss', { name, node, dryRun }, { signal: context.signal });
+  if (dryRun) return sayWould(context, printable(`stop reporting ${path} on ${node}`));
+  context.output.document('service-dismiss', { name, node, path });
+  context.output.line(printable(`${path} stays on ${node}, and is no longer reported.`));
+  return undefined;
 }

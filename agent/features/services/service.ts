@@ -1,55 +1,85 @@
 /** The services feature inside the running agent. */
-import type { Platform, Problem, Sample, Service } from '#agent/platform/feature.ts';
+import type { OverviewItem, Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { isFault } from '#core/errors/fault.ts';
-import { messageOf } from '#core/node/command-line/report.ts';
-import type { NodeReport } from './contract.ts';
+import { STORE_ERRORS } from '#mesh/store/types.ts';
+import { revertNode, watchChanges } from './changes.ts';
+import type { DataFolder, NodeReport } from './contract.ts';
+import { dismiss, holdingsOn } from './left-data.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
+import { LocalFolders } from './local-folders.ts';
 import { LocalReplicas } from './local-replicas.ts';
 import { readLogs } from './logs.ts';
 import { Loop } from './loop.ts';
 import { Nodes } from './nodes.ts';
+import type { Parts } from './parts.ts';
+import { Permissions } from './permissions.ts';
+import { Problems } from './problems.ts';
 import { Records } from './records.ts';
 import { Registry } from './registry.ts';
 import { Scheduler } from './scheduler.ts';
+import { supervisorOf } from './supervisor.ts';
+import { listHistory, listServices } from './views.ts';
 
 export async function start(platform: Platform): Promise<Service<'services'>> {
-  const { store, members, streams, log } = platform;
+  const { store, members, health } = platform;
   const secrets = await platform.use('secrets');
   const records = new Records(store);
-  const nodes = new Nodes(platform, secrets);
-  const registry = new Registry(platform, records, nodes);
-  const scheduler = new Scheduler(platform, records, nodes);
-  const local = new LocalReplicas(platform, records, secrets);
-  const logFailure = (error: unknown): void => log(isFault(error) ? 'debug' : 'error', `services: ${messageOf(error)}`);
+  const nodes = new Nodes(platform, records, secrets);
+  const parts: Parts = { platform, records, nodes, permissions: new Permissions(platform, records) };
+  const supervisor = supervisorOf(platform.workloads);
+  const registry = new Registry(parts);
+  const scheduler = new Scheduler(parts);
+  const problems = new Problems(parts);
+  const local = new LocalReplicas(parts, secrets, supervisor);
+  const folders = new LocalFolders(parts, supervisor);
+
   const scheduling = new Loop(async () => {
-    await scheduler.round().catch(logFailure);
+    await health.loop('scheduling services').run(() => scheduler.round().catch(ignoreLostQuorum));
     return LIMITS.scheduleMs;
   }, platform.signal);
   const onChange = (): void => {
     scheduling.wake();
     local.sync();
   };
-  const subscriptions = [store.onChange('', onChange), members.onChange(onChange)];
-  local.resume().catch(logFailure);
+  const subscriptions = [store.onChange('', onChange), members.onChange(onChange), watchChanges(parts)];
+  health.every("following this node's services", LIMITS.checkMs, () => local.sync());
+  health.every('looking for data in service folders', LIMITS.folderScanMsMin, () => folders.publish(local.report()).catch(ignoreLostQuorum));
+  void health.loop("resuming this node's services").run(() => local.resume());
+
+  /** What the node last published stands in if it does not respond. */
+  const foldersOn = async (node: string): Promise<readonly DataFolder[]> => {
+    if (node === members.self().aid) return folders.list();
+    if (!nodes.isOnline(node)) return records.foldersOn(node);
+    return platform.rpc.call(node, 'services.folders', {}, { timeoutMs: LIMITS.responseMsMax }).catch(() => records.foldersOn(node));
+  };
   return {
     api: {
-      'services.apply': (input) => registry.apply(input),
-      'services.list': ({ name }) => registry.list(name),
-      'services.stop': async ({ name }, { signal }) => ({ unconfirmed: await registry.stop(name, signal) }),
-      async *'services.logs'(query, { signal }) {
+      'services.apply': (input, { principal }) => registry.apply(input, principal),
+      'services.restart': ({ name }, { principal }) => registry.edit(name, principal, ({ value, revision }) => ({ ...value.spec, generation: revision })),
+      'services.scale': ({ name, replicas }, { principal }) => registry.edit(name, principal, ({ value }) => ({ ...value.spec, replicas: Number(replicas) })),
+      'services.rollback': ({ name }, { principal }) => registry.rollBack(name, principal),
+      'services.stop': async ({ name }, { principal, signal }) => ({ unconfirmed: await registry.stop(name, principal, signal) }),
+      'services.dismiss': async ({ name, node, dryRun }) => ({ path: await dismiss(parts, name, node, dryRun) }),
+      'services.revert-node': (input, { principal }) => revertNode(parts, registry, input, principal),
+      'services.list': ({ name }) => listServices(parts, name),
+      'services.history': ({ name }) => listHistory(parts, name),
+      async *'services.logs'(query, { principal, signal }) {
         const named = query.node === undefined ? undefined : [members.find(query.node)];
-        if (named === undefined) registry.find(query.name);
-        yield* readLogs(streams, query, () => named ?? records.replicasOf(query.name).flatMap(({ node }) => nodes.find(node) ?? []), signal);
+        if (named === undefined) records.find(query.name);
+        const sources = (): ReturnType<typeof members.list> => named ?? records.placementOf(query.name).replicas.flatMap(({ node }) => nodes.find(node) ?? []);
+        yield* readLogs(platform.as(principal).streams, query, sources, signal);
       },
     },
-    rpc: { 'services.report': () => local.report() },
+    rpc: { 'services.report': () => local.report(), 'services.folders': async () => [...(await folders.list())] },
     streams: {
       async *'services.tail'({ name, lines, after }) {
         yield* await local.logs(name, lines, after);
       },
     },
-    problems: () => [...failing(local.report()), ...degraded(records, nodes)],
+    drain: async (node) => holdingsOn(parts, node, await foldersOn(node)),
+    problems: () => problems.list(local.report()),
     metrics: () => samples(local.report()),
+    overview: () => overviewOf(records.all().length),
     stop: async () => {
       for (const unsubscribe of subscriptions) unsubscribe();
       await local.close();
@@ -57,23 +87,13 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   };
 }
 
-function failing({ replicas }: NodeReport): readonly Problem[] {
-  return replicas
-    .filter(({ state }) => state === 'failing')
-    .map(({ name, detail }) => ({
-      code: 'SERVICE_FAILING',
-      severity: 'warning',
-      text: `service ${name} is failing: ${detail ?? ''}`,
-      next: `robonet service logs ${name}`,
-    }));
+/** A lost quorum is already in the list of problems. */
+function ignoreLostQuorum(error: unknown): void {
+  if (!isFault(error) || (error.code !== STORE_ERRORS.unavailable && error.code !== STORE_ERRORS.unknownOutcome)) throw error;
 }
 
-function degraded(records: Records, nodes: Nodes): readonly Problem[] {
-  return records.definitions.local.list('').entries.flatMap(({ key: name, value: { spec } }): Problem[] => {
-    const placed = records.replicasOf(name).filter(({ node }) => nodes.isOnline(node)).length;
-    const text = `service ${name} has ${String(placed)} of ${String(spec.replicas)} replicas on reachable nodes`;
-    return placed < spec.replicas ? [{ code: 'SERVICE_DEGRADED', severity: 'warning', text, next: `robonet service list ${name}` }] : [];
-  });
+function overviewOf(count: number): readonly OverviewItem[] {
+  return count === 0 ? [] : [{ name: 'services', value: count, text: `${String(count)} ${count === 1 ? 'service' : 'services'}` }];
 }
 
 function samples({ replicas }: NodeReport): readonly Sample[] {

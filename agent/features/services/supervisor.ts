@@ -20,10 +20,7 @@ export function supervisorOf({ services }: Workloads): Supervisor {
   };
 }
 
-function workloadOf(
-  { name, version, spec }: Assignment & { readonly spec: { readonly stopTimeoutMs?: number | undefined } },
-  secrets: Secrets,
-): ServiceWorkload {
+function workloadOf({ name, version, spec }: Assignment, secrets: Secrets): ServiceWorkload {
   const { command, env: environment, grant, memoryBytes = null, stopTimeoutMs = LIMITS.stopGraceMs } = spec;
   return { name, version, command, environment, secrets, grant, memoryBytes, stopTimeoutMs, restartMs: LIMITS.restartMs, processesMax: LIMITS.processesMax };
 }

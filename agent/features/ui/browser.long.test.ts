@@ -174,6 +174,25 @@ test('a running task is cancelled, and a service is inspected and stopped', asyn
   await attic.client.call('services.apply', { name: 'clock', spec: { command: ['sh', '-c', 'echo tick; sleep 600'] } });
   await visit('services/clock');
   await page.getByRole('group', { name: 'Log' }).getByText('tick').waitFor();
+  const clock = async () => (await attic.client.call('services.list', { name: 'clock' }))[0];
+  const isSettled = (spec) => eventually(async () => expect(await clock()).toMatchObject({ state: 'healthy', spec }));
+  await isSettled({ replicas: 1 });
+  await click('Restart');
+  await click('Restart', page.getByRole('dialog'));
+  await isSettled({ generation: expect.any(Number) });
+  await click('Roll back');
+  await click('Roll back', page.getByRole('dialog'));
+  await eventually(async () => expect((await clock()).spec.generation).toBeUndefined());
+  await click('Scale');
+  await page
+    .getByRole('dialog')
+    .getByLabel(/^Replicas/)
+    .fill('0');
+  await click('Scale', page.getByRole('dialog'));
+  await isSettled({ replicas: 0 });
+  await visit('nodes');
+  await page.getByText('All healthy').waitFor();
+  await visit('services/clock');
   await click('Stop');
   await click('Stop', page.getByRole('dialog'));
   await eventually(async () => expect(await attic.client.call('services.list', {})).toEqual([]));

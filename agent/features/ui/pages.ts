@@ -13,7 +13,7 @@ import { alertsPanel } from './panels/alerts.ts';
 import { approvalsPanel } from './panels/approvals.ts';
 import { logsPanel, timelinePanel } from './panels/logs.ts';
 import { overviewPanel } from './panels/overview.ts';
-import { type CorePanel, failureBlock, type Snapshot } from './panels/shared.ts';
+import { type CorePanel, failureBlock, type Snapshot, type Tiles } from './panels/shared.ts';
 import { tasksPanel } from './panels/tasks.ts';
 import { trustPanel } from './panels/trust.ts';
 import type { Button, Page, PageBlock, Route } from './panels/protocol.ts';
@@ -78,7 +78,9 @@ export class Pages {
     const { client } = this.#session;
     // Cancelling a call closes an operator's connection, so only streams, which may not end, are cancelled.
     const api: ApiCaller = { call: client.call, stream: (method, input, options) => client.stream(method, input, { signal, ...options }) };
-    return found.load({ ...snapshot, api, item, query, sinceMs });
+    // A failing tile leaves the overview intact; the feature's own page shows the error.
+    const tiles: Tiles = async () => (await Promise.all(this.#panels.map(async (each) => (await each.tile?.(api).catch(() => undefined)) ?? []))).flat();
+    return found.load({ ...snapshot, api, item, query, sinceMs, tiles });
   }
 
   #withButtons(block: PageBlock<Action>): PageBlock {

@@ -24,7 +24,7 @@ export const overviewPanel: CorePanel = {
     const hasSensor = [...metrics.values()].some((values) => 'temperature' in values);
     return [
       { kind: 'notices', notices: [...problems.map(({ severity, text, next }) => ({ tone: SEVERITY_TONES[severity], text, next })), ...unchecked] },
-      figures(request, nodes),
+      figures(request, nodes, await request.tiles()),
       {
         kind: 'map',
         nodes: nodes.map((node) => {
@@ -58,7 +58,7 @@ function row(node: NodeView, values: NodeMetrics['values'], hasSensor: boolean):
   ];
 }
 
-function figures(snapshot: Snapshot, nodes: readonly NodeView[]): Figures {
+function figures(snapshot: Snapshot, nodes: readonly NodeView[], tiles: Figures['figures']): Figures {
   const { status, alerts } = snapshot;
   const online = nodes.filter(({ self, liveness }) => self || liveness === 'up');
   const cores = online.reduce((sum, { capabilities }) => sum + (capabilities?.cpu.cores ?? 0), 0);
@@ -78,6 +78,7 @@ function figures(snapshot: Snapshot, nodes: readonly NodeView[]): Figures {
         value: { text: String(waiting), link: { panel: 'approvals' } },
         note: waiting === 0 ? 'Nothing is waiting' : 'Waiting for a decision',
       },
+      ...tiles,
     ],
   };
 }

@@ -2,7 +2,7 @@
 import type { AlertView } from '#agent/features/alerts/contract.ts';
 import type { NodeMetrics } from '#agent/features/metrics/contract.ts';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
-import type { Action, Cell, Panel, PanelRequest, Tone } from '#agent/platform/panel.ts';
+import type { Action, Cell, Figures, Panel, PanelRequest, Tone } from '#agent/platform/panel.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Notices, PageBlock } from './protocol.ts';
@@ -17,10 +17,13 @@ export interface Snapshot {
 
 export type Blocks = readonly PageBlock<Action>[];
 
+/** The figures that features add to the overview. */
+export type Tiles = () => Promise<Figures['figures']>;
+
 export interface CorePanel extends Omit<Panel, 'load'> {
   /** A count in the menu. */
   badge?(snapshot: Snapshot): number;
-  load(request: PanelRequest & Snapshot): Promise<Blocks>;
+  load(request: PanelRequest & Snapshot & { readonly tiles: Tiles }): Promise<Blocks>;
 }
 
 export const SEVERITY_TONES = { info: 'muted', notice: 'active', warning: 'warning', critical: 'critical' } as const satisfies Record<string, Tone>;

@@ -1,0 +1,66 @@
+/** Definitions without replicas, so that no process starts. */
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { eventually, startAgents } from '#test/kit/agents.ts';
+
+let mesh, a, b;
+beforeAll(async () => {
+  mesh = await startAgents(['a', 'b']);
+  [a, b] = mesh.agents;
+});
+afterAll(() => mesh.stop());
+
+async function run(agent, line) {
+  const { code, out, err } = await agent.robonet(line.split(' '));
+  expect(code, out + err).toBe(0);
+  return out + err;
+}
+const viewOf = async (name) => (await a.client.call('services.list', { name }))[0];
+const needsApproval = async (name, spec) => (await b.client.call('services.apply', { name, spec, dryRun: true })).needsApproval;
+
+test('a stopped service is restored, and each change is recorded with its author', async () => {
+  await run(a, 'service run web --replicas 0 --stop-timeout 30s -- httpd');
+  const { spec } = await viewOf('web');
+  await run(a, 'service stop web');
+  expect((await a.robonet(['service', 'list', 'web'])).err).toContain('robonet service restore web');
+  await run(a, 'service restore web');
+  expect((await viewOf('web')).spec).toEqual(spec);
+  const { changes } = JSON.parse(await run(a, 'service history web --json'));
+  expect(changes).toMatchObject(['created', 'stopped', 'restored'].map((action) => ({ action, author: expect.any(String) })));
+  await eventually(async () => expect(await run(a, 'timeline')).toMatch(/service web was stopped by /));
+});
+
+test('an approval covers a number of replicas, and ends when its grant is withdrawn', async () => {
+  await run(a, 'service run cam --replicas 0 --user root --yes -- record');
+  const { spec } = await viewOf('cam');
+  expect(await needsApproval('cam', { ...spec, replicas: 2 })).toBe(true);
+  await run(a, 'service update cam --yes -- record-2');
+  expect(await needsApproval('cam', spec)).toBe(false);
+  await run(a, 'service update cam --unset grant');
+  const { previous, version } = await viewOf('cam');
+  expect(await needsApproval('cam', previous)).toBe(true);
+  expect((await b.client.call('services.rollback', { name: 'cam' })).request).not.toBeNull();
+  expect((await viewOf('cam')).version).toBe(version);
+});
+
+test("one node's changes are previewed and reverted", async () => {
+  const since = Date.now();
+  await b.client.call('services.apply', { name: 'miner', spec: { command: ['mine'], replicas: 0 } });
+  await b.client.call('services.restart', { name: 'web' });
+  await b.client.call('services.stop', { name: 'web' });
+  const revert = (dryRun) => a.client.call('services.revert-node', { node: b.node.status().self.aid, since, dryRun });
+  const names = async () => (await a.client.call('services.list', {})).map(({ name }) => name);
+  const preview = await revert(true);
+  expect([preview.reverted, await names()]).toEqual([2, ['cam', 'miner']]);
+  expect(await revert(false)).toEqual(preview);
+  expect([await names(), (await viewOf('web')).spec.generation]).toEqual([['cam', 'web'], undefined]);
+  expect(await revert(false)).toMatchObject({ reverted: 0, skipped: 0 });
+});
+
+test('a definition that an older agent stored is listed, and can be adopted and rolled back', async () => {
+  const spec = { command: ['old'], replicas: 0, needs: '', on: [], env: {}, secrets: {} };
+  await a.platform('services').store.put('trusted/definitions/old', { spec, previous: { ...spec, command: ['older'] } });
+  expect(await viewOf('old')).toMatchObject({ author: null, stalled: null, state: 'healthy' });
+  await run(a, 'service update old --adopt');
+  await run(a, 'service update old --rollback');
+  expect(await viewOf('old')).toMatchObject({ author: expect.any(String), spec: { command: ['older'] } });
+});

@@ -1,0 +1,39 @@
+/** Publishes which service folders on this node hold data, so that the mesh knows it after the node has died. */
+import { isDeepStrictEqual } from 'node:util';
+import type { DataFolder, NodeReport } from './contract.ts';
+import { SERVICE_LIMITS as LIMITS } from './limits.ts';
+import type { Parts } from './parts.ts';
+import type { Supervisor } from './supervisor.ts';
+
+export class LocalFolders {
+  readonly #parts: Parts;
+  readonly #supervisor: Supervisor;
+  #scan: { readonly at: number; readonly folders: Promise<readonly DataFolder[]> } | undefined;
+  #states = '';
+
+  constructor(parts: Parts, supervisor: Supervisor) {
+    this.#parts = parts;
+    this.#supervisor = supervisor;
+  }
+
+  /** A scan starts a process, so its result is reused for `ageMsMax`. */
+  list(ageMsMax: number = LIMITS.folderScanMsMin): Promise<readonly DataFolder[]> {
+    const at = this.#parts.platform.clock.now().mono;
+    if (this.#scan === undefined || at - this.#scan.at >= ageMsMax)
+      this.#scan = { at, folders: this.#supervisor.folders().then((found) => found.map(({ name, path }) => ({ name, path }))) };
+    return this.#scan.folders;
+  }
+
+  /** Scans at once when a replica has changed its state. Writes to the store only when the result differs. */
+  async publish({ replicas }: NodeReport): Promise<void> {
+    const { platform, records } = this.#parts;
+    const { aid, access } = platform.members.self();
+    const published = records.foldersOn(aid);
+    const states = replicas.map(({ name, version, state }) => `${name} ${version} ${state}`).join();
+    const hasChanged = states !== this.#states;
+    if (access === null || (!hasChanged && this.#scan === undefined && published.length === 0)) return;
+    this.#states = states;
+    const folders = await this.list(hasChanged ? 0 : LIMITS.folderScanMs);
+    if (!isDeepStrictEqual(folders, published)) await records.folders.put(`${aid}/folders`, folders);
+  }
+}

@@ -1,0 +1,12 @@
+/** What the components of the running feature share. */
+import type { Platform } from '#agent/platform/feature.ts';
+import type { Nodes } from './nodes.ts';
+import type { Permissions } from './permissions.ts';
+import type { Records } from './records.ts';
+
+export interface Parts {
+  readonly platform: Platform;
+  readonly records: Records;
+  readonly nodes: Nodes;
+  readonly permissions: Permissions;
+}

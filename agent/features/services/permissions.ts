@@ -1,0 +1,105 @@
+/** Whether a version may run: its author's current rights, and the approval of its grant and secrets. */
+import * as z from 'zod';
+import { type Author, authorSchema } from '#agent/platform/author.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { FeatureStore } from '#agent/platform/store.ts';
+import type { Write } from '#mesh/store/types.ts';
+import type { ServiceSpec } from './contract.ts';
+import type { Records } from './records.ts';
+import { isPrivileged, versionOf, withdraws } from './versions.ts';
+
+/**
+ * Each is followed by `NAME/VERSION`, and one approved transaction writes all three. Any trusted member can delete the `active` key,
+ * which withdraws the approval. Nobody can create it again at the approval's revision.
+ */
+const KEYS = { approvals: 'approved/', scopes: 'approved/_scopes/', active: 'trusted/active-approvals/' } as const;
+
+const scope = z.object({ replicas: z.int(), author: authorSchema });
+
+/** What an author signs. */
+export const subjectOf = (name: string, spec: ServiceSpec | null): string => `service ${name} ${spec === null ? 'stopped' : versionOf(spec)}`;
+
+export class Permissions {
+  readonly #platform: Pick<Platform, 'store' | 'authority'>;
+  readonly #records: Records;
+  readonly #scopes: FeatureStore<z.infer<typeof scope>>;
+
+  constructor(platform: Pick<Platform, 'store' | 'authority'>, records: Records) {
+    this.#platform = platform;
+    this.#records = records;
+    this.#scopes = platform.store.at(KEYS.scopes, scope);
+  }
+
+  /** Why its replicas must stop, or null. */
+  revocation(name: string, spec: ServiceSpec, author: Author | undefined): string | null {
+    return this.#ended(name, spec, author) ?? this.#ended(name, spec, this.#scopeOf(name, spec)?.value.author);
+  }
+
+  /** Why no replica may start, or null. */
+  refusal(name: string, spec: ServiceSpec, author: Author | undefined, replicas: number): string | null {
+    return this.revocation(name, spec, author) ?? (this.#isApproved(name, spec, replicas) ? null : 'its grant or secrets are not approved');
+  }
+
+  /** Before `spec` becomes the definition. */
+  needsApproval(name: string, spec: ServiceSpec): boolean {
+    if (!isPrivileged(spec)) return false;
+    if (this.refusal(name, spec, undefined, spec.replicas) !== null) return true;
+    if (this.#scopeOf(name, spec) !== undefined) return false;
+    // An older agent's approval records neither a replica count nor a withdrawal.
+    const current = this.#records.definitions.local.get(name)?.value.spec;
+    return current === undefined || spec.replicas > current.replicas || withdraws(current, spec);
+  }
+
+  /** For an approved transaction. Only those can delete approvals, so each one cleans up after the earlier ones. */
+  approve(name: string, spec: ServiceSpec, author: Author): readonly Write<unknown>[] {
+    const { store } = this.#platform;
+    const id = `${name}/${versionOf(spec)}`;
+    const used = [id, ...this.#versionsInUse(name).map((each) => `${name}/${versionOf(each)}`)];
+    const unused = store.local
+      .list(`${KEYS.approvals}${name}/`)
+      .entries.map(({ key }) => key.slice(KEYS.approvals.length))
+      .filter((other) => !used.includes(other));
+    return [
+      ...unused.flatMap((other) => Object.values(KEYS).map((prefix): Write<unknown> => ({ kind: 'delete', key: prefix + other }))),
+      { kind: 'put', key: KEYS.approvals + id, value: true },
+      { kind: 'put', key: KEYS.scopes + id, value: { replicas: spec.replicas, author } },
+      { kind: 'put', key: KEYS.active + id, value: true },
+    ];
+  }
+
+  /** Ends the approval of each version that has a privilege which `next` lacks. Null ends all. */
+  withdraw(name: string, next: ServiceSpec | null): readonly Write<unknown>[] {
+    const kept = next === null ? [] : [next, ...this.#versionsInUse(name).filter((earlier) => !withdraws(next, earlier))];
+    const keys = kept.map((spec) => `${KEYS.active}${name}/${versionOf(spec)}`);
+    const { entries } = this.#platform.store.local.list(`${KEYS.active}${name}/`);
+    return entries.filter(({ key }) => !keys.includes(key)).map(({ key }) => ({ kind: 'delete', key }));
+  }
+
+  #versionsInUse(name: string): readonly ServiceSpec[] {
+    const current = this.#records.definitions.local.get(name)?.value.spec;
+    return current === undefined ? [] : [current, ...Object.values(this.#records.placementOf(name).versions)];
+  }
+
+  /** An approval covers one version, up to a number of replicas, and ends when the service is stopped. */
+  #isApproved(name: string, spec: ServiceSpec, replicas: number): boolean {
+    if (!isPrivileged(spec)) return true;
+    const { local } = this.#platform.store;
+    const id = `${name}/${versionOf(spec)}`;
+    const approvedAt = local.get(KEYS.approvals + id)?.revision ?? 0;
+    if (approvedAt < (this.#records.definitions.local.get(name)?.created ?? Infinity)) return false;
+    const scoped = this.#scopeOf(name, spec);
+    return scoped === undefined || (local.get(KEYS.active + id)?.revision === approvedAt && replicas <= scoped.value.replicas);
+  }
+
+  /** Undefined if an older agent requested the approval. */
+  #scopeOf(name: string, spec: ServiceSpec): ReturnType<FeatureStore<z.infer<typeof scope>>['local']['get']> {
+    const id = `${name}/${versionOf(spec)}`;
+    const entry = this.#scopes.local.get(id);
+    return entry?.revision === this.#platform.store.local.get(KEYS.approvals + id)?.revision ? entry : undefined;
+  }
+
+  #ended(name: string, spec: ServiceSpec, author: Author | undefined): string | null {
+    const { role, ended } = this.#platform.authority.rightsOf(author, subjectOf(name, spec));
+    return role === 'viewer' ? `${author?.name ?? 'its author'} may now only view the mesh` : ended;
+  }
+}

@@ -1,0 +1,60 @@
+/** Identifies and compares service definitions. Pure. */
+import { createHash } from 'node:crypto';
+import { formatLimit } from '#core/terminal/duration.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { serviceSpec, type ServiceSpec } from './contract.ts';
+
+/** Fields that the options name or write differently. */
+const LABELS: Readonly<Record<string, readonly [label: string, format?: (value: number) => string]>> = {
+  memoryBytes: ['memory', formatBytes],
+  healthCommand: ['health-cmd'],
+  startPeriodMs: ['start-period', formatLimit],
+  stopTimeoutMs: ['stop-timeout', formatLimit],
+};
+
+/** The host ports that a replica occupies. */
+export function portsOf({ port }: ServiceSpec): readonly number[] {
+  return port === undefined ? [] : [port];
+}
+
+/** Whether it needs approval. */
+export function isPrivileged(spec: ServiceSpec): boolean {
+  return privilegesOf(spec).length > 0;
+}
+
+/** Whether `next` takes a privilege away from `earlier`, on any node. */
+export function withdraws(next: ServiceSpec, earlier: ServiceSpec): boolean {
+  const kept = privilegesOf(next);
+  const keepsNodes = next.on.length === 0 || (earlier.on.length > 0 && earlier.on.every((node) => next.on.includes(node)));
+  return !keepsNodes || ![earlier.needs, ''].includes(next.needs) || privilegesOf(earlier).some((privilege) => !kept.includes(privilege));
+}
+
+function privilegesOf({ grant, secrets }: ServiceSpec): readonly string[] {
+  return Object.entries({ ...grant, secret: Object.values(secrets) }).flatMap(([kind, values]) => [values ?? []].flat().map((value) => `${kind} ${value}`));
+}
+
+/** Scaling keeps the version, and so restarts nothing. */
+export function versionOf(spec: ServiceSpec): string {
+  return createHash('sha256')
+    .update(canonical({ ...spec, replicas: undefined }))
+    .digest('hex')
+    .slice(0, 32);
+}
+
+export function diffOf(before: Readonly<Record<string, unknown>>, after: Readonly<Record<string, unknown>>): string[] {
+  const show = (value: unknown): string => canonical(value ?? '').replace(/^(?:""|\[\]|\{\})$/, '(none)');
+  return Object.keys(serviceSpec.shape)
+    .filter((field) => show(before[field]) !== show(after[field]))
+    .map((field) => {
+      if (field === 'generation') return 'restart: all replicas';
+      const [label, format] = LABELS[field] ?? [field, undefined];
+      const text = (value: unknown): string => (typeof value === 'number' && format !== undefined ? format(value) : show(value));
+      return `${label}: ${text(before[field])} -> ${text(after[field])}`;
+    });
+}
+
+function canonical(value: unknown): string {
+  return JSON.stringify(value, (_key, part: unknown) =>
+    typeof part === 'object' && part !== null && !Array.isArray(part) ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1))) : part,
+  );
+}

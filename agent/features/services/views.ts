@@ -1,0 +1,79 @@
+/** What `services.list` and `services.history` return. They read the local copy of the store, so they need no quorum. */
+import { describePrincipal } from '#agent/platform/principal.ts';
+import type { Entry } from '#mesh/store/types.ts';
+import type { HistoryEntry, ReplicaStatus, ServiceView } from './contract.ts';
+import { leftBehind } from './left-data.ts';
+import type { Reports } from './nodes.ts';
+import type { Parts } from './parts.ts';
+import { stallOf } from './problems.ts';
+import type { Definition } from './records.ts';
+import { versionOf } from './versions.ts';
+
+export function listServices(parts: Parts, name: string | undefined): Promise<ServiceView[]> {
+  const reports = parts.nodes.reports();
+  const entries = name === undefined ? parts.records.all() : [parts.records.find(name)];
+  return Promise.all(entries.map((entry) => viewOf(parts, entry, reports)));
+}
+
+export function listHistory({ records, nodes }: Parts, only: string | undefined): HistoryEntry[] {
+  if (only !== undefined && records.historyOf(only).length === 0) records.find(only);
+  const { entries } = records.histories.local.list('');
+  return entries.flatMap(({ key: name, value: changes }) => {
+    if (only !== undefined && only !== name) return [];
+    const { proven, failed } = records.placementOf(name);
+    return changes.map(({ at, action, spec, author }): HistoryEntry => {
+      const version = spec && versionOf(spec);
+      const outcome = failed.includes(version ?? '') ? 'failed' : proven.includes(version ?? '') ? 'healthy' : null;
+      return {
+        name,
+        at: at || null,
+        action,
+        author: author === undefined ? null : describePrincipal(author),
+        spec: spec && nodes.withNames(spec),
+        version,
+        outcome,
+      };
+    });
+  });
+}
+
+async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports): Promise<ServiceView> {
+  const { platform, records, nodes } = parts;
+  const { key: name, revision } = entry;
+  const { spec, author } = entry.value;
+  const version = versionOf(spec);
+  const stalled = stallOf(parts, entry)?.why ?? null;
+  const replicas = await Promise.all(
+    records.placementOf(name).replicas.map(async (replica) => {
+      const report = await reports(replica.node);
+      const unreported: Omit<ReplicaStatus, 'version'> = { state: report === undefined ? 'unreachable' : 'starting', restarts: 0, detail: null };
+      const { name: _name, ...status } = report?.replicas.find((each) => each.name === name && each.version === replica.version) ?? { name, ...unreported };
+      return { node: nodes.nameOf(replica.node), aid: replica.node, version: replica.version, ...status };
+    }),
+  );
+  const usable = replicas.filter(({ aid, version: running }) => {
+    const node = nodes.find(aid);
+    return node !== undefined && nodes.isOnline(aid) && (running === version || nodes.obstacles(node, name, spec).length === 0);
+  });
+  const others = platform.members.list().filter(({ aid }) => !usable.some((replica) => replica.aid === aid));
+  const previous = records.rollbackOf(entry);
+  const view = {
+    name,
+    spec: nodes.withNames(spec),
+    previous: previous && nodes.withNames(previous),
+    revision,
+    version,
+    replicas: replicas.sort((a, b) => a.node.localeCompare(b.node)),
+    unplaced: usable.length < spec.replicas ? await nodes.whyNone(others, name, spec, reports) : null,
+    stalled,
+    author: author === undefined ? null : describePrincipal(author),
+    leftBehind: leftBehind(parts, name).map(({ node, path }) => ({ node: nodes.nameOf(node), path })),
+  };
+  return { ...view, state: stateOf(view) };
+}
+
+function stateOf({ spec, version, replicas, unplaced, stalled }: Omit<ServiceView, 'state'>): ServiceView['state'] {
+  if (unplaced !== null || stalled !== null || replicas.some(({ state }) => state === 'failing' || state === 'unreachable')) return 'degraded';
+  if (replicas.length > spec.replicas || replicas.some((replica) => replica.version !== version)) return 'updating';
+  return replicas.filter(({ state }) => state === 'healthy').length === spec.replicas ? 'healthy' : 'starting';
+}
