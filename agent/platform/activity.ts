@@ -1,4 +1,7 @@
 /** What peers ask of this node. Features record it where the request arrives, and Sentinel learns from it (docs/internals/sentinel.md). */
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { isFault } from '#core/errors/fault.ts';
+import type { Principal } from './principal.ts';
 
 export const ACTIVITY_KINDS = ['tasks', 'files', 'deletions', 'overwrites', 'services', 'workflows', 'alert-rules', 'secrets', 'refusals'] as const;
 
@@ -18,6 +21,10 @@ type Listener = (from: string, kind: ActivityKind, details: ActivityDetails) => 
 
 const NO_DETAILS: ActivityDetails = {};
 
+export function accountedTo({ kind, name }: Pick<Principal, 'kind' | 'name'>): ActivityDetails {
+  return kind === 'operator' ? { operator: name } : NO_DETAILS;
+}
+
 export class Activity {
   readonly #listeners = new Set<Listener>();
 
@@ -27,6 +34,16 @@ export class Activity {
    */
   record(from: string, kind: ActivityKind, details = NO_DETAILS): void {
     for (const listener of this.#listeners) listener(from, kind, details);
+  }
+
+  /** Runs a request's handler, and records a refusal if it fails for lack of a right. */
+  async watch<Result>(from: string, details: ActivityDetails, handle: () => Promise<Result> | Result): Promise<Result> {
+    try {
+      return await handle();
+    } catch (error) {
+      if (isFault(error) && error.exit === EXIT.notPermitted) this.record(from, 'refusals', details);
+      throw error;
+    }
   }
 
   /** Returns the unsubscribe function. */

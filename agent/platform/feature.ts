@@ -71,8 +71,8 @@ export interface Feature {
   readonly panels?: () => Promise<{ readonly panels: readonly Panel[] }>;
   /** Byte-level calls that version 1 agents also make, with the right each needs. New calls go in the contract's `rpc`. */
   readonly wire?: Readonly<Record<string, Access>>;
-  /** The wire calls that are recorded for Sentinel. */
-  readonly wireActivities?: Readonly<Record<string, ActivityKind>>;
+  /** The wire calls that are recorded for Sentinel, with their refusals. With `by-handler` the platform records only the refusals. */
+  readonly wireActivities?: Readonly<Record<string, ActivityKind | 'by-handler'>>;
   /**
    * A service starts on first use unless it has background work. `true` starts it with the agent. A function runs when the agent starts,
    * calls `wake` once there is work, and may return its clean-up.

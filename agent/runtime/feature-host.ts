@@ -2,7 +2,7 @@
 import { setMaxListeners } from 'node:events';
 import { join } from 'node:path';
 import { inProcessCaller } from '#agent/api/in-process.ts';
-import { Activity } from '#agent/platform/activity.ts';
+import { accountedTo, Activity } from '#agent/platform/activity.ts';
 import { Announcer } from '#agent/platform/announcer.ts';
 import { Authority } from '#agent/platform/authority.ts';
 import type { ApiRouter, Contract, Provided, Route, RpcContext, RpcMethodSpec } from '#agent/platform/contract.ts';
@@ -138,20 +138,23 @@ export class FeatureHost {
     return {
       spec: declared.spec,
       invoke: async (input, context) => {
-        if (activity !== undefined) this.#activity.record((context as RpcContext).from, activity);
         const handler = (await this.#service(declared.feature))[section]?.[method];
         assert(handler !== undefined, 'every declared method has a handler');
-        return handler(input as never, context as never);
+        if (activity === undefined) return handler(input as never, context as never);
+        const { from, principal } = context as RpcContext;
+        const details = accountedTo(principal);
+        this.#activity.record(from, activity, details);
+        return this.#activity.watch(from, details, () => handler(input as never, context as never));
       },
     };
   }
 
   async #callWire(feature: Feature, name: string, body: Uint8Array, from: string): Promise<Uint8Array> {
     const activity = feature.wireActivities?.[name];
-    if (activity !== undefined) this.#activity.record(from, activity);
+    if (activity !== undefined && activity !== 'by-handler') this.#activity.record(from, activity);
     const handler = (await this.#service(feature)).wire?.[name];
     assert(handler !== undefined, 'every declared wire call has a handler');
-    return handler(body, from);
+    return activity === undefined ? handler(body, from) : this.#activity.watch(from, {}, () => handler(body, from));
   }
 
   async #use<Name extends keyof Provided>(name: Name): Promise<Provided[Name]> {

@@ -7,6 +7,9 @@ import { type Effect, HOUR, World } from '#test/sim/sentinel/world.ts';
 export interface Detection {
   peerDays: number;
   confounders: number;
+  /** One for each node, kind and hour, as `status` shows them. */
+  notices: number;
+  readonly falseAlertsBy: Record<string, number>;
   readonly falseEpisodes: Record<'alert' | 'quarantine' | 'disconnect', number>;
   /** `seconds` is the time to the first quarantine, or null for a miss. */
   readonly attacks: { readonly name: string; readonly isLoud: boolean; seconds: number | null }[];
@@ -17,7 +20,14 @@ const DAYS_PER_MESH = 4;
 const HOURS_PER_ATTACK = 8;
 
 export function scoreDetection(peerDays: number, seed: string): Detection {
-  const result: Detection = { peerDays: 0, confounders: 0, falseEpisodes: { alert: 0, quarantine: 0, disconnect: 0 }, attacks: [] };
+  const result: Detection = {
+    peerDays: 0,
+    confounders: 0,
+    notices: 0,
+    falseAlertsBy: {},
+    falseEpisodes: { alert: 0, quarantine: 0, disconnect: 0 },
+    attacks: [],
+  };
   for (let run = 0; result.peerDays < peerDays; run += 1) {
     const size = inTurn(SIZES, run);
     runMesh(new World(size, `${seed}-${run}`), result);
@@ -32,14 +42,22 @@ function runMesh(world: World, result: Detection): void {
   const lastFalse = new Map<string, number>();
   let running: { readonly until: number; readonly effect: Effect }[] = [];
   let attack: { readonly node: number; readonly since: number; readonly score: Detection['attacks'][number] } | undefined;
-  world.onChange = (target, stage) => {
+  const lastNotice = new Map<string, number>();
+  world.onNotice = (target, { kind }) => {
+    if (target !== attack?.node && world.index - (lastNotice.get(`${target} ${kind}`) ?? -HOUR) >= HOUR) result.notices += 1;
+    lastNotice.set(`${target} ${kind}`, world.index);
+  };
+  world.onChange = (target, stage, measure) => {
     if (stage === 'normal') return;
     if (target === attack?.node) {
       if (stage !== 'alert') attack.score.seconds ??= ((world.index + 1 - attack.since) * LIMITS.windowMs) / 1_000;
       return;
     }
     // Errors about one node that are less than an hour apart are one episode.
-    if (world.index - (lastFalse.get(`${target} ${stage}`) ?? -HOUR) >= HOUR) result.falseEpisodes[stage] += 1;
+    if (world.index - (lastFalse.get(`${target} ${stage}`) ?? -HOUR) >= HOUR) {
+      result.falseEpisodes[stage] += 1;
+      if (stage === 'alert') result.falseAlertsBy[measure] = (result.falseAlertsBy[measure] ?? 0) + 1;
+    }
     lastFalse.set(`${target} ${stage}`, world.index);
   };
   for (let minute = 0; minute < DAYS_PER_MESH * 1_440; minute += 1) {

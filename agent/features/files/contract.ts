@@ -20,8 +20,20 @@ export interface FilesInterface {
 
 export const contract = {
   streams: {
-    'files.list': { summary: 'The world-readable entries that a path or wildcard names.', access: 'work', input: z.object(listing), output: entry },
-    'files.download': { summary: 'A world-readable file from an offset. Fails if the file changes.', access: 'work', input: z.object(range), output: 'bytes' },
+    'files.list': {
+      summary: 'The world-readable entries that a path or wildcard names.',
+      access: 'work',
+      activity: 'files',
+      input: z.object(listing),
+      output: entry,
+    },
+    'files.download': {
+      summary: 'A world-readable file from an offset. Fails if the file changes.',
+      access: 'work',
+      activity: 'files',
+      input: z.object(range),
+      output: 'bytes',
+    },
     'files.upload': {
       summary: 'Append to a file that awaits approval; returns its length.',
       access: 'work',

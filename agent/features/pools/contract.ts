@@ -185,7 +185,7 @@ export const contract = {
     },
   },
   rpc: {
-    'pools.add-jobs': { summary: 'Add jobs at the coordinator.', access: 'work', input: submission, output: z.null() },
+    'pools.add-jobs': { summary: 'Add jobs at the coordinator.', access: 'work', activity: 'tasks', input: submission, output: z.null() },
     'pools.cancel-jobs': { summary: 'Cancel jobs at the coordinator.', access: 'work', input: selection, output: changed },
     'pools.retry-jobs': { summary: 'Queue jobs again at the coordinator.', access: 'work', input: selection, output: changed },
     'pools.drain-workers': { summary: 'Drain workers at the coordinator.', access: 'work', input: drain, output: drained },

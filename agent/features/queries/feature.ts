@@ -11,4 +11,5 @@ export const queries: Feature = {
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   wire: { 'question?': 'read', question: 'work', 'ports.knock?': 'read' },
+  wireActivities: { question: 'by-handler' },
 };

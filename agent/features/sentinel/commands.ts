@@ -2,6 +2,7 @@ import { agentSilent, nodeArgument, notApproved } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
+import { parseDuration } from '#core/terminal/duration.ts';
 
 const noSuchNode = [EXIT.badInput, 'no such node'] as const;
 
@@ -18,7 +19,7 @@ const subcommands: readonly VerbSpec[] = [
   },
   {
     name: 'explain',
-    summary: 'show what was seen of a node, who agrees and what happens next',
+    summary: 'show what a node did, who agrees and what happens next',
     arguments: [nodeArgument],
     examples: [
       ['robonet sentinel explain attic-pi', 'after an alert'],
@@ -28,8 +29,25 @@ const subcommands: readonly VerbSpec[] = [
     run: async (invocation, context) => (await import('./sentinel-command.ts')).explain(invocation, context),
   },
   {
+    name: 'undo',
+    summary: "revert a node's changes to objects, services, workflows and alert rules",
+    description: 'Lists the changes first, and on a terminal asks before it reverts them. What others have changed since is left alone.',
+    arguments: [nodeArgument],
+    options: [
+      { flags: '--since <duration>', text: 'how far back, such as 2h (required)', parse: parseDuration },
+      { flags: '--yes', text: 'do not ask for confirmation' },
+      dryRunOption,
+    ],
+    examples: [
+      ['robonet sentinel undo attic-pi --since 2h --dry-run', 'only list them'],
+      ['robonet sentinel undo attic-pi --since 2h', 'list and revert them'],
+    ],
+    exits: [[EXIT.failed, 'a part could not be reverted'], agentSilent, noSuchNode],
+    run: async (invocation, context) => (await import('./undo-command.ts')).undo(invocation, context),
+  },
+  {
     name: 'release',
-    summary: "end a node's alert, quarantine or disconnect",
+    summary: "end a node's notices, alert, quarantine or disconnect",
     description: 'Its history is kept, and its baseline is learnt anew. Without --local this is a high-risk command.',
     arguments: [nodeArgument],
     options: [{ flags: '--local', text: "on this node only: needs no quorum, and ignores other observers' reports for an hour" }, dryRunOption],

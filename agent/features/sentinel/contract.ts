@@ -1,8 +1,9 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
 import { nodeReference } from '#agent/platform/inputs.ts';
+import { revertReportSchema } from '#agent/platform/revert.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
-import { findingSchema, historySchema, modeSchema, stageSchema } from './model.ts';
+import { activityEntrySchema, findingSchema, historySchema, modeSchema, stageSchema, summarySchema } from './model.ts';
 
 export const peerViewSchema = z.strictObject({
   aid: z.string(),
@@ -24,6 +25,11 @@ export const peerViewSchema = z.strictObject({
   next: z.string(),
   undo: z.string().nullable(),
   history: historySchema,
+  notices: z.array(z.string()).describe('what it did in the last day that is new for it'),
+  activity: z
+    .array(activityEntrySchema.extend({ on: z.array(z.string()).describe('the nodes that saw it') }))
+    .describe('oldest first; `sentinel explain` asks all nodes, `sentinel status` only this one'),
+  unanswered: z.array(z.string()).optional().describe('the nodes whose part of `activity` is missing'),
 });
 export type PeerView = z.infer<typeof peerViewSchema>;
 
@@ -34,6 +40,15 @@ export const statusSchema = z.strictObject({
 });
 export type SentinelStatus = z.infer<typeof statusSchema>;
 
+export const undoSchema = z.strictObject({
+  aid: z.string(),
+  name: z.string(),
+  until: z.number().describe('the time from which the span was counted back'),
+  reports: z.array(revertReportSchema),
+  failures: z.array(z.strictObject({ feature: z.string(), error: z.string() })),
+});
+export type UndoResult = z.infer<typeof undoSchema>;
+
 const target = z.strictObject({ node: nodeReference });
 const ordered = z.custom<Ordered<null>>();
 
@@ -43,6 +58,13 @@ export const contract = {
     'sentinel.explain': { summary: 'The evidence about one peer.', role: 'viewer', risk: 'read', input: target, output: peerViewSchema },
     'sentinel.release': { summary: 'Release a member on all nodes.', role: 'admin', risk: 'high', input: target, output: ordered },
     'sentinel.release-local': { summary: 'Release a peer on this node only.', role: 'admin', risk: 'write', input: target, output: ordered },
+    'sentinel.undo': {
+      summary: "Revert a node's changes to objects, services, workflows and alert rules, from `sinceMs` before `until` (default: now) on.",
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ node: nodeReference, sinceMs: z.number().positive(), until: z.number().optional(), dryRun: z.boolean().default(false) }),
+      output: undoSchema,
+    },
     'sentinel.mode': { summary: 'Enforce, or only observe.', role: 'admin', risk: 'high', input: z.strictObject({ mode: modeSchema }), output: ordered },
   },
   rpc: {
@@ -55,8 +77,17 @@ export const contract = {
       }),
       output: z.null(),
     },
+    'sentinel.summary': { summary: "The caller's open notices and restrictions.", access: 'member', input: summarySchema, output: z.null() },
+    'sentinel.activity': {
+      summary: 'What a member has asked of this node.',
+      access: 'read',
+      input: z.object({ node: z.string() }),
+      output: z.array(activityEntrySchema),
+    },
   },
   events: {
+    SENTINEL_NOTICE: 'a member did something that is new for it; it keeps its rights',
+    SENTINEL_RESTRICTED: 'other members have quarantined or disconnected this node',
     SENTINEL_ALERT: 'a member behaves unusually; it keeps its rights',
     SENTINEL_QUARANTINE: 'a member gets no work, starts none and approves nothing; the operator can still reach it',
     SENTINEL_DISCONNECT: "a quorum of observers agreed to close a member's links for a time",

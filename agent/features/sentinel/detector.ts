@@ -2,6 +2,7 @@
 import type { Traffic } from '#mesh/node/state/traffic.ts';
 import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
 import type { Finding, PeerRecord } from './model.ts';
+import { Recent, RecentSum } from './recent.ts';
 
 type Baseline = PeerRecord['baseline'];
 
@@ -9,7 +10,7 @@ export interface Window {
   readonly index: number;
   /** Its real length in nominal windows; above 1 after a stall. */
   readonly length: number;
-  /** Members came or went lately, which multiplies honest gossip. */
+  /** Members came or went lately, or the link to this peer was slow. Either multiplies honest gossip. */
   readonly isUnsettled: boolean;
   /** Connections that this machine reset, from anybody. */
   readonly closedPorts: number;
@@ -31,8 +32,8 @@ export function emptyBaseline(): Baseline {
 export class Detector {
   readonly #baseline: Baseline;
   readonly #methods = new Recent<readonly string[]>(LIMITS.minute);
-  readonly #malformed = new Recent<number>(LIMITS.minute);
-  readonly #violations = new Recent<number>(10 * LIMITS.minute);
+  readonly #malformed = new RecentSum(LIMITS.minute);
+  readonly #violations = new RecentSum(10 * LIMITS.minute);
   #messagesMax: number;
   #highWindows = 0;
   #bareAt = -2;
@@ -50,8 +51,8 @@ export class Detector {
     const { index, length, closedPorts } = window;
     const volume = this.#judgeVolume(traffic.messages / length, isLinked, window);
     const methods = traffic.unknownMethods.length === 0 ? 0 : new Set(this.#methods.add(index, [...traffic.unknownMethods]).flat()).size;
-    const malformed = traffic.malformed === 0 ? 0 : sum(this.#malformed.add(index, traffic.malformed));
-    const violations = traffic.violations === 0 ? 0 : sum(this.#violations.add(index, traffic.violations));
+    const malformed = traffic.malformed === 0 ? 0 : this.#malformed.add(index, traffic.malformed);
+    const violations = traffic.violations === 0 ? 0 : this.#violations.add(index, traffic.violations);
     if (traffic.bareConnections > 0) this.#bareAt = index;
     return (
       exceeds('violations', 'hard', LIMITS.violationsMax, violations) ??
@@ -101,23 +102,4 @@ export function usualMessagesMax({ minutes, mean, deviation }: Baseline): number
 
 function exceeds(measure: Finding['measure'], rule: Finding['rule'], usualMax: number, seen: number): Finding | null {
   return seen > usualMax ? { measure, rule, usualMax, seen: Math.ceil(seen) } : null;
-}
-
-function sum(counts: readonly number[]): number {
-  return counts.reduce((total, count) => total + count, 0);
-}
-
-/** The values of the last `span` windows. */
-class Recent<Value> {
-  readonly #span: number;
-  #entries: readonly { readonly index: number; readonly value: Value }[] = [];
-
-  constructor(span: number) {
-    this.#span = span;
-  }
-
-  add(index: number, value: Value): readonly Value[] {
-    this.#entries = [...this.#entries.filter((entry) => index - entry.index < this.#span), { index, value }];
-    return this.#entries.map((entry) => entry.value);
-  }
 }

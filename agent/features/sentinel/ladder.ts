@@ -1,6 +1,6 @@
 /** The stage that one observer's own findings call for. Pure. */
 import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
-import type { Finding, PeerRecord } from './model.ts';
+import { type Finding, isAtLeast, type PeerRecord } from './model.ts';
 
 type Ladder = PeerRecord['ladder'];
 
@@ -17,7 +17,7 @@ export function advance(ladder: Ladder, finding: Finding | null, mayEscalate: bo
     if (windowsToRelease(ladder) <= 0) Object.assign(ladder, emptyLadder(), { quarantines: ladder.quarantines });
     return;
   }
-  ladder.finding = finding;
+  if (!isHeldForHarm(ladder)) ladder.finding = finding;
   ladder.quietWindows = 0;
   if (ladder.stage === 'normal') ladder.stage = 'alert';
   else if (mayEscalate && ladder.stage !== 'disconnect') ladder.points += pointsFor(finding);
@@ -25,6 +25,22 @@ export function advance(ladder: Ladder, finding: Finding | null, mayEscalate: bo
   ladder.points = 0;
   if (ladder.stage === 'alert') ladder.quarantines += 1;
   ladder.stage = ladder.stage === 'alert' ? 'quarantine' : 'disconnect';
+}
+
+/** Harm cannot wait for the next window: it raises an alert, and above the fixed limit a quarantine, as soon as it is counted. */
+export function advanceForHarm(ladder: Ladder, seen: number): void {
+  if (seen <= LIMITS.harmUsual) return;
+  const stage = seen > LIMITS.harmMax ? 'quarantine' : 'alert';
+  if (stage === 'alert' && isAtLeast(ladder.stage, 'quarantine')) return;
+  ladder.finding = { measure: 'harm', rule: stage === 'alert' ? 'advisory' : 'hard', usualMax: LIMITS.harmUsual, seen };
+  ladder.quietWindows = 0;
+  if (isAtLeast(ladder.stage, stage)) return;
+  if (stage === 'quarantine') ladder.quarantines += 1;
+  Object.assign(ladder, { stage, points: 0 });
+}
+
+export function isHeldForHarm({ stage, finding }: Ladder): boolean {
+  return finding?.measure === 'harm' && isAtLeast(stage, 'quarantine');
 }
 
 export function pointsFor(finding: Finding | null): number {
@@ -36,7 +52,9 @@ export function pointsFor(finding: Finding | null): number {
 
 /** If the behaviour continues; null if there is no further stage for it. */
 export function windowsToEscalation({ stage, finding, points }: Ladder): number | null {
-  return stage === 'disconnect' || pointsFor(finding) === 0 ? null : Math.ceil((LIMITS.stagePoints - points) / pointsFor(finding));
+  return stage === 'disconnect' || finding?.measure === 'harm' || pointsFor(finding) === 0
+    ? null
+    : Math.ceil((LIMITS.stagePoints - points) / pointsFor(finding));
 }
 
 /** If the behaviour has stopped. */

@@ -26,6 +26,28 @@ export const SENTINEL_LIMITS = {
   refusedMax: 500,
   /** Connections to closed ports in a window; more raise an alert. */
   portsMax: 200,
+  /** Harm and refusals are added up over this many windows (10 minutes). */
+  activityWindows: 120,
+  /** Other nodes' objects that a peer may delete or overwrite in that time; more raise an alert. */
+  harmUsual: 100,
+  /** Fixed limit: more of them quarantine it at once. */
+  harmMax: 400,
+  /** Fixed limit: refused requests in that time, on each of at least two nodes. */
+  refusalsMax: 10,
+  /** An hour with this many times the activity of the peer's busiest hour raises a notice. */
+  volumeFactor: 10,
+  /** Fewer requests of one kind in an hour raise none. */
+  volumeMin: 1_000,
+  /** A notice lasts this many windows (24 hours). */
+  noticeWindows: 17_280,
+  /** After an upgrade or the loss of its records, a node raises no notices about its known peers for this many windows (7 days). */
+  relearningWindows: 120_960,
+  /** Hourly activity entries kept per peer. */
+  activityEntriesMax: 48,
+  /** A summary is sent again after this many windows, and expires after three times as many. */
+  summaryWindows: 12,
+  /** Without a link to its author, it expires after this many (1 hour, the length of a first disconnect). */
+  unlinkedSummaryWindows: 720,
   /** Points that lead to the next stage. A statistical anomaly scores one per window: 10 minutes. */
   stagePoints: 120,
   /** Points per window for breaking a fixed limit: 15 seconds per stage. */

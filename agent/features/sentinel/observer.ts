@@ -1,17 +1,22 @@
 /** One node's Sentinel: combines its own findings with other observers' reports into a stage for each peer. Pure. */
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import type { MeshSample } from '#mesh/node/links/peer-monitor.ts';
-import { advance, pointsFor } from './ladder.ts';
+import type { Tally } from './activity-profile.ts';
+import { advance, advanceForHarm, isHeldForHarm, pointsFor } from './ladder.ts';
 import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
-import { isAtLeast, type Mode, type PeerRecord, type Report, type Stage } from './model.ts';
+import { type Finding, isAtLeast, type Mode, type Notice, type Report, type SavedRecord, type Stage, type Summary } from './model.ts';
 import { PeerState } from './peer-state.ts';
 import { type Doubt, doubtOf, electorateOf, safeguardFor } from './safeguards.ts';
+import { ageSummary, isEmpty, isRefusedElsewhere, summaryOf } from './summaries.ts';
 
 export interface ObserverOutput {
   /** Sign this and send it to the other members. */
   report(report: Omit<Report, 'at'>): void;
   /** The peer's stage or safeguard has changed. */
   changed(peer: PeerState): void;
+  /** Send this to the other members. */
+  summary(summary: Summary): void;
+  noticed(peer: PeerState, notice: Notice): void;
   refuted(accuser: PeerState, target: PeerState): void;
 }
 
@@ -21,11 +26,13 @@ export class Observer {
   peers: readonly PeerState[] = [];
   mesh: MeshSample | null = null;
   readonly #output: ObserverOutput;
-  readonly #saved: Readonly<Record<string, PeerRecord>>;
+  readonly #saved: Readonly<Record<string, SavedRecord>> | 'lost';
+  #sentSummary: string | null = null;
+  #isSummaryStale = true;
   #index = 0;
   #unsettledUntil = 0;
 
-  constructor(output: ObserverOutput, saved: Readonly<Record<string, PeerRecord>> = {}) {
+  constructor(output: ObserverOutput, saved: Readonly<Record<string, SavedRecord>> | 'lost' = {}) {
     this.#output = output;
     this.#saved = saved;
   }
@@ -43,10 +50,39 @@ export class Observer {
     this.doubt = doubtOf(this.peers, index, length);
     for (const peer of this.peers) {
       const { sample, record } = peer;
-      if (index > peer.graceUntil) advance(record.ladder, peer.detector.judge(sample.traffic, sample.linkAgeMs !== null, window), this.doubt === null);
+      if (index > peer.graceUntil) {
+        const finding = peer.detector.judge(sample.traffic, sample.linkAgeMs !== null, peer.degradedUntil > index ? { ...window, isUnsettled: true } : window);
+        advance(record.ladder, this.#sweepOf(peer) ?? finding, this.doubt === null);
+      }
+      peer.profile.endWindow();
+      if (peer.summary !== null) ageSummary(peer);
       if (peer.testimonies.size > 0) this.#reviewTestimonies(peer);
       this.#decide(peer, window.isUnsettled || index % LIMITS.reportWindows === 0);
     }
+    this.#shareSummary(window.isUnsettled || index % LIMITS.summaryWindows === 0);
+  }
+
+  /** Takes what a peer has asked of this node since the last call. `at` is the wall clock. */
+  account(peer: PeerState, tallies: readonly Tally[], at: number): void {
+    for (const tally of tallies) {
+      const notice = peer.profile.add(tally, at);
+      // The owner works at the console, so nothing is unexpected from there.
+      if (notice !== null && !peer.sample.isConsole) {
+        peer.profile.raise(notice);
+        this.#output.noticed(peer, notice);
+      }
+      this.#isSummaryStale ||= notice !== null || tally.kind === 'refusals';
+    }
+    if (!peer.sample.isConsole && tallies.some(({ harmful, operator }) => harmful > 0 && operator === null)) {
+      advanceForHarm(peer.record.ladder, peer.profile.harm);
+      this.#decide(peer);
+    }
+    this.#shareSummary();
+  }
+
+  receiveSummary(from: string, summary: Summary): void {
+    const peer = this.peer(from);
+    if (peer !== undefined) Object.assign(peer, { summary: isEmpty(summary) ? null : summary, summaryWindows: 0 });
   }
 
   /** Takes a report whose signature has been verified. */
@@ -58,6 +94,7 @@ export class Observer {
     if (report.stage === 'normal') target.testimonies.delete(from);
     else target.testimonies.set(from, { aloneWindows: 0, isScored: false, ...target.testimonies.get(from), report, signed, receivedAt: this.#index });
     this.#decide(target);
+    this.#shareSummary();
   }
 
   /** `revision` identifies a mesh-wide release; null releases the peer on this node only. */
@@ -67,18 +104,39 @@ export class Observer {
     peer.graceUntil = this.#index + LIMITS.graceWindows;
     peer.release();
     this.#decide(peer);
+    this.#isSummaryStale = true;
+    this.#shareSummary();
   }
 
   setMode(mode: Mode): void {
     if (mode === this.mode) return;
     this.mode = mode;
     for (const peer of this.peers) this.#decide(peer);
+    this.#shareSummary();
+  }
+
+  #sweepOf(peer: PeerState): Finding | null {
+    const { wasRefusedInThisWindow, refusals } = peer.profile;
+    if (!wasRefusedInThisWindow || refusals <= LIMITS.refusalsMax || !isRefusedElsewhere(peer, this.peers)) return null;
+    return { measure: 'sweep', rule: 'hard', usualMax: LIMITS.refusalsMax, seen: refusals };
+  }
+
+  /** Sends the summary if it has changed, and with `repeats` also an unchanged one that is not empty. */
+  #shareSummary(repeats = false): void {
+    if (!this.#isSummaryStale && !repeats) return;
+    this.#isSummaryStale = false;
+    const summary = summaryOf(this.peers);
+    const text = isEmpty(summary) ? null : JSON.stringify(summary);
+    if (text !== this.#sentSummary || (repeats && text !== null)) this.#output.summary(summary);
+    this.#sentSummary = text;
   }
 
   #track(mesh: MeshSample): void {
+    const saved = this.#saved;
+    const isRelearning = saved === 'lost' && this.mesh === null;
     this.mesh = mesh;
     if (mesh.peers.length !== this.peers.length || mesh.peers.some(({ aid }, at) => aid !== this.peers[at]?.sample.aid))
-      this.peers = mesh.peers.map((sample) => this.peer(sample.aid) ?? new PeerState(sample, this.#saved[sample.aid]));
+      this.peers = mesh.peers.map((sample) => this.peer(sample.aid) ?? new PeerState(sample, saved === 'lost' ? undefined : saved[sample.aid], isRelearning));
     const inAMinute = this.#index + LIMITS.minute;
     this.peers.forEach((peer, at) => {
       peer.sample = mesh.peers[at] ?? peer.sample;
@@ -100,11 +158,14 @@ export class Observer {
     if (this.mesh === null || (ladder.stage === 'normal' && peer.stage === 'normal' && peer.testimonies.size === 0)) return;
     const wanted = this.#wantedStage(peer);
     const safeguard = this.mode === 'observe' ? 'observe' : safeguardFor(peer, this.peers, this.mesh);
-    const withheld = isAtLeast(wanted, 'quarantine') ? safeguard : null;
-    const stage = withheld === null ? wanted : 'alert';
+    // A quarantined voter still replicates the log, so the voters' safeguards yield to harm that this node saw itself.
+    const isOverruled = (safeguard === 'quorum' || safeguard === 'voters') && isHeldForHarm(ladder) && !peer.sample.isConsole;
+    const withheld = isAtLeast(wanted, 'quarantine') && !isOverruled ? safeguard : null;
+    const stage = isOverruled ? 'quarantine' : withheld === null ? wanted : 'alert';
     if (stage === peer.stage && withheld === peer.withheld) return;
     peer.stage = stage;
     peer.withheld = withheld;
+    this.#isSummaryStale = true;
     this.#output.changed(peer);
   }
 

@@ -1,9 +1,10 @@
 /** What an observer knows about one peer. */
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import type { PeerSample } from '#mesh/node/links/peer-monitor.ts';
+import { ActivityProfile, emptyActivity } from './activity-profile.ts';
 import { Detector, emptyBaseline } from './detector.ts';
 import { emptyLadder } from './ladder.ts';
-import type { PeerRecord, Report, Stage } from './model.ts';
+import type { PeerRecord, Report, SavedRecord, Stage, Summary } from './model.ts';
 
 /** Another observer's latest report about the peer. */
 export interface Testimony {
@@ -21,6 +22,10 @@ export type Safeguard = 'observe' | 'console' | 'quorum' | 'voters';
 export class PeerState {
   readonly record: PeerRecord;
   readonly testimonies = new Map<string, Testimony>();
+  readonly profile: ActivityProfile;
+  /** The latest that it sent as an observer, and its age. */
+  summary: Summary | null = null;
+  summaryWindows = 0;
   sample: PeerSample;
   detector: Detector;
   /** The stage in force, after agreement and safeguards. */
@@ -33,9 +38,11 @@ export class PeerState {
   exemptUntil = 0;
   graceUntil = 0;
 
-  constructor(sample: PeerSample, record?: PeerRecord) {
+  constructor(sample: PeerSample, saved: SavedRecord | undefined, isRelearning: boolean) {
     this.sample = sample;
-    this.record = record ?? { baseline: emptyBaseline(), ladder: emptyLadder(), accusations: { confirmed: 0, refuted: 0 }, release: 0, history: [] };
+    const record = saved ?? { baseline: emptyBaseline(), ladder: emptyLadder(), accusations: { confirmed: 0, refuted: 0 }, release: 0, history: [] };
+    this.record = { ...record, activity: saved?.activity ?? emptyActivity(isRelearning || saved !== undefined) };
+    this.profile = new ActivityProfile(this.record.activity);
     this.detector = new Detector(this.record.baseline);
   }
 
@@ -54,6 +61,7 @@ export class PeerState {
     this.record.ladder = emptyLadder();
     this.record.baseline = emptyBaseline();
     this.detector = new Detector(this.record.baseline);
+    this.profile.release();
     this.testimonies.clear();
   }
 }

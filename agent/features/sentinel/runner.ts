@@ -1,19 +1,21 @@
 /** Connects the pure observer to the node: samples, restrictions, signed reports, events and the disk. */
-import { join } from 'node:path';
+import * as z from 'zod';
+import type { ActivityDetails, ActivityKind } from '#agent/platform/activity.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { pack, unpack } from '#agent/platform/payload.ts';
+import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { validate } from '#agent/platform/validate.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import type { Restriction } from '#mesh/node/state/traffic.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
+import { ActivityCounter } from './activity-counter.ts';
 import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
-import { type Report, reportSchema } from './model.ts';
+import { recordSchema, type Report, reportSchema, type Summary } from './model.ts';
 import { Observer } from './observer.ts';
 import type { PeerState } from './peer-state.ts';
-import { loadRecords, saveRecords } from './record-file.ts';
 import { tcpResetsSent } from './tcp-resets.ts';
-import { describeDoubt, describeNext, describeState, findingOf, undoCommand } from './wording.ts';
+import { describeDoubt, describeNext, describeNotice, describeState, findingOf, undoCommand } from './wording.ts';
 
 export const MODE_KEY = 'approved/mode';
 export const RELEASE_PREFIX = 'approved/release/';
@@ -24,7 +26,11 @@ const DOUBT_EVENT_WINDOWS = 10 * LIMITS.minute;
 export class Runner {
   readonly observer: Observer;
   readonly #platform: Platform;
-  readonly #path: string;
+  readonly #file: StateFile;
+  readonly #counter = new ActivityCounter();
+  /** The wire calls that only a person or a job makes. Background work is refused too, such as on an invited node. */
+  readonly #orderedCalls: ReadonlySet<string>;
+  #isAccountingDue = false;
   #windows = 0;
   /** The first save follows the learning time. */
   #saveAt = (LIMITS.learningMinutes + 5) * LIMITS.minute;
@@ -34,11 +40,15 @@ export class Runner {
 
   constructor(platform: Platform) {
     this.#platform = platform;
-    this.#path = join(platform.directory, 'peers.json');
+    this.#file = platform.state.file({ name: 'peers.json' });
+    const { condition, value: saved } = this.#file.readJson((json) => z.record(z.string(), recordSchema).parse(json));
+    this.#orderedCalls = new Set(platform.features.flatMap(({ wireActivities = {} }) => Object.keys(wireActivities)));
     this.observer = new Observer(
       {
         report: (report) => this.#send(report),
         changed: (peer) => this.#onChanged(peer),
+        summary: (summary) => this.#share(summary),
+        noticed: (peer, notice) => this.#record(peer, 'SENTINEL_NOTICE', 'notice', describeNotice(peer.sample.name, notice, [platform.members.self().name])),
         refuted: (accuser, { sample }) =>
           this.#record(
             accuser,
@@ -47,8 +57,25 @@ export class Runner {
             `${accuser.sample.name} accused ${sample.name}, but no quorum agrees; its weight is now ${accuser.weight.toFixed(2)}`,
           ),
       },
-      loadRecords(this.#path, platform.log),
+      saved ?? (condition === 'new' ? {} : 'lost'),
     );
+  }
+
+  count(from: string, kind: ActivityKind, details: ActivityDetails): void {
+    this.#counter.add(from, kind, details);
+    if (details.harmsOthers !== true || this.#isAccountingDue) return;
+    this.#isAccountingDue = true;
+    // Deferred, because a restriction must not be applied inside the node's own step.
+    queueMicrotask(() => this.account());
+  }
+
+  /** Hands the counted activities to the observer. Those of a new member wait until it has been sampled. */
+  account(): void {
+    this.#isAccountingDue = false;
+    for (const peer of this.observer.peers) {
+      const tallies = this.#counter.take(peer.sample.aid);
+      if (tallies.length > 0) this.observer.account(peer, tallies, this.#platform.clock.now().wall);
+    }
   }
 
   /** Ends the current window. */
@@ -66,8 +93,13 @@ export class Runner {
     // Before, for the mode; after, for the releases of peers that are new to the observer.
     this.applyDecisions();
     const known = observer.peers;
+    for (const { aid, traffic } of mesh.peers)
+      for (const [method, count] of traffic.refusedMethods) if (this.#orderedCalls.has(method)) this.#counter.add(aid, 'refusals', { count });
+    this.account();
     observer.observe(mesh, length, closedPorts);
     if (observer.peers !== known) this.applyDecisions();
+    this.account();
+    this.#counter.clear();
     // A new incarnation of the node starts without restrictions.
     if (observer.peers.some(({ isRestricted }) => isRestricted)) this.#restrict();
     this.#windows += 1;
@@ -101,7 +133,15 @@ export class Runner {
   save(): void {
     const { peers } = this.observer;
     this.#saveAt = this.#windows + LIMITS.saveWindows;
-    if (peers.length > 0) saveRecords(this.#path, Object.fromEntries(peers.map(({ sample, record }) => [sample.aid, record])), this.#platform.log);
+    if (peers.length === 0) return;
+    const saving = this.#platform.health.loop("saving Sentinel's records");
+    try {
+      this.#file.writeJson(Object.fromEntries(peers.map(({ sample, record }) => [sample.aid, record])));
+      saving.succeeded();
+    } catch (error) {
+      saving.failed(error);
+      this.#saveAt = this.#windows + LIMITS.minute;
+    }
   }
 
   #send(report: Omit<Report, 'at'>): void {
@@ -112,6 +152,12 @@ export class Runner {
       // Open reports are repeated, and withdrawn ones expire, so a lost one does no harm.
       if (sample.linkAgeMs !== null && sample.aid !== report.target) rpc.call(sample.aid, 'sentinel.report', signed).catch(() => undefined);
     }
+  }
+
+  #share(summary: Summary): void {
+    // A summary is repeated while it is not empty, and expires, so a lost one does no harm.
+    for (const { sample } of this.observer.peers)
+      if (sample.linkAgeMs !== null) this.#platform.rpc.call(sample.aid, 'sentinel.summary', summary).catch(() => undefined);
   }
 
   #restrict(): void {

@@ -7,10 +7,11 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
 import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
+import { MINUTE } from '#core/time/time.ts';
 import { versionRefusal } from '#mesh/ledger/entry-versions.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
 import type { PeerView } from './contract.ts';
-import { describeFinding } from './wording.ts';
+import { ACTIVITIES, describeFinding, PER_NODE } from './wording.ts';
 
 export async function status(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const view = await clientFor(invocation).call('sentinel.status', {}, { signal });
@@ -20,6 +21,7 @@ export async function status(invocation: Invocation, { output, signal }: VerbCon
   const columns = ['NODE', 'STAGE', 'SEEN', 'REPORTED BY'].map((heading) => ({ heading }));
   const rows = view.peers.map((peer) => [peer.name, peer.stage, seen(peer), peer.reports.map(({ observer }) => observer).join(', ')].map(printable));
   for (const line of rows.length === 0 ? ['This node has no peers yet.'] : renderTable(columns, rows)) output.line(line);
+  for (const notice of view.peers.flatMap(({ notices }) => notices)) output.line(printable(notice));
   for (const { name, next, undo } of view.peers) if (undo !== null) output.line(printable(`${name}: ${next}. Undo: ${undo}`));
   return undefined;
 }
@@ -32,11 +34,14 @@ export async function explain(invocation: Invocation, { output, signal }: VerbCo
     Node: [peer.name],
     Stage: [peer.stage],
     Seen: [seen(peer)],
+    Notices: peer.notices,
+    Did: [...peer.activity.map(describeActivity), ...(peer.unanswered ?? []).map((name) => `unknown on ${name}, which did not answer`)],
     Reports: peer.reports.map(({ observer, stage, finding }) => `${observer}: ${stage}${finding === null ? '' : `, ${describeFinding(finding)}`}`),
     Quorum: [observers.length < needed ? 'the mesh is too small to disconnect it' : `${needed} of ${observers.join(', ')}`],
     Weight: [`${peer.weight.toFixed(2)} for its reports about others`],
     Next: [peer.next],
     Undo: peer.undo === null ? [] : [peer.undo],
+    Revert: revertCommand(peer),
     Evict: peer.stage === 'disconnect' ? [`robonet node bar ${peer.name} --reason TEXT`] : [],
     History: peer.history.map(({ at, text }) => `${formatRelative(at, Date.now())}: ${text}`),
   };
@@ -72,6 +77,16 @@ export async function setMode(invocation: Invocation, context: VerbContext): Pro
   output.document('sentinel-mode', { mode });
   output.line(mode === 'enforce' ? 'Sentinel now enforces restrictions.' : 'Sentinel now only observes. All its restrictions are lifted.');
   return undefined;
+}
+
+function describeActivity({ kind, count, operator, from, on }: PeerView['activity'][number]): string {
+  return `${formatRelative(from, Date.now())}: ${ACTIVITIES[kind].unit}: ${count}${operator === null ? '' : `, for operator ${operator}`} (seen by ${on.join(', ')})`;
+}
+
+/** The span reaches back to the latest changes, which may not be the first. */
+function revertCommand({ name, activity }: PeerView): readonly string[] {
+  const latest = activity.findLast(({ kind, operator }) => operator === null && !PER_NODE.has(kind));
+  return latest === undefined ? [] : [`robonet sentinel undo ${name} --since ${Math.max(0, Math.ceil((Date.now() - latest.from) / MINUTE)) + 1}m --dry-run`];
 }
 
 function seen({ finding, messages }: PeerView): string {

@@ -111,5 +111,5 @@ test('a damaged file does not stop the agent', async () => {
   writeFileSync(join(attic.directory, 'state/features/sentinel/peers.json'), '{"a":');
   await attic.start();
   expect(await explain(attic)).toMatchObject({ stage: 'normal', history: [] });
-  expect(attic.logged.join('\n')).toContain('learns its baselines anew');
+  expect(attic.logged.join('\n')).toContain('peers.json is damaged');
 });

@@ -1,32 +1,30 @@
-import type { Platform, Problem, Sample, Service } from '#agent/platform/feature.ts';
+import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { messageOf } from '#core/node/command-line/report.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
+import { gatherActivity } from './gather-activity.ts';
 import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
 import { STAGES } from './model.ts';
 import type { PeerState } from './peer-state.ts';
+import { problemsOf } from './problems.ts';
 import { MODE_KEY, RELEASE_PREFIX, Runner } from './runner.ts';
+import { refuseMassRevert, revertEverywhere } from './undo.ts';
 import { peerView, statusView } from './views.ts';
-import { describeNext, describeState } from './wording.ts';
 
 export function start(platform: Platform): Service<'sentinel'> {
-  const { members, store, log } = platform;
+  const { members, store, clock, health, activity } = platform;
   const runner = new Runner(platform);
   const { observer } = runner;
-  const sample = (): void => {
-    try {
-      runner.sample();
-    } catch (error) {
-      log('error', `Sentinel skipped a window: ${messageOf(error)}`);
-    }
-  };
+  const watching = health.loop("watching the peers' behaviour");
+  const sample = (): void => void watching.run(() => runner.sample());
   sample();
   const timer = setInterval(sample, LIMITS.windowMs).unref();
   // Deferred, because a restriction must not be applied inside the node's own step.
   const unsubscribe = store.onChange('approved/', () => queueMicrotask(() => runner.applyDecisions()));
+  const stopCounting = activity.subscribe((from, kind, details) => runner.count(from, kind, details));
 
   const includeNewMembers = (): void => {
     if (members.list().some(({ aid, self }) => !self && observer.peer(aid) === undefined)) sample();
+    runner.account();
   };
   const peerOf = (reference: string): PeerState => {
     includeNewMembers();
@@ -46,7 +44,19 @@ export function start(platform: Platform): Service<'sentinel'> {
         includeNewMembers();
         return statusView(observer);
       },
-      'sentinel.explain': ({ node }) => peerView(observer, peerOf(node)),
+      'sentinel.explain': async ({ node }, { signal }) => {
+        const view = peerView(observer, peerOf(node));
+        return { ...view, ...(await gatherActivity(platform, view, signal)) };
+      },
+      'sentinel.undo': async ({ node, sinceMs, until = clock.now().wall, dryRun }, { principal, signal }) => {
+        includeNewMembers();
+        const { aid, name } = members.find(node);
+        const revert = (isDryRun: boolean): ReturnType<typeof revertEverywhere> =>
+          revertEverywhere(platform.as(principal), { node: aid, since: until - sinceMs, dryRun: isDryRun }, signal);
+        const isJustified = principal.kind === 'operator' || observer.peer(aid)?.record.activity.hasHarmed === true;
+        if (!dryRun && !isJustified) refuseMassRevert(name, (await revert(true)).reports);
+        return { aid, name, until, ...(await revert(dryRun)) };
+      },
       'sentinel.release': ({ node }) => {
         const { aid, name } = members.find(node);
         return propose(RELEASE_PREFIX + aid, name, `release ${name} from Sentinel's restrictions`);
@@ -62,21 +72,24 @@ export function start(platform: Platform): Service<'sentinel'> {
         runner.receive(from, signed);
         return null;
       },
+      'sentinel.summary': (summary, { from }) => {
+        if (observer.peer(from) === undefined) includeNewMembers();
+        observer.receiveSummary(from, summary);
+        return null;
+      },
+      'sentinel.activity': ({ node }) => {
+        includeNewMembers();
+        return observer.peer(node)?.record.activity.hours ?? [];
+      },
     },
-    // Status lists restricted members by itself, as suspended.
-    problems: () =>
-      observer.peers
-        .filter(({ stage }) => stage === 'alert')
-        .map((peer): Problem => ({
-          code: peer.withheld === null ? 'SENTINEL_ALERT' : 'SENTINEL_WITHHELD',
-          severity: 'warning',
-          text: `${describeState(peer)}; ${describeNext(peer, observer.doubt)}`,
-          next: `Run \`robonet sentinel explain ${peer.sample.name}\`.`,
-        })),
+    problems: () => problemsOf(observer),
     metrics: () => observer.peers.map(stageMetric),
     stop: () => {
       clearInterval(timer);
       unsubscribe();
+      stopCounting();
+      runner.account();
+      for (const { profile } of observer.peers) profile.learn();
       runner.save();
     },
   };

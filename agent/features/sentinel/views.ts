@@ -6,7 +6,8 @@ import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
 import type { Observer } from './observer.ts';
 import type { PeerState } from './peer-state.ts';
 import { electorateOf } from './safeguards.ts';
-import { describeDoubt, describeNext, findingOf, undoCommand } from './wording.ts';
+import { sharedNotices } from './summaries.ts';
+import { describeDoubt, describeNext, describeNotice, findingOf, undoCommand } from './wording.ts';
 
 export function statusView(observer: Observer): SentinelStatus {
   const { mode, doubt, peers } = observer;
@@ -42,5 +43,9 @@ export function peerView(observer: Observer, peer: PeerState): PeerView {
     next: describeNext(peer, doubt),
     undo: stage === 'normal' ? null : undoCommand(peer),
     history,
+    notices: sharedNotices(observer.peers, mesh?.self.name ?? '')
+      .filter(({ target }) => target === peer)
+      .map((notice) => describeNotice(sample.name, notice, notice.observers)),
+    activity: record.activity.hours.map((entry) => ({ ...entry, on: [mesh?.self.name ?? ''] })),
   };
 }

@@ -1,8 +1,9 @@
 /** Sentinel's decisions in words, for events, problems and commands. */
+import type { ActivityKind } from '#agent/platform/activity.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { windowsToEscalation, windowsToRelease } from './ladder.ts';
 import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
-import type { Finding, Stage } from './model.ts';
+import type { Finding, Notice, Stage } from './model.ts';
 import type { PeerState, Safeguard } from './peer-state.ts';
 import type { Doubt } from './safeguards.ts';
 
@@ -13,7 +14,25 @@ const MEASURES: Readonly<Record<Finding['measure'], string>> = {
   violations: 'protocol violations in 10 minutes',
   refused: 'refused calls in 5 s',
   ports: 'connections to closed ports in 5 s',
+  harm: "deletions and overwrites of other nodes' objects in 10 minutes",
+  sweep: 'refused requests in 10 minutes, with more on other nodes',
 };
+
+/** What the peer did, and the unit in which it is counted. */
+export const ACTIVITIES: Readonly<Record<ActivityKind, { readonly did: string; readonly unit: string }>> = {
+  tasks: { did: 'started tasks', unit: 'tasks started' },
+  files: { did: 'read files', unit: 'file reads' },
+  deletions: { did: 'deleted objects', unit: 'objects deleted' },
+  overwrites: { did: 'overwrote objects', unit: 'objects overwritten' },
+  services: { did: 'changed services', unit: 'service changes' },
+  workflows: { did: 'changed workflows', unit: 'workflow changes' },
+  'alert-rules': { did: 'changed alert rules', unit: 'alert rule changes' },
+  secrets: { did: 'requested secrets', unit: 'secrets requested' },
+  refusals: { did: 'had requests refused', unit: 'requests refused' },
+};
+
+/** The others change replicated data, so it does not matter which nodes saw them. */
+export const PER_NODE: ReadonlySet<ActivityKind> = new Set(['tasks', 'files', 'secrets', 'refusals']);
 
 const STATES: Readonly<Record<Stage, string>> = {
   normal: 'is back to normal',
@@ -39,6 +58,11 @@ export function describeFinding({ measure, seen, usualMax }: Finding): string {
   return `${seen} ${MEASURES[measure]} (usual: 0 to ${usualMax})`;
 }
 
+export function describeNotice(name: string, { kind, cause }: Notice, observers: readonly string[]): string {
+  const where = PER_NODE.has(kind) ? ` on ${observers.length === 1 ? observers.join() : `${observers.length} nodes`}` : '';
+  return `${name} ${ACTIVITIES[kind].did}${where}; ${cause === 'first' ? 'it never has before' : `over ${LIMITS.volumeFactor} times as many as in any hour before`}`;
+}
+
 export function describeDoubt(doubt: Doubt): string {
   return `network or me, not them: ${DOUBTS[doubt]}, so this node escalates no alert`;
 }
@@ -60,6 +84,7 @@ export function describeNext({ stage, withheld, record: { ladder } }: PeerState,
   const release = formatDuration(windowsToRelease(ladder) * LIMITS.windowMs);
   if (stage === 'disconnect') return `reconnect in ${release}`;
   const ifItStops = `back to normal in ${release} if it stops`;
+  if (stage === 'alert' && ladder.finding?.measure === 'harm') return `quarantine above ${LIMITS.harmMax}; ${ifItStops}`;
   if (doubt !== null) return `${describeDoubt(doubt)}; ${ifItStops}`;
   if (ladder.stage === 'disconnect') return `disconnect once a quorum agrees; ${ifItStops}`;
   const windows = windowsToEscalation(ladder);

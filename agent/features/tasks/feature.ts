@@ -12,6 +12,7 @@ export const tasks: Feature = {
   vocabulary: () => import('./vocabulary.ts'),
   service: () => import('./service.ts'),
   background: true,
+  wireActivities: { 'task.start': 'tasks' },
   wire: {
     'task.busy?': 'read',
     'task.start': 'work',

@@ -7,6 +7,7 @@ import { RmpWriter } from '#core/msgpack/writer.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
 import type { Peer } from '#mesh/node/state/peer.ts';
+import { countRefusal } from '#mesh/node/state/traffic.ts';
 import { Signal } from '#mesh/node/state/signal.ts';
 import type { CallRefusal } from '#mesh/node/state/step.ts';
 import type { Session } from '#mesh/session/session.ts';
@@ -112,7 +113,7 @@ export class Rpc {
     const text = isOwn ? (method.startsWith(ROLLOUT_METHOD_PREFIX) ? `${method} needs the approval of the mesh` : null) : this.#refusal(session, peer, method);
     if (text !== null) {
       if (isOwn) peer.traffic.malformed += 1;
-      else if (peer.restriction === null) peer.traffic.refused += 1;
+      else if (peer.restriction === null) countRefusal(peer.traffic, method);
       session.send({ kind: 'err', id, code: 'NOT_PERMITTED', text });
       return;
     }

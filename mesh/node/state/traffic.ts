@@ -9,6 +9,8 @@ export interface Traffic {
   messages: number;
   /** Calls refused for lack of a right or of the method. */
   refused: number;
+  /** Of those, the calls refused for lack of a right, by method. */
+  readonly refusedMethods: Map<string, number>;
   /** Requests that no version of the agent sends. */
   malformed: number;
   /** Authenticated violations of the link protocol. */
@@ -29,13 +31,20 @@ const { STATEMENT, DECISION, OUTCOME, REQUEST, INVITATION, ENDORSEMENT } = GOSSI
 const WORK_TOPICS: ReadonlySet<number> = new Set([STATEMENT, DECISION, OUTCOME, REQUEST, INVITATION, ENDORSEMENT]);
 
 export function noTraffic(): Traffic {
-  return { messages: 0, refused: 0, malformed: 0, violations: 0, bareConnections: 0, unknownMethods: [] };
+  return { messages: 0, refused: 0, refusedMethods: new Map(), malformed: 0, violations: 0, bareConnections: 0, unknownMethods: [] };
 }
 
 /** Whether messages like this one grow in number with the work that users order. */
 export function isWorkMessage(message: LinkMessage): boolean {
   if (message.kind === 'ping') return message.id >= ORDERED_PING_ID_MIN;
   return message.kind === 'gossip' ? WORK_TOPICS.has(message.topic) : WORK_KINDS.has(message.kind);
+}
+
+export function countRefusal(traffic: Traffic, method: string): void {
+  traffic.refused += 1;
+  const { refusedMethods } = traffic;
+  const count = refusedMethods.get(method) ?? 0;
+  if (count > 0 || (refusedMethods.size < UNKNOWN_METHODS_MAX && method.length <= METHOD_LENGTH_MAX)) refusedMethods.set(method, count + 1);
 }
 
 export function countUnknownMethod(traffic: Traffic, method: string): void {

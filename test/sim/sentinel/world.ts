@@ -1,14 +1,21 @@
 /** A mesh of real observers fed with modelled traffic, a window at a time. Node 0 is the owner's laptop; the next three vote. */
+import type { Tally } from '#agent/features/sentinel/activity-profile.ts';
 import { SENTINEL_LIMITS as LIMITS } from '#agent/features/sentinel/limits.ts';
-import type { Report, Stage } from '#agent/features/sentinel/model.ts';
+import type { Notice, Report, Stage, Summary } from '#agent/features/sentinel/model.ts';
 import { Observer } from '#agent/features/sentinel/observer.ts';
+import type { ActivityKind } from '#agent/platform/activity.ts';
 import { createRng, type Rng } from '#core/random/random.ts';
 import type { MeshSample, PeerSample } from '#mesh/node/links/peer-monitor.ts';
 import { noTraffic } from '#mesh/node/state/traffic.ts';
 
-export type Link = { -readonly [Key in keyof PeerSample]: PeerSample[Key] };
+export type Link = { -readonly [Key in keyof PeerSample]: PeerSample[Key] } & { readonly asked: Tally[] };
 /** Changes what observer `to` sees of node `from` in one window. */
 export type Effect = (link: Link, from: number, to: number) => void;
+
+/** The node asks the observer for something. */
+export function ask(link: Link, kind: ActivityKind, count: number, details: Partial<Tally> = {}): void {
+  link.asked.push({ kind, count, operator: null, harmful: 0, ...details });
+}
 
 export const HOUR = 60 * LIMITS.minute;
 const UNSIGNED = { body: new Uint8Array(0), sig: new Uint8Array(0) };
@@ -20,7 +27,9 @@ export class World {
   readonly isOff: boolean[];
   readonly rng: Rng;
   index = 0;
-  onChange: (target: number, stage: Stage) => void = () => undefined;
+  onChange: (target: number, stage: Stage, measure: string) => void = () => undefined;
+  onNotice: (target: number, notice: Notice) => void = () => undefined;
+  readonly #summaries: (readonly [number, Summary])[] = [];
   readonly #views: readonly (MeshSample & { peers: Link[] })[];
   readonly #reports: (readonly [number, Report])[] = [];
 
@@ -45,6 +54,7 @@ export class World {
           rttMs: 1,
           incarnation: 1,
           traffic: noTraffic(),
+          asked: [],
         })),
     }));
     this.observers = members.map(
@@ -52,7 +62,10 @@ export class World {
         new Observer({
           report: (report) => this.send(at, { ...report, at: this.index }),
           // A withheld quarantine counts as one, so that safeguards hide no error of the detector.
-          changed: ({ sample, stage, withheld }) => this.onChange(Number(sample.aid), withheld === null ? stage : 'quarantine'),
+          changed: ({ sample, stage, withheld, record }) =>
+            this.onChange(Number(sample.aid), withheld === null ? stage : 'quarantine', record.ladder.finding?.measure ?? 'reports'),
+          summary: (summary) => this.#summaries.push([at, summary]),
+          noticed: ({ sample }, notice) => this.onNotice(Number(sample.aid), notice),
           refuted: () => undefined,
         }),
     );
@@ -73,6 +86,8 @@ export class World {
       this.observers.forEach((observer, to) => this.isOff[to] || this.#observe(observer, to, mean, effects));
       for (const [from, report] of this.#reports.splice(0))
         this.observers.forEach((observer, to) => this.isOff[to] || observer.receive(String(from), report, UNSIGNED));
+      for (const [from, summary] of this.#summaries.splice(0))
+        this.observers.forEach((observer, to) => this.isOff[to] || observer.receiveSummary(String(from), summary));
     }
   }
 
@@ -89,6 +104,10 @@ export class World {
       traffic.refused = traffic.malformed = traffic.violations = 0;
       if (traffic.unknownMethods.length > 0) traffic.unknownMethods.length = 0;
       if (isLinked) for (const effect of effects) effect(link, from, to);
+      if (link.asked.length === 0) return;
+      const [peer, asked] = [observer.peers[at], link.asked.splice(0)];
+      // The mesh refuses a restricted peer's requests before they are counted.
+      if (peer?.isRestricted === false) observer.account(peer, asked, this.index * LIMITS.windowMs);
     });
     observer.observe(view);
   }

@@ -1,0 +1,30 @@
+/** Adds up recorded activities until the observer takes them. This is all that runs for each call. */
+import type { ActivityDetails, ActivityKind } from '#agent/platform/activity.ts';
+import type { Tally } from './activity-profile.ts';
+
+export class ActivityCounter {
+  readonly #byPeer = new Map<string, Tally[]>();
+
+  add(from: string, kind: ActivityKind, { count = 1, operator, harmsOthers = false }: ActivityDetails): void {
+    if (count <= 0) return;
+    const tallies = this.#byPeer.get(from) ?? [];
+    let tally = tallies.find((each) => each.kind === kind && each.operator === (operator ?? null));
+    if (tally === undefined) {
+      tally = { kind, operator: operator ?? null, count: 0, harmful: 0 };
+      this.#byPeer.set(from, [...tallies, tally]);
+    }
+    tally.count += count;
+    if (harmsOthers) tally.harmful += count;
+  }
+
+  /** Removes and returns the peer's tallies. */
+  take(from: string): readonly Tally[] {
+    const tallies = this.#byPeer.get(from) ?? [];
+    this.#byPeer.delete(from);
+    return tallies;
+  }
+
+  clear(): void {
+    this.#byPeer.clear();
+  }
+}

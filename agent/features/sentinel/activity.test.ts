@@ -1,0 +1,29 @@
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { eventually, startAgents } from '#test/kit/agents.ts';
+
+vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
+
+let mesh, laptop, attic, shed;
+async function robonet(at, line) {
+  const { code, out, err } = await at.robonet(line.split(' '));
+  expect(code, err).toBe(0);
+  return out;
+}
+const problems = (at) =>
+  at
+    .platform('sentinel')
+    .problems()
+    .filter(({ code }) => code.startsWith('SENTINEL'))
+    .map(({ text }) => text);
+
+beforeAll(async () => {
+  mesh = await startAgents(['laptop', 'attic', 'shed']);
+  [laptop, attic, shed] = mesh.agents;
+});
+afterAll(() => mesh.stop());
+
+test('a first task without a key raises a notice, and explain lists it', async () => {
+  for (const node of ['laptop', 'attic']) await shed.client.call('tasks.run', { command: ['true'], on: node });
+  expect(await robonet(laptop, 'sentinel explain shed')).toMatch(/tasks started: 1 \(seen by attic, laptop\)/);
+  await eventually(() => expect(problems(laptop)).toEqual(['shed started tasks on 2 nodes; it never has before']));
+});

@@ -1,0 +1,47 @@
+/** What Sentinel adds to this node's health. Status lists restricted peers by itself, as suspended. */
+import type { Problem } from '#agent/platform/health.ts';
+import type { Observer } from './observer.ts';
+import { sharedNotices } from './summaries.ts';
+import { describeFinding, describeNext, describeNotice, describeState } from './wording.ts';
+
+export function problemsOf(observer: Observer): readonly Problem[] {
+  const { mesh, peers, doubt } = observer;
+  if (mesh === null) return [];
+  const alerts = peers
+    .filter(({ stage }) => stage === 'alert')
+    .map((peer): Problem => ({
+      code: peer.withheld === null ? 'SENTINEL_ALERT' : 'SENTINEL_WITHHELD',
+      severity: 'warning',
+      scope: 'mesh',
+      subject: peer.sample.name,
+      text: `${describeState(peer)}; ${describeNext(peer, doubt)}`,
+      next: `Run \`robonet sentinel explain ${peer.sample.name}\`.`,
+    }));
+  const notices = sharedNotices(peers, mesh.self.name).map(({ target: { sample }, observers, ...notice }): Problem => ({
+    code: 'SENTINEL_NOTICE',
+    severity: 'notice',
+    scope: 'mesh',
+    subject: `${sample.name} ${notice.kind}`,
+    text: describeNotice(sample.name, notice, observers),
+    next: `If that was not you, run \`robonet sentinel explain ${sample.name}\`. This notice ends within a day.`,
+  }));
+  return [...alerts, ...notices, ...ownRestriction(observer, mesh.self)];
+}
+
+function ownRestriction({ peers }: Observer, self: { readonly aid: string; readonly name: string }): readonly Problem[] {
+  const verdicts = peers.flatMap(({ summary, sample }) =>
+    (summary?.restricted ?? []).filter(({ target }) => target === self.aid).map((verdict) => ({ ...verdict, by: sample.name })),
+  );
+  if (verdicts.length === 0) return [];
+  const state = verdicts.some(({ stage }) => stage === 'disconnect') ? 'disconnected' : 'quarantined';
+  const finding = verdicts.find((verdict) => verdict.finding !== null)?.finding;
+  const by = verdicts.map((verdict) => verdict.by).sort();
+  return [
+    {
+      code: 'SENTINEL_RESTRICTED',
+      severity: 'critical',
+      text: `Sentinel on ${by.join(', ')} has ${state} ${self.name}${finding == null ? '' : `: ${describeFinding(finding)}`}`,
+      next: `On another node, read \`robonet sentinel explain ${self.name}\`, then run \`robonet sentinel release ${self.name}\`.`,
+    },
+  ];
+}

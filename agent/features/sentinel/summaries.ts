@@ -1,0 +1,51 @@
+/** The latest summary from each other observer. Pure. */
+import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
+import type { Notice, Summary } from './model.ts';
+import type { PeerState } from './peer-state.ts';
+
+export interface SharedNotice extends Notice {
+  readonly target: PeerState;
+  /** Names of the nodes that saw it, sorted. */
+  readonly observers: readonly string[];
+}
+
+export function isEmpty({ notices, refused, restricted }: Summary): boolean {
+  return notices.length + refused.length + restricted.length === 0;
+}
+
+export function summaryOf(peers: readonly PeerState[]): Summary {
+  return {
+    notices: peers.flatMap(({ sample, record }) => record.activity.notices.map(({ kind, cause }) => ({ target: sample.aid, kind, cause }))),
+    refused: peers.filter(({ profile }) => profile.refusals > LIMITS.refusalsMax).map(({ sample }) => sample.aid),
+    restricted: peers
+      .filter(({ isRestricted }) => isRestricted)
+      .map(({ sample, stage, record }) => ({ target: sample.aid, stage, finding: record.ladder.finding })),
+  };
+}
+
+/** Ages the summary that this peer sent. A disconnected node hears nothing more, so a summary lasts longer without a link. */
+export function ageSummary(peer: PeerState): void {
+  peer.summaryWindows += 1;
+  if (peer.summaryWindows > (peer.sample.linkAgeMs === null ? LIMITS.unlinkedSummaryWindows : 3 * LIMITS.summaryWindows)) peer.summary = null;
+}
+
+/** Whether another credible node also refuses this peer again and again. */
+export function isRefusedElsewhere(target: PeerState, peers: readonly PeerState[]): boolean {
+  return peers.some((peer) => peer !== target && !peer.isRestricted && peer.sample.linkAgeMs !== null && peer.summary?.refused.includes(target.sample.aid));
+}
+
+/** The open notices of all observers, one for each peer, kind and cause. Those about this node itself are left to the others. */
+export function sharedNotices(peers: readonly PeerState[], ownName: string): readonly SharedNotice[] {
+  const seen = [
+    ...summaryOf(peers).notices.map((notice) => ({ ...notice, observer: ownName })),
+    ...peers.flatMap(({ summary, sample, isRestricted }) =>
+      (isRestricted ? [] : (summary?.notices ?? [])).map((notice) => ({ ...notice, observer: sample.name })),
+    ),
+  ];
+  return [...Map.groupBy(seen, ({ target, kind, cause }) => `${target} ${kind} ${cause}`).values()].flatMap((group) => {
+    const [first] = group;
+    const target = peers.find(({ sample }) => sample.aid === first?.target);
+    if (first === undefined || target === undefined) return [];
+    return { target, kind: first.kind, cause: first.cause, observers: [...new Set(group.map(({ observer }) => observer))].sort() };
+  });
+}

@@ -1,0 +1,94 @@
+import { expect, test } from 'vitest';
+import { Observer } from '#agent/features/sentinel/observer.ts';
+import { problemsOf } from '#agent/features/sentinel/problems.ts';
+import { statusView } from '#agent/features/sentinel/views.ts';
+import { ask, HOUR, World } from './world.ts';
+
+const does =
+  (node, kind, count, details = {}, targets = null) =>
+  (link, from, to) =>
+    from === node && (targets?.includes(to) ?? true) && ask(link, kind, count, details);
+const stages = (world, target) => world.observers.map((observer) => observer.peer(String(target))?.stage ?? '-').join(' ');
+const problems = (world, at) => problemsOf(world.observers[at]).map(({ text }) => text);
+function started(size = 5) {
+  const world = new World(size);
+  world.run(1);
+  return world;
+}
+
+test('a first activity raises one notice for the whole mesh, which ends after a day and does not return', () => {
+  const world = started();
+  world.run(1, [does(4, 'tasks', 1)]);
+  expect(problems(world, 1)).toEqual(['n4 started tasks on 4 nodes; it never has before']);
+  world.run(24 * HOUR + 12);
+  world.run(1, [does(4, 'tasks', 900)]);
+  expect(problems(world, 1)).toEqual([]);
+  world.run(1, [does(4, 'tasks', 900, {}, [2])]);
+  expect(problems(world, 1)).toEqual(['n4 started tasks on n2; over 10 times as many as in any hour before']);
+});
+
+test("an operator's and the console's requests are listed, but raise nothing", () => {
+  const world = started();
+  world.run(3, [does(4, 'deletions', 5_000, { harmful: 5_000, operator: 'kim' }), does(0, 'deletions', 5_000, { harmful: 5_000 })]);
+  expect([problems(world, 1), stages(world, 4)]).toEqual([[], 'normal normal normal normal -']);
+  expect(statusView(world.observers[1]).peers.at(-1).activity).toMatchObject([{ kind: 'deletions', operator: 'kim', count: 15_000 }]);
+});
+
+test('heavy work and the deletion of its own objects never lead beyond a notice', () => {
+  const world = started();
+  world.run(
+    HOUR,
+    ['tasks', 'files', 'deletions', 'overwrites', 'services'].map((kind) => does(4, kind, 5_000)),
+  );
+  expect(stages(world, 4)).toBe('normal normal normal normal -');
+});
+
+test("overwriting others' objects raises an alert and then a quarantine, also on a slow network, and the node is told", () => {
+  const world = started();
+  const effects = [does(4, 'overwrites', 250, { harmful: 250 }), (link) => (link.rttMs = 2_000)];
+  world.run(1, effects);
+  expect(stages(world, 4)).toBe('alert alert alert alert -');
+  world.run(1, effects);
+  expect(stages(world, 4)).toBe('quarantine quarantine quarantine quarantine -');
+  world.run(HOUR / 4);
+  expect(problems(world, 4)).toEqual([expect.stringContaining('Sentinel on n0, n1, n2, n3 has quarantined n4: 500 deletions and overwrites')]);
+  world.run(HOUR / 4 + 24);
+  expect([stages(world, 4), problems(world, 4)]).toEqual(['normal normal normal normal -', []]);
+});
+
+test('a voter that does harm is quarantined although another voter sleeps', () => {
+  const world = started(3);
+  world.isOff[0] = true;
+  world.run(1, [does(2, 'deletions', 500, { harmful: 500 })]);
+  world.run(HOUR / 6, [(link, from) => from === 2 && (link.traffic.malformed = 50)]);
+  expect(stages(world, 2)).toBe('normal quarantine -');
+});
+
+test('repeated refusals climb the ladder only if they occur on several nodes', () => {
+  const world = started();
+  world.run(HOUR, [does(4, 'refusals', 3, {}, [1])]);
+  expect(stages(world, 4)).toBe('normal normal normal normal -');
+  world.run(8, [does(4, 'refusals', 3, {}, [1, 2])]);
+  expect(stages(world, 4)).toBe('quarantine quarantine quarantine quarantine -');
+});
+
+test.each([
+  ['lost its records', () => 'lost'],
+  ['was upgraded', ({ activity: _, ...record }) => ({ 1: record })],
+])('a node that %s takes no activity for new', (_, savedFrom) => {
+  const { mesh, peers } = started(2).observers[0];
+  const notices = [];
+  const observer = new Observer({ summary: () => undefined, noticed: (_, notice) => notices.push(notice) }, savedFrom(peers[0].record));
+  observer.observe(mesh);
+  observer.account(observer.peer('1'), [{ kind: 'tasks', operator: null, count: 1, harmful: 0 }], 0);
+  expect([notices, observer.peer('1').record.activity.hours.length]).toEqual([[], 1]);
+});
+
+test('routine work does not displace a rare deletion from the list', () => {
+  const world = started(2);
+  world.run(1, [does(1, 'deletions', 1)]);
+  const [observer] = world.observers;
+  for (let hour = 0; hour < 100; hour += 1) observer.account(observer.peer('1'), [{ kind: 'tasks', operator: null, count: 1, harmful: 0 }], hour * 3_600_000);
+  const { hours } = observer.peer('1').record.activity;
+  expect([hours.length, hours[0].kind]).toEqual([48, 'deletions']);
+});
