@@ -2,10 +2,13 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import * as z from 'zod';
 import { sentinel } from '#agent/features/sentinel/feature.ts';
 import { start } from '#agent/features/sentinel/service.ts';
 import { hardware } from '#agent/features/hardware/feature.ts';
 import { settingsSchema } from '#agent/platform/config/settings.ts';
+import type { Contract } from '#agent/platform/contract.ts';
+import type { Feature } from '#agent/platform/feature.ts';
 import { type Agent, startAgent } from '#agent/runtime/runtime.ts';
 import { createMeshNode } from '#mesh/driver/create-mesh-node.ts';
 import { median } from '../statistics.ts';
@@ -14,23 +17,35 @@ const PHASE_MS = 250;
 const IN_FLIGHT = 64;
 const BODY = new Uint8Array(256);
 
-/** Calls per CPU second. Every phase with Sentinel includes a start and a window, so it overstates the cost. */
+const echo = { summary: 'Returns its input.', access: 'read', input: z.instanceof(Uint8Array), output: z.instanceof(Uint8Array) } as const;
+const contract: Contract = { rpc: { 'bench.plain': echo, 'bench.counted': { ...echo, activity: 'files' } } };
+const handler = (body: Uint8Array): Uint8Array => body;
+const bench: Feature = {
+  name: 'bench',
+  requires: [],
+  contract: () => Promise.resolve({ contract }),
+  service: () => Promise.resolve({ start: () => ({ rpc: { 'bench.plain': handler, 'bench.counted': handler } }) }),
+};
+
+/** Calls per CPU second. In a phase with Sentinel every call is recorded as an activity. That phase includes a start and a window, so it overstates the cost. */
 export async function measureThroughput(pairs: number): Promise<{ readonly on: number; readonly off: number; readonly loss: number }> {
   const folder = mkdtempSync(join(tmpdir(), 'robonet-bench-'));
   const agents = [await agentIn(folder, 'server'), await agentIn(folder, 'client')] as const;
   const [{ node: server }, { node: client }] = agents;
   try {
     await server.found({ name: 'bench', admission: 'token', trustProfile: 'home' });
-    server.handle('bench.echo', (body) => body, 'read');
     const { token } = await server.invite({ role: 'member', uses: 1, expiresInMs: 600_000, label: null });
     await client.join({ mode: 'token', token, peers: [`127.0.0.1:${server.port}`] });
     const { aid } = server.status().self;
+    const { rpc } = agents[1].host.platformFor(bench);
+    // The benchmark's methods are in no feature's types.
+    const call = rpc.call.bind(rpc) as (node: string, method: string, body: Uint8Array) => Promise<unknown>;
     const phase = async (isOn: boolean): Promise<number> => {
       const [before, until] = [process.cpuUsage(), performance.now() + PHASE_MS];
       const services = isOn ? agents.map(({ host }) => start(host.platformFor(sentinel))) : [];
       let calls = 0;
       const caller = async (): Promise<void> => {
-        for (; performance.now() < until; calls += 1) await client.request(aid, 'bench.echo', BODY, 30_000);
+        for (; performance.now() < until; calls += 1) await call(aid, isOn ? 'bench.counted' : 'bench.plain', BODY);
       };
       await Promise.all(Array.from({ length: IN_FLIGHT }, caller));
       const { user, system } = process.cpuUsage(before);
@@ -51,7 +66,7 @@ export async function measureThroughput(pairs: number): Promise<{ readonly on: n
 
 function agentIn(folder: string, name: string): Promise<Agent> {
   return startAgent({
-    features: [hardware],
+    features: [hardware, bench],
     settings: { ...settingsSchema.parse({}), discovery: false, name, source: null },
     stateDirectory: join(folder, name, 'state'),
     runDirectory: join(folder, name),

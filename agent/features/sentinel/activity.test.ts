@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { eventually, startAgents } from '#test/kit/agents.ts';
+import { runRobonet } from '#test/kit/command-line.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
@@ -9,6 +10,7 @@ async function robonet(at, line) {
   expect(code, err).toBe(0);
   return out;
 }
+const withoutKey = (at, line) => runRobonet(at.client.path, line.split(' '), undefined, { HOME: at.directory });
 const problems = (at) =>
   at
     .platform('sentinel')
@@ -23,7 +25,7 @@ beforeAll(async () => {
 afterAll(() => mesh.stop());
 
 test('a first task without a key raises a notice, and explain lists it', async () => {
-  for (const node of ['laptop', 'attic']) await shed.client.call('tasks.run', { command: ['true'], on: node });
+  for (const node of ['laptop', 'attic']) expect(await withoutKey(shed, `run --no-input --on ${node} -- true`)).toMatchObject({ code: 0 });
   expect(await robonet(laptop, 'sentinel explain shed')).toMatch(/tasks started: 1 \(seen by attic, laptop\)/);
   await eventually(() => expect(problems(laptop)).toEqual(['shed started tasks on 2 nodes; it never has before']));
 });

@@ -12,6 +12,8 @@ export interface Window {
   readonly length: number;
   /** Members came or went lately, or the link to this peer was slow. Either multiplies honest gossip. */
   readonly isUnsettled: boolean;
+  /** A member is down, so each of the others is probed more often. */
+  readonly isMemberDown: boolean;
   /** Connections that this machine reset, from anybody. */
   readonly closedPorts: number;
 }
@@ -66,10 +68,11 @@ export class Detector {
     );
   }
 
-  #judgeVolume(messages: number, isLinked: boolean, { isUnsettled }: Window): Finding | null {
+  #judgeVolume(messages: number, isLinked: boolean, { isUnsettled, isMemberDown }: Window): Finding | null {
     this.#highWindows = messages > this.#messagesMax * (isUnsettled ? UNSETTLED_FACTOR : 1) ? this.#highWindows + 1 : 0;
     if (messages > LIMITS.messagesMax) return exceeds('messages', 'hard', this.#messagesMax, messages);
-    if (this.#highWindows >= HIGH_WINDOWS || (this.#highWindows >= 2 && messages > CLEAR_FACTOR * Math.expm1(this.#baseline.mean)))
+    const clearMin = CLEAR_FACTOR * (isMemberDown ? 2 : 1) * Math.expm1(this.#baseline.mean);
+    if (this.#highWindows >= HIGH_WINDOWS || (this.#highWindows >= 2 && messages > clearMin))
       return exceeds('messages', 'statistical', this.#messagesMax, messages);
     if (isLinked && messages <= this.#messagesMax) this.#learn(messages);
     return null;

@@ -46,7 +46,7 @@ export class Observer {
     this.#index += 1;
     this.#track(mesh);
     const index = this.#index;
-    const window = { index, length, closedPorts, isUnsettled: index < this.#unsettledUntil };
+    const window = { index, length, closedPorts, isUnsettled: index < this.#unsettledUntil, isMemberDown: this.peers.some(({ wasUp }) => !wasUp) };
     this.doubt = doubtOf(this.peers, index, length);
     for (const peer of this.peers) {
       const { sample, record } = peer;

@@ -1,0 +1,138 @@
+/** Four real agents in a network namespace, driven only by the real command line, restic and rclone: `inside.ts ROBONET DIVISOR`. */
+import { execFile, spawn } from 'node:child_process';
+import { hash, randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import type { PeerView } from '#agent/features/sentinel/contract.ts';
+import type { EventRecord } from '#mesh/node/state/views.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+
+export interface AgentFigures {
+  readonly honest: Readonly<Record<'pruned' | 'synced' | 'alerts' | 'quarantines', number>>;
+  /** `seconds` runs from the start of the command to the last observer's quarantine; null if one has none. */
+  readonly attack: Readonly<Record<'objects' | 'overwritten' | 'intact', number>> & { readonly seconds: number | null };
+  readonly undoAll: Readonly<Record<'overwritten' | 'intact' | 'seconds', number>>;
+}
+
+const [program = '', divisor = '1'] = process.argv.slice(2);
+const OBJECTS = 10_000 / Number(divisor);
+const DELETED = 2_000 / Number(divisor);
+const KEPT = 10;
+/** Only the laptop has the operator's key. */
+const NODES = ['laptop', 'attic', 'porch', 'shed'] as const;
+type Node = (typeof NODES)[number];
+const FIRST_PORT = 7_000;
+const S3_PORT = 7_100;
+
+const folder = mkdtempSync(join(tmpdir(), 'sentinel-'));
+const agents = NODES.map((name, index) => {
+  const places = ['--state-dir', join(folder, name, 'state'), '--run-dir', join(folder, name)];
+  return spawn(program, ['agent', ...places, '--name', name, '--port', String(FIRST_PORT + index)], { stdio: 'ignore' });
+});
+try {
+  await formMesh();
+  const honest = await honestWork();
+  writeFiles('original', OBJECTS, (index) => [String(index), `original ${index}`]);
+  writeFiles('garbage', OBJECTS, (index) => [String(index), randomBytes(16).toString('hex')]);
+  await sh('laptop', 'robonet store put original photos');
+  const figures: AgentFigures = { honest, attack: await attack(), undoAll: await undoAll() };
+  process.stdout.write(`${JSON.stringify(figures)}\n`);
+} finally {
+  await Promise.all(agents.filter((child) => child.kill()).map((child) => once(child, 'exit')));
+  rmSync(folder, { recursive: true, force: true });
+}
+
+async function sh(node: Node, script: string): Promise<string> {
+  const env = { PATH: process.env['PATH'], HOME: join(folder, node, 'home'), PROGRAM: program, SOCKET: join(folder, node, 'agent.sock') };
+  const prelude = 'robonet() { "$PROGRAM" --socket "$SOCKET" "$@"; }; mkdir -p "$HOME"';
+  const { stdout } = await promisify(execFile)('bash', ['-eo', 'pipefail', '-c', `${prelude}; ${script}`], { cwd: folder, env, maxBuffer: 2 ** 26 });
+  return stdout.trim();
+}
+
+async function retry(node: Node, script: string): Promise<void> {
+  await waitFor(script, { withinMs: 60_000, everyMs: 500 }, () => sh(node, script));
+}
+
+async function formMesh(): Promise<void> {
+  await retry('laptop', 'robonet init bench --no-start');
+  for (const name of NODES.slice(1)) {
+    await retry(name, `echo ${await sh('laptop', 'robonet invite --quiet')} | robonet join --no-start --token-file - --peer 127.0.0.1:${FIRST_PORT}`);
+    await retry('laptop', `robonet node verify ${name}`);
+  }
+  await retry('laptop', `echo first | robonet store put - first; [ $(robonet store status --json | grep -o '"hasKey":true' | wc -l) = ${NODES.length} ]`);
+}
+
+/** One node deletes what another has written, which is the case most like an attack. */
+async function honestWork(): Promise<AgentFigures['honest']> {
+  for (const name of ['attic', 'porch'] as const) await sh(name, `robonet store s3 --listen ${S3_PORT + NODES.indexOf(name)}`);
+  const s3 = (node: Node, script: string): Promise<string> =>
+    sh(node, `eval "$(robonet store s3 --env)"; export RESTIC_PASSWORD=bench RESTIC_REPOSITORY="s3:$AWS_ENDPOINT_URL/backups"; ${script}`);
+  const deletedBy = async (script: string, path: string): Promise<number> => {
+    const count = async (): Promise<number> => Number(await s3('porch', `rclone lsf -R --files-only --fast-list robonet:${path} | wc -l`));
+    const before = await count();
+    await s3('porch', script);
+    return before - (await count());
+  };
+  // Pack files that no index names, as interrupted backups leave them. Thousands of real snapshots would take an hour.
+  writeFiles('packs', DELETED, (index) => {
+    const id = hash('sha256', String(index));
+    return [`${id.slice(0, 2)}/${id}`, String(index)];
+  });
+  writeFiles('kept', KEPT, (index) => [String(index), `kept ${index}`]);
+  const upload = 'rclone copy --transfers 16 --no-check-dest --s3-no-head packs';
+  await s3('attic', `restic init; restic backup kept; ${upload} robonet:backups/data; ${upload} robonet:synced`);
+  const pruned = await deletedBy('restic prune', 'backups/data');
+  const synced = await deletedBy('rclone sync --fast-list kept robonet:synced', 'synced');
+  await sh('porch', 'robonet store put packs own; robonet store rm -r own; for n in 1 2 3 4 5; do robonet run --all -- true; done');
+  const codes = NODES.flatMap(eventsOf).map(({ code }) => code);
+  const count = (pattern: RegExp): number => codes.filter((code) => pattern.test(code)).length;
+  return { pruned, synced: synced + KEPT, alerts: count(/^SENTINEL_ALERT/), quarantines: count(/^SENTINEL_(QUARANTINE|DISCONNECT|WITHHELD)/) };
+}
+
+async function attack(): Promise<AgentFigures['attack']> {
+  const beganAt = Date.now();
+  await sh('shed', 'robonet store put garbage photos || true');
+  const observers = NODES.filter((name) => name !== 'shed');
+  const views = await Promise.all(observers.map(async (name) => JSON.parse(await sh(name, 'robonet sentinel explain shed --json')) as PeerView));
+  const times = views.flatMap(({ history }) => history.find(({ text }) => text.includes('is quarantined'))?.at ?? []);
+  const overwritten = OBJECTS - (await countIntact());
+  await undoSince(beganAt);
+  const seconds = times.length < observers.length ? null : (Math.max(...times) - beganAt) / 1_000;
+  return { objects: OBJECTS, seconds, overwritten, intact: await countIntact() };
+}
+
+async function undoAll(): Promise<AgentFigures['undoAll']> {
+  await sh('laptop', 'robonet sentinel mode observe; robonet sentinel release shed');
+  const beganAt = Date.now();
+  await retry('shed', 'robonet store put garbage photos');
+  const overwritten = OBJECTS - (await countIntact());
+  const undoneAt = Date.now();
+  await undoSince(beganAt);
+  return { overwritten, seconds: (Date.now() - undoneAt) / 1_000, intact: await countIntact() };
+}
+
+async function undoSince(at: number): Promise<void> {
+  await sh('laptop', `robonet sentinel undo shed --since ${Math.ceil((Date.now() - at) / 1_000) + 5}s`);
+}
+
+/** Downloads all objects on a third node and compares their contents. */
+async function countIntact(): Promise<number> {
+  await sh('attic', 'rm -rf copy; robonet store get photos copy');
+  return Array.from({ length: OBJECTS }).filter((_, index) => readFileSync(join(folder, 'copy', String(index)), 'utf8') === `original ${index}`).length;
+}
+
+function writeFiles(name: string, count: number, fileAt: (index: number) => readonly [path: string, text: string]): void {
+  for (let index = 0; index < count; index += 1) {
+    const [path, text] = fileAt(index);
+    mkdirSync(dirname(join(folder, name, path)), { recursive: true });
+    writeFileSync(join(folder, name, path), text);
+  }
+}
+
+function eventsOf(node: Node): readonly EventRecord[] {
+  const lines = readFileSync(join(folder, node, 'state/events.jsonl'), 'utf8').split('\n');
+  return lines.filter((line) => line.includes('"SENTINEL_')).map((line) => JSON.parse(line) as EventRecord);
+}
