@@ -243,6 +243,7 @@ const handlers: Partial<ApiHandlers> = {
   releases: () => [],
   'push-agent': (request) => note('push-agent', request, { request: command.id, value: null }),
   'release-read': () => ({ data: '' }),
+  'members.holdings': () => ({ holdings: [] }),
   'drain-view': () => (drained.length > 1 ? drained.shift()! : (drained[0] ?? inService)),
   'set-admission': (request) => note('set-admission', request, { request: command.id, value: null }),
   'set-quorum': (request) => note('set-quorum', request, { request: command.id, value: null }),

@@ -49,3 +49,25 @@ test('methods, error codes and JSON documents are declared once', async () => {
 test('a prefixed method belongs to the feature it names', () => {
   expect([...owners].filter(([method, owner]) => method.includes('.') && !method.startsWith(`${owner}.`))).toEqual([]);
 });
+
+test('only the platform starts workloads', () => {
+  // Commands that run in the user's terminal, and short calls of the machine's own tools.
+  const allowed = [
+    'hardware/binding/otp-binding.ts',
+    'hardware/facts/background-report.ts',
+    'onboarding/colonize/appliance.ts',
+    'onboarding/seed/apply.ts',
+    'plugins/host/serve.ts',
+    'pools/processes.ts',
+    'pools/semaphore-command.ts',
+    'pools/worker-command.ts',
+    'queries/answers/program.ts',
+    'update/release.ts',
+    'update/update.ts',
+    'voice/audio/alsa.ts',
+    'voice/setup-command.ts',
+  ];
+  const matching = (pattern) => sources.filter(([, text]) => pattern.test(text)).map(([path]) => path.slice('agent/features/'.length));
+  expect(matching(/child_process'|\b(?:spawnConfined|openSandbox|openStrictSandbox)\b/).filter((path) => !allowed.includes(path))).toEqual([]);
+  expect(matching(/['"]systemd-run\b/)).toEqual([]);
+});

@@ -4,7 +4,7 @@ import type { Spawned } from './sandbox/execution.ts';
 import type { SandboxCommand } from './sandbox/sandbox.ts';
 import type { StrictCommand } from './sandbox/strict/strict-sandbox.ts';
 
-export const WORKLOAD_KINDS = ['task', 'worker', 'service', 'plugin', 'voice', 'action'] as const;
+export const WORKLOAD_KINDS = ['task', 'worker', 'service', 'plugin', 'voice', 'action', 'backup'] as const;
 export type WorkloadKind = (typeof WORKLOAD_KINDS)[number];
 
 export interface WorkloadIdentity {

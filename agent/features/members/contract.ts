@@ -3,6 +3,7 @@ import * as z from 'zod';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import type { Contract } from '#agent/platform/contract.ts';
 import { address, nodeReference, nothing } from '#agent/platform/inputs.ts';
+import { holdingSchema } from '#agent/platform/workloads/holdings.ts';
 import { ADMISSION_LIMITS } from '#mesh/admission/limits.ts';
 import { ADMISSION_MODES } from '#mesh/admission/roles.ts';
 import type { TrustExplanation } from '#mesh/driver/mesh-node.ts';
@@ -11,8 +12,18 @@ import type { AdmissionRequest, ClosedView, Invitation, InvitationShown, NodeVie
 const fingerprint = z.string().min(16).max(40);
 const meshName = z.string().min(1).max(64);
 
+const holdings = z.object({ holdings: z.array(holdingSchema).readonly() });
+
 export const contract = {
+  rpc: { 'members.own-holdings': { summary: 'The workloads and data on this node.', access: 'read', input: z.object({}), output: holdings } },
   api: {
+    'members.holdings': {
+      summary: 'The workloads and data on a node. For one that does not respond, what the other members know.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ node: nodeReference }),
+      output: holdings,
+    },
     init: {
       summary: 'Create a mesh.',
       role: 'local',

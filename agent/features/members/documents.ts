@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { closed } from '#agent/platform/documents/mesh.ts';
 import { node, trust } from '#agent/platform/documents/node.ts';
 import { aid, count, documentOf, fingerprint, level, millis, name, text, wall } from '#agent/platform/documents/shared.ts';
+import { holdingSchema } from '#agent/platform/workloads/holdings.ts';
 import { command, pending, request } from '#agent/platform/documents/waiting.ts';
 
 const tokenFields = {
@@ -34,7 +35,11 @@ const step = z.strictObject({
 const ping = z.strictObject({ count, minMs: z.number(), medianMs: z.number(), maxMs: z.number() });
 
 export const documents = {
-  node: documentOf('node', { ...node.shape, ping: ping.optional().describe('with `--ping`') }).describe('`node NAME`, `node forget`'),
+  node: documentOf('node', {
+    ...node.shape,
+    ping: ping.optional().describe('with `--ping`'),
+    leftBehind: z.array(holdingSchema).optional().describe('`node forget`: folders with data that stay on the node'),
+  }).describe('`node NAME`, `node forget`'),
   trust: z
     .union([
       documentOf('trust', { peers: z.array(z.strictObject({ aid, fingerprint, name, trust: trust.nullable() })).describe('all peers, when none is named') }),

@@ -5,7 +5,7 @@ import { commands } from './commands.ts';
 export const members: Feature = {
   name: 'members',
   requires: ['approvals', 'discovery', 'status', 'voters'],
-  exports: ['node-command.ts'],
+  exports: ['holdings.ts', 'node-command.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

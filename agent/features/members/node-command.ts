@@ -20,6 +20,7 @@ import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
 import type { TrustExplanation } from '#mesh/driver/mesh-node.ts';
 import type { ClosedView, Condition, NodeView } from '#mesh/node/state/views.ts';
 import { spanText } from '#mesh/trust/span-text.ts';
+import { holdingLine, holdingsOn, wouldLeave } from './holdings.ts';
 
 /** The closed identity meant, where no present node is: its successor may bear its name. */
 function findClosed(status: StatusAnswer, text: string): ClosedView | undefined {
@@ -139,17 +140,20 @@ function conditionLine(condition: Condition, now: number): string {
 export async function forgetNode(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
   const node = findNode(await client.call('status', {}, { signal: context.signal }), invocation.argument(0) ?? '');
+  const folders = (await holdingsOn(client, node, context.signal)).filter(({ folder }) => folder !== undefined);
   if (invocation.flag('dryRun'))
     return dryRun(
       client,
       { kind: node.voter && !node.self ? 'remove-voter' : 'forget', who: node.aid },
       context,
       `permanently remove ${node.name} (${node.fingerprint}) from the mesh; its identity cannot rejoin`,
+      ...wouldLeave(folders, node.name),
     );
   if (node.voter && !node.self) await removeVote(client, node, context);
   const forgotten = await approved(client, await client.call('forget', { node: node.aid }), context);
-  context.output.document('node', forgotten);
+  context.output.document('node', { ...forgotten, ...(folders.length > 0 && { leftBehind: folders }) });
   context.output.line(`${printable(forgotten.name)} (${forgotten.fingerprint}) is no longer a member; a reinstalled machine may take its name.`);
+  if (folders.length > 0) context.output.line('This data stays on it. Copy what you need before you erase it:', ...folders.map(holdingLine));
   return undefined;
 }
 

@@ -2,10 +2,11 @@
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import { checkClockRate } from '#agent/platform/config/clock-rate.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
-import { Fault } from '#core/errors/fault.ts';
+import type { Holding } from '#agent/platform/workloads.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatHostPort, parseHostPort } from '#core/terminal/address.ts';
 
-export async function start({ node, settings, liveSettings, api, use, fatal }: Platform): Promise<Service<'members'>> {
+export async function start({ node, settings, liveSettings, api, use, fatal, members, rpc, workloads }: Platform): Promise<Service<'members'>> {
   const { presence } = await use('discovery');
   // After creating, joining or leaving a mesh, different rules apply.
   const changed = (): Promise<StatusAnswer> => {
@@ -18,8 +19,20 @@ export async function start({ node, settings, liveSettings, api, use, fatal }: P
     }
     return api.call('status', {});
   };
+  const known = async (aid: string): Promise<{ holdings: readonly Holding[] }> => ({ holdings: await workloads.holdings(aid) });
   return {
+    rpc: { 'members.own-holdings': () => known(members.self().aid) },
     api: {
+      'members.holdings': async ({ node: reference }, { signal }) => {
+        const { aid, self, liveness } = members.find(reference);
+        if (self || liveness !== 'up') return known(aid);
+        try {
+          return await rpc.call(aid, 'members.own-holdings', {}, { signal });
+        } catch (error) {
+          if (!isFault(error)) throw error;
+          return known(aid); // it has just gone, or its agent is too old
+        }
+      },
       init: async (request) => {
         if (settings.clock_rate !== 1 && request.trustProfile !== 'lab') {
           throw new Fault('RN-AGENT-015', `clock_rate is ${String(settings.clock_rate)}, but the requested trust profile is ${request.trustProfile}`, {

@@ -10,6 +10,11 @@ import { METRICS_LIMITS as LIMITS } from './limits.ts';
 /** By metric name (catalog.ts). A metric that the machine has no sensor for is absent. */
 const values = z.record(z.string(), z.number());
 
+const workloads = z
+  .array(z.object({ kind: z.string(), name: z.string(), principal: z.string().optional().describe('whom it runs for') }))
+  .optional()
+  .describe('what the node runs for the mesh');
+
 const nodeMetrics = z.object({
   aid: z.string(),
   name: z.string(),
@@ -17,6 +22,7 @@ const nodeMetrics = z.object({
   at: z.number().nullable().describe('when the values were received; null if never'),
   stale: z.boolean().describe('the node did not answer; the values are the last known'),
   values,
+  workloads,
 });
 
 const history = z.object({
@@ -57,7 +63,12 @@ export const contract = {
     enabled: z.boolean().default(true).describe('whether the node records its history and checks alert rules on metrics'),
   }),
   rpc: {
-    'metrics.read': { summary: 'The current values of this node.', access: 'read', input: z.object({}), output: z.object({ values, cost: nodeCost }) },
+    'metrics.read': {
+      summary: 'The current values of this node.',
+      access: 'read',
+      input: z.object({}),
+      output: z.object({ values, cost: nodeCost, workloads }),
+    },
     'metrics.copy': {
       summary: "Keep a copy of the caller's samples that follow `after`. Returns the time of the newest one held.",
       access: 'read',

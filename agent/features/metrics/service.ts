@@ -3,7 +3,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { OverviewItem, Platform, Problem, Service } from '#agent/platform/feature.ts';
 import { isEndpointEnabled } from '#agent/platform/http/endpoint-file.ts';
 import type { HttpEndpoint } from '#agent/platform/http/endpoint.ts';
+import { describePrincipal } from '#agent/platform/principal.ts';
 import { SECOND } from '#core/time/time.ts';
+import { countWorkloads } from './workloads.ts';
 import { createCollector, type Snapshot, valuesBetween } from './collector.ts';
 import { Copies } from './copies.ts';
 import { costOf, countTransfer } from './cost.ts';
@@ -44,6 +46,7 @@ export async function start(platform: Platform): Promise<Service<'metrics'>> {
           at: answer?.at ?? null,
           stale,
           values: answer?.values ?? {},
+          workloads: stale ? [] : (answer?.workloads ?? []),
         })),
       }),
       'metrics.cost': async () => ({
@@ -72,7 +75,10 @@ export async function start(platform: Platform): Promise<Service<'metrics'>> {
         const before = usable.find((snapshot) => ageOf(snapshot) >= RATE_MS_MIN) ?? usable.at(-1) ?? collect();
         await sleep(Math.max(0, before.uptimeMs + RATE_MS_MIN - performance.now()));
         lastRead = collect();
-        return { values: valuesBetween(before, lastRead), cost: costOf(lastRead, countTransfer(recorder.transfers, recorder.previous, lastRead)) };
+        const workloads = platform.workloads
+          .list()
+          .map(({ kind, name, principal }) => ({ kind, name, ...(principal && { principal: describePrincipal(principal) }) }));
+        return { workloads, values: valuesBetween(before, lastRead), cost: costOf(lastRead, countTransfer(recorder.transfers, recorder.previous, lastRead)) };
       },
       'metrics.copy': (input, { from }) => copies.accept(from, input),
     },
@@ -102,10 +108,12 @@ export async function start(platform: Platform): Promise<Service<'metrics'>> {
 async function overviewOf(current: CurrentValues, copies: Copies): Promise<readonly OverviewItem[]> {
   const nodes = await current.read(OVERVIEW_WAIT_MS);
   const tasks = nodes.reduce((sum, { answer, stale }) => sum + (stale ? 0 : (answer?.values['tasks'] ?? 0)), 0);
+  const others = nodes.flatMap(({ answer, stale }) => (stale ? [] : (answer?.workloads ?? []))).filter(({ kind }) => kind !== 'task');
   // A node is never its own holder, so the node that is itself the first choice of holder has the fewest.
   const holders = copies.holdersOf(copies.holdersOf('')[0]?.aid ?? '').length;
   return [
     { name: 'tasks', value: tasks, text: `${String(tasks)} task${tasks === 1 ? '' : 's'} running` },
+    ...(others.length === 0 ? [] : [{ name: 'workloads', value: others.length, text: `${countWorkloads(others)} running` }]),
     {
       name: 'historyCopies',
       value: holders,

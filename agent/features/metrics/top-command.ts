@@ -9,6 +9,7 @@ import { printable, renderTable } from '#core/terminal/table.ts';
 import { formatValue, type MetricName } from './catalog.ts';
 import type { NodeMetrics } from './contract.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
+import { nameWorkloads } from './workloads.ts';
 
 const COLUMNS: readonly (readonly [heading: string, MetricName])[] = [
   ['CPU', 'cpu'],
@@ -75,7 +76,9 @@ function sorted(nodes: readonly NodeMetrics[], sort: string): readonly NodeMetri
 }
 
 function table(nodes: readonly NodeMetrics[], paint: Palette): readonly string[] {
-  const rows = nodes.map(({ name, liveness, stale, values }) => {
+  const running = nodes.map(({ workloads = [] }) => printable(nameWorkloads(workloads.filter(({ kind }) => kind !== 'task'))));
+  const isAnyRunning = running.some((text) => text !== '');
+  const rows = nodes.map(({ name, liveness, stale, values }, index) => {
     const failed = values['failed_services'] ?? 0;
     const warnings = [
       values['under_voltage'] === 1 && 'under-voltage',
@@ -83,7 +86,21 @@ function table(nodes: readonly NodeMetrics[], paint: Palette): readonly string[]
       failed > 0 && `${String(failed)} failed service${failed === 1 ? '' : 's'}`,
     ].filter((text) => text !== false);
     const state = stale ? paint.bad(liveness === 'up' ? 'no answer' : liveness) : warnings.length > 0 ? paint.warn(warnings.join(', ')) : paint.good('up');
-    return [printable(name), ...COLUMNS.map(([, metric]) => formatValue(metric, stale ? null : values[metric])), state];
+    return [
+      printable(name),
+      ...COLUMNS.map(([, metric]) => formatValue(metric, stale ? null : values[metric])),
+      state,
+      ...(isAnyRunning ? [running[index] ?? ''] : []),
+    ];
   });
-  return renderTable([{ heading: 'NAME' }, ...COLUMNS.map(([heading]) => ({ heading, align: 'right' as const })), { heading: 'STATE' }], rows, paint.dim);
+  return renderTable(
+    [
+      { heading: 'NAME' },
+      ...COLUMNS.map(([heading]) => ({ heading, align: 'right' as const })),
+      { heading: 'STATE' },
+      ...(isAnyRunning ? [{ heading: 'ALSO RUNNING' }] : []),
+    ],
+    rows,
+    paint.dim,
+  );
 }

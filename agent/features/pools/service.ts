@@ -15,13 +15,15 @@ import { Deployments } from './deployments.ts';
 import { errors } from './errors.ts';
 import { functionExecutor } from './executors.ts';
 import { parseJson, readLines } from './lines.ts';
-import { workerIdentity, workerMessage } from './messages.ts';
+import { workerIdentity, type WorkerMessage, workerMessage } from './messages.ts';
 import { deploymentsIn, isTemporary, problemsIn, TEMPORARY_PREFIX } from './records.ts';
 import { acquire, listSemaphores } from './semaphores.ts';
 import { type Connect, Worker } from './worker.ts';
 
 /** Outlasts any election, so that a failover does not end a `map`. */
 const MAP_LEASE_MS = 30_000;
+/** A worker that lost its coordinator still runs its jobs, so it stays listed while it connects again. */
+const RECONNECT_GRACE_MS = 2_000;
 
 export function start(platform: Platform): Service<'pools'> {
   const { store, streams, members } = platform;
@@ -67,7 +69,17 @@ export function start(platform: Platform): Service<'pools'> {
       'pools.cancel': (selection) => link.call('pools.cancel-jobs', selection),
       'pools.retry': (selection) => link.call('pools.retry-jobs', selection),
       'pools.drain': (request) => link.call('pools.drain-workers', request),
-      'pools.work': (greeting, { body, signal }) => connect({ ...greeting, held: [...greeting.held] }, flatten(readJson(body, workerMessage)), signal),
+      async *'pools.work'(greeting, { body, signal, principal }) {
+        const ended = Promise.withResolvers<void>();
+        void platform.workloads.track({ kind: 'worker', name: greeting.pool, principal }, ended.promise);
+        const isDraining = (): boolean => members.self().capabilities?.drain !== undefined;
+        try {
+          const hello = { ...greeting, held: [...greeting.held], isDraining: greeting.isDraining || isDraining() };
+          yield* connect(hello, workerMessages(body, isDraining), signal);
+        } finally {
+          setTimeout(ended.resolve, RECONNECT_GRACE_MS).unref();
+        }
+      },
       'pools.place': async (workers) => ({ nodes: (await deployments.place(workers)).nodes }),
       'pools.deploy': async ({ pool, workers }) => {
         const { deployment, nodes } = await deployments.place(workers);
@@ -95,7 +107,7 @@ export function start(platform: Platform): Service<'pools'> {
   };
 }
 
-function inProcess({ signal, log }: Platform, client: PoolClient, connect: Connect): Pools {
+function inProcess({ signal, log, workloads }: Platform, client: PoolClient, connect: Connect): Pools {
   let workers = 0;
   return {
     submit: (pool, jobs, options) => client.submit(pool, jobs, options),
@@ -106,7 +118,9 @@ function inProcess({ signal, log }: Platform, client: PoolClient, connect: Conne
       workers += 1;
       const identity = validate(workerIdentity, { pool, label: `agent-${String(workers)}`, concurrency });
       const worker = new Worker({ ...identity, connect, executor: functionExecutor(handler) });
-      const ended = worker.run(signal).catch((error: unknown) => log('warning', `the worker of pool ${pool} stopped: ${messageOf(error)}`));
+      const ended = workloads
+        .track({ kind: 'worker', name: pool }, worker.run(signal))
+        .catch((error: unknown) => log('warning', `the worker of pool ${pool} stopped: ${messageOf(error)}`));
       return {
         drain: () => {
           worker.drain();
@@ -121,8 +135,9 @@ async function* readJson<Value>(body: AsyncIterable<Uint8Array>, schema: z.ZodTy
   for await (const lines of readLines(body)) yield lines.filter((line) => line !== '').map((line) => validate(schema, parseJson(line)));
 }
 
-async function* flatten<Item>(batches: AsyncIterable<Item[]>): AsyncGenerator<Item> {
-  for await (const batch of batches) yield* batch;
+/** A worker drains with the node that it is connected through. */
+async function* workerMessages(body: AsyncIterable<Uint8Array>, isNodeDraining: () => boolean): AsyncGenerator<WorkerMessage> {
+  for await (const batch of readJson(body, workerMessage)) for (const message of batch) yield isNodeDraining() ? { ...message, isDraining: true } : message;
 }
 
 function samplesOf({ name: pool, jobs, workers }: PoolView): readonly Sample[] {

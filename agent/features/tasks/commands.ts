@@ -184,7 +184,7 @@ export const commands: readonly CommandGroup[] = [
         name: 'drain',
         summary: 'take a node out of service, and say when it is safe to unplug',
         description:
-          "The node accepts no new tasks, finishes running ones, copies results that no other node has, and hands over its vote. Draining from another node needs the voters' approval, which is automatic.",
+          "The node accepts no new work, finishes its tasks and pool jobs, waits for its services to move, copies results that no other node has, and hands over its vote. Folders with data that stay behind are named. Draining from another node needs the voters' approval, which is automatic.",
         arguments: [nodeArgument],
         options: [
           { flags: '--undo', text: 'return the node to service' },

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { party } from '#agent/platform/documents/results.ts';
 import { aid, count, documentOf, fingerprint, millis, name, text, wall } from '#agent/platform/documents/shared.ts';
+import { holdingSchema } from '#agent/platform/workloads/holdings.ts';
 import { grantList } from './contract.ts';
 
 const heldTask = z.strictObject({ id: text, command: text, by: name.describe('the node that submitted it') });
@@ -47,6 +48,7 @@ export const documents = {
         results: z.array(heldTask).describe('tasks whose result no other node has'),
         more: count.describe('further tasks that are not listed'),
         stored: z.strictObject({ bytes: count, hasRecords: z.boolean(), hasKey: z.boolean() }).optional().describe('what the object store still needs it for'),
+        held: z.array(holdingSchema).optional().describe('other workloads, and folders with data that stay on the node'),
       })
       .nullable()
       .describe('work and data that only this node holds; null if unknown'),

@@ -1,5 +1,7 @@
 /** What a node that is taken out of service still holds alone, as it tells the others. */
 import * as z from 'zod';
+import type { Holding } from '#agent/platform/workloads.ts';
+import { holdingSchema } from '#agent/platform/workloads/holdings.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { DrainStage } from '#mesh/node/state/views.ts';
 import { DRAIN_LIMITS as LIMITS } from './limits.ts';
@@ -15,7 +17,7 @@ const heldTask = z.strictObject({
 /** Of a vote: none, one that others can follow, the only one of the mesh. */
 const VOTES = ['none', 'held', 'only'] as const;
 
-export const accountSchema = z.strictObject({
+export const accountSchema = z.object({
   since: z.int().min(0),
   vote: z.enum(VOTES),
   running: z.array(heldTask).max(LIMITS.namedMax).readonly(),
@@ -24,6 +26,8 @@ export const accountSchema = z.strictObject({
   more: z.int().min(0),
   /** What the object store still needs it for; absent if nothing. */
   stored: z.strictObject({ bytes: z.int().min(0), hasRecords: z.boolean(), hasKey: z.boolean() }).optional(),
+  /** Workloads other than tasks, and data that stays behind; absent if none. */
+  held: z.array(holdingSchema).max(LIMITS.namedMax).readonly().optional(),
 });
 
 export type DrainAccount = z.infer<typeof accountSchema>;
@@ -37,18 +41,32 @@ export interface Holdings {
   readonly running: readonly TaskView[];
   readonly results: readonly TaskView[];
   readonly stored?: DrainAccount['stored'];
+  readonly holdings?: readonly Holding[];
 }
 
-export function accountOf({ since, vote, running, results, stored }: Holdings): DrainAccount {
+export function accountOf({ since, vote, running, results, stored, holdings = [] }: Holdings): DrainAccount {
   const named = (tasks: readonly TaskView[]): HeldTask[] =>
     tasks.slice(0, LIMITS.namedMax).map(({ id, command, by }) => ({ id, command: command.join(' ').slice(0, LIMITS.commandCharactersMax), by: by.name }));
   const more = [running, results].reduce((sum, { length }) => sum + Math.max(0, length - LIMITS.namedMax), 0);
-  return { since, vote, running: named(running), results: named(results), more, ...(storedWords(stored).length > 0 && { stored }) };
+  // What blocks comes first, so that the limit never hides it. `running` already names the tasks.
+  const others = holdings.filter(({ kind }) => kind !== 'task').sort((a, b) => Number(b.blocks) - Number(a.blocks));
+  const held = others
+    .slice(0, LIMITS.namedMax)
+    .map(({ folder, next, ...rest }) => ({ ...rest, ...(folder !== undefined && { folder }), ...(next !== undefined && { next }) }));
+  return {
+    since,
+    vote,
+    running: named(running),
+    results: named(results),
+    more,
+    ...(storedWords(stored).length > 0 && { stored }),
+    ...(held.length > 0 && { held }),
+  };
 }
 
 /** What is to be given away next: the vote last, because it is of use until then. `done`: nothing would be missed if it were unplugged now. */
-export function stageOf({ vote, running, results, stored }: Pick<DrainAccount, 'vote' | 'running' | 'results' | 'stored'>): DrainStage {
-  if (running.length + results.length > 0 || stored !== undefined) return 'tasks';
+export function stageOf({ vote, running, results, stored, held = [] }: DrainAccount): DrainStage {
+  if (running.length + results.length > 0 || stored !== undefined || held.some(({ blocks }) => blocks)) return 'tasks';
   return vote === 'none' ? 'done' : 'vote';
 }
 
@@ -62,13 +80,14 @@ export function storedWords(stored: DrainAccount['stored']): readonly string[] {
 }
 
 /** Tasks of an account in one line. */
-export function heldWords({ running, results, more, stored }: Pick<DrainAccount, 'running' | 'results' | 'more' | 'stored'>): string {
+export function heldWords({ running, results, more, stored, held = [] }: DrainAccount): string {
   const list = (tasks: readonly HeldTask[]): string => tasks.map(({ id, command, by }) => `${id} (${command}, submitted on ${by})`).join(', ');
   return [
     running.length === 0 ? '' : `unfinished: ${list(running)}`,
     results.length === 0 ? '' : `results with no other copy: ${list(results)}`,
     more === 0 ? '' : `${String(more)} more`,
     ...storedWords(stored),
+    ...held.filter(({ blocks }) => blocks).map(({ text }) => text),
   ]
     .filter((text) => text !== '')
     .join('; ');

@@ -3,7 +3,9 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { approved, dryRun, shortId } from '#agent/features/approvals/approval.ts';
+import { holdingLine, holdingsOn, wouldLeave } from '#agent/features/members/holdings.ts';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
+import type { Holding } from '#agent/platform/workloads.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -28,12 +30,15 @@ export async function drainNode(invocation: Invocation, context: VerbContext): P
   const name = printable(node.name);
   if (invocation.flag('dryRun')) {
     const would = isOver
-      ? `return ${name} to service`
-      : `stop scheduling on ${name}, wait for its running tasks, copy results that only it has, move its stored data, and hand over its vote`;
+      ? [`return ${name} to service`]
+      : [
+          `stop scheduling on ${name}, wait for its running tasks, copy results that only it has, move its stored data, and hand over its vote`,
+          ...wouldDo(await holdingsOn(client, node, signal), name),
+        ];
     const isInService = node.capabilities?.drain === undefined;
-    if (node.self || isInService === isOver) return sayWould(context, would);
+    if (node.self || isInService === isOver) return sayWould(context, ...would);
     if (!isOver) checkReachable(node);
-    return dryRun(client, { kind: 'act', operation: isOver ? 'undrain' : 'drain', targets: [node.aid] }, context, would);
+    return dryRun(client, { kind: 'act', operation: isOver ? 'undrain' : 'drain', targets: [node.aid] }, context, ...would);
   }
   const before = await client.call('drain-view', { node: node.aid }, { signal });
   if (isOver) return undrain(client, node, before, context);
@@ -41,7 +46,8 @@ export async function drainNode(invocation: Invocation, context: VerbContext): P
   const view = invocation.flag('wait') ? await settled(client, node, context) : await client.call('drain-view', { node: node.aid }, { signal });
   output.document('drain', view);
   if (view.stage === 'done') {
-    output.line(`${name} is safe to unplug.`);
+    const staying = view.account === null ? await holdingsOn(client, node, signal) : (view.account.held ?? []);
+    output.line(`${name} is safe to unplug.`, ...(staying.length === 0 ? [] : ['This has not moved to another node:', ...staying.map(holdingLine)]));
     output.note(
       `To replace it: \`robonet approve FINGERPRINT --replaces ${name}\`. To remove it: \`robonet node forget ${name}\`. To return it to service: \`robonet node drain ${name} --undo\`.`,
     );
@@ -54,6 +60,11 @@ export async function drainNode(invocation: Invocation, context: VerbContext): P
   output.line(`${name} went offline before it was safe to unplug. Affected:`, ...heldLines(view));
   output.note('Power it on again to resume the drain. Tasks that were running on it have ended.');
   return EXIT.failed;
+}
+
+function wouldDo(holdings: readonly Holding[], node: string): readonly string[] {
+  const running = holdings.filter(({ kind, folder }) => kind !== 'task' && folder === undefined);
+  return [...running.map(({ kind, name, blocks }) => `${blocks ? 'wait for' : 'not move'} ${kind} ${name}`), ...wouldLeave(holdings, node)];
 }
 
 function checkReachable(node: NodeView): void {
@@ -98,15 +109,16 @@ async function settled(client: AgentClient, node: NodeView, { output, signal }: 
 
 function heldLines({ stage, account }: DrainView): readonly string[] {
   if (account === null) return ['  it has not reported its remaining work'];
-  const { running, results, more, vote, stored } = account;
+  const { running, results, more, vote, stored, held = [] } = account;
   const isGone = stage === 'cut-short';
   return [
     ...running.map(({ id, command, by }) => printable(`  task ${id} ${isGone ? 'was running' : 'is running'}, submitted on ${by}: ${command}`)),
     ...results.map(({ id, command, by }) => printable(`  the result of task ${id} has no other copy, submitted on ${by}: ${command}`)),
     ...(more === 0 ? [] : [`  ${String(more)} more tasks`]),
     ...storedWords(stored).map((text) => `  ${text}`),
+    ...held.map(holdingLine),
     ...(vote === 'none' ? [] : [vote === 'only' ? '  it is the only voter' : '  it is a voter']),
-    ...(running.length + results.length + more === 0 && vote === 'none' && stored === undefined
+    ...(running.length + results.length + more + held.length === 0 && vote === 'none' && stored === undefined
       ? [isGone ? '  no tasks or results' : '  no work is left, but it has not yet confirmed the drain']
       : []),
   ];

@@ -4,6 +4,7 @@
  * unplugged too early. It may be unplugged as long as `stage` says `done`, and not a moment longer.
  */
 import { encodeMessage } from '#agent/platform/peers/messages.ts';
+import type { Holding } from '#agent/platform/workloads.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -20,6 +21,7 @@ export interface DrainParts {
   readonly handOver: () => Promise<HandOver | null>;
   /** Undefined if the object store is not in use. */
   readonly stored: () => Promise<DrainAccount['stored']>;
+  readonly holdings: () => Promise<readonly Holding[]>;
   readonly since: number;
   /** Tell the mesh. */
   readonly onStage: (stage: DrainStage) => void;
@@ -70,10 +72,10 @@ export class Drain {
     const { state } = node.status();
     if (state === 'unjoined') return onLeft();
     const { running, results } = (await (await handOver())?.left()) ?? { running: [], results: [] };
-    const stored = await this.#parts.stored();
+    const [stored, holdings] = await Promise.all([this.#parts.stored(), this.#parts.holdings()]);
     if (this.#isOver) return;
     const status = node.status();
-    this.#account = accountOf({ since, vote: voteOf(status), running, results, stored });
+    this.#account = accountOf({ since, vote: voteOf(status), running, results, stored, holdings });
     const stage = stageOf(this.#account);
     // The others know what it holds before they hear that it may go, and what it holds again before anything else.
     await this.#tell(status);
@@ -88,12 +90,17 @@ export class Drain {
   /** Each member once for each change; who is away or does not trust this node yet is told later. */
   async #tell({ nodes }: StatusView): Promise<void> {
     const text = JSON.stringify(this.#account);
-    const body = encodeMessage(this.#account);
+    const send = (aid: string, account: object): Promise<unknown> => this.#parts.node.request(aid, 'drain.account', encodeMessage(account), 2 * SECOND);
+    const { held, ...withoutHeld } = this.#account;
     const others = nodes.filter(({ self, liveness, aid }) => !self && liveness === 'up' && this.#told.get(aid) !== text);
     await Promise.all(
       others.map(async ({ aid }) => {
         try {
-          await this.#parts.node.request(aid, 'drain.account', body, 2 * SECOND);
+          await send(aid, this.#account).catch((error: unknown) => {
+            // Earlier agents refuse a field that they do not know.
+            if (held === undefined || !isFault(error, 'RN-TASK-003')) throw error;
+            return send(aid, withoutHeld);
+          });
           this.#told.set(aid, text);
         } catch (error) {
           if (!isFault(error)) throw error;

@@ -29,6 +29,7 @@ export interface DrainsOptions {
   readonly stateDirectory: string;
   readonly handOver: () => Promise<HandOver | null>;
   readonly stored: DrainParts['stored'];
+  readonly holdings: DrainParts['holdings'];
   /** The stage of this node is another one. */
   readonly onChange: () => void;
   readonly log: Log;
@@ -117,13 +118,14 @@ export class Drains {
   }
 
   #work(since: number): void {
-    const { node, handOver, stored, log } = this.#options;
+    const { node, handOver, stored, holdings, log } = this.#options;
     this.#own = import('#agent/features/tasks/drain-progress.ts').then(
       ({ Drain }) =>
         new Drain({
           node,
           handOver,
           stored,
+          holdings,
           since,
           log,
           onStage: (stage) => {

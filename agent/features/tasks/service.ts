@@ -51,6 +51,7 @@ export function start(platform: Platform): Service<'tasks'> {
     stateDirectory,
     handOver: async () => (loaded === null && !existsSync(folder) ? null : (await load()).handOver),
     stored: async () => (isStoreInUse(node) ? (await platform.use('objects')).soleHoldings() : undefined),
+    holdings: () => platform.workloads.holdings(platform.members.self().aid),
     onChange: () => announce({ drain: drains.stage ?? undefined }),
     log,
   });

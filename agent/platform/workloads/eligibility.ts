@@ -14,6 +14,7 @@ const FEATURES: Readonly<Record<WorkloadKind, string>> = {
   plugin: 'plugins',
   voice: 'voice',
   action: 'actions',
+  backup: 'objects',
 };
 
 export interface Constraints {

@@ -1,14 +1,25 @@
 /** What a node's workloads mean for a drain. Pure. */
+import * as z from 'zod';
 import type { Holding, WorkloadIdentity, WorkloadKind } from '../workloads.ts';
+
+export const holdingSchema = z.object({
+  kind: z.string(),
+  name: z.string(),
+  text: z.string(),
+  blocks: z.boolean().describe('the node is not safe to unplug while it holds this'),
+  folder: z.string().optional().describe('a folder whose data stays on the node'),
+  next: z.string().optional(),
+});
 
 /** A plugin runs on every node that it matches, so nothing takes over from it. Its skills run as tasks. */
 const DEFAULTS: Readonly<Record<WorkloadKind, (name: string) => Pick<Holding, 'blocks' | 'next' | 'text'>>> = {
   task: (name) => ({ text: `task ${name} is running`, blocks: true }),
-  worker: (name) => ({ text: `a worker of pool ${name} has not finished its jobs`, blocks: true, next: `robonet pool status ${name}` }),
-  service: (name) => ({ text: `service ${name} still runs there`, blocks: true, next: `robonet service list ${name}` }),
+  worker: (name) => ({ text: `a worker of pool ${name} has not finished its jobs`, blocks: true, next: `Run \`robonet pool status ${name}\`.` }),
+  service: (name) => ({ text: `service ${name} still runs there`, blocks: true, next: `If it does not move, run \`robonet service list ${name}\`.` }),
   plugin: (name) => ({ text: `plugin ${name} runs there and stops with the node`, blocks: false }),
   voice: (name) => ({ text: `${name} is in progress`, blocks: true }),
   action: (name) => ({ text: `the action ${name} is in progress`, blocks: true }),
+  backup: (name) => ({ text: `the backup ${name} is in progress`, blocks: true }),
 };
 
 /** A feature's holding without a folder replaces the default for the same workload. */
