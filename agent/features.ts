@@ -4,6 +4,7 @@ import { actions } from './features/actions/feature.ts';
 import { alerts } from './features/alerts/feature.ts';
 import { apply } from './features/apply/feature.ts';
 import { approvals } from './features/approvals/feature.ts';
+import { backups } from './features/backups/feature.ts';
 import { config } from './features/config/feature.ts';
 import { discovery } from './features/discovery/feature.ts';
 import { drills } from './features/drills/feature.ts';
@@ -50,6 +51,7 @@ export const features: readonly Feature[] = [
   onboarding,
   kv,
   objects,
+  backups,
   s3,
   tasks,
   metrics,

@@ -5,7 +5,7 @@ import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { logLevels } from '#core/log/log.ts';
 import type { OptionSpec } from '#core/node/command-line/verb.ts';
-import { parseMoment } from './moment.ts';
+import { parseMoment } from '#agent/cli/moment.ts';
 
 const parse: OptionSpec['parse'] = (text) => parseMoment(text);
 const selection: readonly OptionSpec[] = [

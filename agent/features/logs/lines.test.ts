@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { HOUR } from '#core/time/time.ts';
 import { gapsOf, inOrder, maskCredentials } from './lines.ts';
-import { formatLocal, parseMoment } from './moment.ts';
+import { formatLocal, parseMoment } from '#agent/cli/moment.ts';
 
 const line = (node, run, sequence, at) => ({ aid: node, node, run, sequence, at }) as never;
 

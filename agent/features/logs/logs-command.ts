@@ -10,7 +10,7 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { pad, printable } from '#core/terminal/table.ts';
 import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 import type { Line } from './contract.ts';
-import { formatLocal } from './moment.ts';
+import { formatLocal } from '#agent/cli/moment.ts';
 
 const AROUND_MS = 5 * MINUTE;
 /** Events that all nodes observe. The same one on several nodes within `SAME_EVENT_MS` is shown once. */

@@ -4,7 +4,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
-import { formatLocal } from './moment.ts';
+import { formatLocal } from '#agent/cli/moment.ts';
 
 const precise = (ms: number): string => (ms < SECOND ? `${ms.toFixed(ms < 10 ? 1 : 0)} ms` : `${(ms / SECOND).toFixed(2)} s`);
 

@@ -1,7 +1,7 @@
 /** Sentences about the timeline. */
 import { intent, type Vocabulary } from '#agent/platform/vocabulary.ts';
 import { HOUR } from '#core/time/time.ts';
-import { formatLocal } from './moment.ts';
+import { formatLocal } from '#agent/cli/moment.ts';
 
 export const vocabulary: Vocabulary = {
   intents: [

@@ -7,6 +7,24 @@ const transfer = {
   done: z.array(objectInfo),
   unchanged: z.array(z.string()).describe('names that were up to date'),
   failed: z.array(z.strictObject({ name: z.string(), error: z.string() })),
+  removed: z.array(z.string()).optional().describe('what `--mirror` deleted'),
+  backup: z
+    .strictObject({
+      generation: z.int(),
+      generations: z.int().describe('how many are kept'),
+      pruned: z.array(z.int()).describe('generations that this run deleted'),
+      damagedGenerations: z.array(z.int()),
+      verifiedBytes: z.int(),
+      repaired: z.array(z.string()).describe('names whose damaged or missing file was copied again'),
+      carried: z.array(z.string()).describe('names that are kept although the store has no record of them'),
+      lost: z.array(z.string()).describe('names with an older version that cannot be repaired'),
+    })
+    .optional()
+    .describe('from `store backup`'),
+  kept: z
+    .array(z.strictObject({ path: z.string(), keptAs: z.string() }))
+    .optional()
+    .describe('local files that `get` did not overwrite or delete, and where they are now'),
 };
 
 export const documents = {

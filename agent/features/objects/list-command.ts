@@ -27,7 +27,8 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
   const inFolder = await read(asFolder(typed));
   const { objects, folders } = inFolder.objects.length + inFolder.folders.length > 0 ? inFolder : await read(typed);
   const empty = typed === '' && !invocation.flag('deleted') ? 'the store is empty; add a file with `robonet store put FILE`' : 'no objects match';
-  print(context, { objects, folders }, ['NAME', (object) => object.name], empty);
+  // A folder's own marker is not part of its content.
+  print(context, { objects: objects.filter(({ name, deleted }) => deleted || name !== asFolder(typed)), folders }, ['NAME', (object) => object.name], empty);
 }
 
 export async function versions(invocation: Invocation, context: VerbContext): Promise<undefined> {

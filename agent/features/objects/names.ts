@@ -22,7 +22,7 @@ export async function latestUnder(client: AgentClient, prefix: string, signal: A
   return latest;
 }
 
-/** As rclone writes it: seconds since 1970. */
-export function mtimeText(mtimeMs: number): string {
-  return (Math.round(mtimeMs) / 1_000).toFixed(3);
+/** The retained versions of each name under a prefix, newest first. */
+export async function historyUnder(client: AgentClient, prefix: string, signal: AbortSignal): Promise<Map<string, ObjectInfo[]>> {
+  return Map.groupBy(await Array.fromAsync(client.stream('objects.versions', { name: prefix, isPrefix: true }, { signal })), ({ name }) => name);
 }

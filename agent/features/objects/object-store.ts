@@ -78,6 +78,11 @@ export class ObjectStore {
     return this.#describe(this.#node.catalog.versions(name));
   }
 
+  /** True for a purged version too. */
+  hasRecordOf(version: string): boolean {
+    return this.#node.log.stateOf(version) !== 'unknown';
+  }
+
   latestVersion(name: string): string | undefined {
     return this.#node.catalog.latest(name)?.id;
   }

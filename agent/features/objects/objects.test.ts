@@ -60,12 +60,10 @@ test('a folder comes back with its Unicode names, empty files and modes, and a s
   const names = ['empty', 'grüße 🐈/猫.txt', 'a/..b/c..'];
   for (const name of names) file(`tree/${name}`, name === 'empty' ? '' : name);
   writeFileSync(path('tree/run'), '#!/bin/sh', { mode: 0o755 });
-  symlinkSync('/etc', path('tree/link'));
   expect(await store(a, 'put', path('tree'), '--dry-run')).toMatchObject({ out: expect.stringContaining('as tree/empty') });
   expect(await store(a, 'put', path('tree'))).toMatchObject({
     code: 0,
     out: expect.stringMatching(/stored 4 objects .*3 copies/),
-    err: expect.stringMatching(/skipped .*link/),
   });
   expect((await json(b, 'put', path('tree'))).unchanged).toHaveLength(4);
   expect(await json(c, 'ls', 'tree')).toMatchObject({ folders: ['tree/a/', 'tree/grüße 🐈/'], objects: [{ name: 'tree/empty' }, { name: 'tree/run' }] });
@@ -159,28 +157,6 @@ test('a scrub names the disk of a damaged copy, which is then replaced', async (
   expect(await json(a, 'scrub')).toMatchObject({ damaged: [{ node: 'b', disk: storeFolder(b), copies: 1 }], unavailable: [] });
   await eventually(() => expect(readFileSync(chunk).equals(intact)).toBe(true));
   await eventually(() => expect(c.platform('objects').problems()).toContainEqual(expect.objectContaining({ code: 'OBJECT_DAMAGED' })));
-});
-
-test('a backup is incremental, and restores on another mesh with its key', async () => {
-  const first = await json(a, 'backup', path('backup'));
-  expect((await json(a, 'backup', path('backup'))).unchanged).toHaveLength(first.done.length);
-  expect((await store(a, 'backup', path('tree'))).err).toContain('is not empty');
-  const key = file('key', `\uFEFF# home\r\n${(await store(a, 'key')).out.toUpperCase().replace('-', '\r\n')}`);
-  const versionOf = (name) => path(`backup/data/${first.done.find((object) => object.name === name).version}`);
-  rmSync(versionOf('other'));
-  writeFileSync(versionOf('cut'), 'rot');
-  const fresh = await startAgents(['new']);
-  try {
-    const restore = ['restore', '--from', path('backup')];
-    expect((await store(fresh.agents[0], ...restore)).err).toContain('--key-file');
-    const { done, failed } = await json(fresh.agents[0], ...restore, '--key-file', key);
-    expect(Object.fromEntries(failed.map(({ name, error }) => [name, error]))).toEqual({ cut: 'damaged in the backup', other: 'missing from the backup' });
-    expect(done).toHaveLength(first.done.length - 2);
-    expect((await get(fresh.agents[0], 'sized')).equals(await get(a, 'sized'))).toBe(true);
-    expect((await store(fresh.agents[0], 'where', 'sized')).out).toContain('1 copy – at risk; it is lost if one disk fails');
-  } finally {
-    await fresh.stop();
-  }
 });
 
 test('an interrupted upload of a large file resumes after its last whole part', async () => {

@@ -1,14 +1,14 @@
 import { createHash } from 'node:crypto';
 import type { Stats } from 'node:fs';
-import { type FileHandle, lstat, open, readdir, stat } from 'node:fs/promises';
-import { basename, join, resolve } from 'node:path';
+import { type FileHandle, open, readlink, stat } from 'node:fs/promises';
+import { basename, resolve } from 'node:path';
+import { Readable } from 'node:stream';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { validate } from '#agent/platform/validate.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { messageOf } from '#core/node/command-line/report.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -17,88 +17,119 @@ import { contract, type ObjectInfo } from './contract.ts';
 import { errors } from './engine/errors.ts';
 import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
 import { redundancy } from './wording.ts';
-import { asFolder, mtimeText } from './names.ts';
-import { type Advance, finish, localFault, patient, rethrowLocal, transfer, type TransferReport } from './transfer.ts';
+import { attributesOf, type Described, folderAttributes, hasAttributes, metadataOf, nextSequence } from './file-attributes.ts';
+import { bytesOf, encodePath } from './local-path.ts';
+import { type LocalEntry, readTree } from './local-tree.ts';
+import { countFiles, deletedLocally, refuseIfEmptied, removeObjects } from './mirror.ts';
+import { asFolder, objectsUnder } from './names.ts';
+import { type Advance, finish, patient, rethrowLocal, transfer, type TransferReport } from './transfer.ts';
 
 const READ_BYTES = 256 * 1024;
 
-interface Source {
-  readonly path: string;
-  readonly name: string;
-  readonly size: number;
-}
+type Source = Pick<LocalEntry, 'path' | 'name' | 'size' | 'parents'>;
 
 interface Session {
   readonly client: AgentClient;
   readonly options: ReturnType<typeof patient>;
   readonly acceptRisk: boolean;
-  /** Size and time identify a file only within its folder, so a single file is always sent. */
-  readonly skipsUnchanged: boolean;
   readonly note: (text: string) => void;
 }
 
 export async function put(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
-  const [path = '', typed = ''] = invocation.arguments;
-  const unreadable: TransferReport['failed'] = [];
-  const stats = path === '-' ? undefined : await stat(path).catch(rethrowLocal);
-  const isFolder = stats?.isDirectory() === true;
+  const [typedPath = '', typed = ''] = invocation.arguments;
+  const stats = typedPath === '-' ? undefined : await stat(typedPath).catch(rethrowLocal);
   const session: Session = {
     client: clientFor(invocation),
     options: patient(context),
     acceptRisk: invocation.flag('acceptRisk'),
-    skipsUnchanged: isFolder,
     note: (text) => context.output.note(printable(text)),
   };
   const isNamed = typed !== '' && !typed.endsWith('/');
-  if (path === '-' && !isNamed) throw new Fault('RN-CLI-001', 'standard input needs a name', { next: 'Run `robonet store put - NAME`.' });
-  const name = isNamed ? typed : asFolder(typed) + basename(resolve(path));
+  if (typedPath === '-' && !isNamed) throw new Fault('RN-CLI-001', 'standard input needs a name', { next: 'Run `robonet store put - NAME`.' });
+  const [path, name] = [encodePath(typedPath), isNamed ? typed : asFolder(typed) + encodePath(basename(resolve(typedPath)))];
   validate(contract.api['objects.stat'].input, { name });
-  const sources = isFolder ? await Array.fromAsync(walk(path, name, context, unreadable)) : [{ path, name, size: stats?.size ?? 0 }];
-  const isStream = !isFolder && (stats?.isFile() !== true || stats.size === 0);
-  if (invocation.flag('dryRun')) {
-    const would: string[] = [];
-    for (const source of sources)
-      if (isStream || !(await isStored(session, source.name, await stat(source.path)))) would.push(`store ${source.path} as ${source.name}`);
-    return sayWould(context, ...(would.length === 0 ? ['store nothing'] : would));
-  }
   collectBuffersEarly();
-  const report = await transfer(context, sources, !isFolder, (source, advance) => (isStream ? putStream : putFile)(session, source, advance));
-  report.failed.push(...unreadable);
+  if (stats?.isDirectory() === true) return putFolder(invocation, context, session, { path, name, stats });
+  if (invocation.flag('mirror')) throw new Fault('RN-CLI-001', `--mirror needs a folder, and ${path} is not one`);
+  if (invocation.flag('dryRun')) return sayWould(context, `store ${path} as ${name}`);
+  // Size and time identify a file only within its folder, so a single file is always sent.
+  const send = stats?.isFile() !== true || stats.size === 0 ? putStream : putFile;
+  const report = await transfer(context, [{ path, name, size: stats?.size ?? 0, parents: [] }], true, (source, advance) => send(session, source, advance));
+  return finishPut(context, report);
+}
+
+async function putFolder(invocation: Invocation, context: VerbContext, session: Session, root: Parameters<typeof readTree>[0]): Promise<number | undefined> {
+  const { client, options, acceptRisk } = session;
+  const [tree, stored] = await Promise.all([readTree(root), Array.fromAsync(objectsUnder(client, asFolder(root.name), context.signal))]);
+  for (const { path } of tree.special) session.note(`skipped ${path}: not a file, folder or link`);
+  const isMirror = invocation.flag('mirror');
+  const gone = isMirror ? deletedLocally(tree, stored) : [];
+  if (gone.length > 0 && !invocation.flag('force')) refuseIfEmptied(root.path, tree.files.length, countFiles(stored));
+  const objects = new Map(stored.map((object) => [object.name, object]));
+  const sequence = nextSequence(stored, Date.now());
+  const isStored = ({ name, stats }: LocalEntry): boolean => {
+    const object = objects.get(name);
+    return object?.size === stats.size && object.copies > 0 && hasAttributes(attributesOf(object), stats);
+  };
+  const undescribed = (described: readonly Described[]): LocalEntry[] => {
+    const known = folderAttributes(described);
+    return tree.folders.filter(({ name, stats }) => !hasAttributes(known.get(name), stats));
+  };
+  if (invocation.flag('dryRun')) {
+    const files = tree.files.filter((file) => !isStored(file));
+    const sent = files.map(({ name, stats, parents }) => ({ name, metadata: metadataOf(stats, parents, sequence) }));
+    for (const { name } of gone) objects.delete(name);
+    const would = [...files, ...undescribed([...objects.values(), ...sent])].map(({ path, name }) => `store ${path} as ${name}`);
+    const lines = [...would, ...gone.map(({ name }) => `delete ${name}`), ...tree.unreadable.map(({ name, error }) => `fail to store ${name}: ${error}`)];
+    return sayWould(context, ...(lines.length === 0 ? ['store nothing'] : lines));
+  }
+
+  const report = await transfer(context, tree.files, false, async (file, advance) =>
+    isStored(file) ? undefined : file.stats.isSymbolicLink() ? putLink(session, file, sequence) : putFile(session, file, advance, sequence),
+  );
+  report.failed.push(...tree.unreadable);
+  for (const object of report.done) objects.set(object.name, object);
+  if (isMirror && report.failed.length > 0) session.note('nothing was deleted, because some files failed');
+  else if (isMirror) {
+    await removeObjects(client, gone, acceptRisk, context);
+    for (const { name } of gone) objects.delete(name);
+    report.removed = gone.map(({ name }) => name);
+  }
+  const markers = await transfer(context, undescribed([...objects.values()]), false, ({ name, stats }) =>
+    client.call('objects.put', { name, metadata: metadataOf(stats, [], sequence + 1), acceptRisk }, { ...options, body: Readable.from([]) }),
+  );
+  report.failed.push(...markers.failed);
+  return finishPut(context, report);
+}
+
+function finishPut(context: VerbContext, report: TransferReport): number {
   const [weakest] = report.done.toSorted((a, b) => a.copies - b.copies);
   return finish(context, report, 'stored', weakest === undefined ? '' : `, ${redundancy(weakest)}`);
 }
 
-async function* walk(folder: string, name: string, context: VerbContext, unreadable: TransferReport['failed']): AsyncGenerator<Source> {
-  const fail = (failed: string) => (error: unknown) => void unreadable.push({ name: failed, error: messageOf(localFault(error)) });
-  for (const entry of ((await readdir(folder).catch(fail(name))) ?? []).sort()) {
-    const source = { path: join(folder, entry), name: `${name}/${entry}` };
-    const stats = await lstat(source.path).catch(fail(source.name));
-    if (stats?.isDirectory() === true) yield* walk(source.path, source.name, context, unreadable);
-    else if (stats?.isFile() === true) yield { ...source, size: stats.size };
-    else if (stats !== undefined) context.output.note(printable(`skipped ${source.path}: not a regular file`));
-  }
-}
-
-async function isStored({ client, options, skipsUnchanged }: Session, name: string, { size, mtimeMs }: Stats): Promise<boolean> {
-  const stored = skipsUnchanged ? await client.call('objects.stat', { name }, options) : null;
-  return stored?.size === size && stored.metadata['mtime'] === mtimeText(mtimeMs);
+async function putLink({ client, options, acceptRisk }: Session, { path, name, stats, parents }: LocalEntry, sequence: number): Promise<ObjectInfo> {
+  const body = Readable.from([await readlink(bytesOf(path), 'buffer')]);
+  return client.call('objects.put', { name, metadata: metadataOf(stats, parents, sequence), acceptRisk }, { ...options, body });
 }
 
 /** For pipes, and for files such as those in /proc, whose size is unknown. */
 async function putStream({ client, options, acceptRisk }: Session, { path, name }: Source, advance: Advance): Promise<ObjectInfo> {
-  const input = path === '-' ? process.stdin : (await open(path)).createReadStream();
+  const file = path === '-' ? undefined : await open(bytesOf(path));
+  const stats = await file?.stat();
+  const metadata = stats?.isFile() === true ? metadataOf(stats) : {};
+  const input = file?.createReadStream() ?? process.stdin;
   async function* body(): AsyncGenerator<Uint8Array> {
     for await (const piece of input as AsyncIterable<Uint8Array>) {
       advance(piece.length);
       yield piece;
     }
   }
-  return client.call('objects.put', { name, acceptRisk }, { ...options, body: body() }).finally(() => input.destroy());
+  return client.call('objects.put', { name, metadata, acceptRisk }, { ...options, body: body() }).finally(() => input.destroy());
 }
 
-async function putFile(session: Session, { path, name }: Source, advance: Advance): Promise<ObjectInfo | undefined> {
+async function putFile(session: Session, { path, name, parents }: Source, advance: Advance, sequence?: number): Promise<ObjectInfo> {
   const { client, options, acceptRisk } = session;
-  const file = await open(path);
+  const file = await open(bytesOf(path));
   try {
     const stats = await file.stat();
     const { size } = stats;
@@ -106,8 +137,7 @@ async function putFile(session: Session, { path, name }: Source, advance: Advanc
       throw new Fault(errors['RN-OBJECT-005'], `${path} has ${formatBytes(size)}; the limit is ${formatBytes(LIMITS.objectBytesMax)}`, {
         next: 'Split the file.',
       });
-    if (await isStored(session, name, stats)) return undefined;
-    const metadata = { mtime: mtimeText(stats.mtimeMs), mode: stats.mode.toString(8) };
+    const metadata = metadataOf(stats, parents, sequence);
     const range = (start: number, count: Advance): AsyncGenerator<Uint8Array> => readUnchanged(file, path, stats, start, count);
     if (size <= LIMITS.partBytes) return await client.call('objects.put', { name, metadata, acceptRisk }, { ...options, body: range(0, advance) });
 

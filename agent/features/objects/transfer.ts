@@ -26,6 +26,10 @@ export interface TransferReport {
   readonly done: ObjectInfo[];
   readonly unchanged: string[];
   readonly failed: { readonly name: string; readonly error: string }[];
+  /** What `--mirror` deleted. */
+  removed?: string[];
+  /** Local files that were not overwritten or deleted, and where they are now. */
+  kept?: { readonly path: string; readonly keptAs: string }[];
 }
 
 /** `work` returns undefined for an unchanged item. With `isSingle`, a failure is thrown instead of listed. */
@@ -34,6 +38,7 @@ export async function transfer<Item extends { readonly name: string; readonly si
   items: readonly Item[],
   isSingle: boolean,
   work: (item: Item, advance: Advance) => Promise<ObjectInfo | undefined>,
+  atOnce: number = FILES_AT_ONCE,
 ): Promise<TransferReport> {
   const report: TransferReport = { done: [], unchanged: [], failed: [] };
   const [total, startedAt] = [items.reduce((sum, { size }) => sum + size, 0), performance.now()];
@@ -41,7 +46,7 @@ export async function transfer<Item extends { readonly name: string; readonly si
   const draw = (): void => output.noteRaw(CLEAR_LINE + progressLine(bytes, total, performance.now() - startedAt));
   const timer = output.noteInteractive ? setInterval(draw, REDRAW_MS) : undefined;
   try {
-    await forEachLimited(items, FILES_AT_ONCE, async (item) => {
+    await forEachLimited(items, atOnce, async (item) => {
       let left = item.size;
       try {
         const object = await work(item, (count) => void ([bytes, left] = [bytes + count, left - count]));
@@ -71,10 +76,12 @@ export function progressLine(bytes: number, total: number, elapsedMs: number): s
 
 /** Prints "VERB what (size)SUFFIX" and the failures. */
 export function finish({ output }: VerbContext, report: TransferReport, verb: string, suffix = ''): ExitCode {
-  const { done, unchanged, failed } = report;
-  const only = done.length + unchanged.length + failed.length === 1 ? (done[0]?.name ?? unchanged[0]) : undefined;
+  const { done, unchanged, failed, removed = [] } = report;
+  const only = done.length + unchanged.length + failed.length + removed.length === 1 ? (done[0]?.name ?? unchanged[0]) : undefined;
   const size = formatBytes(done.reduce((sum, object) => sum + object.size, 0));
-  const rest = (unchanged.length > 0 ? `; ${unchanged.length} unchanged` : '') + (failed.length > 0 ? `; ${failed.length} failed` : '');
+  const rest = Object.entries({ unchanged, deleted: removed, failed })
+    .flatMap(([word, { length }]) => (length > 0 ? [`; ${length} ${word}`] : []))
+    .join('');
   output.document('store-transfer', report);
   if (only !== undefined && done.length === 0) output.line(printable(`${only} is unchanged`));
   else output.line(printable(`${verb} ${only ?? counted(done.length, 'object')} (${size})${suffix}${rest}`));
@@ -92,4 +99,11 @@ export function localFault(error: unknown): unknown {
 
 export function rethrowLocal(error: unknown): never {
   throw localFault(error);
+}
+
+export async function* counting(pieces: AsyncIterable<Uint8Array>, advance: Advance): AsyncGenerator<Uint8Array> {
+  for await (const piece of pieces) {
+    advance(piece.length);
+    yield piece;
+  }
 }

@@ -1,0 +1,117 @@
+/** `store backup` to a folder on this computer. */
+import { mkdir } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import { resolve } from 'node:path';
+import type { AgentClient } from '#agent/api/client.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { errors as objectErrors } from '#agent/features/objects/engine/errors.ts';
+import { StoreKey } from '#agent/features/objects/engine/store-key.ts';
+import { finish, patient } from '#agent/features/objects/transfer.ts';
+import { counted } from '#agent/features/objects/wording.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { printable } from '#core/terminal/table.ts';
+import { BackupFolder } from './backup-folder.ts';
+import type { Failure, Outcome, Place } from './contract.ts';
+import { diskFault, locate, lockFolder, readFstab, whyUnmounted } from './disk.ts';
+import { errors } from './errors.ts';
+import { totalBytes } from './generations.ts';
+import { shellWord } from './report.ts';
+import { BackupRun, type RunResult } from './run-backup.ts';
+
+export async function backup(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const [client, typed] = [clientFor(invocation), invocation.argument(0) ?? ''];
+  if (typed === '') throw new Fault('RN-CLI-001', 'the folder is empty', { next: 'Name a folder, such as /mnt/usb/backup.' });
+  const place = await placeOf(client, typed);
+  const record = async (outcome: Outcome): Promise<void> => {
+    await client.call('backups.record', { ...place, outcome }).catch((error: unknown) => {
+      if (!isFault(error, 'RN-AGENT-008')) context.output.note(printable(`\`robonet status\` will not show this run: ${messageOf(error)}`));
+    });
+  };
+  try {
+    return await backUpTo(place, invocation, context, record);
+  } catch (cause) {
+    const error = diskFault(cause, typed);
+    if (!invocation.flag('dryRun') && !context.signal.aborted && !isFault(error, 'RN-BACKUP-003') && !isFault(error, 'RN-AGENT-001'))
+      await record({ failure: { cause: messageOf(error), next: isFault(error) ? error.next : 'Run the backup again.' } });
+    throw error;
+  }
+}
+
+/** A folder of this computer, which is either the agent's node or an operator's. */
+export async function placeOf(client: AgentClient, typed: string): Promise<Place> {
+  return { path: resolve(typed), ...((await client.remote()) === undefined ? {} : { computer: hostname() }) };
+}
+
+async function backUpTo(place: Place, invocation: Invocation, context: VerbContext, record: (outcome: Outcome) => Promise<void>): Promise<number | undefined> {
+  const { output } = context;
+  const [client, path] = [clientFor(invocation), invocation.argument(0) ?? ''];
+  const folder = new BackupFolder(path, new StoreKey(Buffer.from(await client.call('objects.key', {}, patient(context)), 'hex')));
+  const [found, disk] = [await folder.identify(), await locate(place.path)];
+  if (!invocation.flag('systemDisk')) {
+    const known = await client.call('backups.find', place).catch((error: unknown) => (isFault(error, 'RN-AGENT-008') ? null : Promise.reject(error)));
+    const expected = { mountPoint: known?.lastGood?.mountPoint, fstab: await readFstab(), isNew: found !== 'ours', isScheduled: invocation.flag('scheduled') };
+    const why = whyUnmounted(disk, expected);
+    if (why !== undefined) throw new Fault(errors['RN-BACKUP-001'], why);
+  }
+  if (found === 'other-key' || found === 'other-files')
+    throw new Fault(objectErrors['RN-OBJECT-008'], `${path} ${found === 'other-files' ? 'is not empty' : 'holds the backup of another store'}`, {
+      next: 'Choose a new folder.',
+    });
+  const run = new BackupRun(client, context, folder, {
+    keep: invocation.number('keep'),
+    verifiesAll: invocation.flag('verify'),
+    allowsShrink: invocation.flag('allowShrink'),
+  });
+  if (invocation.flag('dryRun')) {
+    const { toCopy, objects, carried, expired } = await run.preview();
+    return sayWould(
+      context,
+      `copy ${toCopy} of ${counted(objects, 'object')} to ${path}`,
+      ...(carried === 0 ? [] : [`keep ${counted(carried, 'object')} that the store has no record of`]),
+      ...expired.map((number) => `delete generation ${number}`),
+    );
+  }
+
+  await mkdir(path, { recursive: true });
+  const unlock = await lockFolder(path);
+  collectBuffersEarly();
+  const result = await run.run().finally(unlock);
+  const { report, generation, ...rest } = result;
+  const failure = failureOf(result, shellWord(place.path));
+  const good = { mountPoint: disk.mountPoint, generation: generation.number, objects: generation.entries.length, bytes: totalBytes(generation.entries) };
+  await record(failure === undefined ? { good } : { failure });
+  const document = { ...report, backup: { generation: generation.number, ...rest } };
+  finish(context, document, 'backed up', ` to ${path}`);
+  output.line(`generation ${generation.number}; ${counted(rest.generations, 'generation')} kept; ${formatBytes(rest.verifiedBytes)} read back`);
+  if (!output.json)
+    output.complain(
+      ...rest.repaired.map((name) => printable(`repaired: ${name}`)),
+      ...rest.lost.map((name) => printable(`damaged beyond repair: an older version of ${name}`)),
+      ...(failure === undefined ? [] : [printable(`${failure.cause}. ${failure.next}`)]),
+    );
+  if (found === 'empty') output.note('the backup is encrypted: save the output of `robonet store key` somewhere else, or it is useless without this mesh');
+  return failure === undefined ? EXIT.ok : EXIT.partlyFailed;
+}
+
+function failureOf({ report, carried, damagedGenerations }: RunResult, path: string): Failure | undefined {
+  const [first] = report.failed;
+  if (carried.length > 0)
+    return {
+      cause: `the store has no record of ${counted(carried.length, 'object')} in the backup, such as ${carried[0]}`,
+      next: `Bring them back with \`robonet store restore --from ${path} --missing\`, or let them go with \`robonet store backup ${path} --allow-shrink\`.`,
+    };
+  if (first !== undefined)
+    return {
+      cause: `${counted(report.failed.length, 'object')} could not be copied, such as ${first.name}: ${first.error}`,
+      next: 'Check the store with `robonet store status`, and run the backup again.',
+    };
+  if (damagedGenerations.length === 0) return undefined;
+  return { cause: `generation ${damagedGenerations.join(', ')} was damaged and is set aside`, next: 'Check the disk, and run the backup again with --verify.' };
+}

@@ -1,0 +1,48 @@
+import { expect, test } from 'vitest';
+import { DAY, HOUR } from '#core/time/time.ts';
+import { whyUnmounted } from './disk.ts';
+import { dueForVerification, expired } from './generations.ts';
+import { problemOf } from './report.ts';
+
+const FSTAB = '# UUID=1 /srv/old ext4\nPARTUUID=2 / ext4 defaults 0 1\r\n  UUID=3\t/srv/my\\040disk/ ext4 nofail 0 2\n/data /srv/bound none bind 0 0\n/swap none swap sw\n';
+
+test.each([
+  ['/home/pi/backup', '/', {}, undefined],
+  ['/home/pi/backup', '/', { isScheduled: true }, 'no disk is mounted'],
+  ['/mnt/usb/backup', '/', {}, 'no disk is mounted'],
+  ['/mnt/usb/backup', '/', { isNew: false }, undefined],
+  ['/mnt/usb/backup', '/mnt/usb', { isScheduled: true }, undefined],
+  ['/mnt/backup', '/mnt', {}, undefined],
+  ['/run/media/pi/USB', '/run', {}, 'no disk is mounted'],
+  ['/home/pi/usb/backup', '/home', { isNew: false, mountPoint: '/home/pi/usb' }, 'not mounted at /home/pi/usb'],
+  ['/home/pi/usb/backup', '/home/pi/usb', { mountPoint: '/' }, undefined],
+  ['/srv/my disk/backup', '/', { isNew: false }, '/etc/fstab lists a disk at /srv/my disk'],
+  ['/srv/my disk/backup', '/srv/my disk', {}, undefined],
+  ['/srv/my disk2', '/', {}, undefined],
+  ['/srv/old/backup', '/', {}, undefined],
+  ['/srv/bound/backup', '/', {}, undefined],
+])('%s on %s with %o: %s', (path, mountPoint, expected, why) => {
+  expect(whyUnmounted({ path, mountPoint }, { fstab: FSTAB, isNew: true, isScheduled: false, ...expected })).toEqual(why && expect.stringContaining(why));
+});
+
+test('unfinished generations do not count, and only the newest of them stays', () => {
+  const heads = [true, true, false, false].map((isFinished, index) => ({ number: index + 1, isFinished }));
+  expect([expired(heads, 1), expired(heads, 2)]).toEqual([[1, 3], [3]]);
+});
+
+test('verification goes round all files, also those larger than its budget', () => {
+  const files = [5, 50, 5, 5].map((size, index) => ({ version: String(index), size }));
+  const due = (cursor) => dueForVerification(files, cursor, 10).map(({ version }) => version);
+  expect([due(''), due('1'), due('3')]).toEqual([['0', '1'], ['2', '3'], ['0', '1']]); // prettier-ignore
+});
+
+test('a schedule is overdue after two intervals, also without a good run or with one dated in the future', () => {
+  const now = 100 * DAY;
+  const schedule = { everyMs: DAY, since: 0, ended: null };
+  const codeOf = (fields) => problemOf({ host: 'a', path: '/b', schedule, lastGood: null, lastFailure: null, ...fields }, now)?.code;
+  expect(codeOf({ lastGood: { at: now - 30 * HOUR } })).toBeUndefined();
+  expect(codeOf({ schedule: { ...schedule, since: now - HOUR } })).toBeUndefined();
+  expect(codeOf({ schedule: null, lastGood: { at: 0 } })).toBeUndefined();
+  for (const lastGood of [null, { at: now - 3 * DAY }, { at: now + 40 * DAY }]) expect(codeOf({ lastGood })).toBe('BACKUP_OVERDUE');
+  expect(codeOf({ schedule: { ...schedule, ended: 'kim is no longer an operator' }, lastGood: { at: now } })).toBe('BACKUP_FAILED');
+});

@@ -1,0 +1,19 @@
+/** What the backup commands print with `--json`. `store backup` itself prints `store-transfer`. */
+import * as z from 'zod';
+import { count, documentOf, wall } from '#agent/platform/documents/shared.ts';
+import { destination } from './contract.ts';
+
+const generation = z.strictObject({
+  number: count,
+  time: wall.nullable(),
+  state: z.enum(['complete', 'incomplete', 'damaged']),
+  objects: count,
+  missing: count.describe('objects whose content the backup does not have'),
+  bytes: count,
+});
+export type GenerationView = z.infer<typeof generation>;
+
+export const documents = {
+  'store-backups': documentOf('store-backups', { backups: z.array(destination) }).describe('`store backups`, and `store backup` with `--on` or `--off`'),
+  'store-generations': documentOf('store-generations', { generations: z.array(generation) }).describe('`store backups FOLDER`'),
+} as const;

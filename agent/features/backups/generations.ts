@@ -1,0 +1,69 @@
+/** What a generation of a backup lists, and which generations are kept. Pure. */
+import * as z from 'zod';
+import { objectInfo } from '#agent/features/objects/contract.ts';
+
+/** The version names a file, so a backup from elsewhere must not choose it freely. */
+export const entryList = z.array(
+  z.object({ ...objectInfo.pick({ name: true, size: true, etag: true, metadata: true }).shape, version: z.string().regex(/^[0-9a-f]{32}$/) }),
+);
+export type Entry = z.infer<typeof entryList>[number];
+
+export const generationRecord = z.object({
+  /** Orders the generations. Their times are only labels. */
+  number: z.int().min(1),
+  /** Null for the index of a format 1 backup, which recorded none. */
+  time: z.number().nullable(),
+  keep: z.int().min(1),
+  /** A generation is written before its content, and again when the run has ended. */
+  isFinished: z.boolean(),
+  entries: entryList,
+  /** The earlier versions that stand in for entries whose content has not been copied. */
+  fallbacks: entryList,
+});
+export type Generation = z.infer<typeof generationRecord>;
+export type GenerationHead = Pick<Generation, 'number' | 'isFinished'>;
+
+/** What a restore of the generation yields. An entry without content and without a fallback stays, so that it is reported. */
+export function resolve({ entries, fallbacks }: Generation, hasContent: (entry: Entry) => boolean): Entry[] {
+  const earlier = byName(fallbacks);
+  return entries.map((entry) => (hasContent(entry) ? entry : (earlier.get(entry.name) ?? entry)));
+}
+
+/** The earlier entries that the listing would drop, or take back to an older version. A version begins with its time. */
+export function displaced(earlier: readonly Entry[], listed: readonly Entry[]): Entry[] {
+  const current = byName(listed);
+  return earlier.filter(({ name, version }) => (current.get(name)?.version ?? '') < version);
+}
+
+/** The store's objects, and the earlier entries that it has no record of. */
+export function plan(earlier: readonly Entry[], listed: readonly Entry[], carried: readonly Entry[]): Pick<Generation, 'entries' | 'fallbacks'> {
+  const planned = byName([...listed, ...carried]);
+  const fallbacks = earlier.filter(({ name, version }) => planned.has(name) && planned.get(name)?.version !== version);
+  return { entries: [...planned.values()].sort((a, b) => (a.name < b.name ? -1 : 1)), fallbacks };
+}
+
+export function hasSameVersions(one: readonly Entry[], other: readonly Entry[]): boolean {
+  const versions = new Set(one.map(({ version }) => version));
+  return one.length === other.length && other.every(({ version }) => versions.has(version));
+}
+
+/** All but the newest `keep` finished generations, and each unfinished one that a later one has taken over. No clock has a say. */
+export function expired(oldestFirst: readonly GenerationHead[], keep: number): number[] {
+  const kept = new Set([...oldestFirst.filter(({ isFinished }) => isFinished).slice(-keep), ...oldestFirst.slice(-1)]);
+  return oldestFirst.filter((generation) => !kept.has(generation)).map(({ number }) => number);
+}
+
+/** The files to read back in this run: those after the cursor, round the end, until the budget is used. */
+export function dueForVerification(files: readonly Entry[], cursor: string, budgetBytes: number): Entry[] {
+  const sorted = files.toSorted((a, b) => (a.version < b.version ? -1 : 1));
+  let left = budgetBytes;
+  return [...sorted.filter(({ version }) => version > cursor), ...sorted.filter(({ version }) => version <= cursor)].filter(({ size }) => (left -= size) + size > 0);
+}
+
+export function totalBytes(entries: readonly Entry[]): number {
+  return entries.reduce((sum, { size }) => sum + size, 0);
+}
+
+function byName(entries: readonly Entry[]): Map<string, Entry> {
+  return new Map(entries.map((entry) => [entry.name, entry]));
+}

@@ -1,0 +1,84 @@
+/** The generations of a backup, read one at a time so that only the newest stays in memory. */
+import type { BackupFolder } from './backup-folder.ts';
+import { type Entry, expired, type Generation, type GenerationHead } from './generations.ts';
+
+export class Inventory {
+  newest: Generation | undefined;
+  /** Generations of which no copy is intact. */
+  readonly damaged: number[] = [];
+  readonly #folder: BackupFolder;
+  readonly #heads = new Map<number, GenerationHead>();
+  /** By version, with the newest generation that lists it. */
+  readonly #files = new Map<string, { readonly entry: Entry; readonly generation: number }>();
+  readonly #lastFinished = new Map<string, number>();
+  readonly #needRepair: number[] = [];
+
+  private constructor(folder: BackupFolder) {
+    this.#folder = folder;
+  }
+
+  static async read(folder: BackupFolder): Promise<Inventory> {
+    const inventory = new Inventory(folder);
+    for (const number of await folder.numbers()) {
+      const { generation, needsRepair } = await folder.readGeneration(number);
+      if (generation === undefined) inventory.damaged.push(number);
+      else inventory.#note(generation);
+      if (generation !== undefined && needsRepair) inventory.#needRepair.push(number);
+    }
+    return inventory;
+  }
+
+  get count(): number {
+    return this.#heads.size;
+  }
+
+  /** Everything that a generation lists. */
+  files(): Entry[] {
+    return [...this.#files.values()].map(({ entry }) => entry);
+  }
+
+  /** Whether a finished generation lists the version. */
+  isPromised(version: string): boolean {
+    return this.#heads.has(this.#lastFinished.get(version) ?? 0);
+  }
+
+  async repair(): Promise<void> {
+    for (const number of this.#needRepair.filter((each) => this.#heads.has(each))) {
+      const { generation } = await this.#folder.readGeneration(number);
+      if (generation !== undefined) await this.#folder.writeGeneration(generation);
+    }
+    for (const number of this.damaged) await this.#folder.setGenerationAside(number);
+  }
+
+  async write(generation: Generation): Promise<void> {
+    await this.#folder.writeGeneration(generation);
+    this.#note(generation);
+  }
+
+  expired(keep: number, adding: readonly GenerationHead[] = []): number[] {
+    return expired([...new Map([...this.#heads, ...adding.map((head) => [head.number, head] as const)]).values()], keep);
+  }
+
+  /** Deletes a file only because a generation that is deleted lists it. The generation goes last, so an interrupted prune is resumed. */
+  async prune(keep: number): Promise<number[]> {
+    const numbers = this.expired(keep);
+    for (const number of numbers) this.#heads.delete(number);
+    for (const [version, { generation }] of this.#files) {
+      if (this.#heads.has(generation) || this.isPromised(version)) continue;
+      await this.#folder.remove(version);
+      this.#files.delete(version);
+    }
+    for (const number of numbers) await this.#folder.removeGeneration(number);
+    return numbers;
+  }
+
+  #note(generation: Generation): void {
+    const { number, isFinished, entries, fallbacks } = generation;
+    this.newest = generation;
+    this.#heads.set(number, { number, isFinished });
+    // A finished generation replaces its own unfinished form, and no longer lists what only that one did.
+    for (const [version, { entry, generation: last }] of this.#files) if (last === number) this.#files.set(version, { entry, generation: 0 });
+    for (const entry of [...entries, ...fallbacks]) this.#files.set(entry.version, { entry, generation: number });
+    if (isFinished) for (const { version } of [...entries, ...fallbacks]) this.#lastFinished.set(version, number);
+  }
+}

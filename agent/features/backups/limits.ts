@@ -1,0 +1,21 @@
+/** Limits of store backups. */
+import { HOUR, MINUTE } from '#core/time/time.ts';
+
+export const BACKUP_LIMITS = {
+  /** Generations that a backup keeps unless `--keep` was given. A schedule keeps at least this many days of runs. */
+  keepDefault: 30,
+  /** The highest `--keep`. */
+  keepMax: 1_000,
+  /** A run reads back at least this much of the backup, and at least one part in `verifyRuns`. */
+  verifyBytesMin: 1024 ** 3,
+  /** Every file of a backup is read back within this many runs. */
+  verifyRuns: 30,
+  /** The shortest interval of a schedule. */
+  everyMsMin: MINUTE,
+  /** A failed scheduled run is repeated after a minute, and then at doubling intervals up to this one. */
+  retryMsMax: HOUR,
+  /** A scheduled run is stopped after this time, and the next one resumes it. */
+  runMsMax: 24 * HOUR,
+  /** Schedules of a mesh; more are refused. Also the backups made by hand that it remembers; the oldest is forgotten. */
+  destinationsMax: 16,
+} as const;

@@ -1,0 +1,114 @@
+/** Schedules and the results of runs, in the replicated store, so that every node can report them. */
+import { createHash } from 'node:crypto';
+import * as z from 'zod';
+import { authorSchema } from '#agent/platform/author.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { describePrincipal, type Principal } from '#agent/platform/principal.ts';
+import type { FeatureStore } from '#agent/platform/store.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { formatLimit } from '#core/terminal/duration.ts';
+import { type Destination, failure, good, type Outcome, scheduleSettings } from './contract.ts';
+import { errors } from './errors.ts';
+import { BACKUP_LIMITS as LIMITS } from './limits.ts';
+
+const SCHEDULES = 'approved/schedules/';
+const RESULTS = 'trusted/results/';
+const TEXT_CHARACTERS_MAX = 500;
+
+/** `host` is a node's identity, or the name of an operator's computer. */
+const location = z.object({ host: z.string(), hostName: z.string(), path: z.string() });
+export type Location = z.infer<typeof location>;
+const schedule = z.object({ ...location.shape, ...scheduleSettings.shape, author: authorSchema });
+export type Schedule = z.infer<typeof schedule>;
+const result = location.extend({ lastGood: good.extend({ at: z.number() }).nullable(), lastFailure: failure.extend({ at: z.number() }).nullable() });
+
+export const keyOf = ({ host, path }: Pick<Location, 'host' | 'path'>): string => createHash('sha256').update(`${host}\n${path}`).digest('hex').slice(0, 24);
+const subjectOf = ({ host, path, everyMs, keep }: Omit<Schedule, 'author'>): string => `backup ${keyOf({ host, path })} ${everyMs} ${keep}`;
+
+export class Registry {
+  readonly #platform: Platform;
+  readonly #schedules: FeatureStore<Schedule>;
+  readonly #results: FeatureStore<z.infer<typeof result>>;
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+    this.#schedules = platform.store.at(SCHEDULES, schedule);
+    this.#results = platform.store.at(RESULTS, result);
+  }
+
+  schedules(): Schedule[] {
+    return this.#schedules.local.list('').entries.map(({ value }) => value);
+  }
+
+  list(): Destination[] {
+    return this.#locations().flatMap((each) => this.find(each) ?? []);
+  }
+
+  find(where: Location): Destination | undefined {
+    const [planned, last] = [this.#schedules.local.get(keyOf(where))?.value, this.#results.local.get(keyOf(where))?.value];
+    if (planned === undefined && last === undefined) return undefined;
+    return {
+      host: this.#platform.members.list().find(({ aid }) => aid === where.host)?.name ?? where.hostName,
+      path: where.path,
+      schedule:
+        planned === undefined
+          ? null
+          : { everyMs: planned.everyMs, keep: planned.keep, author: describePrincipal(planned.author), since: planned.author.at, ended: this.whyEnded(planned) },
+      lastGood: last?.lastGood ?? null,
+      lastFailure: last?.lastFailure ?? null,
+    };
+  }
+
+  /** Also finds the backup of a node that has left the mesh. */
+  named(host: string, path: string): Location {
+    const known = this.#locations().filter((each) => each.path === path);
+    const aid = known.some(({ hostName }) => hostName === host) ? undefined : this.#platform.members.find(host).aid;
+    const found = known.find((each) => each.host === aid || each.hostName === host);
+    if (found === undefined) throw new Fault(errors['RN-BACKUP-004'], `no backup to ${path} on ${host} is known`);
+    return found;
+  }
+
+  /** A backup reads the store's key, which only admins may. A node's approved schedule lasts while that node may start work. */
+  whyEnded(planned: Schedule): string | null {
+    const { author } = planned;
+    const { role, ended, isVerified } = this.#platform.authority.rightsOf(author, subjectOf(planned));
+    return ended ?? (role === 'viewer' || (role === 'user' && author.key !== undefined && isVerified) ? `${author.name} is not an admin` : null);
+  }
+
+  /** A folder that never held a backup and has no schedule is a typing mistake, and is not remembered. */
+  async record(place: Location, outcome: Outcome): Promise<void> {
+    const [where, known, at] = [location.parse(place), this.find(place), this.#platform.clock.now().wall];
+    if ('good' in outcome) await this.#results.put(keyOf(where), { ...where, lastGood: { ...outcome.good, at }, lastFailure: null });
+    else if (known !== undefined) {
+      const [cause, next] = [outcome.failure.cause.slice(0, TEXT_CHARACTERS_MAX), outcome.failure.next.slice(0, TEXT_CHARACTERS_MAX)];
+      await this.#results.put(keyOf(where), { ...where, lastGood: known.lastGood, lastFailure: { cause, next, at } });
+    }
+    const byHand = this.#results.local.list('').entries.filter(({ key }) => this.#schedules.local.get(key) === undefined);
+    for (const { key } of byHand.toSorted((a, b) => b.revision - a.revision).slice(LIMITS.destinationsMax)) await this.#results.delete(key);
+  }
+
+  /** Returns the request. The node writes as root, so it takes a person's approval, as `file put` does. */
+  async requestSchedule(settings: Omit<Schedule, 'author'>, principal: Principal, isDryRun: boolean): Promise<string | null> {
+    const value = { ...settings, author: this.#platform.authority.sign(principal, subjectOf(settings)) };
+    const ended = this.whyEnded(value);
+    if (ended !== null) throw new Fault('RN-MESH-131', `the backup could not run: ${ended}`, { next: 'Schedule it as an admin.' });
+    if (this.schedules().filter((other) => keyOf(other) !== keyOf(value)).length >= LIMITS.destinationsMax)
+      throw new Fault('RN-CLI-001', `a mesh has at most ${LIMITS.destinationsMax} scheduled backups`, { next: 'End one with `robonet store backup FOLDER --on NODE --off`.' });
+    if (isDryRun) return null;
+    const reason = `back up the store to ${value.path} on ${value.hostName} every ${formatLimit(value.everyMs)}, keeping ${value.keep} generations`;
+    return (await this.#platform.store.requestApproval({ writes: [{ kind: 'put', key: SCHEDULES + keyOf(value), value }] }, reason)).request;
+  }
+
+  /** Returns the request, if there is a schedule to end. */
+  async forget(where: Location): Promise<string | null> {
+    const key = keyOf(where);
+    if (this.#schedules.local.get(key) === undefined) return this.#results.delete(key).then(() => null);
+    const writes = [SCHEDULES, RESULTS].map((prefix) => ({ kind: 'delete', key: prefix + key }) as const);
+    return (await this.#platform.store.requestApproval({ writes }, `end the backups to ${where.path} on ${where.hostName}`)).request;
+  }
+
+  #locations(): Location[] {
+    const entries = [...this.#results.local.list('').entries, ...this.#schedules.local.list('').entries];
+    return [...new Map(entries.map(({ key, value }) => [key, location.parse(value)])).values()];
+  }
+}

@@ -1,0 +1,48 @@
+/** What `status` says about the backups. Pure. */
+import type { OverviewItem } from '#agent/platform/feature.ts';
+import type { Problem } from '#agent/platform/health.ts';
+import { formatDuration, formatLimit } from '#core/terminal/duration.ts';
+import { HOUR, MINUTE, type Millis } from '#core/time/time.ts';
+import type { Destination } from './contract.ts';
+
+/** A time that is further ahead was read from a wrong clock, and says nothing about the age. */
+const CLOCK_TOLERANCE_MS = HOUR;
+
+export function ageOf(at: Millis | undefined, now: Millis): Millis {
+  return at === undefined || at > now + CLOCK_TOLERANCE_MS ? Infinity : Math.max(0, now - at);
+}
+
+export function lastGoodText({ lastGood }: Destination, now: Millis): string {
+  const age = ageOf(lastGood?.at, now);
+  return lastGood === null ? 'never' : age === Infinity ? 'dated in the future' : `${formatDuration(age)} ago`;
+}
+
+export function shellWord(text: string): string {
+  return /^[\w./:@-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
+}
+
+export function problemOf(backup: Destination, now: Millis): Problem | undefined {
+  const { host, path, schedule, lastGood, lastFailure } = backup;
+  const [what, last] = [`the backup to ${path} on ${host}`, `last good run: ${lastGoodText(backup, now)}`];
+  const command = `robonet store backup ${shellWord(path)} --on ${host}`;
+  const base = { scope: 'mesh', subject: `${host}:${path}`, severity: schedule === null ? 'warning' : 'critical' } as const;
+  if (schedule?.ended != null) {
+    const next = `Become its author with \`${command} --every ${formatLimit(schedule.everyMs)}\`.`;
+    return { ...base, code: 'BACKUP_FAILED', text: `${what} no longer runs: ${schedule.ended} (${last})`, next };
+  }
+  if (lastFailure !== null) {
+    const more = schedule === null ? `If that backup is no longer used, run \`${command} --off\`.` : `It is retried within an hour, or at once with \`${command}\`.`;
+    return { ...base, code: 'BACKUP_FAILED', text: `${what} failed: ${lastFailure.cause} (${last})`, next: `On ${host}: ${lastFailure.next} ${more}` };
+  }
+  if (schedule === null || Math.min(ageOf(lastGood?.at, now), lastGood === null ? ageOf(schedule.since, now) : Infinity) <= 2 * schedule.everyMs + MINUTE) return undefined;
+  return { ...base, code: 'BACKUP_OVERDUE', text: `${what} is overdue (${last})`, next: `Check that ${host} is on and its clock is right, then run \`${command}\`.` };
+}
+
+/** The value is the age in seconds of the newest good backup, or -1 without one. */
+export function overviewOf(backups: readonly Destination[], now: Millis): OverviewItem[] {
+  const [newest] = backups.toSorted((a, b) => ageOf(a.lastGood?.at, now) - ageOf(b.lastGood?.at, now) || 0);
+  if (newest === undefined) return [];
+  const age = ageOf(newest.lastGood?.at, now);
+  const text = `last good backup: ${lastGoodText(newest, now)}${newest.lastGood === null ? '' : ` (${newest.path} on ${newest.host})`}`;
+  return [{ name: 'backupAgeSeconds', value: age === Infinity ? -1 : Math.round(age / 1_000), text }];
+}

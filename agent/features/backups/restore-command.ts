@@ -1,0 +1,78 @@
+/** `store restore --from`. */
+import { clientFor } from '#agent/cli/connection.ts';
+import type { ObjectInfo } from '#agent/features/objects/contract.ts';
+import { errors } from '#agent/features/objects/engine/errors.ts';
+import { asFolder } from '#agent/features/objects/names.ts';
+import { counting, finish, patient, rethrowLocal, transfer } from '#agent/features/objects/transfer.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+import type { BackupFolder } from './backup-folder.ts';
+import { type Entry, type Generation, resolve } from './generations.ts';
+import { openBackup } from './open-backup.ts';
+
+export async function restoreBackup(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const { output } = context;
+  const [client, options, only] = [clientFor(invocation), patient(context), invocation.argument(0) ?? ''];
+  const folder = await openBackup(invocation.text('from') ?? '', invocation, context);
+  const { generation, skipped } = await choose(folder, invocation.number('generation'), invocation.number('asOf')).catch(rethrowLocal);
+  const present = await folder.present(generation.fallbacks.length === 0 && generation.isFinished ? [] : generation.entries).catch(rethrowLocal);
+  const entries = resolve(generation, ({ version }) => present.has(version)).filter(({ name }) => name === only || name.startsWith(asFolder(only)));
+  if (entries.length === 0 && only !== '')
+    throw new Fault(errors['RN-OBJECT-001'], `generation ${generation.number} of the backup has no object "${only}"`, {
+      next: `Check the name, or choose an earlier --generation from \`robonet store backups ${folder.path}\`.`,
+    });
+  const fallbacks = new Set(generation.fallbacks);
+  output.note(`restoring generation ${generation.number}${generation.isFinished ? '' : ', whose run was interrupted'}`);
+  for (const entry of entries) if (fallbacks.has(entry)) output.note(printable(`${entry.name}: its last change is not in the backup; using the version before`));
+  const isDryRun = invocation.flag('dryRun');
+  const would: string[] = [];
+  collectBuffersEarly();
+  const report = await transfer(context, entries, false, async (entry, advance) => {
+    const { name, version, etag } = entry;
+    const stored = await client.call('objects.stat', { name }, options);
+    if (invocation.flag('missing') && stored !== null && stored.copies > 0 && stored.version >= version) return undefined;
+    if (!generation.isFinished && !present.has(version) && !fallbacks.has(entry))
+      throw new Fault(errors['RN-OBJECT-008'], 'the backup was interrupted before it was copied');
+    if (isStored(entry, stored) || isDryRun) {
+      for await (const piece of folder.read(entry)) advance(piece.length);
+      if (!isStored(entry, stored)) would.push(`restore ${name}`);
+      return undefined;
+    }
+    // The ETag of an object that was stored in parts changes, so a second run needs the origin to recognise it.
+    const metadata = etag.includes('-') ? { ...entry.metadata, 'restored-from': version } : entry.metadata;
+    return client.call('objects.put', { name, metadata, acceptRisk: invocation.flag('acceptRisk') }, { ...options, body: counting(folder.read(entry), advance) });
+  });
+  const verified = [...report.done.map(({ name }) => name), ...(invocation.flag('missing') ? [] : report.unchanged)];
+  report.failed.push(...skipped.map((number) => ({ name: `generation ${number}`, error: `damaged; generation ${generation.number} was used instead` })));
+  if (isDryRun) {
+    sayWould(context, ...would, ...report.failed.map(({ name, error }) => `fail to restore ${name}: ${error}`));
+    if (would.length + report.failed.length === 0) output.note('Nothing to restore: the backup is intact, and the store has all of its objects.');
+    return report.failed.length > 0 ? EXIT.partlyFailed : EXIT.ok;
+  }
+  output.line(...verified.map((name) => printable(`verified: ${name}`)).sort());
+  return finish(context, report, 'restored');
+}
+
+/** An object without a reachable copy is restored although the index lists it. */
+function isStored({ etag, version, metadata }: Entry, stored: ObjectInfo | null): boolean {
+  if (stored === null || stored.copies === 0) return false;
+  return (stored.etag === etag || stored.metadata['restored-from'] === version) && Object.entries(metadata).every(([key, value]) => key === 'restored-from' || stored.metadata[key] === value);
+}
+
+/** The newest generation that fits, and the damaged ones after it. */
+async function choose(folder: BackupFolder, wanted: number | undefined, asOf = Infinity): Promise<{ generation: Generation; skipped: number[] }> {
+  const [numbers, skipped] = [await folder.numbers(), [] as number[]];
+  for (const number of numbers.toReversed().filter((each) => wanted === undefined || each === wanted)) {
+    const { generation } = await folder.readGeneration(number);
+    if (generation === undefined) skipped.push(number);
+    else if ((generation.time ?? 0) <= asOf) return { generation, skipped };
+  }
+  if (numbers.length === 0) throw new Fault(errors['RN-OBJECT-008'], `${folder.path} has no generation: its first run did not finish`, { next: 'Run `robonet store backup` again on the mesh that made it.' });
+  const what = wanted === undefined ? (asOf === Infinity ? 'generation' : 'generation from that time') : `generation ${wanted}`;
+  throw new Fault(errors['RN-OBJECT-008'], `${folder.path} has no intact ${what}`, { next: `List them with \`robonet store backups ${folder.path}\`.` });
+}

@@ -1,0 +1,165 @@
+/** One run of a backup: plan a generation, verify and repair, copy, finish the generation, prune. */
+import type { AgentClient } from '#agent/api/client.ts';
+import type { ObjectInfo } from '#agent/features/objects/contract.ts';
+import { batchesOf } from '#agent/features/objects/engine/concurrency.ts';
+import { latestUnder, objectsUnder } from '#agent/features/objects/names.ts';
+import { type Advance, counting, patient, transfer, type TransferReport } from '#agent/features/objects/transfer.ts';
+import { isFault } from '#core/errors/fault.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { BackupFolder } from './backup-folder.ts';
+import { VERSIONS_PER_CALL } from './contract.ts';
+import { diskFault } from './disk.ts';
+import { displaced, dueForVerification, type Entry, entryList, type Generation, hasSameVersions, plan, resolve, totalBytes } from './generations.ts';
+import { Inventory } from './inventory.ts';
+import { BACKUP_LIMITS as LIMITS } from './limits.ts';
+
+export interface RunOptions {
+  /** Default: as in the last run. */
+  readonly keep: number | undefined;
+  readonly verifiesAll: boolean;
+  readonly allowsShrink: boolean;
+}
+
+export interface RunResult {
+  readonly report: TransferReport;
+  readonly generation: Generation;
+  readonly generations: number;
+  readonly pruned: readonly number[];
+  readonly verifiedBytes: number;
+  /** Names whose damaged or missing file was copied again. */
+  readonly repaired: readonly string[];
+  /** Names that are kept although the store has no record of them. */
+  readonly carried: readonly string[];
+  /** Names with a version in an older generation that neither the backup nor the store has intact. */
+  readonly lost: readonly string[];
+  readonly damagedGenerations: readonly number[];
+}
+
+export class BackupRun {
+  readonly #client: AgentClient;
+  readonly #context: VerbContext;
+  readonly #folder: BackupFolder;
+  readonly #options: RunOptions;
+
+  constructor(client: AgentClient, context: VerbContext, folder: BackupFolder, options: RunOptions) {
+    this.#client = client;
+    this.#context = context;
+    this.#folder = folder;
+    this.#options = options;
+  }
+
+  /** Writes nothing. */
+  async preview(): Promise<{ readonly toCopy: number; readonly objects: number; readonly carried: number; readonly expired: readonly number[] }> {
+    const { inventory, present, objects, carried, next } = await this.#plan();
+    const toCopy = objects.filter(({ version }) => !present.has(version)).length;
+    return { toCopy, objects: objects.length, carried: carried.length, expired: inventory.expired(next.keep, [{ ...next, isFinished: true }]) };
+  }
+
+  async run(): Promise<RunResult> {
+    const folder = this.#folder;
+    await folder.prepare();
+    const { inventory, present, objects, carried, next } = await this.#plan();
+    // Pruning comes first too, so that a lower --keep makes room on a full disk.
+    const pruned = await inventory.prune(next.keep);
+    await inventory.repair();
+    const promised = inventory.files().filter(({ version }) => inventory.isPromised(version));
+    const verifiedBytes = await this.#verify(inventory.files(), present);
+    const broken = promised.filter(({ version }) => !present.has(version));
+    if (next.number !== inventory.newest?.number) await inventory.write(next);
+
+    const report = await transfer(this.#context, objects, false, async (object, advance) =>
+      present.has(object.version) ? undefined : this.#copy(object, present, advance).then(() => object),
+    );
+    const listed = new Set(objects.map(({ version }) => version));
+    const older = broken.filter(({ version }) => !listed.has(version));
+    await transfer(this.#context, older, false, (entry, advance) => this.#copy(entry, present, advance).then(() => undefined));
+    report.failed.push(...carried.map(({ name }) => ({ name, error: 'the store has no record of it, so the backup keeps it' })));
+
+    // An object that could not be read keeps its fallback.
+    const missing = new Set(next.entries.flatMap(({ name, version }) => (present.has(version) ? [] : [name])));
+    const generation = { ...next, isFinished: true, fallbacks: next.fallbacks.filter(({ name }) => missing.has(name)) };
+    if (!next.isFinished || next.keep !== inventory.newest?.keep) await inventory.write(generation);
+    pruned.push(...(await inventory.prune(next.keep)));
+    const namesOf = (entries: readonly Entry[]): string[] => entries.map(({ name }) => name);
+    const isLost = ({ version }: Entry): boolean => !present.has(version) && inventory.isPromised(version);
+    return {
+      report,
+      generation,
+      generations: inventory.count,
+      pruned,
+      verifiedBytes,
+      repaired: namesOf(broken.filter(({ version }) => present.has(version))),
+      carried: namesOf(carried),
+      lost: namesOf(older.filter(isLost)),
+      damagedGenerations: inventory.damaged,
+    };
+  }
+
+  /** A run that finds no change continues the newest generation, so repeated runs push no history out. */
+  async #plan(): Promise<{ inventory: Inventory; present: Set<string>; objects: ObjectInfo[]; carried: Entry[]; next: Generation }> {
+    const objects = await Array.fromAsync(objectsUnder(this.#client, '', this.#context.signal));
+    const [inventory, listed] = [await Inventory.read(this.#folder), entryList.parse(objects)];
+    const { newest } = inventory;
+    const present = await this.#folder.present(new Map([...inventory.files(), ...listed].map((entry) => [entry.version, entry])).values());
+    const hasContent = ({ version }: Entry): boolean => present.has(version);
+    const earlier = newest === undefined ? [] : resolve(newest, hasContent).filter(hasContent);
+    const carried = this.#options.allowsShrink ? [] : await this.#unknownToStore(displaced(earlier, listed));
+    const planned = plan(earlier, listed, carried);
+    const keep = this.#options.keep ?? newest?.keep ?? LIMITS.keepDefault;
+    const next =
+      newest !== undefined && hasSameVersions(newest.entries, planned.entries)
+        ? { ...newest, keep }
+        : { number: await this.#folder.nextNumber(), time: Date.now(), keep, isFinished: false, ...planned };
+    return { inventory, present, objects, carried, next };
+  }
+
+  /** An entry leaves the backup only if the store has a record of that version, or of its purge. */
+  async #unknownToStore(entries: readonly Entry[]): Promise<Entry[]> {
+    const unknown = new Set<string>();
+    try {
+      for (const batch of batchesOf(entries, VERSIONS_PER_CALL))
+        for (const version of await this.#client.call('backups.unknown-versions', { versions: batch.map((entry) => entry.version) }, patient(this.#context)))
+          unknown.add(version);
+    } catch (error) {
+      if (!isFault(error, 'RN-AGENT-008')) throw error;
+      // An older agent can only show deletions.
+      const deleted = new Set((await latestUnder(this.#client, '', this.#context.signal)).flatMap(({ name, deleted: isDeleted }) => (isDeleted ? [name] : [])));
+      return entries.filter(({ name }) => !deleted.has(name));
+    }
+    return entries.filter(({ version }) => unknown.has(version));
+  }
+
+  /** Takes damaged versions out of `present`, and returns the bytes read. */
+  async #verify(files: readonly Entry[], present: Set<string>): Promise<number> {
+    const folder = this.#folder;
+    const stored = files.filter(({ version }) => present.has(version));
+    const budget = this.#options.verifiesAll ? Infinity : Math.max(LIMITS.verifyBytesMin, totalBytes(stored) / LIMITS.verifyRuns);
+    const due = dueForVerification(stored, await folder.readCursor(), budget);
+    await transfer(this.#context, due, false, async (entry, advance) => {
+      try {
+        for await (const piece of folder.read(entry)) {
+          this.#context.signal.throwIfAborted();
+          advance(piece.length);
+        }
+      } catch (error) {
+        if (!isFault(error, 'RN-OBJECT-008')) this.#rethrow(error);
+        await folder.setAside(entry.version).catch((cause: unknown) => this.#rethrow(cause));
+        present.delete(entry.version);
+      }
+      return undefined;
+    });
+    // Written in every run, so that a read-only disk is noticed although nothing has changed.
+    await folder.writeCursor(due.at(-1)?.version ?? '0');
+    return totalBytes(due);
+  }
+
+  async #copy(entry: Entry, present: Set<string>, advance: Advance): Promise<void> {
+    const content = this.#client.stream('objects.get', { name: entry.name, version: entry.version }, { signal: this.#context.signal });
+    await this.#folder.write(entry, counting(content, advance)).catch((error: unknown) => this.#rethrow(error));
+    present.add(entry.version);
+  }
+
+  #rethrow(error: unknown): never {
+    throw diskFault(error, this.#folder.path);
+  }
+}

@@ -1,0 +1,40 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { expect, test, vi } from 'vitest';
+import { eventually, startAgents } from '#test/kit/agents.ts';
+
+// The test runner is not the program.
+vi.mock('#agent/service/self-command.ts', () => ({ selfCommand: () => [process.execPath, resolve(import.meta.dirname, '../../main.ts')] }));
+
+test('a schedule runs on its node, and another node reports its age and its failure until it is cured', async () => {
+  const mesh = await startAgents(['a', 'b']);
+  const [a, b] = mesh.agents;
+  const store = (...words) => a.robonet(['store', ...words]);
+  const disk = mkdtempSync('/dev/shm/backups-');
+  const folder = join(disk, 'backup');
+  try {
+    await a.client.call('objects.put', { name: 'doc' }, { body: [Buffer.from('x')] });
+    expect((await store('backup', 'usb', '--on', 'b', '--every', '1d')).err).toContain('absolute path');
+    expect((await store('backup', folder, '--on', 'b')).err).toContain('Add --every');
+    expect(await store('backup', folder, '--on', 'b', '--every', '1d')).toMatchObject({ code: 0, out: expect.stringContaining('generation 1 is complete') });
+    expect((await a.robonet(['status'])).out).toMatch(/last good backup: .* ago/);
+    writeFileSync(join(folder, 'backup.json'), '{"format":99,"key":""}');
+    expect((await store('backup', folder, '--on', 'b')).code).toBe(1);
+    await eventually(async () => expect((await a.robonet(['status'])).out).toMatch(/backup to .* on b failed: .*newer\s+version/s));
+    rmSync(join(folder, 'backup.json'));
+    expect((await store('backup', folder, '--on', 'b')).code).toBe(0);
+    await eventually(() =>
+      expect(
+        b
+          .platform('backups')
+          .problems()
+          .filter(({ code }) => code.startsWith('BACKUP_')),
+      ).toEqual([]),
+    );
+    await store('backup', folder, '--on', 'b', '--off');
+    expect(await a.client.call('backups.list', {})).toEqual([]);
+  } finally {
+    await mesh.stop();
+    rmSync(disk, { recursive: true });
+  }
+}, 180_000);

@@ -1,0 +1,127 @@
+/**
+ * Runs the schedules of this node. The agent cannot write outside its state folder, and a disk that hangs must not block it, so a run is
+ * `robonet store backup` in a process of its own.
+ */
+import { randomUUID } from 'node:crypto';
+import { join } from 'node:path';
+import type { Platform } from '#agent/platform/feature.ts';
+import { SOCKET_NAME } from '#agent/platform/paths.ts';
+import { selfCommand } from '#agent/service/self-command.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { MINUTE, type Millis } from '#core/time/time.ts';
+import { errors } from './errors.ts';
+import { BACKUP_LIMITS as LIMITS } from './limits.ts';
+import { keyOf, type Location, type Registry, type Schedule } from './registry.ts';
+import { ageOf } from './report.ts';
+
+/** An upper bound. The sandbox lowers it on a small machine. */
+const MEMORY_BYTES = 2 * 1024 ** 3;
+const STDERR_CHARACTERS_MAX = 2_000;
+
+interface Attempts {
+  /** The schedule that they belong to. A changed one runs at once. */
+  readonly signature: string;
+  failures: number;
+  /** Monotonic time, so a wrong date neither repeats nor skips a run. */
+  nextAt: Millis;
+  stop: (() => void) | undefined;
+  isRunning: boolean;
+  hasReported: boolean;
+}
+
+export class Scheduler {
+  readonly #platform: Platform;
+  readonly #registry: Registry;
+  readonly #attempts = new Map<string, Attempts>();
+
+  constructor(platform: Platform, registry: Registry) {
+    this.#platform = platform;
+    this.#registry = registry;
+  }
+
+  /** Starts what is due, and stops what is no longer allowed. */
+  check(): void {
+    const { members, clock, health } = this.#platform;
+    const own = this.#registry.schedules().filter((schedule) => schedule.host === members.self().aid && this.#registry.whyEnded(schedule) === null);
+    for (const [key, attempts] of this.#attempts) {
+      if (own.some((schedule) => keyOf(schedule) === key && schedule.author.signature === attempts.signature)) continue;
+      attempts.stop?.();
+      if (!attempts.isRunning) this.#attempts.delete(key);
+    }
+    for (const schedule of own) {
+      const attempts = this.#attempts.get(keyOf(schedule)) ?? this.#resume(schedule);
+      if (!attempts.isRunning && attempts.nextAt <= clock.now().mono) void health.loop('recording the result of a backup').run(() => this.#run(schedule, attempts));
+    }
+  }
+
+  runNow(path: string, isDryRun: boolean): void {
+    const { aid: host, name } = this.#platform.members.self();
+    const schedule = this.#registry.schedules().find((each) => each.host === host && each.path === path);
+    if (schedule === undefined) throw new Fault(errors['RN-BACKUP-004'], `no backup to ${path} is scheduled on ${name}`, { next: 'Add --every 1d to schedule it.' });
+    const ended = this.#registry.whyEnded(schedule);
+    if (ended !== null) throw new Fault('RN-MESH-131', `the backup may no longer run: ${ended}`, { next: 'Add --every to become its author.' });
+    if (isDryRun) return;
+    (this.#attempts.get(keyOf(schedule)) ?? this.#resume(schedule)).nextAt = 0;
+    this.check();
+  }
+
+  /** The command has recorded its own result. */
+  reported(where: Location): void {
+    const attempts = this.#attempts.get(keyOf(where));
+    if (attempts !== undefined) attempts.hasReported = true;
+  }
+
+  stop(): void {
+    for (const { stop } of this.#attempts.values()) stop?.();
+  }
+
+  /** After a start of the agent, the date of the last good run is all there is to go by. */
+  #resume(schedule: Schedule): Attempts {
+    const { mono, wall } = this.#platform.clock.now();
+    const { lastGood, lastFailure } = this.#registry.find(schedule) ?? {};
+    const isProven = lastFailure === null && (lastGood?.at ?? 0) >= schedule.author.at;
+    const nextAt = isProven ? mono + schedule.everyMs - ageOf(lastGood?.at, wall) : 0;
+    const attempts = { signature: schedule.author.signature, failures: 0, nextAt, stop: undefined, isRunning: false, hasReported: false };
+    this.#attempts.set(keyOf(schedule), attempts);
+    return attempts;
+  }
+
+  async #run(schedule: Schedule, attempts: Attempts): Promise<void> {
+    const { clock, signal } = this.#platform;
+    const startedAt = clock.now().mono;
+    Object.assign(attempts, { isRunning: true, hasReported: false, nextAt: Infinity });
+    const cause = await this.#execute(schedule, attempts).catch(messageOf);
+    attempts.failures = cause === undefined ? 0 : attempts.failures + 1;
+    const retryMs = Math.min(MINUTE * 2 ** (attempts.failures - 1), LIMITS.retryMsMax, schedule.everyMs);
+    const nextAt = cause === undefined ? startedAt + schedule.everyMs : clock.now().mono + retryMs;
+    Object.assign(attempts, { isRunning: false, stop: undefined, nextAt: Math.min(attempts.nextAt, nextAt) });
+    const isCurrent = this.#registry.schedules().some(({ author }) => author.signature === attempts.signature);
+    if (cause === undefined || attempts.hasReported || signal.aborted || !isCurrent || cause.includes('RN-BACKUP-003')) return;
+    await this.#registry.record(schedule, { failure: { cause, next: 'Check the node with `robonet doctor`.' } });
+  }
+
+  /** Returns why it failed. */
+  async #execute({ path, keep, systemDisk }: Schedule, attempts: Attempts): Promise<string | undefined> {
+    const { workloads, runDirectory } = this.#platform;
+    const options = ['--scheduled', '--quiet', '--keep', String(keep), ...(systemDisk ? ['--system-disk'] : [])];
+    const run = (await workloads.launcher())({
+      kind: 'task',
+      name: path,
+      id: randomUUID(),
+      command: [...selfCommand(), '--socket', join(runDirectory, SOCKET_NAME), 'store', 'backup', path, ...options],
+      environment: {},
+      timeoutMs: LIMITS.runMsMax,
+      memoryBytes: MEMORY_BYTES,
+      grant: { user: 'root' },
+      hasInput: false,
+    });
+    attempts.stop = () => run.stop();
+    const timer = setTimeout(() => run.stop(), LIMITS.runMsMax).unref();
+    let stderr = '';
+    run.stdout.resume();
+    run.stderr.setEncoding('utf8').on('data', (text: string) => (stderr = (stderr + text).slice(-STDERR_CHARACTERS_MAX)));
+    const code = await run.exited.finally(() => clearTimeout(timer));
+    return code === 0 ? undefined : `the command ${run.describeExit()} ${stderr.replaceAll(/\s+/g, ' ')}`.trim();
+  }
+}

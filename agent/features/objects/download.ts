@@ -1,0 +1,148 @@
+/** Writes objects below a local folder. No stored name or link makes it write anywhere else. */
+import { createHash } from 'node:crypto';
+import { constants, createReadStream, type Stats } from 'node:fs';
+import { chmod, lutimes, mkdir, open, readlink, rename, rm, symlink, utimes } from 'node:fs/promises';
+import { dirname, extname, join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import type { AgentClient } from '#agent/api/client.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { ObjectInfo } from './contract.ts';
+import { errors } from './engine/errors.ts';
+import { type Attributes, attributesOf, isLink, isSameTime } from './file-attributes.ts';
+import { bytesOf, statIfExists } from './local-path.ts';
+import type { Advance } from './transfer.ts';
+
+/** Set-user-ID and set-group-ID would apply to whoever downloads the file. */
+const FILE_MODE_BITS = 0o777;
+const FOLDER_MODE_BITS = 0o3777;
+const LINK_BYTES_MAX = 4_095;
+const FILE_NAME_BYTES_MAX = 255;
+
+/** Refuses a name that would lead outside the target folder. */
+export function safeParts(relative: string): string[] {
+  const parts = relative.split('/');
+  if (parts.some((part) => ['', '.', '..'].includes(part) || (process.platform === 'win32' && /[\\:]/.test(part))))
+    throw new Fault(errors['RN-OBJECT-005'], `"${relative}" is not a path inside the target folder`, {
+      next: 'Download it by itself, with a file name of your choice: `robonet store get NAME FILE`.',
+    });
+  return parts;
+}
+
+/** The path of `parts` below the root. Throws if one of them is a link or a file. */
+export async function checkFolders(root: string, parts: readonly string[], create?: (depth: number) => Attributes | undefined): Promise<string> {
+  let path = root;
+  for (const [index, part] of parts.entries()) {
+    path = join(path, part);
+    const found = await statIfExists(path);
+    if (found !== undefined && !found.isDirectory())
+      throw new Fault(errors['RN-OBJECT-006'], `${path} is a ${found.isSymbolicLink() ? 'link' : 'file'}, not a folder`);
+    if (create === undefined) continue;
+    const attributes = create(index + 1);
+    if (found === undefined) await makeFolder(path, attributes);
+    else if (attributes?.mode !== undefined && (found.mode & 0o200) === 0) await chmod(bytesOf(path), found.mode | 0o200);
+  }
+  return path;
+}
+
+/** A private folder is private from the start, and a read-only one is writable until `setFolderAttributes`. */
+export async function makeFolder(path: string, attributes: Attributes | undefined): Promise<void> {
+  await mkdir(bytesOf(path), { recursive: true, mode: ((attributes?.mode ?? 0o777) & 0o777) | 0o700 });
+}
+
+export async function setFolderAttributes(path: string, { mode, mtimeMs }: Attributes): Promise<void> {
+  if (mtimeMs !== undefined) await utimes(bytesOf(path), new Date(), timeOf(mtimeMs)).catch(ignoreUnsupported);
+  if (mode !== undefined) await chmod(bytesOf(path), mode & FOLDER_MODE_BITS).catch(ignoreUnsupported);
+}
+
+export function mtimeOf(object: ObjectInfo): number {
+  return attributesOf(object).mtimeMs ?? object.storedAt;
+}
+
+/** `current` goes by size and time. `newer` is a local file that a download would destroy. */
+export async function compare(path: string, object: ObjectInfo): Promise<'current' | 'newer' | 'outdated'> {
+  const found = await statIfExists(path);
+  if (found === undefined) return 'outdated';
+  if (!found.isFile() && !found.isSymbolicLink())
+    throw new Fault(errors['RN-OBJECT-006'], `${path} is not a regular file`, { next: 'Choose another path, or - for standard output.' });
+  const isAlike = found.isSymbolicLink() === isLink(object) && found.size === object.size;
+  if (isSameTime(mtimeOf(object), found.mtimeMs)) return isAlike ? 'current' : 'outdated';
+  return found.mtimeMs < mtimeOf(object) || (isAlike && (await md5Of(path, found)) === object.etag) ? 'outdated' : 'newer';
+}
+
+async function md5Of(path: string, stats: Stats): Promise<string> {
+  const hash = createHash('md5');
+  if (stats.isSymbolicLink()) hash.update(await readlink(bytesOf(path), 'buffer'));
+  else for await (const piece of createReadStream(bytesOf(path))) hash.update(piece as Buffer);
+  return hash.digest('hex');
+}
+
+/** For a file whose content is current. */
+export async function updateMode(path: string, object: ObjectInfo): Promise<void> {
+  const [found, { mode }] = [await statIfExists(path), attributesOf(object)];
+  if (found?.isFile() === true && mode !== undefined && ((found.mode ^ mode) & FILE_MODE_BITS) !== 0)
+    await chmod(bytesOf(path), mode & FILE_MODE_BITS).catch(ignoreUnsupported);
+}
+
+/** An unused path beside a file, named after its date. */
+export async function asidePath(path: string): Promise<string> {
+  const stamp = ((await statIfExists(path))?.mtime ?? new Date()).toISOString().slice(0, 19).replaceAll(/[-:]/g, '');
+  const extension = extname(path);
+  for (let count = 1; ; count += 1) {
+    const tag = `.local-${stamp}${count === 1 ? '' : `-${count}`}`;
+    const long = path.slice(0, path.length - extension.length) + tag + extension;
+    const candidate = bytesOf(long.split('/').at(-1) ?? '').length <= FILE_NAME_BYTES_MAX ? long : join(dirname(path), `file${tag}`);
+    if ((await statIfExists(candidate)) === undefined) return candidate;
+  }
+}
+
+interface Download {
+  readonly client: AgentClient;
+  readonly signal: AbortSignal;
+  readonly advance: Advance;
+  /** Runs when the content is complete, before it replaces what is at the path. */
+  readonly beforeReplacing: () => Promise<void>;
+}
+
+/** Appends to what an earlier attempt at the same version has left, and renames the file when it is complete. */
+export async function download(object: ObjectInfo, path: string, { client, signal, advance, beforeReplacing }: Download): Promise<void> {
+  const { name, version, size } = object;
+  const partial = bytesOf(join(dirname(path), `.robonet-${version}.part`));
+  if (isLink(object)) {
+    const target = size > LINK_BYTES_MAX ? Buffer.alloc(0) : await buffer(client.stream('objects.get', { name, version }, { signal }));
+    if (target.length === 0 || target.includes(0)) throw new Fault(errors['RN-OBJECT-005'], `"${name}" is marked as a link, but its content is not a path`);
+    await rm(partial, { force: true });
+    await symlink(target, partial);
+    await lutimes(partial, new Date(), timeOf(mtimeOf(object)));
+    await beforeReplacing();
+    return rename(partial, bytesOf(path));
+  }
+  const { mode } = attributesOf(object);
+  const file = await open(partial, constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | constants.O_NOFOLLOW, ((mode ?? 0o666) & FILE_MODE_BITS) | 0o600);
+  try {
+    if ((await file.stat()).size > size) await file.truncate();
+    const offset = (await file.stat()).size;
+    advance(offset);
+    for await (const piece of client.stream('objects.get', { name, version, offset }, { signal })) {
+      await file.appendFile(piece);
+      advance(piece.length);
+    }
+    await file.utimes(new Date(), timeOf(mtimeOf(object)));
+    await file.sync();
+    await beforeReplacing();
+    await rename(partial, bytesOf(path));
+    // Only now, because a read-only partial file could not be resumed.
+    if (mode !== undefined) await file.chmod(mode & FILE_MODE_BITS).catch(ignoreUnsupported);
+  } finally {
+    await file.close();
+  }
+}
+
+/** Node takes a negative number for the present, and a Date has only milliseconds. */
+function timeOf(ms: number): string {
+  return (ms / 1_000).toFixed(6);
+}
+
+/** FAT has no modes, and a folder may belong to another user. */
+function ignoreUnsupported(error: NodeJS.ErrnoException): void {
+  if (!['EPERM', 'ENOTSUP', 'ENOSYS'].includes(error.code ?? '')) throw error;
+}

@@ -1,0 +1,72 @@
+/**
+ * Modes and dates as object metadata. `mode` is octal with the file type, and `mtime` is seconds since 1970, as rclone writes them.
+ * A link's content is its target. A folder needs no object of its own: `folders` has the attributes of an object's parents, nearest
+ * first, and the highest `sequence` decides, which survives a restore as the time of storing does not. A marker named
+ * `FOLDER/` stands for a folder that is empty or has changed since.
+ */
+import { constants, type Stats } from 'node:fs';
+import type { ObjectInfo } from './contract.ts';
+
+/** Deeper objects describe only their nearest parents. */
+const PARENTS_MAX = 32;
+/** The year 10000. A larger value has another unit. */
+const SECONDS_MAX = 253_402_300_800;
+
+export interface Attributes {
+  readonly mode: number | undefined;
+  readonly mtimeMs: number | undefined;
+}
+
+export type Described = Pick<ObjectInfo, 'name' | 'metadata'>;
+type Local = Pick<Stats, 'mode' | 'mtimeMs'>;
+
+export function metadataOf(stats: Local, parents: readonly Local[] = [], sequence?: number): Record<string, string> {
+  const fields = ({ mode, mtimeMs }: Local): { mode: string; mtime: string } => ({ mode: mode.toString(8), mtime: (mtimeMs / 1_000).toFixed(6) });
+  const folders = parents.slice(0, PARENTS_MAX).map((parent) => Object.values(fields(parent)).join(' '));
+  return { ...fields(stats), ...(folders.length === 0 ? {} : { folders: folders.join(',') }), ...(sequence === undefined ? {} : { sequence: String(sequence) }) };
+}
+
+const sequenceOf = ({ metadata }: Described): number => Number(metadata['sequence']) || 0;
+
+/** For what is stored next in a folder. It follows the time, so that it also exceeds those of the folders above. */
+export function nextSequence(objects: readonly Described[], now: number): number {
+  return objects.reduce((highest, object) => Math.max(highest, sequenceOf(object) + 1), now);
+}
+
+function parse(mode = '', mtime = ''): Attributes {
+  const isTime = /^-?\d+(?:\.\d+)?$/.test(mtime) && Math.abs(Number(mtime)) < SECONDS_MAX;
+  return { mode: /^[0-7]{1,7}$/.test(mode) ? Number.parseInt(mode, 8) : undefined, mtimeMs: isTime ? 1_000 * Number(mtime) : undefined };
+}
+
+export function attributesOf({ metadata }: Pick<ObjectInfo, 'metadata'>): Attributes {
+  return parse(metadata['mode'], metadata['mtime']);
+}
+
+export function isLink(object: Pick<ObjectInfo, 'metadata'>): boolean {
+  return ((attributesOf(object).mode ?? 0) & constants.S_IFMT) === constants.S_IFLNK;
+}
+
+export function isFolderMarker({ name }: Pick<ObjectInfo, 'name'>): boolean {
+  return name.endsWith('/');
+}
+
+/** Earlier versions recorded whole milliseconds. */
+export function isSameTime(ms: number | undefined, otherMs: number): boolean {
+  return ms !== undefined && Math.abs(ms - otherMs) < 0.6;
+}
+
+export function hasAttributes(attributes: Attributes | undefined, stats: Local): boolean {
+  return attributes?.mode === stats.mode && isSameTime(attributes.mtimeMs, stats.mtimeMs);
+}
+
+/** By folder name, with its final slash. */
+export function folderAttributes(objects: readonly Described[]): Map<string, Attributes> {
+  const folders = new Map<string, Attributes>();
+  for (const object of objects.toSorted((a, b) => sequenceOf(a) - sequenceOf(b))) {
+    if (isFolderMarker(object)) folders.set(object.name, attributesOf(object));
+    const parts = object.name.replace(/\/$/, '').split('/');
+    for (const [index, text] of (object.metadata['folders']?.split(',') ?? []).slice(0, parts.length - 1).entries())
+      folders.set(`${parts.slice(0, -1 - index).join('/')}/`, parse(...text.split(' ')));
+  }
+  return folders;
+}

@@ -1,0 +1,132 @@
+/** Folders through `store put`, `get` and `restore`. */
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { startAgents } from '#test/kit/agents.ts';
+import { objectName } from './contract.ts';
+import { bytesOf, encodePath } from './local-path.ts';
+
+let mesh, agent;
+beforeAll(async () => {
+  mesh = await startAgents(['a']);
+  [agent] = mesh.agents;
+  mkdirSync(path(''));
+});
+afterAll(() => {
+  sh('chmod -R u+w .');
+  return mesh.stop();
+});
+
+const path = (name) => join(mesh.folder, 'files', name);
+const sh = (script) => execFileSync('bash', ['-ec', script], { cwd: path(''), encoding: 'latin1' });
+const store = (...words) => agent.robonet(['store', ...words]);
+const json = async (...words) => JSON.parse((await store(...words, '--json')).out);
+const names = async (prefix) => (await json('ls', '-r', prefix)).objects.map(({ name }) => name);
+const describeTree = (name) => sh(`cd ${name}; find . -printf '%p %y %m %TY-%Tm-%Td %TH:%TM:%.2TS %l\\0' | sort -z`).split('\0');
+
+test('every byte string is a valid object name and comes back, and no other name decodes to a separator', () => {
+  const pieces = ['a', '\n', '\u007F', '\u0085', '‛', '0A', '2F', '猫', '🐈', '/', '.'].map((text) => Buffer.from(text));
+  pieces.push(...[0xff, 0xe2, 0x80, 0x9b, 0xc2, 0xed].map((byte) => Buffer.of(byte)));
+  let seed = 1;
+  const pick = () => pieces[(seed = (seed * 48_271) % 2_147_483_647) % pieces.length];
+  for (let round = 0; round < 5_000; round += 1) {
+    const bytes = Buffer.concat(Array.from({ length: 1 + (round % 8) }, pick));
+    expect(bytesOf(objectName.parse(encodePath(bytes))).equals(bytes), bytes.toString('hex')).toBe(true);
+  }
+  for (const name of ['‛2E‛2E', 'a‛2Fb', 'a‛00']) expect(bytesOf(name).toString()).toBe(name);
+});
+
+test('links, empty folders, modes, dates and odd names come back, also through a backup', async () => {
+  sh(String.raw`mkdir -p tree/{private/deep,empty,locked}; cd tree
+    echo a > $'two\nlines'; echo b > $'latin\xe9'; mkdir $'dir\xff'; echo c > $'dir\xff/‛0A'; echo d > private/deep/key; echo e > locked/old; : > zero
+    ln -s /etc absolute; ln -s ../nowhere private/dangling; mkfifo ../pipe
+    chmod 444 locked/old; chmod 666 zero; touch -d 1965-06-01 locked/old; touch -d @0 zero; touch -d 2110-01-01 private/deep/key; touch -h -d 2001-01-01 absolute
+    touch -d 1999-01-01 private empty locked; chmod 700 private; chmod 555 locked; chmod 750 .`);
+  expect((await store('put', path('tree'))).code).toBe(0);
+  expect((await names('tree')).filter((name) => name.endsWith('/'))).toEqual(['tree/empty/']);
+  expect((await store('put', path('tree'), '--dry-run')).out).toBe('would store nothing\n');
+  sh('chmod 600 tree/zero; chmod 710 tree/private/deep');
+  expect((await json('put', path('tree'))).done).toMatchObject([{ name: 'tree/zero' }]);
+  expect(await store('get', 'tree', path('back'))).toMatchObject({ code: 0, err: '' });
+  expect(describeTree('back')).toEqual(describeTree('tree'));
+  expect((await json('get', 'tree', path('back'))).done).toEqual([]);
+
+  await store('backup', path('backup'));
+  await store('rm', '-r', '--purge', 'tree');
+  expect((await store('restore', '--from', path('backup'))).code).toBe(0);
+  await store('get', 'tree', path('restored'));
+  expect(describeTree('restored')).toEqual(describeTree('tree'));
+});
+
+test('a stored link leads no write and no change of mode outside the target', async () => {
+  sh('mkdir -m 700 outside');
+  const put = (name, content, metadata = {}) => agent.client.call('objects.put', { name, metadata }, { body: [Buffer.from(content)] });
+  await put('evil/link', path('outside'), { mode: '120777' });
+  await store('get', 'evil', path('target'));
+  await put('evil/link/file', 'x', { folders: '40777 0' });
+  await put('evil/link/other', '/', { mode: '120777' });
+  await put('evil/link/', '', { mode: '40777' });
+  await put('evil/../outside/', '', { mode: '40777' });
+  await put('evil/setuid', 'x', { mode: '104755' });
+  for (const target of ['target', 'fresh']) expect((await store('get', 'evil', path(target))).code).toBe(2);
+  expect(sh('ls -A outside; stat -c %a outside fresh/setuid')).toBe('700\n755\n');
+});
+
+test('a newer local file is kept and named, unless it is forced or has the same content', async () => {
+  sh('mkdir docs; echo draft > docs/thesis.txt; echo same > docs/same; touch -d yesterday docs/*');
+  await store('put', path('docs'));
+  sh('echo "new work" > docs/thesis.txt; touch docs/same');
+  expect((await store('get', 'docs', path('docs'), '--dry-run')).out).toMatch(/would keep the newer .*thesis\.txt as .*thesis\.local-\w+\.txt/);
+  expect((await store('get', 'docs', path('docs'))).err).toMatch(/thesis\.txt was newer/);
+  expect(sh('cat docs/*')).toBe('same\nnew work\ndraft\n');
+  sh('echo more > docs/thesis.txt');
+  expect((await json('get', 'docs/thesis.txt', path('docs'))).kept).toHaveLength(1);
+  sh('echo scrap > docs/thesis.txt');
+  await store('get', 'docs', path('docs'), '--force');
+  expect(readdirSync(path('docs'))).toHaveLength(4);
+});
+
+test('a mirror passes on deletions in both directions, and refuses a source that has emptied', async () => {
+  sh('mkdir -p music/gone; for i in $(seq 24); do echo $i > music/$i; done; echo x > music/gone/x');
+  await store('put', path('music'));
+  await store('get', 'music', path('copy'));
+  sh('rm -r music/gone music/1 music/2; echo edited > copy/2; echo mine > copy/mine');
+  expect((await store('put', path('music'), '--mirror', '--dry-run')).out).toContain('would delete music/gone/x');
+  expect(await names('music')).toHaveLength(25);
+  expect((await json('put', path('music'), '--mirror')).removed).toEqual(['music/1', 'music/2', 'music/gone/x']);
+  expect((await store('get', 'music', path('copy'), '--mirror', '--dry-run')).out).toContain(`would delete ${path('copy/gone')}\n`);
+  expect((await json('get', 'music', path('copy'), '--mirror')).kept.map((kept) => kept.path)).toEqual([path('copy/2'), path('copy/mine')]);
+  expect(['1', '2', 'gone', 'mine'].filter((name) => existsSync(path(`copy/${name}`)))).toEqual(['2', 'mine']);
+
+  sh('rm music/??');
+  expect((await store('put', path('music'), '--mirror')).err).toContain('has only 7 files');
+  sh('rm music/*; mkdir music/lost+found');
+  expect((await store('put', path('music'), '--mirror')).err).toContain('is empty');
+  rmSync(path('music'), { recursive: true });
+  expect((await store('put', path('music'), '--mirror', '--force')).err).toContain('no such file');
+  expect(await names('music')).toHaveLength(22);
+  sh('mkdir music');
+  expect((await json('put', path('music'), '--mirror', '--force')).removed).toHaveLength(22);
+  expect((await store('get', 'music', path('copy'), '--mirror')).err).toContain('is empty');
+});
+
+test('a folder is restored as of a time, to a local folder and in place', async () => {
+  sh('mkdir notes; echo one > notes/changed; echo two > notes/deleted; echo three > notes/same');
+  await store('put', path('notes'));
+  await sleep(5);
+  const then = new Date().toISOString();
+  await sleep(5);
+  sh('echo later > notes/changed; rm notes/deleted; echo added > notes/added');
+  await store('put', path('notes'), '--mirror');
+  await store('get', 'notes', path('then'), '--as-of', then);
+  expect(sh('cat then/*')).toBe('one\ntwo\nthree\n');
+  expect((await store('get', 'notes/changed', '-', '--as-of', then)).out).toBe('one\n');
+  expect((await store('restore', 'notes', '--as-of', '2001-01-01')).err).toContain('no version of "notes"');
+  expect((await json('restore', 'notes', '--as-of', then)).done).toHaveLength(2);
+  expect(await names('notes')).toContain('notes/added');
+  expect(await json('restore', 'notes', '--as-of', then, '--mirror')).toMatchObject({ done: [], removed: ['notes/added'] });
+  await store('get', 'notes', path('now'));
+  expect(readFileSync(path('now/changed'), 'utf8')).toBe('one\n');
+});

@@ -1,0 +1,40 @@
+/** What `--mirror` deletes, and when it refuses to. */
+import type { AgentClient } from '#agent/api/client.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { ObjectInfo } from './contract.ts';
+import { forEachLimited } from './engine/concurrency.ts';
+import { errors } from './engine/errors.ts';
+import { isFolderMarker } from './file-attributes.ts';
+import type { LocalTree } from './local-tree.ts';
+import { patient } from './transfer.ts';
+import { counted } from './wording.ts';
+
+/** A source may lose this many files, however few it had, as long as one is left. */
+const SMALL_LOSS = 10;
+const DELETIONS_AT_ONCE = 16;
+
+/** A disk that is not mounted looks like a folder that was emptied. */
+export function refuseIfEmptied(source: string, sourceFiles: number, targetFiles: number): void {
+  const lost = targetFiles - sourceFiles;
+  if (lost <= 0 || (sourceFiles > 0 && (lost <= SMALL_LOSS || lost <= sourceFiles))) return;
+  const state = sourceFiles === 0 ? 'is empty' : `has only ${counted(sourceFiles, 'file')}`;
+  throw new Fault(errors['RN-OBJECT-005'], `${source} ${state}, and its mirror has ${counted(targetFiles, 'file')}`, {
+    next: 'Check the path, and that its disk is mounted. If the files were deleted on purpose, add --force.',
+  });
+}
+
+/** The stored objects that the local folder no longer has. None if a part of it could not be read. Conflict copies stay. */
+export function deletedLocally(tree: LocalTree, stored: readonly ObjectInfo[]): ObjectInfo[] {
+  if (tree.unreadable.length > 0) return [];
+  const present = new Set([...tree.files, ...tree.folders, ...tree.special].map(({ name }) => name));
+  return stored.filter(({ name, conflictOf }) => !present.has(name) && conflictOf === null);
+}
+
+export function removeObjects(client: AgentClient, objects: readonly ObjectInfo[], acceptRisk: boolean, context: VerbContext): Promise<void> {
+  return forEachLimited(objects, DELETIONS_AT_ONCE, async ({ name }) => void (await client.call('objects.remove', { name, acceptRisk }, patient(context))));
+}
+
+export function countFiles(objects: readonly ObjectInfo[]): number {
+  return objects.filter((object) => !isFolderMarker(object)).length;
+}
