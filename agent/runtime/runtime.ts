@@ -10,6 +10,7 @@ import type { AgentEnvironment, BindingView } from '#agent/platform/feature.ts';
 import { HealthRegistry } from '#agent/platform/health.ts';
 import { InstrumentedIo } from '#agent/platform/instrumented-io.ts';
 import { SOCKET_NAME } from '#agent/platform/paths.ts';
+import { diskProblem } from '#agent/platform/state/disk-problem.ts';
 import { StateRegistry } from '#agent/platform/state/state.ts';
 import { LogFeed, Spans } from '#agent/platform/telemetry.ts';
 import { isLogged } from '#core/log/log.ts';
@@ -82,6 +83,12 @@ async function startParts(
     disk: io.disk,
     log,
     fatal,
+    onDiskState: (state) => {
+      const problem = diskProblem(state, stateDirectory);
+      if (problem === undefined) healthRegistry.for('state').clear('disk');
+      else healthRegistry.for('state').raise('disk', problem);
+      log(problem === undefined ? 'notice' : 'error', problem?.text ?? 'the state disk can be written again');
+    },
     binding: async (kind) => {
       const chosen = await chooseBinding(kind ?? settings.hardware_binding, { root: openFacts(settings.facts ?? null), crypto: createNodeCrypto() });
       binding = { kind: chosen.binding.kind, reason: chosen.reason, facts: Object.fromEntries(chosen.binding.facts) };

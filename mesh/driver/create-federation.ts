@@ -65,6 +65,6 @@ function signingSeed(env: Environment, lifecycle: NodeLifecycle): Uint8Array {
   const stored = lifecycle.storage.state?.document('seat');
   if (stored?.length === 32) return stored;
   const seed = env.entropy(32);
-  lifecycle.persist([{ kind: 'document', name: 'seat', record: seed }]);
+  lifecycle.persistOrThrow([{ kind: 'document', name: 'seat', record: seed }]);
   return seed;
 }

@@ -149,6 +149,7 @@ class RunningNode extends MeshCommands implements MeshNode {
   }
 
   leaseMs(): Millis {
+    if (this.#loop.offline !== undefined) return 0;
     // Not the present of the turn: the process may have stood still since that began.
     return this.#env.clock.realDelay(this.#loop.swarm?.leaseMs(this.#env.clock.now()) ?? 0);
   }
@@ -195,6 +196,7 @@ class RunningNode extends MeshCommands implements MeshNode {
 
   async rotate(order: RotationOrder): Promise<Rotated> {
     await this.#lifecycle.restarting;
+    this.#lifecycle.requireDisk();
     const keeper = this.#identityKeeper();
     if (this.#loop.swarm === null) throw new Fault('RN-MESH-032', 'the node is not running');
     const owner = {

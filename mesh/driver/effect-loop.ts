@@ -28,8 +28,10 @@ interface Pending {
 /** What the loop needs from the node's lifecycle. */
 interface LoopHost {
   readonly isRunning: () => boolean;
-  /** Throws if the records cannot be written. */
-  readonly persist: (records: readonly Persist[]) => void;
+  /** False if the node went offline because the records cannot be written. */
+  readonly persist: (records: readonly Persist[]) => boolean;
+  /** Why the disk does not allow this command now. */
+  readonly refusalOf: (command: Command) => Fault | undefined;
   readonly readPeer: (key: string) => Uint8Array | null;
   readonly restart: (atLeast: number, reason: StartReason, fresh: { readonly aside: string | null } | null) => void;
   readonly onClockJump: (jumpMs: Millis) => void;
@@ -44,13 +46,15 @@ export class EffectLoop {
   readonly alarm: Alarm;
   readonly served = new RpcServer({
     answer: (call, shape, answer) => {
-      if (this.swarm !== null) this.#perform(this.swarm.answer(call, shape, answer, this.#now()));
+      if (this.swarm !== null && this.offline === undefined) this.#perform(this.swarm.answer(call, shape, answer, this.#now()));
     },
     refuse: (call, code, text) => this.input({ kind: 'refuse', call, code, text }),
     onInvalid: (from, method) => this.swarm?.monitor.countInvalid(from, method),
   });
   /** Null before the start, between incarnations and after a failed write. */
   swarm: Swarm | null = null;
+  /** While this is set, the swarm is only read: it gets no input, and none of its effects is performed. */
+  offline: Fault | undefined;
   readonly #env: Environment;
   readonly #events: NodeEvents;
   readonly #host: LoopHost;
@@ -66,7 +70,7 @@ export class EffectLoop {
     this.#host = host;
     this.pool = new ConnectionPool(env.options.transport ?? createTcpTransport(), (input) => this.input(input));
     this.alarm = new Alarm(this.#env.clock, {
-      wakeAt: () => (this.#host.isRunning() ? this.swarm?.wakeAt : undefined),
+      wakeAt: () => (this.#host.isRunning() && this.offline === undefined ? this.swarm?.wakeAt : undefined),
       stalled: (lagMs) => this.input({ kind: 'stalled', lagMs }),
       jumped: (jumpMs) => this.#host.onClockJump(jumpMs),
       ring: (now) => {
@@ -78,13 +82,16 @@ export class EffectLoop {
 
   input(input: SwarmInput): void {
     const swarm = this.swarm;
-    if (swarm === null) return;
+    if (swarm === null || this.offline !== undefined) return;
     this.#perform(swarm.step(input, this.#now()));
-    this.#host.onStep(swarm);
+    // After a failed write its state is ahead of the disk.
+    if (this.swarm === swarm) this.#host.onStep(swarm);
   }
 
   command<Value>(command: Command): Promise<Value> {
     return new Promise((resolve: (value: Value) => void, reject: (error: unknown) => void) => {
+      const refusal = this.#host.refusalOf(command);
+      if (refusal !== undefined) return reject(refusal);
       if (!this.#host.isRunning() || this.swarm === null) return reject(new Fault('RN-MESH-032', 'the node is not running'));
       const id = this.#pending.add({ verb: null, resolve, reject });
       this.#commands.push({ kind: 'command', id, command });
@@ -95,6 +102,7 @@ export class EffectLoop {
   ask<Request, Response>(aidOrName: string, verb: RpcMethod<Request, Response>, question: Request, timeoutMs: Millis): Promise<Response> {
     return new Promise((resolve, reject: (error: unknown) => void) => {
       const swarm = this.swarm;
+      if (this.offline !== undefined) return reject(this.offline);
       if (swarm === null) return reject(new Fault('RN-MESH-032', 'the node is not running'));
       const id = this.#pending.add({ verb, resolve, reject });
       this.#perform(swarm.ask(id, aidOrName, verb, question, timeoutMs, this.#now()));
@@ -102,8 +110,10 @@ export class EffectLoop {
   }
 
   /** Fails every command and call that still waits. */
-  rejectPending(why: string): void {
-    for (const { reject } of this.#pending.takeAll()) reject(new Fault('RN-MESH-032', why));
+  rejectPending(why: string | Fault): void {
+    this.#commands.length = 0;
+    this.#turn = null;
+    for (const { reject } of this.#pending.takeAll()) reject(typeof why === 'string' ? new Fault('RN-MESH-032', why) : why);
   }
 
   #now(): Instant {
@@ -113,8 +123,7 @@ export class EffectLoop {
 
   #perform(effects: SwarmEffects): void {
     if (isQuiet(effects)) return this.#goOn(effects);
-    if (effects.persist.length > 0) this.#host.persist(effects.persist);
-    this.#carryOut(effects);
+    if (effects.persist.length === 0 || this.#host.persist(effects.persist)) this.#carryOut(effects);
   }
 
   /** All that follows when the disk has confirmed. */
@@ -172,7 +181,7 @@ export class EffectLoop {
   readonly #flush = (): void => {
     this.#flushScheduled = false;
     const swarm = this.swarm;
-    if (swarm === null) return;
+    if (swarm === null || this.offline !== undefined) return;
     const effects = swarm.step(FLUSH, this.#now());
     this.#perform(effects);
   };

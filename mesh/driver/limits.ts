@@ -33,9 +33,11 @@ export const DRIVER_LIMITS = {
   siteKeyRetryMsMin: SECOND,
   siteKeyRetryMsMax: 30 * SECOND,
   /** Interval for checking free disk space. */
-  diskLookMs: 30 * SECOND,
-  /** Space reserved for the last writes and the next start on a full disk; at most 1/128 of the disk. */
-  diskReserveBytes: 256 * 1_024,
+  diskLookMs: 5 * SECOND,
+  /** Longest wait between attempts to resume on a disk that keeps failing. */
+  diskRetryMsMax: MINUTE,
+  /** Space reserved for the mesh's own writes on a full disk; at most 1/32 of the disk. */
+  diskReserveBytes: 4 * 1024 * 1024,
   /** Percent of one core that handshakes with unknown peers may use. */
   handshakeCpuPercent: 10,
 } as const;

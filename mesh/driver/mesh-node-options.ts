@@ -8,6 +8,7 @@ import type { LevelRate } from '#mesh/session/limits.ts';
 import type { Capabilities, TrustLevel } from '#mesh/node/state/views.ts';
 import type { Transport } from '#mesh/transport/transport.ts';
 import type { DriverClock } from './clock.ts';
+import type { DiskState } from './disk/disk-state.ts';
 import type { BindingSource } from './identity-store.ts';
 
 /** What a node is made from; everything but the folder and the binding has a sensible default. */
@@ -43,6 +44,8 @@ export interface MeshNodeOptions {
   /** When snapshots of the mesh's log are taken: laboratories only; all members of a mesh need the same. */
   readonly snapshots?: SnapshotPace;
   readonly log?: Log;
+  /** With this listener the node outlasts a full or unwritable disk. Without it, a failed write is fatal. */
+  readonly onDiskState?: (state: DiskState) => void;
   /** The node cannot go on (state could not be written). By default the error is thrown outside of any caller. */
   readonly fatal?: (error: unknown) => void;
 }

@@ -15,6 +15,7 @@ export class NodeEvents {
   }
 
   open(folder: string): void {
+    if (this.#ring !== null) return;
     this.#ring = new EventRing(folder, this.#env.options.disk);
     for (const listener of this.#ringListeners) this.#ring.listen(listener);
     for (const problem of this.#ring.problems) this.#env.log('warning', `events are not saved to disk: ${problem}`);

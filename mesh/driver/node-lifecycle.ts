@@ -1,15 +1,20 @@
 /**
- * Starts, restarts and stops a node. Nothing is sent before the incarnation is durable, and a failed write ends the node: it must
- * not sign what it cannot remember.
+ * Starts, restarts and stops a node. Nothing is sent before the incarnation is durable, and a failed write ends the incarnation:
+ * the node must not promise what it cannot remember.
  */
+import * as fs from 'node:fs';
 import { Fault } from '#core/errors/fault.ts';
+import type { DiskCalls } from '#core/node/disk.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { WriteTicket } from '#mesh/consensus/node/log-effects.ts';
 import { parseAddress } from '#mesh/membership/address-policy.ts';
-import type { Persist, SelfFacts } from '#mesh/node/state/step.ts';
+import type { Command, Persist, SelfFacts } from '#mesh/node/state/step.ts';
 import type { Swarm } from '#mesh/node/swarm.ts';
-import { DiskSpaceMonitor } from './disk-space.ts';
+import { STORE_ERRORS } from '#mesh/store/types.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
+import { DiskGuard } from './disk/disk-guard.ts';
+import { createMemoryOverlay } from './disk/memory-overlay.ts';
+import { unlessRefused } from './disk/reserve.ts';
 import { EffectLoop } from './effect-loop.ts';
 import { type Environment, wordsOf } from './environment.ts';
 import { measureHandshakeBudget } from './handshake-budget.ts';
@@ -26,13 +31,16 @@ interface Observer {
   readonly onClose: () => void;
 }
 
+const READING_COMMANDS: ReadonlySet<Command['kind']> = new Set(['invitations', 'identity-document', 'explain-trust']);
+
 export class NodeLifecycle {
   readonly events: NodeEvents;
   readonly storage: NodeStorage;
   readonly loop: EffectLoop;
   readonly #env: Environment;
   readonly #observer: Observer;
-  readonly #space: DiskSpaceMonitor;
+  readonly #disk: DiskGuard;
+  readonly #calls: DiskCalls;
   #facts: SelfFacts;
   #running = false;
   /** State could not be written: there is nothing in order any more, and nothing more is written. */
@@ -49,14 +57,21 @@ export class NodeLifecycle {
     this.storage = new NodeStorage(env, this.events);
     this.loop = new EffectLoop(env, this.events, {
       isRunning: () => this.#running,
-      persist: (records) => this.persist(records),
+      persist: (records) => this.#persist(records),
+      refusalOf: (command) => this.#refusalOf(command),
       readPeer: (key) => this.storage.state?.readPeer(key) ?? null,
       restart: (atLeast, reason, fresh) => this.restart(atLeast, reason, fresh),
       onClockJump: (jumpMs) => this.#onJump(jumpMs),
       onStep: observer.onStep,
       onTurnEnd: observer.onTurnEnd,
     });
-    this.#space = new DiskSpaceMonitor(options.stateDirectory, (fullness) => this.loop.input({ kind: 'storage', fullness }));
+    this.#disk = new DiskGuard(options, {
+      isSoleVoter: () => this.loop.swarm?.voters.length === 1,
+      onFullness: (fullness) => this.loop.input({ kind: 'storage', fullness }),
+      pause: () => this.loop.input({ kind: 'pause-log' }),
+      resume: () => this.restart(0, 'start', null),
+    });
+    this.#calls = this.#disk.backing(options.disk ?? fs);
     this.#facts = { name: options.name, capabilities: options.capabilities ?? UNKNOWN_CAPABILITIES, conditions: [] };
   }
 
@@ -74,12 +89,9 @@ export class NodeLifecycle {
   }
 
   async start(): Promise<void> {
-    const state = this.storage.open(this.#env.options.stateDirectory);
-    state.onDurable = (ticket, fault) => this.#onDurable(ticket, fault);
     try {
-      const hasRunBefore = await this.storage.openIdentity(state);
       this.#handshakesPerSecond = measureHandshakeBudget(this.#env.crypto, this.#env.entropy);
-      this.#begin(0, 'start', hasRunBefore);
+      await this.#orOffline(() => this.#open(0, 'start'));
       this.#checkClockRate();
       await this.loop.pool.listen(this.#env.options.listenHosts, this.#env.options.port ?? MESH_PORT);
     } catch (error) {
@@ -88,14 +100,16 @@ export class NodeLifecycle {
       throw error;
     }
     this.#running = true;
-    this.#space.start();
     this.events.record('NODE_STARTED', 'info', `listens on port ${this.port} as ${this.loop.swarm?.self.text ?? ''}`, { port: this.port });
     this.loop.input({ kind: 'listening', addresses: ownAddresses(this.#env.options.listenHosts, this.port) });
+    this.#disk.start();
     this.tryPeers(this.#env.options.peers ?? []);
   }
 
   async stop(): Promise<void> {
-    if (!this.#running || this.#failed) return this.#close();
+    this.#disk.stop();
+    if (this.loop.offline !== undefined) await this.#restarting;
+    if (!this.#running || this.#failed || this.loop.offline !== undefined) return this.#close();
     this.loop.input({ kind: 'give-way' });
     this.loop.input({ kind: 'stop' });
     this.events.record('NODE_STOPPED', 'info', 'is shutting down');
@@ -106,29 +120,22 @@ export class NodeLifecycle {
 
   restart(atLeast: number, reason: StartReason, fresh: { readonly aside: string | null } | null): void {
     if (this.#restarting !== null || !this.#running) return;
-    this.#restarting = (async () => {
+    this.#replaceSwarm(async () => {
       await Promise.resolve(); // what this turn still has to say goes out first
       if (fresh === null) this.loop.input({ kind: 'stop' });
-      this.#statusBeforeRestart = this.loop.swarm?.status();
-      this.loop.swarm = null;
-      this.loop.pool.drop();
-      this.loop.rejectPending('the node began a new incarnation before the answer came');
+      this.#disconnect('the node began a new incarnation before the answer came');
       const state = this.storage.state;
       if (state === null) return;
-      if (fresh !== null) await this.storage.renewIdentity(state, fresh.aside);
-      this.#begin(atLeast, reason, fresh === null);
+      await this.#orOffline(async () => {
+        if (this.#disk.fault !== undefined) return this.#open(atLeast, reason);
+        if (fresh !== null) await this.storage.renewIdentity(state, fresh.aside);
+        this.#begin(atLeast, reason, fresh === null);
+      });
+      this.loop.pool.drop();
       this.loop.input({ kind: 'listening', addresses: ownAddresses(this.#env.options.listenHosts, this.port) });
+      this.#disk.onIncarnation();
       this.loop.alarm.set();
-    })();
-    this.#restarting.then(
-      () => {
-        this.#restarting = null;
-      },
-      (error: unknown) => {
-        this.#restarting = null;
-        this.#fail(error);
-      },
-    );
+    });
   }
 
   /** Between incarnations it is the last one's, because features read it from timers, where an error would end the agent. */
@@ -136,12 +143,14 @@ export class NodeLifecycle {
     return this.loop.swarm?.status() ?? (this.#restarting === null ? undefined : this.#statusBeforeRestart);
   }
 
-  persist(records: readonly Persist[]): void {
-    try {
-      this.storage.state?.persist(records);
-    } catch (error) {
-      this.#fail(error);
-    }
+  persistOrThrow(records: readonly Persist[]): void {
+    this.requireDisk();
+    if (!this.#persist(records)) this.requireDisk();
+  }
+
+  /** Throws while the state folder cannot be written. */
+  requireDisk(): void {
+    if (this.#disk.fault !== undefined) throw this.#disk.fault;
   }
 
   tryPeers(peers: readonly string[]): void {
@@ -190,19 +199,94 @@ export class NodeLifecycle {
   /** Everything is let go; resolves when the port is free. */
   async #close(): Promise<void> {
     this.#running = false;
-    this.#space.stop();
+    this.#disk.stop();
     this.loop.alarm.stop();
     this.#observer.onClose();
     const freed = this.loop.pool.destroy();
     this.loop.rejectPending('the node was stopped before the answer came');
-    this.storage.close();
+    if (this.#disk.fault === undefined) this.storage.close();
+    else unlessRefused(() => this.storage.close());
     await freed;
   }
 
   #onDurable(ticket: WriteTicket, fault: unknown): void {
-    if (this.#failed) return;
-    if (fault !== undefined) this.#fail(fault);
-    this.loop.input({ kind: 'persisted', ticket });
+    if (this.#failed || this.#disk.fault !== undefined) return;
+    if (fault === undefined) this.loop.input({ kind: 'persisted', ticket });
+    else if (this.#disk.survives(fault)) this.#disk.pause(fault);
+    else this.#fail(fault);
+  }
+
+  #persist(records: readonly Persist[]): boolean {
+    let fault = this.#disk.fault;
+    try {
+      if (fault === undefined) this.storage.state?.persist(records);
+    } catch (error) {
+      fault = this.#disk.survives(error) ? error : this.#fail(error);
+    }
+    if (fault === undefined || this.#disk.defer(records, fault)) return true;
+    this.#disconnect(fault);
+    this.loop.offline = fault;
+    this.#disk.set({ mode: 'offline', fault });
+    // A restart that is under way opens the folder again by itself.
+    if (this.#restarting === null && this.#running) this.#replaceSwarm(() => this.#openOffline(fault));
+    return false;
+  }
+
+  #refusalOf({ kind }: Command): Fault | undefined {
+    const { fault } = this.#disk;
+    if (fault === undefined || (this.loop.offline === undefined && READING_COMMANDS.has(kind))) return undefined;
+    return kind === 'store' ? new Fault(STORE_ERRORS.unavailable, fault.message, { next: fault.next }) : fault;
+  }
+
+  async #open(atLeast: number, reason: StartReason): Promise<void> {
+    const state = this.storage.open(this.#env.options.stateDirectory, this.#calls);
+    state.onDurable = (ticket, fault) => this.#onDurable(ticket, fault);
+    const hasRunBefore = await this.storage.openIdentity(state);
+    if (this.#disk.deferred.records.length > 0) state.persist(this.#disk.deferred.records);
+    this.#begin(atLeast, reason, hasRunBefore);
+    this.#disk.deferred.clear();
+    this.loop.offline = undefined;
+    this.#disk.set({ mode: 'ok' });
+  }
+
+  async #orOffline(action: () => Promise<void>): Promise<void> {
+    try {
+      await action();
+    } catch (error) {
+      if (!this.#disk.survives(error)) throw error;
+      await this.#openOffline(error);
+    }
+  }
+
+  /** Loads the stored state for reading. The incarnation exists only in memory, so nothing that it signs may leave the process. */
+  async #openOffline(fault: Fault): Promise<void> {
+    this.loop.offline = fault;
+    const state = this.storage.open(this.#env.options.stateDirectory, createMemoryOverlay(), false);
+    if (!(await this.storage.openIdentity(state))) throw fault;
+    this.#begin(0, 'start', true);
+    this.#disk.set({ mode: 'offline', fault });
+    if (this.loop.swarm !== null) this.#observer.onStep(this.loop.swarm);
+  }
+
+  #disconnect(why: string | Fault): void {
+    this.#statusBeforeRestart = this.loop.swarm?.status() ?? this.#statusBeforeRestart;
+    this.loop.swarm = null;
+    this.loop.pool.drop();
+    this.loop.rejectPending(why);
+    if (typeof why !== 'string') this.#observer.onTurnEnd();
+  }
+
+  #replaceSwarm(replace: () => Promise<void>): void {
+    this.#restarting = replace();
+    this.#restarting.then(
+      () => {
+        this.#restarting = null;
+      },
+      (error: unknown) => {
+        this.#restarting = null;
+        this.#fail(error);
+      },
+    );
   }
 
   /** The node's memory failed: nothing more is said, the process above decides. */
@@ -210,8 +294,6 @@ export class NodeLifecycle {
     this.#env.log('error', `state cannot be written, the node stops: ${wordsOf(error)}`);
     this.loop.swarm = null;
     this.#failed = true;
-    // The next start needs room to say so.
-    this.#space.release();
     void this.loop.pool.destroy();
     const { fatal } = this.#env.options;
     if (fatal !== undefined) fatal(error);

@@ -1,7 +1,7 @@
 /**
  * Everything a node keeps on disk, behind one door: what is read at start, and how each kind of
  * record is written. Writes are synchronous and confirmed where the protocol says "before": the driver performs them
- * before anything is sent. A failed write is a fault that ends the node; it never goes on with a memory it cannot keep.
+ * before anything is sent. A failed write is a fault that ends the incarnation; the node never goes on with a memory it cannot keep.
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -208,6 +208,11 @@ export class NodeState {
     this.#peers.rewrite([]);
     this.#peerRecords.clear();
     for (const name of Object.keys(DOCUMENT_FILES) as DocumentName[]) this.#writeDocument(name, null);
+  }
+
+  /** Copies the log to `ledger.journal.corrupt-N`. */
+  keepLedger(): void {
+    if (this.#ledgerRecords.length > 0) this.#ledger.rewriteKeeping(this.#ledgerRecords);
   }
 
   /** The identity that was leaving when the power went; undefined where none was. */

@@ -1,7 +1,7 @@
 /** Opens a node's state folder and identity, finishes changes that a power cut interrupted, and starts incarnations from them. */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import { ensureDirectory } from '#core/node/disk.ts';
+import { type DiskCalls, ensureDirectory } from '#core/node/disk.ts';
 import { createRng } from '#core/random/random.ts';
 import type { Identity } from '#mesh/hcth/identity-file.ts';
 import { aidText, fingerprintOf } from '#mesh/hcth/identity-text.ts';
@@ -12,6 +12,7 @@ import { encodeIntent } from '#mesh/node/state/joiner.ts';
 import type { SwarmOptions } from '#mesh/node/state/node-context.ts';
 import type { Persist } from '#mesh/node/state/step.ts';
 import { Swarm } from '#mesh/node/swarm.ts';
+import { unlessRefused } from './disk/reserve.ts';
 import { type Environment, wordsOf } from './environment.ts';
 import { foreignMembership } from './foreign-membership.ts';
 import { IdentityKeeper } from './identity-keeper.ts';
@@ -32,6 +33,7 @@ export class NodeStorage {
   #state: NodeState | null = null;
   #lock: StateLock | null = null;
   #keeper: IdentityKeeper | null = null;
+  #isLockDurable = false;
   #repairsReported = 0;
 
   constructor(env: Environment, events: NodeEvents) {
@@ -47,16 +49,18 @@ export class NodeStorage {
     return this.#keeper;
   }
 
-  open(folder: string): NodeState {
+  /** Opens the folder, or opens it again while keeping the lock. A lock taken on a disk that is not durable counts only until then. */
+  open(folder: string, disk: DiskCalls, isDurable = true): NodeState {
+    const earlier = this.#state;
+    this.#state = null;
+    // Its fault is why the folder is opened again.
+    unlessRefused(() => earlier?.close());
     let state: NodeState;
     try {
-      const { disk } = this.#env.options;
       ensureDirectory(folder, undefined, disk);
-      this.#lock = lockState(folder, disk);
+      if (this.#lock === null || !this.#isLockDurable) [this.#lock, this.#isLockDurable] = [lockState(folder, disk), isDurable];
       state = new NodeState(folder, this.#env.crypto, disk);
     } catch (error) {
-      this.#lock?.release();
-      this.#lock = null;
       throw isFault(error) ? error : new Fault('RN-MESH-001', `${folder} cannot be used: ${wordsOf(error)}`, { cause: error });
     }
     this.#state = state;
@@ -69,7 +73,7 @@ export class NodeStorage {
   /** Opens or creates the identity. True if it has run before. */
   async openIdentity(state: NodeState): Promise<boolean> {
     const { stateDirectory, binding } = this.#env.options;
-    const opened = await openOrCreateIdentity(stateDirectory, this.#env.crypto, this.#env.entropy, binding, this.#env.options.disk);
+    const opened = await openOrCreateIdentity(stateDirectory, this.#env.crypto, this.#env.entropy, binding, state.calls);
     this.#keep(opened.identity);
     const left = await this.#finishDeparture(state, opened.identity.established.aid);
     const before: Persist[] = [];
@@ -82,7 +86,7 @@ export class NodeStorage {
   /** Replaces the identity after the node has left its mesh. */
   async renewIdentity(state: NodeState, aside: string | null): Promise<void> {
     state.forgetStatements(aside);
-    this.#keep(await replaceIdentity(state.folder, this.#env.crypto, this.#env.entropy, this.#env.options.binding, this.#env.options.disk, aside));
+    this.#keep(await replaceIdentity(state.folder, this.#env.crypto, this.#env.entropy, this.#env.options.binding, state.calls, aside));
     state.departed();
   }
 
@@ -142,7 +146,7 @@ export class NodeStorage {
     try {
       state?.close();
     } finally {
-      lock?.release();
+      unlessRefused(() => lock?.release());
     }
   }
 
@@ -173,7 +177,7 @@ export class NodeStorage {
     if (isSelf || foreignMembership(this.#env.crypto, self, state.document('membership')) !== undefined) state.forgetMesh(leaving);
     if (isSelf) {
       state.forgetStatements();
-      this.#keep(await replaceIdentity(state.folder, this.#env.crypto, this.#env.entropy, this.#env.options.binding, this.#env.options.disk));
+      this.#keep(await replaceIdentity(state.folder, this.#env.crypto, this.#env.entropy, this.#env.options.binding, state.calls));
       this.#events.record('LEFT', 'notice', 'left the mesh; this machine continues with a new identity');
     }
     state.departed();
@@ -181,15 +185,14 @@ export class NodeStorage {
   }
 
   /** Wrong hardware at boot. The old membership is not ours; ask to be let in again as who we are now. */
-  #onOtherHardware(state: NodeState, aid: Uint8Array, changed: readonly string[]): readonly Persist[] {
+  #onOtherHardware(state: NodeState, aid: Uint8Array, changed: readonly string[] | null): readonly Persist[] {
     const old = aidText(aid);
-    const what = changed.length === 0 ? 'its hardware' : changed.join(', ');
-    this.#events.record(
-      'HW_MISMATCH',
-      'critical',
-      `the identity ${fingerprintOf(aid)} (${old}) was made on other hardware (${what} differ); it is not used here, this machine has a new one`,
-      { oldAid: old, changed: what },
-    );
+    const what = changed?.length === 0 ? 'its hardware' : (changed?.join(', ') ?? 'the identity file');
+    const cause = changed === null ? 'is no longer in the identity file, which was missing or replaced' : `was made on other hardware (${what} differ)`;
+    this.#events.record('HW_MISMATCH', 'critical', `the identity ${fingerprintOf(aid)} (${old}) ${cause}; it is not used here, this machine has a new one`, {
+      oldAid: old,
+      changed: what,
+    });
     const peers = state.peerCache().map(({ host, port }) => `${host}:${port}`);
     const wasMember = state.document('membership') !== null;
     const persist: Persist[] = [{ kind: 'forget-mesh' }];
@@ -200,6 +203,9 @@ export class NodeStorage {
   /** The power went while one identity took the place of another: finish what had been begun. */
   #onForeignMembership(state: NodeState, self: Uint8Array): readonly Persist[] {
     const aid = foreignMembership(this.#env.crypto, self, state.document('membership'));
-    return aid === undefined ? [] : this.#onOtherHardware(state, aid, ['the identity file']);
+    if (aid === undefined) return [];
+    // The identity file may only be missing, and this may be the last copy of the log.
+    state.keepLedger();
+    return this.#onOtherHardware(state, aid, null);
   }
 }

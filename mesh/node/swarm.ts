@@ -226,6 +226,10 @@ export class Swarm {
       case 'storage':
         this.#layers.replica.onStorage(input.fullness);
         break;
+      case 'pause-log':
+        this.#node.health.isLogPaused = true;
+        this.#layers.replica.onStorage('full');
+        break;
       case 'persisted':
         if (this.#node.mesh !== null) this.#layers.replica.onLog(this.#node.mesh.log.persisted(input.ticket, now));
         break;

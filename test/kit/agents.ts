@@ -7,6 +7,7 @@ import { features as builtIn } from '#agent/features.ts';
 import { type Settings, settingsSchema } from '#agent/platform/config/settings.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { type Agent, startAgent } from '#agent/runtime/runtime.ts';
+import type { DiskCalls } from '#core/node/disk.ts';
 import { createMeshNode } from '#mesh/driver/create-mesh-node.ts';
 import { MESH_PORT } from '#mesh/driver/mesh-node-options.ts';
 import { createMemoryNetwork, type MemoryNetwork } from '#mesh/transport/memory.ts';
@@ -19,6 +20,8 @@ interface Options {
   readonly join?: 'token';
   readonly features?: readonly Feature[];
   readonly settings?: (name: string) => Partial<Settings>;
+  /** The calls through which the mesh's own files go. */
+  readonly disk?: (name: string) => DiskCalls;
 }
 
 export type TestAgent = ReturnType<typeof agentIn>;
@@ -31,7 +34,7 @@ export async function eventually<Value>(check: () => Value | Promise<Value>): Pr
   return (await waitFor('the condition', { withinMs: 45_000 }, async () => ({ result: await check() }))).value.result;
 }
 
-function agentIn(folder: string, network: MemoryNetwork, name: string, host: string, { features = builtIn, settings }: Options) {
+function agentIn(folder: string, network: MemoryNetwork, name: string, host: string, { features = builtIn, settings, disk }: Options) {
   const directory = join(folder, name);
   const client = createClient(join(directory, 'agent.sock'));
   const logged: string[] = [];
@@ -56,7 +59,7 @@ function agentIn(folder: string, network: MemoryNetwork, name: string, host: str
         stateDirectory: join(directory, 'state'),
         runDirectory: directory,
         transport: network.machine(host),
-        createNode: (options) => createMeshNode({ ...options, listenHosts: [host] }),
+        createNode: (options) => createMeshNode({ ...options, listenHosts: [host], ...(disk === undefined ? {} : { disk: disk(name) }) }),
         log: (level, text) => void logged.push(`${level} ${text}`),
         fatal: (error) => {
           throw error;

@@ -46,7 +46,7 @@ export function recordCommit(replica: LogReplica): void {
   const { hard } = replica.journal;
   replica.storeCommitAt = NEVER;
   replica.told = '';
-  if (hard === null || hard.commit >= replica.commitIndex) return;
+  if (hard === null || hard.commit >= replica.commitIndex || replica.fullness === 'full') return;
   replica.journal.setHard({ ...hard, commit: replica.commitIndex });
   replica.journal.writeHard();
 }

@@ -163,7 +163,7 @@ export class RepairFence {
 
   #onRaft(peer: Peer, session: Session, part: Uint8Array): void {
     const body = this.#fragments.take(session, part);
-    if (body === null) return;
+    if (body === null || this.#node.health.isLogPaused) return;
     const decoded = decodeLogMessage(body) ?? decodeConsensusMessage(body) ?? decodeStanding(body);
     const forStore = decoded === undefined ? decodeStoreMessage(body) : undefined;
     if (forStore !== undefined) return this.isApart(peer.text) ? undefined : this.storeMessage.emit(peer.text, forStore);

@@ -1,5 +1,7 @@
 /** Conditions that restrict this node. Any layer may report one. */
 export class NodeHealth {
+  /** Log messages are dropped, as by a network partition. */
+  isLogPaused = false;
   readonly #degraded: string[];
   #refused: string | null = null;
   #contested: string | null = null;

@@ -166,6 +166,8 @@ export type SwarmInput =
   /** Our own event loop stood still. */
   /** How full the disk is that keeps this node's votes. */
   | { readonly kind: 'storage'; readonly fullness: Fullness }
+  /** The log cannot be written for the rest of this incarnation. */
+  | { readonly kind: 'pause-log' }
   /** A background write of the log is durable. */
   | { readonly kind: 'persisted'; readonly ticket: WriteTicket }
   | { readonly kind: 'stalled'; readonly lagMs: Millis }

@@ -1,0 +1,67 @@
+/** A file of zeros that is shortened whenever a write of the mesh's own state finds the disk full. */
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { isFault } from '#core/errors/fault.ts';
+import { type DiskCalls, removeFile, STATE_FILE_MODE } from '#core/node/disk.ts';
+
+const BLOCK_BYTES = 4_096;
+
+export class Reserve {
+  readonly #path: string;
+  /** Some of it was used since it was last filled. */
+  isSpent = false;
+
+  constructor(folder: string) {
+    this.#path = join(folder, 'reserve');
+  }
+
+  get bytes(): number {
+    const found = unlessRefused(() => fs.lstatSync(this.#path));
+    return found?.isFile() === true ? found.size : 0;
+  }
+
+  /** The zeros are written out, because a file with holes reserves nothing. */
+  fill(bytes: number): void {
+    unlessRefused(() => {
+      const had = this.bytes;
+      if (had === 0) removeFile(this.#path);
+      if (had < bytes) fs.appendFileSync(this.#path, new Uint8Array(bytes - had), { mode: STATE_FILE_MODE });
+      this.isSpent = false;
+    });
+  }
+
+  /** The same calls, drawing on the reserve. A failed fsync is never repeated. */
+  backing(calls: DiskCalls): DiskCalls {
+    return {
+      ...calls,
+      openSync: (path, flags, mode) => this.#retry(0, () => calls.openSync(path, flags, mode)),
+      writeSync: (descriptor, buffer, offset, length, position) => this.#retry(length, () => calls.writeSync(descriptor, buffer, offset, length, position)),
+      renameSync: (path, newPath) => this.#retry(0, () => calls.renameSync(path, newPath)),
+      linkSync: (path, newPath) => this.#retry(0, () => calls.linkSync(path, newPath)),
+    };
+  }
+
+  /** Another program may take the freed blocks first, so this repeats. */
+  #retry<Result>(bytes: number, call: () => Result): Result {
+    for (let wanted = bytes + 2 * BLOCK_BYTES; ; wanted *= 2) {
+      try {
+        return call();
+      } catch (error) {
+        if (!['ENOSPC', 'EDQUOT'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
+        this.isSpent = true;
+        const left = this.bytes - wanted;
+        if (left < 0) throw error;
+        fs.truncateSync(this.#path, left);
+      }
+    }
+  }
+}
+
+export function unlessRefused<Result>(action: () => Result): Result | undefined {
+  try {
+    return action();
+  } catch (error) {
+    if (!isFault(error) && !(error instanceof Error && 'code' in error)) throw error;
+    return undefined;
+  }
+}
