@@ -71,3 +71,10 @@ test('only the platform starts workloads', () => {
   expect(matching(/child_process'|\b(?:spawnConfined|openSandbox|openStrictSandbox)\b/).filter((path) => !allowed.includes(path))).toEqual([]);
   expect(matching(/['"]systemd-run\b/)).toEqual([]);
 });
+
+test('features open databases and saved JSON through platform.state', () => {
+  const ownWay = /new DatabaseSync\(|\bopenDatabase\(|JSON\.parse\((?:textOf\(|Buffer\.from\()?read(?:FileSync|WholeFile)\(|replaceFile\([^\n]*JSON\.stringify/;
+  // The update files are shared with the start script and with other releases. A torn behaviour record only starts anew.
+  const allowed = /-command\.ts$|^agent\/features\/(update\/|plugins\/runtime\/activity\.ts)/;
+  expect(sources.filter(([path, text]) => ownWay.test(text) && !allowed.test(path)).map(([path]) => path)).toEqual([]);
+});

@@ -6,6 +6,7 @@ import type { Millis } from '#core/time/time.ts';
 import type { Lease, Listing, ListOptions, LocalReads, PendingWrite, PutOptions, Store, WatchOptions } from '#mesh/driver/store/store.ts';
 import { type Change, type Committed, type Entry, STORE_ERRORS, type Transaction, type Write } from '#mesh/store/types.ts';
 import { pack, unpack } from './payload.ts';
+import type { QuotaStore } from './state/store-quotas.ts';
 import { validate } from './validate.ts';
 
 /**
@@ -13,7 +14,7 @@ import { validate } from './validate.ts';
  * start work), `voters/`, `nodes/NODE_ID/` (that node) and `approved/` (only through `requestApproval`). Every member can read all keys.
  */
 export class FeatureStore<Value = unknown> implements Store<Value> {
-  readonly #store: Store;
+  readonly #store: QuotaStore;
   readonly #prefix: string;
   readonly #log: Log;
   readonly #schema: z.ZodType<Value> | undefined;
@@ -36,7 +37,7 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
     },
   };
 
-  constructor(store: Store, prefix: string, log: Log, schema?: z.ZodType<Value>) {
+  constructor(store: QuotaStore, prefix: string, log: Log, schema?: z.ZodType<Value>) {
     this.#store = store;
     this.#prefix = prefix;
     this.#log = log;
@@ -49,6 +50,11 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
    */
   at<Typed>(prefix: string, schema: z.ZodType<Typed>): FeatureStore<Typed> {
     return new FeatureStore(this.#store, this.#prefix + prefix, this.#log, schema);
+  }
+
+  /** Full keys and plain bytes, within the feature's quota. */
+  get raw(): QuotaStore {
+    return this.#store;
   }
 
   async get(key: string): Promise<Entry<Value> | undefined> {

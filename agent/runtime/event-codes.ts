@@ -89,6 +89,7 @@ const meshEventCodes: ReadonlyMap<string, string> = new Map([
   ['LEDGER_IGNORED', 'a log entry was rejected: its signature or position is invalid'],
   ['STATE_DISK_FULL', 'the disk of the state folder is full; the node resumes by itself once you free space'],
   ['STATE_DISK_READ_ONLY', 'the disk of the state folder is read-only or failing; the node resumes by itself once it can write'],
+  ['STORE_QUOTA_FULL', 'a feature has used its part of the replicated store; deleting still works'],
   ['STATE_LOST', 'a file of a feature was missing or damaged; a damaged one is kept beside the new one'],
   ['STATE_REBUILDING', 'a file of a feature was missing or damaged and is being rebuilt from other nodes'],
   ['STATE_RESTORED', 'stored state was recovered from peers'],

@@ -15,6 +15,7 @@ import type { Principal } from '#agent/platform/principal.ts';
 import { PeerRpc } from '#agent/platform/rpc.ts';
 import { PeerStreams } from '#agent/platform/streams.ts';
 import { PeerTopics } from '#agent/platform/topics.ts';
+import { StoreQuotas } from '#agent/platform/state/store-quotas.ts';
 import { FeatureStore } from '#agent/platform/store.ts';
 import { WorkloadRegistry } from '#agent/platform/workloads/registry.ts';
 import { assert } from '#core/errors/assert.ts';
@@ -29,6 +30,7 @@ export class FeatureHost {
   readonly authority: Authority;
   readonly #environment: AgentEnvironment;
   readonly #members: Members;
+  readonly #quotas: StoreQuotas;
   readonly #activity = new Activity();
   readonly #rpc: PeerRpc;
   readonly #streams: PeerStreams;
@@ -53,6 +55,7 @@ export class FeatureHost {
     this.#environment = environment;
     this.#nodeStarted = new Promise((resolve) => (this.#onNodeStarted = resolve));
     this.#members = new Members(node);
+    this.#quotas = new StoreQuotas(node.store, environment.healthRegistry.for('store'));
     this.authority = new Authority(node, this.#members, environment.clock);
     this.#announcer = new Announcer(node, liveSettings);
     this.#failures = new StartFailures(environment, this.#stopping.signal, (failed) => this.#announcer.set('platform', { failed }));
@@ -96,7 +99,7 @@ export class FeatureHost {
   platformFor(feature: Feature, signal = this.#stopping.signal): Platform {
     const directory = join(this.#environment.stateDirectory, 'features', feature.name);
     const { node, log } = this.#environment;
-    const store = new FeatureStore(node.store, `${feature.name}/`, log);
+    const store = new FeatureStore(this.#quotas.for(feature.name), `${feature.name}/`, log);
     const platform: Platform = {
       ...this.#environment,
       ...this.#clients(() => this.authority.ofAgent(feature.name)),

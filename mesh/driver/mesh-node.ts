@@ -104,7 +104,7 @@ export interface MeshNode {
   verify(aidOrName: string): Promise<NamedIdentity>;
 
   /** The replicated key-value store. */
-  readonly store: Store;
+  readonly store: Store & { used(prefix: string): number };
 
   readonly streams: Streams;
   readonly topics: Topics;

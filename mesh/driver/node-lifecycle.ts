@@ -204,6 +204,7 @@ export class NodeLifecycle {
     this.#observer.onClose();
     const freed = this.loop.pool.destroy();
     this.loop.rejectPending('the node was stopped before the answer came');
+    if (this.#disk.fault !== undefined && this.loop.offline === undefined) unlessRefused(() => this.storage.state?.persist(this.#disk.deferred.records));
     if (this.#disk.fault === undefined) this.storage.close();
     else unlessRefused(() => this.storage.close());
     await freed;

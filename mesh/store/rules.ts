@@ -20,7 +20,7 @@ const WRITER_NAMES: Readonly<Record<Writers, string>> = {
 };
 
 /** Bytes that an entry counts against quotas. */
-export function chargeOf(entry: Entry | undefined): number {
+export function chargeOf(entry: Pick<Entry, 'key' | 'value'> | undefined): number {
   return entry === undefined ? 0 : keyBytes(entry.key) + entry.value.length + LIMITS.keyOverheadBytes;
 }
 

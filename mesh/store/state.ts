@@ -84,6 +84,11 @@ export class StoreState {
     return this.#usage.get('') ?? 0;
   }
 
+  /** Bytes counted against a first key segment such as `kv/`, or against the whole store for ''. */
+  used(prefix: string): number {
+    return this.#usage.get(prefix) ?? 0;
+  }
+
   get leases(): ReadonlyMap<number, LeaseRecord> {
     return this.#leases;
   }

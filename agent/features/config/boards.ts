@@ -1,15 +1,11 @@
 /** Remembers the MAC addresses, name and labels of each member, to recognise a board that returns with a new identity. */
-import { join } from 'node:path';
 import type { Platform } from '#agent/platform/feature.ts';
-import { utf8 } from '#core/bytes/bytes.ts';
+import type { FeatureState } from '#agent/platform/state/state.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { ensureDirectory, replaceFile } from '#core/node/disk.ts';
-import { readTextFile } from '#core/node/read-text-file.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { CONFIG_LIMITS } from './limits.ts';
 
-const FILE = 'boards.json';
-const FILE_BYTES_MAX = 2 * 1024 * 1024;
+const FILE = { name: 'boards.json', isCache: true };
 /** A new member's capabilities arrive shortly after it. */
 const SETTLE_MS = 2_000;
 
@@ -49,17 +45,17 @@ export function rememberBoards(platform: Platform, onReflashed: () => void): () 
   };
 }
 
-export function findReflashed({ directory, members }: Platform): readonly Reflashed[] {
+export function findReflashed({ state, members }: Platform): readonly Reflashed[] {
   const online = members.online();
-  const absent = readBoards(directory).filter((board) => !online.some(({ aid }) => aid === board.aid));
+  const absent = readBoards(state).filter((board) => !online.some(({ aid }) => aid === board.aid));
   return online.flatMap((member) => {
     const former = absent.findLast(({ macs, joinedAt }) => joinedAt < (member.joinedAt ?? 0) && hasMac(member, macs));
     return former === undefined ? [] : [{ member, former }];
   });
 }
 
-function record({ directory, members }: Platform): void {
-  const before = readBoards(directory);
+function record({ state, members }: Platform): void {
+  const before = readBoards(state);
   const boards = new Map(before.map((board) => [board.aid, board]));
   const online = members.online();
   // Offline members count too: a board may lose power seconds after it was renamed.
@@ -69,18 +65,10 @@ function record({ directory, members }: Platform): void {
     const isShared = boards.get(aid)?.macs.length === 0 || hasTwin;
     boards.set(aid, { aid, name, joinedAt: joinedAt ?? 0, labels: capabilities.labels ?? {}, macs: isShared ? [] : capabilities.macs });
   }
-  const text = JSON.stringify([...boards.values()].slice(-CONFIG_LIMITS.boardsMax));
-  if (text === JSON.stringify(before)) return;
-  ensureDirectory(directory);
-  replaceFile(join(directory, FILE), utf8(text));
+  const after = [...boards.values()].slice(-CONFIG_LIMITS.boardsMax);
+  if (JSON.stringify(after) !== JSON.stringify(before)) state.file(FILE).writeJson(after);
 }
 
-function readBoards(directory: string): readonly Board[] {
-  const file = readTextFile(join(directory, FILE), FILE_BYTES_MAX);
-  try {
-    return file.kind === 'text' ? (JSON.parse(file.text) as Board[]) : [];
-  } catch (error) {
-    if (error instanceof SyntaxError) return [];
-    throw error;
-  }
+function readBoards(state: FeatureState): readonly Board[] {
+  return state.file(FILE).readJson((json) => [...(json as Board[])]).value ?? [];
 }

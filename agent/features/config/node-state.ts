@@ -1,13 +1,9 @@
 /** How far this node has come in the history, kept across restarts. */
-import { join } from 'node:path';
 import * as z from 'zod';
-import { utf8 } from '#core/bytes/bytes.ts';
-import { ensureDirectory, replaceFile } from '#core/node/disk.ts';
-import { readTextFile } from '#core/node/read-text-file.ts';
+import type { FeatureState } from '#agent/platform/state/state.ts';
 import { outcomeSchema } from './records.ts';
 
-const FILE = 'state.json';
-const FILE_BYTES_MAX = 1024 * 1024;
+const FILE = { name: 'state.json', isCache: true };
 
 const stateSchema = z.object({
   mesh: z.string().nullable(),
@@ -24,17 +20,10 @@ export function emptyState(mesh: string | null): NodeState {
 }
 
 /** With a missing or damaged file, the node goes through the history again. */
-export function readState(directory: string): NodeState {
-  const file = readTextFile(join(directory, FILE), FILE_BYTES_MAX);
-  try {
-    return stateSchema.safeParse(file.kind === 'text' ? JSON.parse(file.text) : null).data ?? emptyState(null);
-  } catch (error) {
-    if (error instanceof SyntaxError) return emptyState(null);
-    throw error;
-  }
+export function readState(files: FeatureState): NodeState {
+  return files.file(FILE).readJson((json) => stateSchema.parse(json)).value ?? emptyState(null);
 }
 
-export function writeState(directory: string, state: NodeState): void {
-  ensureDirectory(directory);
-  replaceFile(join(directory, FILE), utf8(JSON.stringify(state)));
+export function writeState(files: FeatureState, state: NodeState): void {
+  files.file(FILE).writeJson(state);
 }

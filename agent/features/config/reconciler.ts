@@ -27,7 +27,7 @@ export class Reconciler {
   constructor(platform: Platform, store: HistoryStore) {
     this.#platform = platform;
     this.#store = store;
-    this.#state = readState(platform.directory);
+    this.#state = readState(platform.state);
     this.#savedOverlay = platform.liveSettings.overlay;
   }
 
@@ -94,13 +94,13 @@ export class Reconciler {
   }
 
   async #settle(history: History & { readonly revision: number }): Promise<void> {
-    const { liveSettings, directory } = this.#platform;
+    const { liveSettings, state } = this.#platform;
     await this.#activate(history);
     const isChanged = !isDeepStrictEqual(liveSettings.overlay, this.#savedOverlay);
     if (!isChanged && this.#state.version === latestVersion(history)) return;
     for (const change of history.changes) if (change.version > this.#state.version && change.rollout === undefined) this.#record(change, null);
     this.#state = { ...this.#state, version: latestVersion(history), revision: history.revision };
-    writeState(directory, this.#state);
+    writeState(state, this.#state);
     if (isChanged) liveSettings.save();
     this.#savedOverlay = liveSettings.overlay;
   }
@@ -147,7 +147,7 @@ export class Reconciler {
 
   #setOutcome({ version }: Change, failure: string | null): void {
     const state = { ...this.#state, outcomes: { ...this.#state.outcomes, [version]: { failure } } };
-    writeState(this.#platform.directory, state);
+    writeState(this.#platform.state, state);
     this.#state = state;
   }
 

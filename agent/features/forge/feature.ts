@@ -1,9 +1,8 @@
 /** FORGE: the language models of all nodes behind one endpoint. A striker is a model server that is registered on a node. */
-import { existsSync } from 'node:fs';
 import type { Feature } from '#agent/platform/feature.ts';
 import { isEndpointEnabled } from '#agent/platform/http/endpoint-file.ts';
 import { commands } from './commands.ts';
-import { ENDPOINT_NAME, strikersFile } from './names.ts';
+import { ENDPOINT_NAME, STRIKERS_FILE } from './names.ts';
 
 export const forge: Feature = {
   name: 'forge',
@@ -15,5 +14,5 @@ export const forge: Feature = {
   service: () => import('./service.ts'),
   panels: () => import('./panels.ts'),
   vocabulary: () => import('./vocabulary.ts'),
-  background: ({ directory }, wake) => void ((existsSync(strikersFile(directory)) || isEndpointEnabled(directory, ENDPOINT_NAME)) && wake()),
+  background: ({ directory, state }, wake) => void ((state.file({ name: STRIKERS_FILE }).isInUse || isEndpointEnabled(directory, ENDPOINT_NAME)) && wake()),
 };

@@ -1,13 +1,11 @@
 /** The model servers of this node. Their addresses and keys stay in its own folder. */
 import * as z from 'zod';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
-import { utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { ensureDirectory, readWholeFile, removeFile, replaceFile } from '#core/node/disk.ts';
 import { type StrikerConfig, strikerConfig, type StrikerReport } from './contract.ts';
 import { errors } from './errors.ts';
 import { FORGE_LIMITS as LIMITS } from './limits.ts';
-import { STRIKER_SKILL, strikersFile } from './names.ts';
+import { STRIKER_SKILL, STRIKERS_FILE } from './names.ts';
 import { Striker, within } from './striker.ts';
 
 export class LocalStrikers {
@@ -16,8 +14,8 @@ export class LocalStrikers {
 
   constructor(platform: Platform) {
     this.#platform = platform;
-    const bytes = readWholeFile(strikersFile(platform.directory), LIMITS.responseBytesMax);
-    for (const config of bytes === undefined ? [] : z.array(strikerConfig).parse(JSON.parse(Buffer.from(bytes).toString()))) void this.#start(config);
+    const saved = platform.state.file({ name: STRIKERS_FILE }).readJson((json) => z.array(strikerConfig).parse(json));
+    for (const config of saved.value ?? []) void this.#start(config);
     this.#announce();
   }
 
@@ -87,9 +85,8 @@ export class LocalStrikers {
   }
 
   #save(configs: readonly StrikerConfig[]): void {
-    const { directory } = this.#platform;
-    ensureDirectory(directory);
-    if (configs.length === 0) removeFile(strikersFile(directory));
-    else replaceFile(strikersFile(directory), utf8(JSON.stringify(configs)));
+    const file = this.#platform.state.file({ name: STRIKERS_FILE });
+    if (configs.length === 0) file.remove();
+    else file.writeJson(configs);
   }
 }

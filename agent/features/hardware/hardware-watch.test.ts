@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { openFacts } from '#agent/features/hardware/facts/facts-root.ts';
 import { stageBoard, stageFacts, stagings } from '#test/kit/stage-facts.ts';
+import { stateIn } from '#test/kit/state.ts';
 import { HardwareWatch, type OwnEvent } from '#agent/features/hardware/hardware-watch.ts';
 import type { Condition } from '#mesh/node/state/views.ts';
 
@@ -25,6 +26,7 @@ afterEach(() => {
 
 function open(): Promise<HardwareWatch> {
   return HardwareWatch.open({
+    state: stateIn(folder),
     facts: openFacts(join(folder, 'facts')),
     stateDirectory: join(folder, 'state'),
     agentVersion: '1.0.0',

@@ -11,9 +11,8 @@ import { compareHardware, type HardwareDifference, hardwareChangedCondition } fr
 import { conditionChanges } from '#agent/features/hardware/judge/conditions.ts';
 import { identifyProfile } from '#agent/features/hardware/profiles/identify-profile.ts';
 import type { Log } from '#core/log/log.ts';
-import { textOf, utf8 } from '#core/bytes/bytes.ts';
+import type { FeatureState } from '#agent/platform/state/state.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { readWholeFile, replaceFile } from '#core/node/disk.ts';
 import { DAY, HOUR, SECOND, type Millis } from '#core/time/time.ts';
 import type { Capabilities, Condition, EventRecord } from '#mesh/node/state/views.ts';
 
@@ -22,7 +21,6 @@ const CONDITIONS_MS: Millis = 2 * SECOND;
 const CAPABILITIES_MS: Millis = HOUR;
 /** How long a hardware change stays in sight as a condition. */
 const CHANGE_SHOWN_MS: Millis = DAY;
-const RECORD_BYTES_MAX = 1024 * 1024;
 const RECORD_NAME = 'hardware.json';
 
 /** An event of the agent itself, before the mesh stamps it. */
@@ -36,6 +34,7 @@ export interface OwnEvent {
 export interface HardwareWatchOptions {
   readonly facts: FactsRoot;
   readonly stateDirectory: string;
+  readonly state: FeatureState;
   readonly agentVersion: string;
   readonly onChange: (capabilities: Capabilities, conditions: readonly Condition[]) => void;
   readonly onEvent: (event: OwnEvent) => void;
@@ -147,17 +146,16 @@ export class HardwareWatch {
   }
 }
 
-function compareWithLast({ stateDirectory, log }: HardwareWatchOptions, record: HardwareRecord): HardwareDifference | null {
-  const path = join(stateDirectory, RECORD_NAME);
-  const text = JSON.stringify(record);
-  const stored = readWholeFile(path, RECORD_BYTES_MAX);
-  const before = stored === undefined ? undefined : (textOf(stored) ?? '');
-  if (before !== text) replaceFile(path, utf8(text));
-  if (before === undefined || before === text) return null;
+/** The status needs this feature, so a disk that cannot be written must not stop it. */
+function compareWithLast({ stateDirectory, state, log }: HardwareWatchOptions, record: HardwareRecord): HardwareDifference | null {
+  const file = state.file({ name: RECORD_NAME, path: join(stateDirectory, RECORD_NAME), isCache: true });
   try {
-    return compareHardware(JSON.parse(before) as HardwareRecord, record); // our own file, written above
+    const before = file.readJson((json) => json as HardwareRecord).value;
+    if (JSON.stringify(before) === JSON.stringify(record)) return null;
+    file.writeJson(record);
+    return before === undefined ? null : compareHardware(before, record);
   } catch (error) {
-    log('warning', `the hardware record in ${path} cannot be compared: ${messageOf(error)}`);
+    log('warning', `the hardware record in ${file.path} cannot be compared: ${messageOf(error)}`);
     return null;
   }
 }

@@ -4,12 +4,13 @@ import type { Platform, Service } from '#agent/platform/feature.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { HardwareWatch } from './hardware-watch.ts';
 
-export async function start({ node, settings, stateDirectory, announce, log }: Platform): Promise<Service<'hardware'>> {
+export async function start({ node, settings, stateDirectory, state, announce, log }: Platform): Promise<Service<'hardware'>> {
   const facts = openFacts(settings.facts ?? null);
   const listeners: (() => void)[] = [];
   const watch = await HardwareWatch.open({
     facts,
     stateDirectory,
+    state,
     agentVersion: buildIdentity.version,
     onChange: (capabilities, conditions) => announce({ capabilities, conditions }),
     onEvent: (event) => node.record(event),

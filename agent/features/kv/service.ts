@@ -10,10 +10,7 @@ import { toJsonValue } from './values.ts';
 /** The second segment keeps users' keys clear of the store's built-in rules, such as `kv/approved/`. */
 const PREFIX = 'kv/data/';
 
-export function start({ node }: Platform): Service<'kv'> {
-  // Values are plain bytes, so this uses the node's store rather than the MessagePack view.
-  const { store } = node;
-
+export function start({ node, store: { raw: store } }: Platform): Service<'kv'> {
   /** The local copy is empty outside a mesh, which would look like missing keys. */
   const localCopy = (): Store['local'] => {
     if (node.status().mesh === null) throw new Fault('RN-MESH-005', 'this node belongs to no mesh');

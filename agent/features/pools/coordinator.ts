@@ -63,6 +63,7 @@ export class Coordinator {
     this.#leadership = leadership;
     this.#journal = new Journal(platform.store, leadership, {
       liveBytes: () => this.#retention.bytes,
+      budget: () => this.#budget,
       committed: (jobs) => this.#onCommit(jobs),
       failed: (error) => this.#stopped.abort(error),
     });
@@ -76,7 +77,7 @@ export class Coordinator {
   async start(): Promise<void> {
     const jobs = await this.#journal.load();
     for (const [index, job] of jobs.toSorted((a, b) => (a.record.finishedAt ?? 0) - (b.record.finishedAt ?? 0)).entries()) {
-      this.#retention.add(job);
+      this.#retention.add(job, now());
       this.#open(job.record.pool).restore(job);
       if (index % RESTORED_PER_TURN === 0) await nextTurn();
     }
@@ -182,12 +183,18 @@ export class Coordinator {
     return this.jobs(pool, ids).filter((job) => states.includes(job.record.outcome ?? job.state));
   }
 
+  /** Less than the limit while other features use the store's shared space. */
+  get #budget(): number {
+    return Math.max(LIMITS.retainedBytesMin, Math.min(LIMITS.retainedBytesMax, this.#platform.store.raw.budget()));
+  }
+
   #requireRoom(sizes: readonly number[]): void {
     const bytes = sizes.reduce((sum, size) => sum + size, 0);
-    if (bytes > 0 && !this.#retention.hasRoomFor(sizes.length, bytes))
+    const bytesMax = Math.floor((this.#budget / LIMITS.retainedBytesMax) * LIMITS.unfinishedBytesMax);
+    if (bytes > 0 && !this.#retention.hasRoomFor(sizes.length, bytes, bytesMax))
       throw new Fault(
         errors['RN-POOL-004'],
-        `the pools hold at most ${String(LIMITS.unfinishedMax)} unfinished jobs, of ${formatBytes(LIMITS.unfinishedBytesMax)} together`,
+        `the pools hold at most ${String(LIMITS.unfinishedMax)} unfinished jobs, of ${formatBytes(bytesMax)} together${bytesMax < LIMITS.unfinishedBytesMax ? ' while other data fills the replicated store' : ''}`,
       );
   }
 
@@ -203,7 +210,7 @@ export class Coordinator {
     if (known !== undefined) return known;
     const save = (job: Job, isNew: boolean): void => {
       if (!isNew) this.#retention.remove(job);
-      this.#retention.add(job);
+      this.#retention.add(job, now());
       this.#journal.save(job);
     };
     const pool = new Pool(name, { now, wall: Date.now, save });
@@ -227,7 +234,8 @@ export class Coordinator {
   }
 
   #expire(): void {
-    for (const job of this.#retention.expired(Date.now())) this.#delete(job);
+    const budget = this.#budget;
+    for (const job of this.#retention.expired(now(), this.#journal.storedBytes > budget ? budget : LIMITS.retainedBytesMax)) this.#delete(job);
   }
 
   #delete(job: Job): void {

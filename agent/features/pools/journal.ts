@@ -15,7 +15,6 @@ import type { Check, Write } from '#mesh/store/types.ts';
 import { batchesOf } from './channel.ts';
 import { errors } from './errors.ts';
 import { bytesOf, Job, jobKey, type JobRecord, jobRecord } from './job.ts';
-import { POOL_LIMITS as LIMITS } from './limits.ts';
 import { COORDINATOR_KEY } from './records.ts';
 
 const PREFIX = 'trusted/journal/';
@@ -46,6 +45,8 @@ interface Version {
 
 interface Listener {
   liveBytes(): number;
+  /** The size in the store above which the journal is always compacted. */
+  budget(): number;
   committed(jobs: readonly Job[]): void;
   /** Memory and store may differ now, so the coordinator must start over. */
   failed(error: unknown): void;
@@ -72,6 +73,10 @@ export class Journal {
     this.#fence = [leadership.fence, { kind: 'created', key: COORDINATOR_KEY, equals: leadership.token }];
     this.#listener = listener;
     this.revision = leadership.token;
+  }
+
+  get storedBytes(): number {
+    return this.#total.storedBytes;
   }
 
   /** Changed jobs that wait for a commit. */
@@ -186,7 +191,7 @@ export class Journal {
    */
   #toCompact(bytesMax: number, changed: ReadonlySet<Job>): readonly Version[] {
     const { storedBytes, jobBytes } = this.#total;
-    if (storedBytes <= LIMITS.journalBytesMax && jobBytes <= 2 * this.#listener.liveBytes() + GARBAGE_BYTES_MIN) return [];
+    if (storedBytes <= this.#listener.budget() && jobBytes <= 2 * this.#listener.liveBytes() + GARBAGE_BYTES_MIN) return [];
     const versions: Version[] = [];
     let bytes = 0;
     for (const segment of this.#segments.slice(0, DELETIONS_MAX)) {

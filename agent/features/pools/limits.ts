@@ -22,13 +22,13 @@ export const POOL_LIMITS = {
   unfinishedMax: 100_000,
   /** Unfinished jobs and results of all pools; beyond it the oldest results are deleted. */
   retainedBytesMax: 5 * MIB,
+  /** That limit falls this far while other features use the shared space of the replicated store. */
+  retainedBytesMin: 512 * KIB,
   /** Finished jobs of all pools, which bounds memory and failover time; beyond it the oldest are deleted. */
   resultsMax: 20_000,
   /** How long a result is kept at most, and a failed or parked job. */
   resultMsMax: DAY,
   failedMsMax: 7 * DAY,
-  /** Size of the journal in the store above which it is always compacted. */
-  journalBytesMax: 5 * MIB,
   /** Further attempts after a job reports an error, by default and at most. */
   retriesDefault: 2,
   retriesMax: 100,

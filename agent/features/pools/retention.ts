@@ -1,63 +1,72 @@
-/** Counts the bytes of all jobs, and decides which results are deleted. Pure. */
+/** Counts the bytes of all jobs, and decides which results are deleted. Pure. Times are monotonic, so no wall clock expires a result. */
 import { bytesOf, type Job } from './job.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
 
 interface Group {
-  /** Oldest first. */
-  readonly jobs: Set<Job>;
+  /** Oldest first, with the time at which this coordinator first held each. */
+  readonly jobs: Map<Job, number>;
   readonly keptMs: number;
   bytes: number;
 }
 
+/** One owner's finished jobs. A flood of successes does not push out the failed and parked ones. */
+type Share = readonly [results: Group, failed: Group];
+
 export class Retention {
-  readonly #results: Group = { jobs: new Set(), keptMs: LIMITS.resultMsMax, bytes: 0 };
-  /** Failed and parked jobs. A flood of successes does not push them out. */
-  readonly #failed: Group = { jobs: new Set(), keptMs: LIMITS.failedMsMax, bytes: 0 };
-  #unfinishedBytes = 0;
-  #unfinished = 0;
+  readonly #shares = new Map<string, Share>();
+  readonly #finished = { count: 0, bytes: 0 };
+  readonly #unfinished = { count: 0, bytes: 0 };
 
   get bytes(): number {
-    return this.#unfinishedBytes + this.#results.bytes + this.#failed.bytes;
+    return this.#unfinished.bytes + this.#finished.bytes;
   }
 
-  hasRoomFor(count: number, bytes: number): boolean {
-    return this.#unfinished + count <= LIMITS.unfinishedMax && this.#unfinishedBytes + bytes <= LIMITS.unfinishedBytesMax;
+  hasRoomFor(count: number, bytes: number, bytesMax: number): boolean {
+    return this.#unfinished.count + count <= LIMITS.unfinishedMax && this.#unfinished.bytes + bytes <= bytesMax;
   }
 
-  add(job: Job): void {
+  add(job: Job, now: number): void {
     const { outcome } = job.record;
     job.bytes = bytesOf(job.record);
-    if (outcome === undefined) {
-      this.#unfinished += 1;
-      this.#unfinishedBytes += job.bytes;
-    } else {
-      const group = outcome === 'failed' || outcome === 'parked' ? this.#failed : this.#results;
-      group.jobs.add(job);
-      group.bytes += job.bytes;
-    }
+    const total = outcome === undefined ? this.#unfinished : this.#finished;
+    total.count += 1;
+    total.bytes += job.bytes;
+    if (outcome === undefined) return;
+    const share = this.#shares.get(job.owner) ?? [newGroup(LIMITS.resultMsMax), newGroup(LIMITS.failedMsMax)];
+    this.#shares.set(job.owner, share);
+    const group = share[outcome === 'failed' || outcome === 'parked' ? 1 : 0];
+    group.jobs.set(job, now);
+    group.bytes += job.bytes;
   }
 
   remove(job: Job): void {
-    if (this.#results.jobs.delete(job)) this.#results.bytes -= job.bytes;
-    else if (this.#failed.jobs.delete(job)) this.#failed.bytes -= job.bytes;
-    else {
-      this.#unfinished -= 1;
-      this.#unfinishedBytes -= job.bytes;
-    }
+    const share = this.#shares.get(job.owner);
+    const group = share?.find(({ jobs }) => jobs.delete(job));
+    const total = group === undefined ? this.#unfinished : this.#finished;
+    total.count -= 1;
+    total.bytes -= job.bytes;
+    if (group !== undefined) group.bytes -= job.bytes;
+    if (share?.every(({ jobs }) => jobs.size === 0) === true) this.#shares.delete(job.owner);
   }
 
-  #isFull(): boolean {
-    return this.bytes > LIMITS.retainedBytesMax || this.#results.jobs.size + this.#failed.jobs.size > LIMITS.resultsMax;
-  }
-
-  /** The caller removes each job before it takes the next. */
-  *expired(now: number): Generator<Job> {
-    for (const group of [this.#failed, this.#results])
-      for (const job of group.jobs) {
-        const isOverShare = group === this.#results || group.bytes > this.#results.bytes;
-        const isOld = now - (job.record.finishedAt ?? now) > group.keptMs;
-        if (!job.isCommitted || !(isOld || (isOverShare && this.#isFull()))) break;
+  /** The caller removes each job before it takes the next. Beyond a limit, the owner who uses the most of it gives way. */
+  *expired(now: number, bytesMax: number = LIMITS.retainedBytesMax): Generator<Job> {
+    for (const { jobs, keptMs } of [...this.#shares.values()].flat())
+      for (const [job, since] of jobs) {
+        if (!job.isCommitted || now - since <= keptMs) break;
         yield job;
       }
+    while (this.#finished.count > 0 && (this.bytes > bytesMax || this.#finished.count > LIMITS.resultsMax)) {
+      const sizeOf = ({ bytes, jobs }: Group): number => (this.bytes > bytesMax ? bytes : jobs.size);
+      const totalOf = ([results, failed]: Share): number => sizeOf(results) + sizeOf(failed);
+      const [results, failed] = [...this.#shares.values()].reduce((most, share) => (totalOf(share) > totalOf(most) ? share : most));
+      const [job] = (failed.bytes > results.bytes ? failed : results).jobs.keys();
+      if (job?.isCommitted !== true) return;
+      yield job;
+    }
   }
+}
+
+function newGroup(keptMs: number): Group {
+  return { jobs: new Map(), keptMs, bytes: 0 };
 }

@@ -1,8 +1,9 @@
 import { createPrivateKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname } from 'node:path';
 import * as z from 'zod';
 import type { Platform, Service } from '#agent/platform/feature.ts';
+import { DamageError } from '#agent/platform/state/state-file.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { ensureDirectory, replaceFile } from '#core/node/disk.ts';
@@ -14,7 +15,7 @@ import { collectReaders } from './readers.ts';
 const usesPrefix = (aid: string, name: string): string => `nodes/${aid}/${name}/`;
 
 export function start(platform: Platform): Service<'secrets'> {
-  const { store, members, clock, redactor, directory, log } = platform;
+  const { store, members, clock, redactor, log } = platform;
   const secrets = store.at('approved/', envelope.extend({ setAt: z.number() }));
   const readers = (name: string): readonly string[] => secrets.local.get(name)?.value.readers.map(({ aid }) => aid) ?? [];
   const readingMembers = (name: string): ReturnType<typeof members.list> => members.list().filter(({ aid }) => readers(name).includes(aid));
@@ -28,7 +29,7 @@ export function start(platform: Platform): Service<'secrets'> {
     const entry = allowStale ? secrets.local.get(name) : await secrets.get(name);
     if (entry === undefined) throw new Fault(errors['RN-SECRET-001'], `${dependant} needs the secret ${name}, which was revoked or never set`);
     const self = members.self();
-    const value = readers(name).includes(self.aid) ? unseal(name, entry.value, nodeKey(directory)) : undefined;
+    const value = readers(name).includes(self.aid) ? unseal(name, entry.value, nodeKey(platform.state)) : undefined;
     if (value === undefined) throw new Fault(errors['RN-SECRET-002'], `${dependant} needs the secret ${name}, which was not set for ${self.name}`);
     redactor.add(value);
     const use = usesPrefix(self.aid, name) + dependant;
@@ -68,16 +69,23 @@ export function start(platform: Platform): Service<'secrets'> {
       },
     },
     rpc: {
-      'secrets.key': (_, { from }) => ({ key: publicKeyOf(nodeKey(directory)), trustsCaller: members.find(from).access?.rights.receivesSecrets === true }),
+      'secrets.key': (_, { from }) => ({ key: publicKeyOf(nodeKey(platform.state)), trustsCaller: members.find(from).access?.rights.receivesSecrets === true }),
     },
   };
 }
 
-function nodeKey(directory: string): KeyObject {
-  const path = join(directory, 'node.key');
-  if (!existsSync(path)) {
-    ensureDirectory(directory);
-    replaceFile(path, Buffer.from(generateKeyPairSync('x25519').privateKey.export({ type: 'pkcs8', format: 'pem' })));
-  }
-  return createPrivateKey(readFileSync(path));
+/** A lost key is replaced, so that the secrets can be set again. */
+function nodeKey(state: Platform['state']): KeyObject {
+  return state.file({ name: 'node.key' }).open((path) => {
+    if (!existsSync(path)) {
+      ensureDirectory(dirname(path));
+      replaceFile(path, Buffer.from(generateKeyPairSync('x25519').privateKey.export({ type: 'pkcs8', format: 'pem' })));
+    }
+    const pem = readFileSync(path);
+    try {
+      return createPrivateKey(pem);
+    } catch (error) {
+      throw new DamageError('it holds no key', { cause: error });
+    }
+  }).value;
 }

@@ -18,6 +18,7 @@ import { isUnanswered, notAnswered, type Peers } from './peers.ts';
 import { fitting } from './placement.ts';
 import { type Asked, QueueFile } from './queue-file.ts';
 import type { ResultStore } from './result-store.ts';
+import type { TaskStorage } from './storage.ts';
 import { interrupted, isOver, newTask, type Party, type Task } from './task.ts';
 
 interface Parts {
@@ -26,6 +27,7 @@ interface Parts {
   readonly results: ResultStore;
   /** Where the queue is kept. */
   readonly path: string;
+  readonly storage: TaskStorage;
   readonly runningPerOwnerMax: number;
   readonly log: Log;
 }
@@ -60,7 +62,7 @@ export class Dispatcher {
 
   constructor(parts: Parts) {
     this.#parts = parts;
-    this.#file = new QueueFile(parts.path, parts.log);
+    this.#file = new QueueFile(parts.path, parts.storage, parts.log);
     const kept = this.#file.read();
     this.#queue = new WorkQueue(
       kept.map(({ entry }) => entry),
@@ -92,6 +94,7 @@ export class Dispatcher {
       this.#forget(order.id);
       throw fullQueue(refused, this.#queue.waiting.length);
     }
+    this.#parts.results.setOwner(order.id, owner);
     this.#watch(task);
     if (begin.includes(order.id)) return { choice: await begun, task };
     this.#askers.delete(order.id);

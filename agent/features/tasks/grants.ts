@@ -1,13 +1,11 @@
 /** The approved grants on this node: for a skill until revoked, or for one run. */
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Platform } from '#agent/platform/feature.ts';
+import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { findAccount, unwritableFolder } from '#agent/platform/sandbox/accounts.ts';
 import type { SandboxCommand } from '#agent/platform/sandbox/sandbox.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { replaceFile } from '#core/node/disk.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { type Privileges, type SkillGrant, skillGrant } from './order.ts';
 import { notAnswered } from './peers.ts';
@@ -44,16 +42,16 @@ export function identifyRun({
 
 export class Grants {
   readonly #platform: Platform;
-  readonly #path: string;
+  readonly #file: StateFile;
   readonly #runs = new Map<string, Privileges & RunIdentity & { readonly from: string; usedBy?: string }>();
 
   constructor(platform: Platform) {
     this.#platform = platform;
-    this.#path = join(platform.directory, 'skill-grants.json');
+    this.#file = platform.state.file({ name: 'skill-grants.json' });
   }
 
   list(): SkillGrant[] {
-    return existsSync(this.#path) ? skillGrant.array().parse(JSON.parse(readFileSync(this.#path, 'utf8'))) : [];
+    return this.#file.readJson((json) => skillGrant.array().parse(json)).value ?? [];
   }
 
   /** The skill grants of the named nodes, or of all. */
@@ -128,7 +126,6 @@ export class Grants {
   }
 
   #replace(name: string, grants: readonly SkillGrant[]): void {
-    mkdirSync(this.#platform.directory, { recursive: true, mode: 0o700 });
-    replaceFile(this.#path, Buffer.from(JSON.stringify([...this.list().filter(({ skill }) => skill !== name), ...grants])));
+    this.#file.writeJson([...this.list().filter(({ skill }) => skill !== name), ...grants]);
   }
 }

@@ -6,6 +6,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { HOUR } from '#core/time/time.ts';
 import { NO_STREAMS } from '#test/kit/streams.ts';
+import { storageIn } from '#test/kit/state.ts';
 import { follow } from './follower.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { TaskServer } from './task-server.ts';
@@ -45,7 +46,7 @@ let folder = '';
 let results: ResultStore;
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'tasks-'));
-  results = new ResultStore(folder, () => undefined);
+  results = new ResultStore(folder, storageIn(folder), () => undefined);
 });
 afterEach(() => {
   rmSync(folder, { recursive: true, force: true });
@@ -126,8 +127,18 @@ it('a result from the future is no younger than others, and goes in its time', a
   const server = serverOf(lying((request) => ({ task: { ...view, startedAt: 2 ** 50, tookMs: 2 ** 50 }, output: lie(request) })));
   await server.answer('task.copy', encodeMessage({ id }), liar.aid);
   expect(results.list()).toHaveLength(1);
-  results.sweep(Date.now() + 3 * LIMITS.keptMs);
+  results.sweep(Date.now() + 1);
   expect(results.list()).toHaveLength(0);
+});
+
+it("one owner's flood leaves the results of the others, and so does a wrong clock", async () => {
+  for (let index = 0; index <= LIMITS.keptMax; index += 1) {
+    const task = new Task({ ...view, id: index.toString(16).padStart(16, '0'), startedAt: 0 });
+    results.add(task);
+    results.setOwner(task.view.id, index === 0 ? 'ann' : 'bob');
+    await results.keep(task);
+  }
+  expect([results.list().length, results.has('0'.repeat(16))]).toEqual([LIMITS.keptMax, true]);
 });
 
 it('a command that the system does not take leaves nothing in its sandbox', async () => {
@@ -171,6 +182,7 @@ it('who is trusted with work is believed before others that claim to have a resu
     mesh,
     streams: NO_STREAMS,
     folder,
+    storage: storageIn(folder),
     launcher: launcherOf(bare),
     isOpen: true,
     isDraining,

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { Entry } from '#mesh/queue/job.ts';
+import { storageIn } from '#test/kit/state.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { type KeptTask, QueueFile } from './queue-file.ts';
 
@@ -18,7 +19,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
-const open = (): QueueFile => new QueueFile(path, (_level, text) => said.push(text));
+const open = (): QueueFile => new QueueFile(path, storageIn(folder), (_level, text) => said.push(text));
 
 function kept(at: number, change: Partial<Entry> = {}, words = 'x'): KeptTask {
   const id = at.toString(16).padStart(16, '0');

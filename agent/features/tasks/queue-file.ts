@@ -1,16 +1,19 @@
 /** The queue on the disk, so that a restart loses nothing: a journal of what has changed, written anew when most of it counts no more. There is none before something waits. */
 import { existsSync } from 'node:fs';
 import * as z from 'zod';
+import type { Loop } from '#agent/platform/health.ts';
+import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
-import { removeFile } from '#core/node/disk.ts';
 import { type JournalFile, openJournal } from '#core/node/journal-file.ts';
+import { unlessRefused } from '#mesh/driver/disk/reserve.ts';
 import { type Entry, PRIORITIES } from '#mesh/queue/job.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { orderFields } from './order.ts';
 import type { PlacementConstraints } from './placement.ts';
+import type { TaskStorage } from './storage.ts';
 import type { TaskOrder } from './task.ts';
 
 /** What is asked for, with all that it takes to ask again. */
@@ -24,6 +27,7 @@ export interface KeptTask extends Asked {
   readonly entry: Entry;
 }
 
+const RETRY_MS = 10_000;
 const count = z.int().min(0);
 const id = z.string().regex(/^[0-9a-f]{16}$/);
 const keptTask = z.strictObject({
@@ -48,6 +52,9 @@ export function queuePath(folder: string): string {
 
 export class QueueFile {
   readonly #path: string;
+  readonly #file: StateFile;
+  readonly #saving: Loop;
+  #retry: NodeJS.Timeout | undefined;
   readonly #log: Log;
   readonly #kept = new Map<string, Uint8Array>();
   /** By task: what the disk does not have yet. */
@@ -55,22 +62,24 @@ export class QueueFile {
   #confirmation: Promise<void> | null = null;
   #journal: JournalFile | null = null;
   #keptBytes = 0;
-  /** Without a disk the queue goes on in memory. */
+  /** Without a disk the queue goes on in memory, and is written whole once that works again. */
   #isBroken = false;
 
-  constructor(path: string, log: Log) {
+  constructor(path: string, { state, health }: TaskStorage, log: Log) {
+    this.#file = state.file({ name: 'queue', path });
+    this.#saving = health.loop('saving the task queue');
     this.#path = path;
     this.#log = log;
   }
 
   /** What an agent before this one has left. */
   read(): readonly KeptTask[] {
-    if (!existsSync(this.#path)) return [];
+    if (!this.#file.open(existsSync).value) return [];
     const found = new Map<string, KeptTask>();
     this.#guard(() => {
       const { journal, records, state } = openJournal(this.#path, createNodeCrypto());
       this.#journal = journal;
-      if (state === 'corrupt') this.#log('warning', `${this.#path} was damaged: queued tasks may be missing`);
+      if (state === 'corrupt') this.#file.reportDamage('queued tasks may be missing');
       for (const bytes of records) {
         const { kept, dropped } = this.#understand(bytes);
         if (kept !== undefined) {
@@ -87,7 +96,6 @@ export class QueueFile {
 
   /** Takes note; on the disk when {@link confirmed} says so. What is dropped goes with the next that is kept: where that is missing, its result says that it is over. */
   write(kept: readonly KeptTask[], dropped: readonly string[]): void {
-    if (this.#isBroken) return;
     for (const each of kept) {
       const bytes = encodeMessage({ kept: each });
       this.#remember(each.order.id, bytes);
@@ -110,11 +118,24 @@ export class QueueFile {
     if (this.#news.size === 0 || this.#isBroken) return;
     this.#guard(() => {
       this.#journal ??= openJournal(this.#path, createNodeCrypto()).journal;
+      this.#file.created();
       const news = [...this.#news.values()];
       this.#news.clear();
       if (this.#journal.bytes > 2 * this.#keptBytes + LIMITS.queueWasteBytesMax) return this.#journal.rewrite([...this.#kept.values()]);
       this.#journal.append(...news);
       this.#journal.sync();
+    });
+  }
+
+  #rewrite(): void {
+    this.#retry = undefined;
+    this.#guard(() => {
+      this.#journal = openJournal(this.#path, createNodeCrypto()).journal;
+      this.#journal.rewrite([...this.#kept.values()]);
+      this.#news.clear();
+      this.#file.created();
+      this.#isBroken = false;
+      this.#saving.succeeded();
     });
   }
 
@@ -130,6 +151,7 @@ export class QueueFile {
       if (this.#kept.size === 0) this.#journal.rewrite([]);
       this.#journal.close();
     });
+    clearTimeout(this.#retry);
   }
 
   /** What another version wrote may say nothing to this one. */
@@ -157,7 +179,7 @@ export class QueueFile {
   /** What stands in it is not true for long, and the next start would begin what has run meanwhile. */
   #discard(): void {
     try {
-      removeFile(this.#path);
+      this.#file.remove();
     } catch (error) {
       if (!isFault(error)) throw error;
       this.#log('error', `delete ${this.#path} before the next start, or its tasks will run twice: ${error.message}`);
@@ -169,6 +191,12 @@ export class QueueFile {
       action();
     } catch (error) {
       if (!isFault(error)) throw error;
+      const journal = this.#journal;
+      this.#journal = null;
+      unlessRefused(() => journal?.close());
+      this.#saving.failed(error);
+      this.#retry ??= setTimeout(() => this.#rewrite(), RETRY_MS).unref();
+      if (this.#isBroken) return;
       this.#isBroken = true;
       this.#log('warning', `queued tasks are kept in memory only and will be lost on restart: ${error.message}`);
       this.#discard();

@@ -1,7 +1,9 @@
-/** Keeps task results for up to 24 hours, one file each. Results are not synced: a power cut can lose one, but another node has a copy. */
+/** Keeps task results for 24 hours of running time, one file each. Results are not synced: a power cut can lose one, but another node has a copy. */
 import { closeSync, openSync, readdirSync, readSync, renameSync, statSync, writeFileSync } from 'node:fs';
-import { readFile, rm, writeFile } from 'node:fs/promises';
+import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Loop } from '#agent/platform/health.ts';
+import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -9,12 +11,14 @@ import { ensureDirectory } from '#core/node/disk.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { readTaskLine } from './messages.ts';
 import { RUNNING_SUFFIX, RunningRecords } from './running-records.ts';
+import type { TaskStorage } from './storage.ts';
 import { isOver, Task, type TaskView } from './task.ts';
 import { Transcript } from './transcript.ts';
 
 const FILE = /^([0-9a-f]{16})\.task$/;
 /** For a small result the thread pool costs more than the write. */
 const DIRECT_WRITE_BYTES_MAX = 16 * 1024;
+const RETRY_MS = 10_000;
 const HEAD_BYTES_MAX = 128 * 1024;
 
 export class ResultStore {
@@ -31,23 +35,40 @@ export class ResultStore {
   #opened: Promise<Task | undefined> = Promise.resolve(undefined);
   /** An upper bound of the stored output, corrected by each sweep. */
   #bytes = 0;
+  #retry: NodeJS.Timeout | undefined;
+  /** Finished tasks, oldest first, with this node's time when each was kept. */
+  readonly #keptAt = new Map<string, number>();
+  /** Known for tasks that were submitted here since the agent started. The others count for the node that asked. */
+  readonly #owners = new Map<string, string>();
+  readonly #storage: TaskStorage;
+  readonly #file: StateFile;
+  readonly #saving: Loop;
   readonly #writing = new Set<Promise<void>>();
   readonly #onAdd: ((task: Task) => void) | undefined;
 
-  constructor(folder: string, log: Log, onAdd?: (task: Task) => void) {
+  constructor(folder: string, storage: TaskStorage, log: Log, onAdd?: (task: Task) => void) {
     this.#onAdd = onAdd;
     this.#folder = folder;
     this.#log = log;
-    ensureDirectory(folder);
+    this.#storage = storage;
+    this.#saving = storage.health.loop('saving task results');
+    this.#file = storage.state.file({ name: 'results', path: folder });
+    this.#file.open(ensureDirectory);
     this.#running = new RunningRecords(folder, log);
     const names = readdirSync(folder);
-    for (const name of names.filter((each) => !each.endsWith(RUNNING_SUFFIX))) {
+    const times: [id: string, at: number][] = [];
+    for (const name of names) {
+      if (name.endsWith('.new')) this.#remove(name);
       const id = FILE.exec(name)?.[1];
-      const view = id === undefined ? undefined : readTaskLine(firstLine(join(folder, name)));
-      // Torn by a power cut, or half written: nobody can use it.
-      if (id === undefined || view === undefined || view.id !== id) void rm(join(folder, name), { recursive: true, force: true });
-      else this.#kept.set(id, { ...view, outputBytes: (statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0) - lineBytes(view) });
+      if (id === undefined) continue;
+      const [view, { size, mtimeMs }] = [readTaskLine(firstLine(join(folder, name))), statSync(join(folder, name))];
+      if (view?.id !== id) this.#setAside(name, size);
+      else {
+        this.#kept.set(id, { ...view, outputBytes: size - lineBytes(view) });
+        times.push([id, mtimeMs]);
+      }
     }
+    for (const [id, at] of times.sort((a, b) => a[1] - b[1])) this.#keptAt.set(id, at);
     const recorded = names.filter((name) => name.endsWith(RUNNING_SUFFIX)).flatMap((name) => this.#running.load(name) ?? []);
     for (const { id } of recorded) if (this.#kept.has(id)) this.#running.remove(id);
     this.unfinished = recorded.filter(({ id }) => !this.#kept.has(id));
@@ -56,6 +77,7 @@ export class ResultStore {
   /** A task that is not over, here or elsewhere. */
   add(task: Task, isCopy = false): void {
     this.#fresh.set(task.view.id, task);
+    if (!this.#kept.has(task.view.id)) this.#keptAt.delete(task.view.id);
     if (isCopy) return;
     this.#running.track(task);
     this.#onAdd?.(task);
@@ -97,7 +119,7 @@ export class ResultStore {
 
   /** What was added is over: from memory to the disk. Where that cannot be written it stays in memory. */
   keep(task: Task): Promise<void> {
-    const written = this.#write(task).finally(() => this.#writing.delete(written));
+    const written = this.#keep(task).finally(() => this.#writing.delete(written));
     this.#writing.add(written);
     return written;
   }
@@ -105,6 +127,7 @@ export class ResultStore {
   /** Settles when everything is on the disk that was to be kept. */
   async close(): Promise<void> {
     await Promise.all(this.#writing);
+    clearTimeout(this.#retry);
     await this.#running.close();
   }
 
@@ -121,11 +144,38 @@ export class ResultStore {
       this.#fresh.delete(view.id);
       this.#running.remove(view.id);
       this.#opened = this.#opened.then(() => undefined);
+      this.#saving.succeeded();
     } catch (error) {
-      this.#log('warning', `the result of task ${view.id} is kept in memory only: ${messageOf(error)}`);
+      this.#saving.failed(error);
+      this.#remove(`${view.id}.task.new`);
     }
+  }
+
+  async #keep(task: Task): Promise<void> {
+    const { view } = task;
+    if (this.#fresh.get(view.id) !== task) return;
+    await this.#write(task);
+    if (!this.has(view.id)) return;
+    this.#keptAt.set(view.id, Date.now());
+    if (this.#unsaved().length > 0) this.#retry ??= setTimeout(() => void this.#saveAgain(), RETRY_MS).unref();
     this.#bytes += view.outputBytes;
-    if (this.#kept.size + this.#fresh.size > LIMITS.keptMax || this.#bytes > LIMITS.keptBytesMax) this.sweep(Date.now());
+    if (this.#kept.size + this.#fresh.size > LIMITS.keptMax || this.#bytes > LIMITS.keptBytesMax) this.sweep();
+  }
+
+  /** Finished tasks that the disk refused. */
+  #unsaved(): Task[] {
+    return [...this.#fresh].filter(([id]) => this.#keptAt.has(id)).map(([, task]) => task);
+  }
+
+  async #saveAgain(): Promise<void> {
+    for (const task of this.#unsaved()) await this.#write(task);
+    if (this.#unsaved().length > 0) return void this.#retry?.refresh();
+    this.#retry = undefined;
+    this.#saving.succeeded();
+  }
+
+  setOwner(id: string, owner: string): void {
+    this.#owners.set(id, owner);
   }
 
   /** As if it had never been here. */
@@ -133,20 +183,52 @@ export class ResultStore {
     this.#opened = this.#opened.then(() => undefined);
     this.#fresh.delete(id);
     this.#running.remove(id);
-    if (this.#kept.delete(id)) void rm(this.#path(id), { force: true });
+    this.#keptAt.delete(id);
+    this.#owners.delete(id);
+    if (this.#kept.delete(id)) this.#remove(`${id}.task`);
   }
 
-  /** Forget what is too old, and the oldest of too many. */
-  sweep(now: number): void {
+  /** Forgets what has expired. Beyond the limits, the owner who uses the most of them loses the oldest result. */
+  sweep(cutoff: number = this.#storage.state.retention.cutoff(LIMITS.keptMs)): void {
+    const shares = new Map<string, { readonly views: TaskView[]; bytes: number }>();
     let [count, bytes] = [0, 0];
-    for (const { id, state, startedAt, tookMs, outputBytes } of this.list()) {
-      if (!isOver({ state })) continue;
-      count += 1;
-      bytes += outputBytes;
-      if (count <= LIMITS.keptMax && bytes <= LIMITS.keptBytesMax && now - startedAt - Math.min(tookMs ?? 0, LIMITS.timeoutMsMax) <= LIMITS.keptMs) continue;
-      this.forget(id);
+    for (const [id, at] of this.#keptAt) {
+      const view = this.#fresh.get(id)?.view ?? this.#kept.get(id);
+      if (view === undefined || !isOver(view)) continue;
+      if (at < cutoff) {
+        this.forget(id);
+        continue;
+      }
+      const owner = this.#owners.get(id) ?? view.by.aid;
+      const share = shares.get(owner) ?? { views: [], bytes: 0 };
+      shares.set(owner, share);
+      share.views.push(view);
+      share.bytes += view.outputBytes;
+      [count, bytes] = [count + 1, bytes + view.outputBytes];
+    }
+    for (; count > LIMITS.keptMax || bytes > LIMITS.keptBytesMax; count -= 1) {
+      const isOverBytes = bytes > LIMITS.keptBytesMax;
+      const largest = [...shares.values()].reduce((most, share) =>
+        (isOverBytes ? share.bytes > most.bytes : share.views.length > most.views.length) ? share : most,
+      );
+      const view = largest.views.shift();
+      if (view === undefined) break;
+      largest.bytes -= view.outputBytes;
+      bytes -= view.outputBytes;
+      this.forget(view.id);
     }
     this.#bytes = bytes;
+  }
+
+  /** A power cut often leaves a new result empty, which is within its promise. */
+  #setAside(name: string, size: number): void {
+    if (size === 0) return this.#remove(name);
+    this.#file.reportDamage(`${name} cannot be read`);
+    rename(join(this.#folder, name), join(this.#folder, `${name}.damaged-1`)).catch((error: unknown) => this.#log('warning', messageOf(error)));
+  }
+
+  #remove(name: string): void {
+    rm(join(this.#folder, name), { force: true }).catch((error: unknown) => this.#log('warning', messageOf(error)));
   }
 
   #path(id: string): string {

@@ -2,7 +2,7 @@
  * One small synced file per running task, so that tasks cut off by a power loss can be listed. Tasks that end within
  * `recordAfterMs` cause no write.
  */
-import { readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { open, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Log } from '#core/log/log.ts';
@@ -30,7 +30,7 @@ export class RunningRecords {
   load(name: string): TaskView | undefined {
     const path = join(this.#folder, name);
     const view = readTaskLine(readFileSync(path, 'utf8'));
-    if (view === undefined) rmSync(path, { force: true });
+    if (view === undefined) this.#enqueue(name.slice(0, -RUNNING_SUFFIX.length), (torn) => rm(torn, { force: true }));
     else this.#recorded.add(view.id);
     return view;
   }

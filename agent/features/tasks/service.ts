@@ -28,6 +28,7 @@ export function start(platform: Platform): Service<'tasks'> {
       streams,
       spans: platform.spans,
       folder,
+      storage: platform,
       launcher: () => platform.workloads.launcher(),
       accessFor: async (order, from) => (await loadGrants()).accessFor(order, from),
       skills: settings.skills,
@@ -45,7 +46,14 @@ export function start(platform: Platform): Service<'tasks'> {
   };
   const locateInputs = async (order: StoreOrder): Promise<LocatedInputs> => (await import('./store-files.ts')).locateInputs(platform.api, order);
   let opened: Tasks | undefined;
-  const load = (): Promise<Tasks> => (loaded ??= open().then((tasks) => (opened = tasks)));
+  const load = (): Promise<Tasks> =>
+    (loaded ??= open().then(
+      (tasks) => (opened = tasks),
+      (error: unknown) => {
+        loaded = null;
+        throw error;
+      },
+    ));
   const drains: Drains = new Drains({
     node,
     stateDirectory,
@@ -60,7 +68,7 @@ export function start(platform: Platform): Service<'tasks'> {
   // Queued tasks resume at once; old results can wait.
   const hasQueue = (statSync(`${folder}.queue`, { throwIfNoEntry: false })?.size ?? 0) > 0;
   const recover = (): void => {
-    if (!existsSync(folder)) return;
+    if (!platform.state.file({ name: 'results', path: folder }).isInUse) return;
     load()
       .then((tasks) => tasks.tidyUp())
       .catch((error: unknown) => log('warning', `earlier tasks cannot be recovered: ${messageOf(error)}`));

@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
+import { storageIn } from '#test/kit/state.ts';
 import { TASK_LIMITS } from './limits.ts';
 import { place } from './placement.ts';
 import type { TaskMethod } from './messages.ts';
@@ -132,6 +133,7 @@ function open(name: Name, isOpen = true): void {
       mesh: meshOf(name),
       streams: streamsOf(name),
       folder: join(folder, name),
+      storage: storageIn(join(folder, `${name}-state`)),
       launcher: async () => (spec) => spawnConfined(bare(spec), spec.hasInput),
       skills: { greet: ['echo', `${name} greets`] },
       isOpen,

@@ -28,6 +28,7 @@ import { queuePath } from './queue-file.ts';
 import { Runner } from './runner.ts';
 import { ResultStore } from './result-store.ts';
 import type { Skills } from './skills.ts';
+import type { TaskStorage } from './storage.ts';
 import { type Cancelled, copyOf, interrupted, isInterrupted, newTask, type Party, type Task, type TaskOrder, type TaskView } from './task.ts';
 import type { Launch } from '#agent/platform/workloads.ts';
 
@@ -48,6 +49,7 @@ export interface TasksOptions {
   readonly runningPerOwnerMax: number;
   /** This node is taken out of service. */
   readonly isDraining: () => boolean;
+  readonly storage: TaskStorage;
   readonly log: Log;
 }
 
@@ -100,7 +102,7 @@ export class Tasks {
     const { accessFor, mesh, streams, spans, folder, launcher, skills, isDraining, log } = options;
     this.#peers = new Peers(mesh, streams);
     this.runner = new Runner(launcher, skills, options.providedSkills, options.attachStore);
-    this.#results = new ResultStore(folder, log, (task) => spans && traceTask(spans, task, this.#peers.self.aid));
+    this.#results = new ResultStore(folder, options.storage, log, (task) => spans && traceTask(spans, task, this.#peers.self.aid));
     this.#log = log;
     this.#options = options;
     const [peers, runner, results] = [this.#peers, this.runner, this.#results];
@@ -123,6 +125,7 @@ export class Tasks {
       launcher: this.#launcher,
       results,
       path: queuePath(folder),
+      storage: options.storage,
       get runningPerOwnerMax() {
         return options.runningPerOwnerMax;
       },
@@ -130,9 +133,9 @@ export class Tasks {
     });
     for (const view of results.unfinished) if (!results.has(view.id)) this.#recover(view);
     this.#sweeping = setInterval(() => {
-      this.#results.sweep(Date.now());
+      this.#results.sweep();
     }, LIMITS.sweepMs).unref();
-    this.#results.sweep(Date.now());
+    this.#results.sweep();
   }
 
   async run({ needs, prefers, on, holders, dryRun, owner, priority, repeatable, ...order }: RunRequest): Promise<RunAnswer> {

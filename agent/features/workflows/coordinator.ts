@@ -81,7 +81,9 @@ export class Coordinator {
     while (!signal.aborted) {
       await sleep(PRUNE_MS_MIN, undefined, { signal }).catch(() => undefined); // aborted
       if (signal.aborted) return;
-      await prune(term, this.#platform.clock.now().wall).catch((error: unknown) => this.#log('the history was not pruned', error));
+      await prune(term, this.#platform.clock.now().wall, this.#platform.store.raw.budget()).catch((error: unknown) =>
+        this.#log('the history was not pruned', error),
+      );
       for (const name of this.answers.keys()) if (this.#repository.saved.get(name) === undefined) this.answers.delete(name);
       await wakeup.sleep(PRUNE_MS_MAX, signal);
     }

@@ -14,12 +14,14 @@ export const workflows: Feature = {
   panels: () => import('./panels.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   service: () => import('./service.ts'),
-  background: ({ store, stateDirectory }, wake) => {
+  background: ({ store, stateDirectory, state }, wake) => {
     const prefixes = ['trusted/saved/', 'trusted/active/'];
     const check = (): void => {
       if (prefixes.some((prefix) => store.local.list(prefix, { limit: 1 }).entries.length > 0)) wake();
     };
-    if ((statSync(join(stateDirectory, 'schedules'), { throwIfNoEntry: false })?.size ?? 0) > 0) wake();
+    const file = state.file({ name: 'schedules', path: join(stateDirectory, 'schedules') });
+    const size = statSync(file.path, { throwIfNoEntry: false })?.size;
+    if (size === undefined ? file.isExpected : size > 0) wake();
     check();
     const subscriptions = prefixes.map((prefix) => store.onChange(prefix, check));
     return () => {

@@ -30,17 +30,17 @@ export class LocalSchedules {
     this.#local = local;
     this.#replicated = replicated;
     this.#authorizations = authorizations;
-    this.#file = new ScheduleFile(join(platform.stateDirectory, 'schedules'));
+    this.#file = new ScheduleFile(platform.state.file({ name: 'schedules', path: join(platform.stateDirectory, 'schedules'), isCache: true }));
   }
 
   /** Takes over what the file has in addition, as after an upgrade or a rollback. */
   async restore(): Promise<void> {
-    const { entries, damage } = this.#file;
+    const { entries, damage, isComplete } = this.#file;
     const known = new Map(this.#entries().map((entry) => [entry.id, entry]));
     for (const entry of entries.values())
       if (entry.served > (known.get(entry.id)?.served ?? -Infinity) || entry.ordering !== null)
         await this.#local.commit(this.#writes(this.#local, withoutOrder(entry)));
-    if (damage.length === 0) for (const id of known.keys()) if (!entries.has(id)) await this.#local.commit(this.#local.remove(scheduleName(id)));
+    if (isComplete && damage.length === 0) for (const id of known.keys()) if (!entries.has(id)) await this.#local.commit(this.#local.remove(scheduleName(id)));
     this.updateFile();
     const text = `${damage.join('; ')}. ${String(entries.size)} are left; add the ones that \`robonet schedule\` lacks again`;
     if (damage.length > 0) this.#platform.node.record({ code: 'SCHEDULES_DAMAGED', severity: 'warning', text });

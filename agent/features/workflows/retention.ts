@@ -8,13 +8,20 @@ import type { RunRecord } from './records.ts';
 const RECENT_MS = MINUTE;
 const DELETIONS_MAX = 300;
 
-/** The finished runs to delete. A frequent workflow gives way first: each workflow's newest run outranks every second-newest. */
-export function expiredRuns(runs: readonly RunRecord[], now: Millis): readonly string[] {
+/**
+ * The finished runs to delete. A frequent workflow gives way first: each workflow's newest run outranks every second-newest. The store's
+ * revision says which is newer, because a run may have ended under a wrong clock.
+ */
+export function expiredRuns(
+  runs: readonly (RunRecord & { readonly revision?: number })[],
+  now: Millis,
+  bytesMax: number = LIMITS.historyBytesMax,
+): readonly string[] {
   const retried = new Set(runs.flatMap(({ state, retry }) => (state === 'running' && retry !== null ? [retry.of] : [])));
   const counts = new Map<string, number>();
   const ranked = runs
     .filter(({ id, state }) => state !== 'running' && !retried.has(id))
-    .toSorted((a, b) => (b.endedAt ?? 0) - (a.endedAt ?? 0))
+    .toSorted((a, b) => (b.revision ?? 0) - (a.revision ?? 0) || (b.endedAt ?? 0) - (a.endedAt ?? 0))
     .map((run) => {
       counts.set(run.workflow, (counts.get(run.workflow) ?? 0) + 1);
       return { run, rank: counts.get(run.workflow) ?? 0 };
@@ -23,7 +30,7 @@ export function expiredRuns(runs: readonly RunRecord[], now: Millis): readonly s
   let [kept, bytes] = [0, 0];
   return ranked.flatMap(({ run, rank }) => {
     const isSurplus = rank > LIMITS.historyPerWorkflowMax && Math.abs(now - (run.endedAt ?? 0)) > RECENT_MS;
-    if (isSurplus || kept >= LIMITS.historyRunsMax || (kept > 0 && bytes + run.bytes > LIMITS.historyBytesMax)) return [run.id];
+    if (isSurplus || kept >= LIMITS.historyRunsMax || (kept > 0 && bytes + run.bytes > bytesMax)) return [run.id];
     kept += 1;
     bytes += run.bytes;
     return [];
@@ -31,10 +38,10 @@ export function expiredRuns(runs: readonly RunRecord[], now: Millis): readonly s
 }
 
 /** Deletes expired runs, and the definitions that nothing refers to any more. */
-export async function prune({ repository, fence }: Term, now: Millis): Promise<void> {
+export async function prune({ repository, fence }: Term, now: Millis, budget: number): Promise<void> {
   const { runs, steps, definitions, saved } = repository;
-  const all = runs.list().map(({ value }) => value);
-  const expired = new Set(expiredRuns(all, now).slice(0, DELETIONS_MAX));
+  const all = runs.list().map(({ value, revision }) => ({ ...value, revision }));
+  const expired = new Set(expiredRuns(all, now, Math.min(budget, LIMITS.historyBytesMax)).slice(0, DELETIONS_MAX));
   const used = new Set([...all.filter(({ id }) => !expired.has(id)), ...saved.list().map(({ value }) => value)].map(({ version }) => version));
   // A saved record that this version cannot read may refer to any definition.
   const isKnown = saved.keys().length === saved.list().length;

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import * as z from 'zod';
 import { SCHEDULE_LIMITS as LIMITS } from '#agent/features/plans/limits.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
+import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { type JournalFile, openJournal } from '#core/node/journal-file.ts';
@@ -29,14 +30,19 @@ export class ScheduleFile {
   readonly entries = new Map<string, FileEntry>();
   /** Why entries may be missing. */
   readonly damage: string[] = [];
-  readonly #path: string;
+  /** False if the file is missing or cut short. A schedule that it lacks may then still exist. */
+  readonly isComplete: boolean = false;
+  readonly #file: StateFile;
   #journal: JournalFile | null = null;
 
-  constructor(path: string) {
-    this.#path = path;
+  constructor(file: StateFile) {
+    const { path } = file;
+    this.#file = file;
     if (!existsSync(path)) return;
     const { journal, records, state, movedTo } = openJournal(path, createNodeCrypto(), undefined, true);
     this.#journal = journal;
+    this.isComplete = state === 'clean';
+    file.created();
     if (state === 'corrupt') this.damage.push(`${path} was damaged and is kept as ${movedTo ?? 'it was'}`);
     for (const bytes of records)
       try {
@@ -65,7 +71,8 @@ export class ScheduleFile {
   }
 
   #append(change: z.output<typeof record>): void {
-    this.#journal ??= openJournal(this.#path, createNodeCrypto()).journal;
+    this.#journal ??= openJournal(this.#file.path, createNodeCrypto()).journal;
+    this.#file.created();
     const all = [...this.entries.values()].map((kept) => encodeMessage({ kept }));
     const bytes = all.reduce((sum, { length }) => sum + length, 0);
     if (all.length === 0 || this.#journal.bytes > 2 * bytes + LIMITS.wasteBytesMax) return this.#journal.rewrite(all);

@@ -1,11 +1,11 @@
 /** An HTTP endpoint inside the agent: off until enabled, and then restored at every start. */
 import type { IncomingMessage } from 'node:http';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import * as z from 'zod';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
+import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { ensureDirectory, readWholeFile, removeFile, replaceFile } from '#core/node/disk.ts';
 import { endpointFile } from './endpoint-file.ts';
 import { hasToken, newToken } from './guards.ts';
 import { HTTP_LIMITS } from './limits.ts';
@@ -24,9 +24,9 @@ const savedSchema = z.object({ listen: listenSchema, token: z.string() });
 
 /** A service calls `restore` when it starts, and passes on `problems` and `stop`. */
 export class HttpEndpoint {
-  readonly #platform: Pick<Platform, 'directory' | 'log'>;
+  readonly #platform: Pick<Platform, 'directory' | 'state' | 'log'>;
   readonly #name: string;
-  readonly #file: string;
+  readonly #file: StateFile;
   readonly #load: () => Promise<EndpointApplication> | EndpointApplication;
   #saved: Saved | undefined;
   #listener: HttpListener | undefined;
@@ -35,10 +35,10 @@ export class HttpEndpoint {
   #queue: Promise<unknown> = Promise.resolve();
 
   /** `load` runs only when the endpoint is enabled, so import hono and the handlers there. */
-  constructor(platform: Pick<Platform, 'directory' | 'log'>, name: string, load: () => Promise<EndpointApplication> | EndpointApplication) {
+  constructor(platform: Pick<Platform, 'directory' | 'state' | 'log'>, name: string, load: () => Promise<EndpointApplication> | EndpointApplication) {
     this.#platform = platform;
     this.#name = name;
-    this.#file = endpointFile(platform.directory, name);
+    this.#file = platform.state.file({ name: basename(endpointFile(platform.directory, name)) });
     this.#load = load;
   }
 
@@ -51,10 +51,9 @@ export class HttpEndpoint {
   restore(): Promise<void> {
     return this.#serially(async () => {
       try {
-        const bytes = readWholeFile(this.#file, 8 * HTTP_LIMITS.pemBytesMax);
-        if (bytes !== undefined) this.#saved = savedSchema.parse(JSON.parse(Buffer.from(bytes).toString()));
+        this.#saved = this.#file.readJson((json) => savedSchema.parse(json)).value;
       } catch (error) {
-        this.#failure = new Error(`${this.#file} is damaged`, { cause: error });
+        this.#failure = error;
       }
       await this.#resume();
     });
@@ -68,8 +67,8 @@ export class HttpEndpoint {
       try {
         this.#listener = await this.#listen({ listen, token });
         const saved = { listen: { ...listen, port: this.#listener.port }, token };
-        ensureDirectory(this.#platform.directory);
-        replaceFile(this.#file, Buffer.from(JSON.stringify(saved)));
+        this.#file.writeJson(saved);
+        this.#file.recovered();
         [this.#saved, this.#failure] = [saved, undefined];
       } catch (error) {
         await this.#close();
@@ -82,7 +81,7 @@ export class HttpEndpoint {
 
   disable(): Promise<EndpointStatus> {
     return this.#serially(async () => {
-      if (this.status().enabled) removeFile(this.#file);
+      this.#file.remove();
       [this.#saved, this.#failure] = [undefined, undefined];
       await this.#close();
       return this.status();

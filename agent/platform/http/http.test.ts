@@ -12,6 +12,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Invocation } from '#core/node/command-line/invocation.ts';
 import { DAY } from '#core/time/time.ts';
 import { selfSignedCertificate } from './certificate.ts';
+import { stateIn } from '#test/kit/state.ts';
 import { endpointFile, isEndpointEnabled } from './endpoint-file.ts';
 import { HttpEndpoint } from './endpoint.ts';
 import { checkHostAndOrigin } from './guards.ts';
@@ -34,7 +35,13 @@ afterEach(async () => {
 });
 
 function endpoint(load = echo, name = 'test') {
-  endpoints.push(new HttpEndpoint({ directory, log: () => undefined }, name, load));
+  endpoints.push(
+    new HttpEndpoint(
+      { directory, state: { file: ({ name }) => stateIn(directory).file({ name, path: join(directory, name) }) }, log: () => undefined },
+      name,
+      load,
+    ),
+  );
   return endpoints.at(-1);
 }
 
@@ -137,11 +144,11 @@ test('a busy port is refused and the old address stays; after a restart it is a 
   expect(await send(restarted)).toBe('200 got 0');
 });
 
-test('a damaged record is a problem, and enabling repairs it', async () => {
+test('a damaged record is set aside, and enabling replaces it', async () => {
   writeFileSync(endpointFile(directory, 'test'), '{');
   const served = endpoint();
   await served.restore();
-  expect(served.status().error).toMatch(/damaged/);
+  expect([served.status().enabled, statSync(`${endpointFile(directory, 'test')}.damaged-1`).size]).toEqual([false, 1]);
   expect((await served.enable(anyPort)).error).toBeNull();
 });
 

@@ -9,6 +9,7 @@ import { isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { ensureDirectory, moveAside, openForAppend, readWholeFile, removeFile, replaceFile, STATE_FOLDER_MODE } from '#core/node/disk.ts';
+import { unlessRefused } from '#mesh/driver/disk/reserve.ts';
 
 export const MARKERS_FOLDER = 'markers';
 const JSON_BYTES_MAX = 16 * 1024 * 1024;
@@ -23,6 +24,8 @@ export interface FileSpec {
   readonly path?: string;
   /** The feature refills the file and then calls `recovered`. Until then every `open` returns the loss, also after a restart. */
   readonly isRebuilt?: boolean;
+  /** Everything in it can be derived again, so its loss is logged but is no problem. */
+  readonly isCache?: boolean;
 }
 
 export interface Opened<Value> {
@@ -36,6 +39,9 @@ export class DamageError extends Error {}
 export class StateFile {
   readonly path: string;
   readonly #isRebuilt: boolean;
+  readonly #isCache: boolean;
+  /** The agent looks for files marked `exists` when it starts. Only their feature knows the place and meaning of those marked `known`. */
+  readonly #existence: 'exists' | 'known';
   readonly #marker: string;
   readonly #log: Log;
   readonly #unwritten: Set<string>;
@@ -44,6 +50,8 @@ export class StateFile {
   constructor(stateDirectory: string, feature: string, spec: FileSpec, log: Log, unwritten: Set<string>) {
     this.path = spec.path ?? join(stateDirectory, 'features', feature, spec.name);
     this.#isRebuilt = spec.isRebuilt ?? false;
+    this.#isCache = spec.isCache ?? false;
+    this.#existence = spec.path === undefined && !this.#isRebuilt && !this.#isCache ? 'exists' : 'known';
     this.#marker = join(stateDirectory, MARKERS_FOLDER, `${feature}.${encodeURIComponent(spec.name)}`);
     this.#log = log;
     this.#unwritten = unwritten;
@@ -51,7 +59,7 @@ export class StateFile {
 
   /** Whether the file was ever created. Changes nothing, so ask before `open` if its disk may not be mounted. */
   get isExpected(): boolean {
-    return this.#has('exists');
+    return this.#has(this.#existence);
   }
 
   /** Whether the file exists or should. An unused feature need not open it. */
@@ -105,7 +113,7 @@ export class StateFile {
 
   /** Call after creating the file outside `open` and `writeJson`, once it is durable. */
   created(): void {
-    if (existsSync(this.path)) this.#mark('exists');
+    if (existsSync(this.path)) this.#mark(this.#existence);
   }
 
   /** Renames the file, which must be closed, to `NAME.damaged-N`, and records the loss. */
@@ -132,18 +140,18 @@ export class StateFile {
 
   /** Deletes the file on purpose. */
   remove(): void {
-    this.#unmark('exists');
+    this.#unmark(this.#existence);
     this.recovered();
     for (const suffix of ['', ...SQLITE_SUFFIXES]) removeFile(this.path + suffix);
   }
 
   #lost(kind: 'damaged' | 'absent', text: string): void {
     // The marker comes first: after a power cut, a fresh file must not pass for a complete one.
-    this.#mark(this.#lossMarker(kind));
+    if (!this.#isCache) this.#mark(this.#lossMarker(kind));
     const aside = `${this.path}.damaged-${String(this.#asideCount() + 1)}`;
     for (const suffix of SQLITE_SUFFIXES) if (existsSync(this.path + suffix)) renameSync(this.path + suffix, aside + suffix);
     if (kind === 'damaged' && existsSync(this.path)) moveAside(this.path, aside);
-    this.#unmark('exists');
+    unlessRefused(() => this.#unmark(this.#existence));
     this.#log('error', `${this.path} ${text}${kind === 'damaged' ? `; it was kept as ${aside}` : ''}`);
   }
 

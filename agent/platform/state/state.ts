@@ -43,6 +43,16 @@ export class StateRegistry {
       for (const marker of this.#unwritten) if (this.#tryWrite(() => writeMarker(marker))) this.#unwritten.delete(marker);
     };
     tick();
+    // A feature that starts only when its file exists would never notice the loss.
+    for (const marker of this.#markers()) {
+      const [, feature, name] = /^([^.]+)\.(.+)\.exists$/.exec(marker) ?? [];
+      if (feature !== undefined && name !== undefined)
+        this.#tryWrite(() =>
+          this.forFeature(feature)
+            .file({ name: decodeURIComponent(name) })
+            .open(() => undefined),
+        );
+    }
     this.#timer = setInterval(tick, MINUTE).unref();
   }
 
@@ -75,23 +85,24 @@ export class StateRegistry {
 
   losses(): Loss[] {
     const folder = join(this.#directory, MARKERS_FOLDER);
-    const names = new Set([...(existsSync(folder) ? readdirSync(folder) : []), ...[...this.#unwritten].map((path) => basename(path))]);
-    return [...names].flatMap((marker): Loss[] => {
+    return this.#markers().flatMap((marker): Loss[] => {
       const [, feature, name, rebuilding, kind] = /^([^.]+)\.(.+)\.(rebuilding-)?(damaged|absent)$/.exec(marker) ?? [];
       if (feature === undefined || name === undefined) return [];
       return [{ feature, name: decodeURIComponent(name), kind: kind as Loss['kind'], isRebuilding: rebuilding !== undefined, marker: join(folder, marker) }];
     });
   }
 
+  #markers(): string[] {
+    const folder = join(this.#directory, MARKERS_FOLDER);
+    return [...new Set([...(existsSync(folder) ? readdirSync(folder) : []), ...[...this.#unwritten].map((path) => basename(path))])];
+  }
+
   /** Losing the count only delays deletions, so it is not reported. */
   #openRetention(): Retention {
     if (this.#retention !== undefined) return this.#retention;
-    const file = this.forFeature('agent').file({ name: 'running-time', path: join(this.#directory, 'running-time.json') });
+    const file = this.forFeature('agent').file({ name: 'running-time', path: join(this.#directory, 'running-time.json'), isCache: true });
     let saved: RetentionRecord | undefined;
-    this.#tryWrite(() => {
-      saved = file.readJson(parseRetention).value;
-      file.recovered();
-    });
+    this.#tryWrite(() => (saved = file.readJson(parseRetention).value));
     return (this.#retention = new Retention(this.#clock, saved, (record) => this.#tryWrite(() => file.writeJson(record))));
   }
 

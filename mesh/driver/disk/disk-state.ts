@@ -4,7 +4,7 @@ import type { Persist } from '#mesh/node/state/step.ts';
 
 /**
  * `full`: everything works, but the node does not lead if another voter can.
- * `paused`: it stays connected, but neither follows the log nor signs a promise.
+ * `paused`: it stays connected, but neither follows the log nor signs a statement.
  * `offline`: it shows what is on its disk and says nothing to other nodes.
  */
 export type DiskState = { readonly mode: 'ok' | 'full' } | { readonly mode: 'paused' | 'offline'; readonly fault: Fault };
@@ -34,10 +34,10 @@ export class DeferredRecords {
   }
 }
 
-/** Null for a record that is dropped: a log write that is never confirmed, or a statement that peers return after the restart. */
+/** Null for a record that is dropped: a background write of the log, which is then never confirmed. */
 function keyOf(record: Persist): string | null | undefined {
   if (record.kind === 'peer') return `peer ${record.key}`;
   if (record.kind === 'evidence') return `evidence ${record.name}`;
   if (record.kind === 'document' && (record.name === 'peer-cache' || record.name === 'split')) return record.name;
-  return (record.kind === 'statement' && !record.durable) || (record.kind === 'ledger' && record.ticket !== undefined) ? null : undefined;
+  return record.kind === 'ledger' && record.ticket !== undefined ? null : undefined;
 }

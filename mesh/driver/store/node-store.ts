@@ -47,6 +47,10 @@ export class NodeStore implements Store {
     this.#backend = backend;
   }
 
+  used(prefix: string): number {
+    return this.#feed.state.used(prefix);
+  }
+
   observe(state: StoreState | null): void {
     this.#feed.observe(state);
   }

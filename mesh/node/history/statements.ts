@@ -74,7 +74,7 @@ export class Statements {
   tick(): void {
     if (this.#node.now.mono < this.#rootAt) return;
     this.#rootAt = this.#node.now.mono + LIMITS.statementRootMs;
-    if (this.#node.mesh !== null) this.say('ckroot', this.#root());
+    if (this.#node.mesh !== null && !this.#node.health.isLogPaused) this.say('ckroot', this.#root());
   }
 
   /** Sign, keep, tell: in this order, and nothing but a power cut comes between. */
@@ -92,7 +92,7 @@ export class Statements {
 
   /** The farewell; before the links are closed. */
   farewell(): void {
-    if (this.#node.mesh !== null && !this.listening) this.say('bye', this.#root());
+    if (this.#node.mesh !== null && !this.listening && !this.#node.health.isLogPaused) this.say('bye', this.#root());
   }
 
   /** Our newest statement, and what the peer has forgotten of its own. */

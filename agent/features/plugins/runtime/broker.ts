@@ -1,13 +1,11 @@
 /** The plugin API. The agent checks each request against the manifest, and carries it out. */
-import { existsSync, mkdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import * as z from 'zod';
 import { isOver } from '#agent/features/tasks/task.ts';
 import { TranscriptReader } from '#agent/features/tasks/transcript.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { validate } from '#agent/platform/validate.ts';
-import { utf8 } from '#core/bytes/bytes.ts';
-import { replaceFile } from '#core/node/disk.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
 import type { Manifest } from '../model/manifest.ts';
@@ -38,9 +36,14 @@ function tokenBucket(intervalMs: number, burst: number, what: string): () => voi
   };
 }
 
+/** What a plugin keeps with `state.set`. */
+export function savedStateOf({ state }: Platform, folder: string): StateFile {
+  return state.file({ name: `data/${basename(folder)}/state.json`, path: join(folder, 'state.json') });
+}
+
 export function createBroker(platform: Platform, { name, tier, permissions }: Manifest, folder: string, activity: Activity): Broker {
   const keys = platform.store.at(`${KEYS.data}${name}/`, z.string());
-  const statePath = join(folder, 'state.json');
+  const state = savedStateOf(platform, folder);
   const takeRequest = tokenBucket(SECOND / LIMITS.requestsPerSecond, LIMITS.requestsPerSecond, 'requests');
   const takeWrite = tokenBucket(LIMITS.writeIntervalMs, LIMITS.writeBurst, 'writes');
   const permit = (isPermitted: boolean, permission: string, attempt: string): void => {
@@ -66,12 +69,11 @@ export function createBroker(platform: Platform, { name, tier, permissions }: Ma
       permit(permissions.skills.includes(skill), 'skills', `run the skill ${skill}`);
       return runSkill(platform, `plugin ${name}`, [skill, ...args], signal);
     },
-    'state.get': () => (existsSync(statePath) ? (JSON.parse(readFileSync(statePath, 'utf8')) as unknown) : null),
+    'state.get': () => state.readJson((json) => json).value ?? null,
     'state.set': (input) => {
       const text = validate(INPUTS.state, input).json;
       takeWrite();
-      mkdirSync(folder, { recursive: true, mode: 0o700 });
-      replaceFile(statePath, utf8(text));
+      state.writeJson(JSON.parse(text));
     },
     'kv.get': async (input) => JSON.parse((await keys.get(validate(INPUTS.key, input).key))?.value ?? 'null') as unknown,
     'kv.set': async (input) => {

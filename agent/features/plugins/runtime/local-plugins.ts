@@ -10,6 +10,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { errors } from '../model/errors.ts';
 import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
 import { SCRIPT_SKILL } from '../model/tiers.ts';
+import { savedStateOf } from './broker.ts';
 import { asExecution } from './runtime.ts';
 import { Scripts } from './scripts.ts';
 import { type Parts, Supervisor } from './supervisor.ts';
@@ -132,7 +133,11 @@ export class LocalPlugins {
     cache.removeUnused(new Set(installations.flatMap(({ releases }) => releases.map(({ digest }) => digest))));
     const kept = [...installations.filter(({ nodes }) => nodes.includes(self)), ...[...this.#leaving].map(({ entry }) => entry.value)];
     for (const id of existsSync(this.#dataFolder) ? readdirSync(this.#dataFolder) : [])
-      if (!kept.some((each) => each.id === id)) refusalOf(() => rmSync(join(this.#dataFolder, id), { recursive: true, force: true }));
+      if (!kept.some((each) => each.id === id))
+        refusalOf(() => {
+          savedStateOf(platform, join(this.#dataFolder, id)).remove();
+          rmSync(join(this.#dataFolder, id), { recursive: true, force: true });
+        });
   }
 
   readonly #logFailure = (error: unknown): void => this.#parts.platform.log(isFault(error) ? 'debug' : 'error', `plugins: ${messageOf(error)}`);

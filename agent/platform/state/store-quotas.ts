@@ -1,0 +1,156 @@
+/**
+ * Divides the replicated store among the features. Each has a reserve that the others cannot take, and all share the rest. The node
+ * that submits a write enforces this, so the replicated rules stay the same for agents of every version.
+ */
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import type { Store } from '#mesh/driver/store/store.ts';
+import { STORE_LIMITS } from '#mesh/store/limits.ts';
+import { chargeOf } from '#mesh/store/rules.ts';
+import { STORE_ERRORS, type Transaction, type Write } from '#mesh/store/types.ts';
+import type { Health } from '../health.ts';
+
+const KIB = 1_024;
+
+interface Quota {
+  readonly reservedBytes: number;
+  /** Kept free above its use, for a feature that must write before it can delete its oldest data. */
+  readonly headroomBytes?: number;
+  /** How a person frees space. */
+  readonly next?: string;
+}
+
+export const STORE_QUOTAS: Readonly<Record<string, Quota>> = {
+  kv: { reservedBytes: 2_048 * KIB, next: 'Find large keys with `robonet kv list`, and delete them with `robonet kv delete KEY`.' },
+  pools: { reservedBytes: 1_536 * KIB, headroomBytes: 1_024 * KIB },
+  workflows: { reservedBytes: 768 * KIB, headroomBytes: 512 * KIB },
+  config: { reservedBytes: 256 * KIB },
+  secrets: { reservedBytes: 256 * KIB },
+  services: { reservedBytes: 256 * KIB },
+  alerts: { reservedBytes: 192 * KIB },
+  plugins: { reservedBytes: 128 * KIB },
+  voice: { reservedBytes: 96 * KIB },
+  objects: { reservedBytes: 96 * KIB },
+  sentinel: { reservedBytes: 64 * KIB },
+  s3: { reservedBytes: 32 * KIB },
+  forge: { reservedBytes: 32 * KIB },
+  drills: { reservedBytes: 32 * KIB },
+  metrics: { reservedBytes: 16 * KIB },
+};
+
+/** For elections, writes that wait for approval, and writes that several nodes submit at the same time. */
+export const UNASSIGNED_BYTES = 256 * KIB;
+/** A leased key up to this size is never refused here: a feature must be able to elect the node that deletes its old data. */
+const LEASED_BYTES_MAX = KIB;
+/** Its writer stays within `budget` by deleting results, and cannot go on after a refusal. */
+const POOL_JOURNAL = 'pools/trusted/journal/';
+
+/** `used` gives the bytes under a first key segment, or of the whole store for ''. */
+export function limitOf(feature: string, used: (prefix: string) => number): number {
+  const own = used(`${feature}/`);
+  const free = STORE_LIMITS.totalBytesMax - used('');
+  const claimed = Object.entries(STORE_QUOTAS)
+    .filter(([name]) => name !== feature)
+    .reduce((sum, [name, { reservedBytes, headroomBytes = 0 }]) => sum + Math.max(reservedBytes - used(`${name}/`), headroomBytes), UNASSIGNED_BYTES);
+  return Math.min(STORE_LIMITS.namespaceBytesMax, own + free, Math.max(STORE_QUOTAS[feature]?.reservedBytes ?? 0, own + free - claimed));
+}
+
+export class StoreQuotas {
+  readonly #store: MeshNode['store'];
+  readonly #health: Health;
+  /** Growth that this node has submitted and that is not applied yet, by feature. */
+  readonly #inFlight = new Map<string, number>();
+  readonly #refused = new Map<string, () => void>();
+
+  constructor(store: MeshNode['store'], health: Health) {
+    this.#store = store;
+    this.#health = health;
+  }
+
+  /** The store as one feature uses it. Keys are not changed. */
+  for(feature: string): QuotaStore {
+    const store = this.#store;
+    return {
+      local: store.local,
+      get: (key) => store.get(key),
+      list: (prefix, options) => store.list(prefix, options),
+      delete: (key, options) => store.delete(key, options),
+      watch: (prefix, options) => store.watch(prefix, options),
+      onChange: (prefix, listener) => store.onChange(prefix, listener),
+      lease: (ttlMs) => store.lease(ttlMs),
+      put: (key, value, options) => this.#admit(feature, { writes: [{ kind: 'put', key, value, ...options }] }, () => store.put(key, value, options)),
+      transact: (transaction) => this.#admit(feature, transaction, () => store.transact(transaction)),
+      requestApproval: (transaction, reason) => this.#admit(feature, transaction, () => store.requestApproval(transaction, reason)),
+      budget: () => this.#limit(feature) - (STORE_QUOTAS[feature]?.headroomBytes ?? 0),
+    };
+  }
+
+  #limit(feature: string): number {
+    return limitOf(feature, (prefix) => this.#store.used(prefix));
+  }
+
+  #room(feature: string): number {
+    return this.#limit(feature) - this.#store.used(`${feature}/`);
+  }
+
+  async #admit<Result>(feature: string, { writes, dryRun = false }: Transaction, submit: () => Promise<Result>): Promise<Result> {
+    const bytes = Math.max(0, this.#growthOf(writes));
+    const inFlight = (): number => this.#inFlight.get(feature) ?? 0;
+    this.#inFlight.set(feature, inFlight() + bytes);
+    try {
+      if (bytes > 0 && inFlight() > this.#room(feature) && !writes.every(isExempt)) {
+        const use = `${formatBytes(this.#store.used(`${feature}/`))} of the ${formatBytes(this.#limit(feature))}`;
+        throw new Fault(STORE_ERRORS.quota, `${feature} is full: it uses ${use} that the replicated store has for it`, { next: this.#nextStep(feature) });
+      }
+      return await submit();
+    } catch (error) {
+      if (isFault(error, STORE_ERRORS.quota) && !dryRun) this.#report(feature, bytes, error);
+      throw error;
+    } finally {
+      this.#inFlight.set(feature, inFlight() - bytes);
+    }
+  }
+
+  #growthOf(writes: readonly Write[]): number {
+    const { local } = this.#store;
+    let bytes = 0;
+    for (const write of writes) {
+      if (write.kind === 'delete-prefix') for (const entry of local.list(write.prefix).entries) bytes -= chargeOf(entry);
+      else if (write.kind !== 'rule') bytes += (write.kind === 'put' ? chargeOf(write) : 0) - chargeOf(local.get(write.key));
+    }
+    return bytes;
+  }
+
+  /** The feature that borrows the most is the one to shrink. */
+  #nextStep(feature: string): string {
+    const borrowed = (name: string): number => this.#store.used(`${name}/`) - (STORE_QUOTAS[name]?.reservedBytes ?? 0);
+    const largest = Object.keys(STORE_QUOTAS).reduce((most, name) => (borrowed(name) > borrowed(most) ? name : most), feature);
+    const { next = `Remove what you no longer need from ${largest}.` } = STORE_QUOTAS[largest] ?? {};
+    return largest === feature ? next : `Most of the shared space is used by ${largest}. ${next}`;
+  }
+
+  /** The problem lasts until the refused write would fit. */
+  #report(feature: string, bytes: number, { message }: Fault): void {
+    const hasRoom = (): boolean => this.#room(feature) >= bytes;
+    if (hasRoom()) return;
+    const severity = feature === 'kv' ? 'warning' : 'critical';
+    this.#health.raise(feature, { code: 'STORE_QUOTA_FULL', severity, text: `a write was refused: ${message}`, next: this.#nextStep(feature) });
+    this.#refused.get(feature)?.();
+    const stop = this.#store.onChange('', () => {
+      if (!hasRoom()) return;
+      stop();
+      this.#health.clear(feature);
+    });
+    this.#refused.set(feature, stop);
+  }
+}
+
+export interface QuotaStore extends Store {
+  /** Bytes that the feature can keep now. It shrinks as others borrow, but not below what it holds. */
+  budget(): number;
+}
+
+function isExempt(write: Write): boolean {
+  return write.kind !== 'put' || write.key.startsWith(POOL_JOURNAL) || ((write.lease ?? 0) !== 0 && write.value.length <= LEASED_BYTES_MAX);
+}
