@@ -28,6 +28,7 @@ import { s3 } from './features/s3/feature.ts';
 import { secrets } from './features/secrets/feature.ts';
 import { services } from './features/services/feature.ts';
 import { sentinel } from './features/sentinel/feature.ts';
+import { state } from './features/state/feature.ts';
 import { status } from './features/status/feature.ts';
 import { tasks } from './features/tasks/feature.ts';
 import { ui } from './features/ui/feature.ts';
@@ -49,6 +50,7 @@ export const features: readonly Feature[] = [
   sentinel,
   identity,
   onboarding,
+  state,
   kv,
   objects,
   backups,

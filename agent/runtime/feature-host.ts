@@ -185,7 +185,7 @@ export class FeatureHost {
         ];
       }
     });
-    return [...this.#environment.healthRegistry.list(), ...this.#environment.stateRegistry.problems(), ...hooked];
+    return [...this.#environment.healthRegistry.list(), ...this.#environment.stateRegistry.problems(this.#environment.settings.name), ...hooked];
   }
 
   #watch(feature: Feature): void {

@@ -1,6 +1,6 @@
 /**
  * The disk of a running machine, through the built executable: full while the agent runs and when it starts, read-only by the
- * kernel's own hand, a folder or a link in the place of a state file, zeros instead of contents. It runs or refuses with its
+ * kernel's own hand, a folder or a link in the place of a state file, zeros instead of contents. It keeps running, or refuses with its
  * documented exit code, `status` and `doctor` say why, no incarnation is used twice, and it comes back when the cause is gone.
  */
 import { expect, test } from 'vitest';
@@ -57,7 +57,7 @@ async function expectBack(): Promise<void> {
 }
 
 /** `status` and `doctor` of a box whose agent has ended: the cause, and what helps. */
-async function expectTold(code: string, cause: RegExp, disk: RegExp | null): Promise<void> {
+async function expectTold(code: string, cause: RegExp): Promise<void> {
   const box = lan.host('box');
   const { value } = await waitFor('the agent has ended', { withinMs: 10_000, evidence: lan.evidence }, async () => robonetRefused(box, ['status']));
   expect(value).toMatchObject({ code: 'RN-AGENT-001', exit: 69 });
@@ -68,38 +68,54 @@ async function expectTold(code: string, cause: RegExp, disk: RegExp | null): Pro
   expect(result.code).toBe(1);
   const told = document.findings.filter(({ level }) => level === 'critical').map(({ check, text, next }) => `${check}: ${text} ${next ?? ''}`);
   expect(told.some((line) => line.startsWith('mesh:') && line.includes(code) && cause.test(line))).toBe(true);
-  if (disk !== null) expect(told.join('\n')).toMatch(disk);
 }
 
-test('P-14 a disk that fills up ends the agent with RN-MESH-106; it comes back by itself when there is room', async () => {
+async function expectProblem(host: string, code: string, text: RegExp): Promise<void> {
+  await waitFor(`${host} reports ${code}`, { withinMs: 30_000, evidence: lan.evidence }, async () => {
+    const { document } = await robonet<{ readonly problems: readonly { readonly code: string; readonly text: string }[] }>(lan.host(host), ['status']);
+    return document.problems.find((problem) => problem.code === code && text.test(problem.text));
+  });
+}
+
+const put = (key: string): Promise<string> => lan.host('box').check(['sh', '-c', 'head -c 60000 /dev/zero | robonet kv put "$1"', 'put', key]);
+const bytesOf = async (key: string): Promise<number> => Number(await lan.host('box').check(['sh', '-c', 'robonet kv get --local "$1" | wc -c', 'get', key]));
+
+test('P-14 on a full disk the agent uses its reserve, then only reads; it resumes by itself when there is room', async () => {
   const box = lan.host('box');
-  const before = await box.check(['sha256sum', `${STATE}/identity`, `${STATE}/membership`]);
+  await waitFor(
+    'the reserve is full',
+    { withinMs: 15_000 },
+    async () => Number(await box.check(['stat', '-c', '%s', `${STATE}/reserve`])) > 150_000 || undefined,
+  );
   expect(box.ext4.fillUp()).toBeGreaterThan(1_000_000);
-  const refused = await robonetRefused(box, ['invite']);
-  expect(refused).toMatchObject({ code: 'RN-MESH-106', exit: 69, retry: 'later' });
-  expect(refused.message).toMatch(/^\/var\/lib\/robonet\/[\w.-]+ cannot be written: ENOSPC$/);
-  // Whoever fills the disk takes what the agent had put by for its last entries, too.
+  await put('first');
+  await put('second');
+  await expectProblem('friend', 'STATE_DISK_FULL', /takes no part in changes/);
+  expect(await robonetRefused(box, ['invite'])).toMatchObject({ code: 'RN-MESH-106', exit: 69, retry: 'later' });
+  await box.check(['robonet', 'agent', 'stop']);
+  await box.check(['truncate', '-s', '0', `${STATE}/reserve`]);
   box.ext4.fillUp();
-  await expectTold('RN-MESH-106', /ENOSPC/, /disk: state cannot be written: the disk is full/);
-  // Nor does it start on it, whoever starts it.
-  expect(await robonetRefused(box, ['agent'])).toMatchObject({ code: 'RN-MESH-106', exit: 69 });
-  expect(await box.check(['sha256sum', `${STATE}/identity`, `${STATE}/membership`])).toBe(before);
+  await box.check(['robonet', 'agent', 'start']);
+  await expectProblem('box', 'STATE_DISK_FULL', /is full/);
+  expect(await bytesOf('second')).toBe(60_000);
   box.ext4.makeRoom();
   const freedAt = performance.now();
+  await waitFor('it takes writes', { withinMs: 60_000, evidence: lan.evidence }, () => put('third'));
   await expectBack();
   record({ useCase: 'P-14', what: 'a full disk was freed: a member again', measuredMs: Math.round(performance.now() - freedAt), promisedMs: 60_000 });
   await invite(box);
   await expectHealthy([box, lan.host('friend')]);
 });
 
-test('P-14 a kernel that turns the disk read-only ends the agent with RN-MESH-102; after the repair it goes on', async () => {
+test('P-14 on a disk that the kernel has turned read-only the agent reads and reports; after the repair it goes on', async () => {
   const box = lan.host('box');
   await box.ext4.failReadOnly();
-  const refused = await robonetRefused(box, ['invite']);
-  expect(refused).toMatchObject({ code: 'RN-MESH-102', exit: 69 });
-  expect(refused.message).toMatch(/ cannot be written: EROFS$/);
-  await expectTold('RN-MESH-102', /EROFS/, /disk: state cannot be written: EROFS/);
-  expect(await robonetRefused(box, ['agent'])).toMatchObject({ code: 'RN-MESH-102', exit: 69 });
+  await expectProblem('friend', 'STATE_DISK_READ_ONLY', /EROFS/);
+  expect(await robonetRefused(box, ['invite'])).toMatchObject({ code: 'RN-MESH-102', exit: 69 });
+  await box.check(['robonet', 'agent', 'stop']);
+  await box.check(['robonet', 'agent', 'start']);
+  await expectProblem('box', 'STATE_DISK_READ_ONLY', /left the network/);
+  expect(await bytesOf('third')).toBe(60_000);
   await box.powerCut();
   await box.ext4.repair();
   await box.powerOn();
@@ -136,7 +152,7 @@ test('P-8 a folder or a link in the place of a state file: not started, exit 78,
   expect(refused.message).toContain('RN-MESH-101');
   expect(refused.message, 'it does not wait for the timeout').toContain('did not start');
   record({ useCase: 'STATE-DISK', what: 'a failed start is reported', measuredMs: Math.round(performance.now() - startedAt), promisedMs: 12_000 });
-  await expectTold('RN-MESH-101', /ledger\.journal is not a file/, null);
+  await expectTold('RN-MESH-101', /ledger\.journal is not a file/);
   await place('ledger.journal', `rmdir "$1"; mv "${KEPT}/$1" .`);
   await box.check(['robonet', 'agent', 'start']);
   await expectBack();

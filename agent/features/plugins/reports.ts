@@ -71,7 +71,13 @@ export class Reports {
         ? [warning('PLUGIN_DENIED', `plugin ${name} tried to ${attempt}`, `robonet plugin show ${name}`)]
         : [];
     });
-    const suspended = this.#suspensions().map(({ text }) => warning('PLUGIN_SUSPENDED', text, 'check that node, then: robonet plugin resume NAME'));
+    const suspended = this.#suspensions().map(({ text }) =>
+      warning(
+        'PLUGIN_SUSPENDED',
+        text,
+        `Check that node's disk. Then \`robonet plugin resume ${/ of (\S+) \S+, installed at/.exec(text)?.[1] ?? 'NAME'}\` fetches a new copy.`,
+      ),
+    );
     return [...disabled, ...suspended, ...local];
   }
 

@@ -28,7 +28,14 @@ function stateProblems(status: StatusView, interfacesUsed: number | null): reado
   if (status.mesh?.upgradeRequired != null)
     problems.push(problem('UPGRADE_REQUIRED', 'critical', `upgrade required: ${status.mesh.upgradeRequired}`, 'Run `sudo robonet update` on this node.'));
   for (const flag of status.degraded)
-    problems.push(problem('STATE_DEGRADED', 'critical', `stored state is degraded: ${flag}`, 'See `robonet explain STATE_DEGRADED`.'));
+    problems.push(
+      problem(
+        'STATE_DEGRADED',
+        'critical',
+        `stored state is degraded: ${flag}`,
+        'The node fetches what it can from its peers. Check its disk, then run `sudo systemctl restart robonet` on it to clear this.',
+      ),
+    );
   if (status.startReason === 'restore' && status.state === 'member')
     problems.push(
       problem(

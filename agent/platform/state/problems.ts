@@ -12,25 +12,25 @@ export interface Loss {
 
 /** By feature: what a lost file held, and how it comes back. */
 const ADVICE: Readonly<Record<string, readonly [lost: string, next: string]>> = {
-  secrets: ['the key that opens its secrets', 'Set each secret that `robonet secret list` shows for this node again.'],
-  tasks: ['some queued tasks, results or skill grants', 'Compare `robonet tasks` with what you expect, and grant the skills again.'],
+  secrets: ['the key that opens its secrets', 'Set the secrets again that this node needs.'],
+  tasks: ['some queued tasks, results or skill grants', 'Start missing tasks again, and grant its skills again.'],
   workflows: ['some local schedules or admin authorizations', 'Apply the workflows again that were submitted on this node.'],
   forge: ['its model servers or token counts', 'Add any model server again that is missing.'],
-  logs: ['its older log lines', 'Other nodes hold copies of recent lines.'],
-  metrics: ['its older samples', 'Other nodes hold copies.'],
+  logs: ['its older log lines', 'Check the disk if this recurs.'],
+  metrics: ['its older samples', 'Check the disk if this recurs.'],
 };
 const ENDPOINT_ADVICE = ['the address and token of its HTTP endpoint, which is off', 'Enable the endpoint again.'] as const;
 
-export function lossProblem({ feature, name, kind, isRebuilding, marker }: Loss): Problem {
+export function lossProblem({ feature, name, kind, isRebuilding }: Loss, nodeName: string): Problem {
   const found = `the file ${name} of ${feature} was ${kind === 'absent' ? 'missing' : `damaged, and is kept as ${name}.damaged-N`}`;
   const common = { severity: 'warning', subject: `${feature}/${name}` } as const;
   if (isRebuilding)
     return { ...common, code: 'STATE_REBUILDING', text: `${found}; it is being rebuilt`, next: 'Keep the other nodes online. This clears by itself.' };
-  const [lost, next] = (name.includes('endpoint') ? ENDPOINT_ADVICE : ADVICE[feature]) ?? ['what only that file held', 'Replace the disk if this recurs.'];
+  const [lost, next] = (name.includes('endpoint') ? ENDPOINT_ADVICE : ADVICE[feature]) ?? ['what only that file held', 'Check the disk if this recurs.'];
   return {
     ...common,
     code: 'STATE_LOST',
     text: `${found}; ${feature} works, but has lost ${lost}`,
-    next: `${next} To dismiss this, run \`sudo rm ${marker}\` on that node.`,
+    next: `${next} Then run \`robonet state dismiss --on ${nodeName}\`.`,
   };
 }

@@ -13,7 +13,7 @@ function setUp() {
   const folder = mkdtempSync(join(tmpdir(), 'state-'));
   const registry = new StateRegistry(folder, { now: () => ({ mono: 0, wall: NOW }) }, () => undefined);
   onTestFinished(() => (registry.stop(), rmSync(folder, { recursive: true })));
-  return { state: registry.forFeature('sample'), codes: () => registry.problems().map(({ code }) => code) };
+  return { state: registry.forFeature('sample'), codes: () => registry.problems('attic').map(({ code }) => code) };
 }
 
 async function filled(state, options = {}) {

@@ -3,6 +3,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { removeFile } from '#core/node/disk.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { DriverClock } from '#mesh/driver/clock.ts';
 import type { Problem } from '../health.ts';
@@ -79,11 +80,21 @@ export class StateRegistry {
     };
   }
 
-  problems(): Problem[] {
-    return this.losses().map(lossProblem);
+  problems(nodeName: string): Problem[] {
+    return this.#losses().map((loss) => lossProblem(loss, nodeName));
   }
 
-  losses(): Loss[] {
+  /** Ends the report of every loss that is not being rebuilt. Returns the files as FEATURE/NAME. */
+  dismiss(isDryRun: boolean): string[] {
+    const losses = this.#losses().filter(({ isRebuilding }) => !isRebuilding);
+    for (const { marker } of isDryRun ? [] : losses) {
+      this.#unwritten.delete(marker);
+      removeFile(marker);
+    }
+    return losses.map(({ feature, name }) => `${feature}/${name}`);
+  }
+
+  #losses(): Loss[] {
     const folder = join(this.#directory, MARKERS_FOLDER);
     return this.#markers().flatMap((marker): Loss[] => {
       const [, feature, name, rebuilding, kind] = /^([^.]+)\.(.+)\.(rebuilding-)?(damaged|absent)$/.exec(marker) ?? [];

@@ -63,7 +63,7 @@ export class Supervisor {
   /** Takes the latest record, and looks for changes on disk. */
   inspect(entry: Entry<Installation>): void {
     if (entry.revision !== this.entry.revision) {
-      if (this.tampering !== undefined) this.#parts.cache.discard(this.#alteredDigest);
+      if (this.tampering !== undefined) this.#parts.cache.setAside(this.#alteredDigest);
       this.#starting?.abort.abort();
       [this.tampering, this.disabledFor, this.#crashTimes, this.#startAt] = [undefined, undefined, [], 0];
       this.#set('starting', null);

@@ -45,6 +45,13 @@ export class PackageCache {
     renameSync(partial, join(this.#folder, digest));
   }
 
+  /** Only the latest altered copy is kept. */
+  setAside(digest: string): void {
+    if (!existsSync(join(this.#folder, digest))) return;
+    rmSync(`${this.#folder}.damaged`, { recursive: true, force: true });
+    renameSync(join(this.#folder, digest), `${this.#folder}.damaged`);
+  }
+
   discard(digest: string): void {
     rmSync(join(this.#folder, digest), { recursive: true, force: true });
   }

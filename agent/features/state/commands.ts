@@ -1,0 +1,17 @@
+import { nodeNames } from '#agent/cli/connection.ts';
+import { agentSilent } from '#agent/cli/options.ts';
+import type { CommandGroup } from '#agent/platform/feature.ts';
+import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
+
+const dismiss: VerbSpec = {
+  name: 'dismiss',
+  summary: 'stop reporting files that were missing or damaged; deletes nothing',
+  options: [{ flags: '--on <node>', text: 'the node that lost them (default: this one)', complete: nodeNames }, dryRunOption],
+  examples: [['robonet state dismiss --on attic-pi', 'after restoring what `robonet status` lists as lost']],
+  exits: [agentSilent],
+  run: async (invocation, context) => (await import('./dismiss-command.ts')).dismiss(invocation, context),
+};
+
+export const commands: readonly CommandGroup[] = [
+  { topic: 'This node', commands: [{ name: 'state', summary: "manage the agent's own files", verbs: [dismiss] }] },
+];

@@ -1,0 +1,12 @@
+/** The command for files that a node has lost. The platform finds and reports them. */
+import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
+
+export const state: Feature = {
+  name: 'state',
+  requires: [],
+  commands: () => commands,
+  contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  service: () => import('./service.ts'),
+};
