@@ -228,8 +228,11 @@ export class NodeLifecycle {
     this.#disconnect(fault);
     this.loop.offline = fault;
     this.#disk.set({ mode: 'offline', fault });
-    // A restart that is under way opens the folder again by itself.
-    if (this.#restarting === null && this.#running) this.#replaceSwarm(() => this.#openOffline(fault));
+    const reopen = (): void => {
+      if (this.#running && this.loop.swarm === null) this.#replaceSwarm(() => this.#openOffline(fault));
+    };
+    if (this.#restarting === null) reopen();
+    else this.#restarting.then(reopen, () => undefined);
     return false;
   }
 

@@ -38,7 +38,7 @@ export class LogStore {
   }
 
   #schedule(): void {
-    this.#timer ??= setTimeout(() => void this.flush(), this.#platform.clock.realDelay(LIMITS.flushMs)).unref();
+    this.#timer ??= setTimeout(() => void this.flush(), this.#platform.clock.realDelay(this.#hasFailed ? LIMITS.flushMs / 6 : LIMITS.flushMs)).unref();
   }
 
   /** Never throws: the agent must outlive a full or broken disk. */
@@ -90,8 +90,8 @@ export class LogStore {
       this.#writing.succeeded();
     } catch (error) {
       this.#writing.failed(error);
-      if (!this.#platform.signal.aborted) this.#schedule();
       this.#hasFailed = true;
+      if (!this.#platform.signal.aborted) this.#schedule();
     }
   }
 }

@@ -2,6 +2,7 @@
 import type { DatabaseSync } from 'node:sqlite';
 import type { Platform } from '#agent/platform/feature.ts';
 import { HistoryDatabase } from '#agent/platform/state/history-database.ts';
+import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Reading } from './catalog.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
@@ -27,14 +28,17 @@ interface Row extends Series {
   readonly reading: Reading;
 }
 
+type HistoryPlatform = Pick<Platform, 'state' | 'log'> & Partial<Pick<Platform, 'signal'>>;
+
 export class HistoryStore {
   /** Why the last write failed. */
   failure: string | null = null;
-  readonly #platform: Pick<Platform, 'state' | 'log'>;
+  readonly #platform: HistoryPlatform;
   readonly #database: HistoryDatabase;
   #pending: Row[] = [];
+  #retry: NodeJS.Timeout | undefined;
 
-  constructor(platform: Pick<Platform, 'state' | 'log'>, bytesMax: number = LIMITS.databaseBytesMax) {
+  constructor(platform: HistoryPlatform, bytesMax: number = LIMITS.databaseBytesMax) {
     this.#platform = platform;
     this.#database = new HistoryDatabase(platform.state, { migrations: MIGRATIONS, bytesMax, dropOldest });
   }
@@ -68,6 +72,11 @@ export class HistoryStore {
     } catch (error) {
       if (this.failure === null) this.#platform.log('warning', `the metrics history cannot be written: ${messageOf(error)}`);
       this.failure = messageOf(error);
+      if (this.#platform.signal?.aborted === true) return;
+      this.#retry ??= setTimeout(() => {
+        this.#retry = undefined;
+        void this.flush();
+      }, LIMITS.sampleMs).unref();
     }
   }
 
@@ -93,7 +102,8 @@ export class HistoryStore {
         (await this.#database.existing())?.prepare(`SELECT data FROM samples WHERE ${OF_NODE} AND ${condition}`).all(stepMs, node, ...parameters) ?? [];
       return rows.flatMap(({ data }) => (data instanceof Uint8Array ? unpackRows(data) : []));
     } catch (error) {
-      this.failure = messageOf(error);
+      // Damage is reported by the platform, and the file is replaced.
+      if (!isFault(error) || error.retry !== 'now') this.failure = messageOf(error);
       return [];
     }
   }
