@@ -1,11 +1,12 @@
 /** Real agents whose workflows run on a clock that the tests put forward. Nodes' answers are staged. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { features as builtIn } from '#agent/features.ts';
 import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
 import { eventually, startAgents, type TestAgents } from '#test/kit/agents.ts';
+import { stateIn } from '#test/kit/state.ts';
 import { ScheduleFile } from './schedule-file.ts';
 import { start } from './service.ts';
 
@@ -168,7 +169,7 @@ describe('the schedules of release 0.1', { timeout: 60_000 }, () => {
     await api().call('schedule-run', { schedule: expected.id });
     await eventually(async () => expect((await view(expected.id)).last?.text).toContain('another mesh'));
     await restart(() => {
-      const file = new ScheduleFile(path());
+      const file = new ScheduleFile(stateIn(dirname(path())).file({ name: 'copy', path: path() }));
       expect([...file.entries.values()]).toMatchObject([{ ...expected, last: { state: 'failed' } }]);
       expect(file.entries.get(expected.id)).not.toHaveProperty('zone');
       file.close();
@@ -181,7 +182,7 @@ describe('the schedules of release 0.1', { timeout: 60_000 }, () => {
     const told = { since: 1, text: 'shed is hot' };
     await restart(() => {
       writeFileSync(path(), released);
-      const file = new ScheduleFile(path());
+      const file = new ScheduleFile(stateIn(dirname(path())).file({ name: 'copy', path: path() }));
       file.put({ ...file.entries.get(expected.id), meant: { mesh: id, nodes: [] }, served: Date.now() + offset, told });
       file.close();
     });
