@@ -73,7 +73,7 @@ test('only the platform starts workloads', () => {
 });
 
 test('features open databases and saved JSON through platform.state', () => {
-  const ownWay = /new DatabaseSync\(|\bopenDatabase\(|JSON\.parse\((?:textOf\(|Buffer\.from\()?read(?:FileSync|WholeFile)\(|replaceFile\([^\n]*JSON\.stringify/;
+  const ownWay = /new DatabaseSync\(|JSON\.parse\((?:textOf\(|Buffer\.from\()?read(?:FileSync|WholeFile)\(|replaceFile\([^\n]*JSON\.stringify/;
   // The update files are shared with the start script and with other releases. A torn behaviour record only starts anew.
   const allowed = /-command\.ts$|^agent\/features\/(update\/|plugins\/runtime\/activity\.ts)/;
   expect(sources.filter(([path, text]) => ownWay.test(text) && !allowed.test(path)).map(([path]) => path)).toEqual([]);

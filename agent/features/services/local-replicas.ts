@@ -1,11 +1,10 @@
 /** The replicas on this node. It follows the local copy of the store, so it needs no quorum. */
-import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';
 import type { Secrets } from '#agent/features/secrets/contract.ts';
+import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { replaceFile } from '#core/node/disk.ts';
 import type { NodeReport } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import { isSelected } from './nodes.ts';
@@ -21,7 +20,7 @@ export class LocalReplicas {
   readonly #secrets: Secrets;
   readonly #supervisor: Supervisor;
   readonly #replicas = new Map<string, Replica>();
-  readonly #path: string;
+  readonly #file: StateFile;
   /** Tells the next agent which units may be running, and how recent a copy of the store must be to overrule that. */
   #saved: z.infer<typeof savedState> = { mesh: null, revision: 0, assignments: [] };
   #isReady = false;
@@ -30,11 +29,11 @@ export class LocalReplicas {
     this.#parts = parts;
     this.#secrets = secrets;
     this.#supervisor = supervisor;
-    this.#path = join(parts.platform.directory, 'replicas.json');
+    this.#file = parts.platform.state.file({ name: 'replicas.json', isCache: true });
     try {
-      if (existsSync(this.#path)) this.#saved = savedState.parse(JSON.parse(readFileSync(this.#path, 'utf8')));
+      this.#saved = this.#file.readJson((json) => savedState.parse(json)).value ?? this.#saved;
     } catch (error) {
-      parts.platform.log('warning', `${this.#path} is unreadable and will be rebuilt: ${messageOf(error)}`);
+      parts.platform.log('warning', `${this.#file.path} is unreadable and will be rebuilt: ${messageOf(error)}`);
     }
   }
 
@@ -118,10 +117,10 @@ export class LocalReplicas {
     const next = { mesh, revision, assignments: [...this.#replicas.values()].map((replica) => replica.assignment) };
     if (JSON.stringify(next.assignments) === JSON.stringify(this.#saved.assignments)) return;
     void health.loop("saving the list of this node's services").run(() => {
-      if (next.assignments.length === 0) rmSync(directory, { recursive: true, force: true });
+      if (next.assignments.length > 0) this.#file.writeJson(next);
       else {
-        mkdirSync(directory, { recursive: true, mode: 0o700 });
-        replaceFile(this.#path, Buffer.from(JSON.stringify(next)));
+        this.#file.remove();
+        rmSync(directory, { recursive: true, force: true });
       }
       this.#saved = next;
     });
