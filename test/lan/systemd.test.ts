@@ -25,8 +25,8 @@ const lan = useLan(
 );
 
 test('a service runs a program from its folder, and restarts unchanged after daemon-reload', async () => {
-  await sh('mkdir -m 777 "/srv/my files"', 'pi');
-  await sh(`robonet service run app --on pi --env 'WORD=${WORD}' --write '/srv/my files' --yes -- sh -c ${APP}`);
+  await sh('mkdir -m 777 "/srv/my files" "/home/my files"', 'pi');
+  await sh(`robonet service run app --on pi --env 'WORD=${WORD}' --write '/srv/my files' --write '/home/my files' --yes -- sh -c ${APP}`);
   await sh('systemctl stop robonet; systemctl daemon-reload; systemctl kill robonet-service-app', 'pi');
   await eventually(`test $(wc -l < ${STARTS}) = 2`, 'pi');
   expect(await sh(`systemctl start robonet; cat ${STARTS}`, 'pi')).toBe(`${WORD}\n${WORD}`);

@@ -20,7 +20,19 @@ export function supervisorOf({ services }: Workloads): Supervisor {
   };
 }
 
-function workloadOf({ name, version, spec }: Assignment, secrets: Secrets): ServiceWorkload {
+function workloadOf({ name, version, spec, author: principal }: Assignment, secrets: Secrets): ServiceWorkload {
   const { command, env: environment, grant, memoryBytes = null, stopTimeoutMs = LIMITS.stopGraceMs } = spec;
-  return { name, version, command, environment, secrets, grant, memoryBytes, stopTimeoutMs, restartMs: LIMITS.restartMs, processesMax: LIMITS.processesMax };
+  return {
+    name,
+    version,
+    principal,
+    command,
+    environment,
+    secrets,
+    grant,
+    memoryBytes,
+    stopTimeoutMs,
+    restartMs: LIMITS.restartMs,
+    processesMax: LIMITS.processesMax,
+  };
 }

@@ -63,7 +63,15 @@ export class Runner {
       throw new Fault('RN-TASK-003', "a plugin's skill has no working directory for --from-store or --to-store");
     }
     const started =
-      provided ?? launch({ ...given, kind: 'task', name: order.id, command: withOutputs(order, commandFor(order, this.#skills)), hasInput: given.input });
+      provided ??
+      launch({
+        ...given,
+        kind: 'task',
+        name: order.id,
+        principal: { kind: 'node', name: task.view.by.name },
+        command: withOutputs(order, commandFor(order, this.#skills)),
+        hasInput: given.input,
+      });
     const child = store?.connect(started) ?? started;
     const secrets = Object.values(order.secrets ?? {});
     const masked = (pipe: Readable): Readable => (secrets.length === 0 ? pipe : pipe.pipe(secretMask(secrets)));

@@ -70,10 +70,13 @@ export function unitKiller(name: string, whom: 'all' | 'main', graceMs: number, 
   const kill = (): void => {
     if (!hasEnded()) carryOut(['systemctl', 'kill', '--signal=KILL', name], () => setTimeout(kill, RETRY_MS));
   };
+  let killer: NodeJS.Timeout | undefined;
   const terminate = async (): Promise<void> => {
+    if (hasEnded()) return;
+    const { code } = await outputOf(['systemctl', 'kill', `--kill-who=${whom}`, '--signal=TERM', name]);
+    killer ??= setTimeout(kill, graceMs).unref();
     // A unit that is about to start cannot be signalled yet.
-    while (!hasEnded() && (await outputOf(['systemctl', 'kill', `--kill-who=${whom}`, '--signal=TERM', name])).code !== 0) await sleep(RETRY_MS);
-    setTimeout(kill, graceMs).unref();
+    if (code !== 0) setTimeout(() => void terminate(), RETRY_MS);
   };
   return graceMs === 0 ? kill : () => void terminate();
 }

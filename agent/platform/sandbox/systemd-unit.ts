@@ -34,15 +34,17 @@ interface Unit extends Pick<SandboxCommand, 'environment' | 'grant' | 'memoryByt
   readonly secretsFile: string;
   readonly hasMemoryController: boolean;
   readonly properties: readonly string[];
+  /** Another path that leads to a granted folder. */
+  readonly aliasOf?: (folder: string) => string;
 }
 
 /** A granted account keeps the resource limits, but is not isolated. */
 export function sandboxedUnit(unit: Unit): Pick<TransientUnit, 'properties' | 'variables'> {
-  const { grant = {}, secrets = {}, home } = unit;
+  const { grant = {}, secrets = {}, home, aliasOf = String } = unit;
   const account = grant.user === undefined ? undefined : findAccount(grant.user);
   const properties = [
     ...(account === undefined ? isolation(unit) : [`User=${account.name}`, 'PrivateTmp=yes']),
-    ...(grant.write ?? []).map((path) => `BindPaths=-"${path}"`),
+    ...(grant.write ?? []).map((path) => `BindPaths=-"${aliasOf(path)}"`),
     ...grantedGroups(grant).map((gid) => `SupplementaryGroups=${String(gid)}`),
     `WorkingDirectory=${home}`,
     `MemoryMax=${String(memoryOf(unit))}`,
@@ -59,7 +61,7 @@ export function sandboxedUnit(unit: Unit): Pick<TransientUnit, 'properties' | 'v
   return { properties, variables: { ...loginVariables(account ?? { name: SANDBOX_USER, home }), ...unit.environment } };
 }
 
-function isolation({ grant = {}, passwdFile }: Unit): readonly string[] {
+function isolation({ grant = {}, passwdFile, aliasOf = String }: Unit): readonly string[] {
   const { devices = [], write = [], workdir } = grant;
   const readOnly = workdir === undefined || write.some((path) => `${workdir}/`.startsWith(`${path}/`)) ? [] : [workdir];
   return [
@@ -67,7 +69,7 @@ function isolation({ grant = {}, passwdFile }: Unit): readonly string[] {
     // Only the tmpfs variant can hold the mount point of a granted folder.
     `ProtectHome=${write.length + readOnly.length === 0 ? 'yes' : 'tmpfs'}`,
     `BindReadOnlyPaths=-${passwdFile}:/etc/passwd`,
-    ...readOnly.map((path) => `BindReadOnlyPaths=-"${path}"`),
+    ...readOnly.map((path) => `BindReadOnlyPaths=-"${aliasOf(path)}"`),
     ...devices.map((path) => `BindPaths=-${path}`),
     ...deviceNodes(grant).map((path) => `DeviceAllow=${path} rw`),
   ];

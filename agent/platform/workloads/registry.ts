@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
 import type { Spawned } from '../sandbox/execution.ts';
 import { type Confinement, confinementHere, openSandbox } from '../sandbox/this-machine.ts';
 import type { Driver, Holding, Launch, StrictLaunch, WorkloadIdentity, Workloads } from '../workloads.ts';
@@ -111,11 +112,21 @@ export class WorkloadRegistry implements Workloads {
   }
 
   async holdings(node: string): Promise<readonly Holding[]> {
-    const added = await this.#host.hooks(node);
-    if (!this.#host.isSelf(node)) return added;
+    const isSelf = this.#host.isSelf(node);
+    const unknown = (error: unknown): readonly Holding[] => [
+      {
+        kind: 'unknown',
+        name: 'workloads',
+        text: `what it holds cannot be determined: ${messageOf(error)}`,
+        blocks: true,
+        next: 'Run `robonet doctor` there.',
+      },
+    ];
+    const added = await this.#host.hooks(node).catch(unknown);
+    if (!isSelf) return added;
     // Units outlive the agent, and run even if their feature has failed.
-    if (!this.#isAdopted || this.#supervised.size > 0) await this.services.adopt();
-    return holdingsOf(this.list(), added);
+    const failure = !this.#isAdopted || this.#supervised.size > 0 ? await this.services.adopt().then(() => [], unknown) : [];
+    return holdingsOf(this.list(), [...added, ...failure]);
   }
 
   #listed(identity: WorkloadIdentity, spawned: Spawned): Spawned {

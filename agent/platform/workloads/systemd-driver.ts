@@ -1,6 +1,6 @@
 /** Runs each service as a transient systemd unit, which does not depend on the agent. */
-import { randomBytes } from 'node:crypto';
-import { chmodSync, existsSync, rmSync, writeFileSync } from 'node:fs';
+import { hash, randomBytes } from 'node:crypto';
+import { chmodSync, existsSync, lstatSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { SECOND } from '#core/time/time.ts';
@@ -93,7 +93,7 @@ export class SystemdDriver implements Driver {
 
   async stop(name: string): Promise<void> {
     await run(['systemctl', 'stop', unitOf(name)], { acceptedCode: UNIT_NOT_LOADED, timeoutMs: 0 });
-    for (const extension of ['env', 'passwd', 'sh']) rmSync(this.#fileOf(name, extension), { force: true });
+    for (const extension of ['env', 'links', 'passwd', 'sh']) rmSync(this.#fileOf(name, extension), { force: true, recursive: true });
   }
 
   async adopt(): Promise<readonly string[]> {
@@ -151,6 +151,7 @@ export class SystemdDriver implements Driver {
       home: join(HOMES, name),
       passwdFile: this.#fileOf(name, 'passwd'),
       secretsFile,
+      aliasOf: (folder) => this.#withoutSpaces(name, folder),
       hasMemoryController: systemdHasController('memory'),
       properties: [
         `StateDirectory=${STATE_FOLDER}/${name}`,
@@ -161,6 +162,16 @@ export class SystemdDriver implements Driver {
         ...more,
       ],
     });
+  }
+
+  /** After `daemon-reload`, systemd would split the path at its spaces and mount other folders. It follows a link on both sides of a mount. */
+  #withoutSpaces(name: string, folder: string): string {
+    if (!folder.includes(' ')) return folder;
+    const links = this.#fileOf(name, 'links');
+    const link = join(links, hash('sha256', folder).slice(0, 16));
+    mkdirSync(links, { recursive: true });
+    if (lstatSync(link, { throwIfNoEntry: false }) === undefined) symlinkSync(folder, link);
+    return link;
   }
 
   #fileOf(name: string, extension: string): string {
