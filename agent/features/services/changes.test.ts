@@ -59,6 +59,7 @@ test("one node's changes are previewed and reverted", async () => {
 test('a definition that an older agent stored is listed, and can be adopted and rolled back', async () => {
   const spec = { command: ['old'], replicas: 0, needs: '', on: [], env: {}, secrets: {} };
   await a.platform('services').store.put('trusted/definitions/old', { spec, previous: { ...spec, command: ['older'] } });
+  await a.platform('services').store.put('trusted/placements/old', { replicas: [], versions: {}, proven: [(await viewOf('old')).version] });
   expect(await viewOf('old')).toMatchObject({ author: null, stalled: null, state: 'healthy' });
   await run(a, 'service update old --adopt');
   await run(a, 'service update old --rollback');

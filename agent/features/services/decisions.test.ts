@@ -35,8 +35,21 @@ test.each([
   ['does not try it away from its data', 1, '2', ['a2 looping data'], 'ab', 'a1'],
   ['restores the healthy version on the original node', 1, '2', ['b2 looping from=a'], 'ba', 'a1'],
 ])('the scheduler %s', (_title, count, version, replicas, suitable, expected) => {
-  const planned = plan({ count, version, replicas: replicas.map(replica), proven: ['1'], failed: [], candidates: () => suitable.split('') });
+  const planned = plan({
+    count,
+    version,
+    replicas: replicas.map(replica),
+    proven: ['1'],
+    isProvisional: false,
+    failed: [],
+    candidates: () => suitable.split(''),
+  });
   expect(planned.replicas.map((each) => each.node + each.version).join(' ')).toBe(expected);
+});
+
+test('a lost replica of a failed version is replaced by the healthy version, not by an untested one', () => {
+  const situation = { count: 2, version: '3', proven: ['1'], isProvisional: false, failed: ['2'], candidates: () => ['b', 'c'] };
+  expect(plan({ ...situation, replicas: ['a2 lost', 'b3 unknown'].map(replica) }).replicas).toContainEqual({ node: 'c', version: '1' });
 });
 
 test('a stored definition keeps the version that earlier releases gave it', () => {

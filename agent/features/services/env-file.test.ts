@@ -21,7 +21,7 @@ test.each(['hunter2', 'A="hunter2', 'A="a" hunter2', 'MY-KEY=hunter2', 'A=“hun
 });
 
 test('any value survives double quotes, and no text throws', () => {
-  const text = fc.string({ unit: fc.constantFrom(...'aZ_=: \t\n\r#"\'\\$é') });
+  const text = fc.string({ unit: fc.constantFrom(...'aZ_=: \t\n\r#"\'\\$é'.split('')) });
   const quote = (value) => `"${value.replace(/["\\]/g, '\\$&').replaceAll('\r', '\\r')}"`;
   fc.assert(
     fc.property(text, (value) => {

@@ -30,7 +30,7 @@ export function withChange(history: readonly Change[], change: Change): readonly
 const actorOf = (change: Change | undefined): string | undefined => change?.author?.key ?? change?.node;
 
 /** The last healthy version besides the current one. Without one, the latest of `known` (latest first) that has not failed. */
-export function rollbackVersion(current: string, known: readonly string[], { proven, failed }: Omit<Plan, 'replicas'>): string | undefined {
+export function rollbackVersion(current: string, known: readonly string[], { proven, failed }: Pick<Plan, 'proven' | 'failed'>): string | undefined {
   const others = known.filter((version) => version !== current);
   return proven.find((version) => others.includes(version)) ?? (proven.length > 0 ? undefined : others.find((version) => !failed.includes(version)));
 }

@@ -44,8 +44,8 @@ export const SERVICE_LIMITS = {
   historyBytesMax: 26 * 1024,
   /** Stopped services that can be restored. */
   stoppedMax: 32,
-  /** Time between a node's checks of which service folders hold data, and the least time between two. */
-  folderScanMs: MINUTE,
+  /** Time between a node's checks of which service folders hold data. It grows while the replicas stay as they are. */
+  folderScanMsMax: 10 * MINUTE,
   folderScanMsMin: 2 * SECOND,
   /** A service may lack replicas this long before that is critical, so that a failover sends no alert. */
   outageGraceMs: 90 * SECOND,

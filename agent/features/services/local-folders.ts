@@ -1,6 +1,8 @@
 /** Publishes which service folders on this node hold data, so that the mesh knows it after the node has died. */
 import { isDeepStrictEqual } from 'node:util';
+import { MINUTE } from '#core/time/time.ts';
 import type { DataFolder, NodeReport } from './contract.ts';
+import { leftBehind } from './left-data.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import type { Parts } from './parts.ts';
 import type { Supervisor } from './supervisor.ts';
@@ -10,6 +12,8 @@ export class LocalFolders {
   readonly #supervisor: Supervisor;
   #scan: { readonly at: number; readonly folders: Promise<readonly DataFolder[]> } | undefined;
   #states = '';
+  #changedAt = 0;
+  #isPublished = true;
 
   constructor(parts: Parts, supervisor: Supervisor) {
     this.#parts = parts;
@@ -24,16 +28,21 @@ export class LocalFolders {
     return this.#scan.folders;
   }
 
-  /** Scans at once when a replica has changed its state. Writes to the store only when the result differs. */
+  /** Scans at once when a replica has changed its state, and then ever more rarely. Writes to the store only when the result differs. */
   async publish({ replicas }: NodeReport): Promise<void> {
     const { platform, records } = this.#parts;
     const { aid, access } = platform.members.self();
+    const now = platform.clock.now().mono;
     const published = records.foldersOn(aid);
     const states = replicas.map(({ name, version, state }) => `${name} ${version} ${state}`).join();
     const hasChanged = states !== this.#states;
-    if (access === null || (!hasChanged && this.#scan === undefined && published.length === 0)) return;
+    if (access === null || (!hasChanged && this.#isPublished && replicas.length + published.length === 0)) return;
+    if (hasChanged) this.#changedAt = now;
     this.#states = states;
-    const folders = await this.list(hasChanged ? 0 : LIMITS.folderScanMs);
+    this.#isPublished = false;
+    const isReported = published.some(({ name }) => leftBehind(this.#parts, name).some(({ node }) => node === aid));
+    const folders = await this.list(Math.min(now - this.#changedAt, 2 * (isReported ? MINUTE : LIMITS.folderScanMsMax)) / 2);
     if (!isDeepStrictEqual(folders, published)) await records.folders.put(`${aid}/folders`, folders);
+    this.#isPublished = true;
   }
 }

@@ -12,8 +12,11 @@ export interface PlannedReplica {
 /** `away`: unreachable, but expected back. `lost`: dead or cut off. `forbidden`: the node may not run the replica. */
 export type Standing = 'up' | 'away' | 'lost' | 'forbidden';
 
-/** `stable`: healthy for some time. `looping`: it has failed several times in a row. `unknown`: starting, or not reported. */
-export type Condition = 'stable' | 'healthy' | 'unknown' | 'failing' | 'looping';
+/**
+ * `stable`: healthy for some time. `recovering`: healthy, but it has just failed repeatedly.
+ * `unknown`: starting, or not reported. `looping`: failing for several times in a row.
+ */
+export type Condition = 'stable' | 'healthy' | 'recovering' | 'unknown' | 'failing' | 'looping';
 
 export interface ObservedReplica extends PlannedReplica {
   readonly standing: Standing;
@@ -26,6 +29,8 @@ export interface Plan {
   readonly replicas: readonly PlannedReplica[];
   /** Versions that were healthy on all replicas, the latest first. */
   readonly proven: readonly string[];
+  /** The latest of them has not been stable yet, and loses its place if it ends in a crash loop. */
+  readonly isProvisional: boolean;
   /** Versions whose rollout failed, the latest first. */
   readonly failed: readonly string[];
 }
@@ -41,12 +46,13 @@ export interface Situation extends Plan {
 
 const KEEP_ORDER: readonly Standing[] = ['up', 'away', 'lost', 'forbidden'];
 
-const isHealthy = ({ condition }: ObservedReplica): boolean => condition === 'healthy' || condition === 'stable';
+const isConvincing = ({ condition }: ObservedReplica): boolean => condition === 'healthy' || condition === 'stable';
+const isHealthy = (replica: ObservedReplica): boolean => isConvincing(replica) || replica.condition === 'recovering';
 const isFailing = ({ condition }: ObservedReplica): boolean => condition === 'failing' || condition === 'looping';
 const withFirst = (first: string, list: readonly string[]): string[] => [...new Set([first, ...list])].slice(0, LIMITS.outcomesMax);
 
 export function conditionOf(status: Omit<ReplicaStatus, 'version'> | undefined): Condition {
-  if (status?.state === 'healthy') return status.isStable === true ? 'stable' : 'healthy';
+  if (status?.state === 'healthy') return status.isStable === true ? 'stable' : (status.failures ?? 0) > 1 ? 'recovering' : 'healthy';
   if (status?.state !== 'failing') return 'unknown';
   // Older agents report only restarts.
   return (status.failures ?? status.restarts) >= LIMITS.crashLoopFailures ? 'looping' : 'failing';
@@ -56,6 +62,7 @@ export function conditionOf(status: Omit<ReplicaStatus, 'version'> | undefined):
 export function plan(situation: Situation): Plan {
   const step = new Step(situation);
   step.recordProof();
+  step.reviewProof();
   step.scaleDown();
   step.replaceLost();
   step.recoverFailing();
@@ -68,22 +75,32 @@ class Step {
   readonly #situation: Situation;
   #replicas: ObservedReplica[];
   #proven: readonly string[];
+  #isProvisional: boolean;
   #failed: readonly string[];
 
   constructor(situation: Situation) {
     this.#situation = situation;
     this.#replicas = situation.replicas.map((replica) => (replica.condition === 'stable' ? { ...replica, tried: undefined } : replica));
     this.#proven = situation.proven;
+    this.#isProvisional = situation.isProvisional;
     this.#failed = situation.failed;
   }
 
   recordProof(): void {
     const reachable = this.#replicas.filter(({ standing }) => standing === 'up' || standing === 'away');
-    const version = reachable.find(isHealthy)?.version;
+    const version = reachable.find(isConvincing)?.version;
     if (version === undefined) return;
-    if (this.#proven.length > 0 && !reachable.every((replica) => isHealthy(replica) && replica.version === version)) return;
+    if (this.#proven.length > 0 && !reachable.every((replica) => isConvincing(replica) && replica.version === version)) return;
+    if (this.#proven[0] !== version) this.#isProvisional = this.#proven.length > 0 && !this.#proven.includes(version);
     this.#proven = withFirst(version, this.#proven);
     this.#failed = this.#failed.filter((other) => other !== version);
+  }
+
+  reviewProof(): void {
+    const conditions = this.#replicas.filter(({ version }) => version === this.#proven[0]).map(({ condition }) => condition);
+    if (!this.#isProvisional || !(conditions.includes('stable') || conditions.includes('looping'))) return;
+    this.#isProvisional = false;
+    if (!conditions.includes('stable')) this.#proven = this.#proven.slice(1);
   }
 
   scaleDown(): void {
@@ -95,7 +112,7 @@ class Step {
   /** Without a replacement, a lost replica stays assigned: it may still run, and resumes when its node is back. */
   replaceLost(): void {
     for (const replica of this.#replicas.filter(({ standing }) => standing === 'lost' || standing === 'forbidden')) {
-      const own = this.#failed.includes(replica.version) ? [] : [replica.version];
+      const own = this.#failed.includes(replica.version) ? this.#proven.slice(0, 1) : [replica.version];
       const isReplaced = [...own, ...this.#versionsToStart()].some((version) => this.#assign(replica, version, this.#free(version)[0]));
       if (!isReplaced && replica.standing === 'forbidden') this.#replicas = this.#replicas.filter((other) => other !== replica);
     }
@@ -140,7 +157,7 @@ class Step {
     const up = present.filter(({ standing }) => standing === 'up');
     const updated = this.#replicas.filter(({ version }) => version === wanted);
     // A lost replica says nothing about its version.
-    const isWorking = updated.length === 0 || (updated.some(isHealthy) && updated.every((replica) => isHealthy(replica) || replica.standing === 'lost'));
+    const isWorking = updated.length === 0 || (updated.some(isHealthy) && updated.every((replica) => isConvincing(replica) || replica.standing === 'lost'));
     const mayUpdate = !this.#failed.includes(wanted) && (wanted === this.#proven[0] || isWorking);
     const outdated = mayUpdate ? up.filter(({ version }) => version !== wanted) : [];
     const update = (replica: ObservedReplica): boolean => this.#assign(replica, wanted, this.#nodeFor(replica, wanted));
@@ -154,7 +171,7 @@ class Step {
 
   result(): Plan {
     const replicas = this.#replicas.map(({ node, version, tried }) => (tried === undefined ? { node, version } : { node, version, tried }));
-    return { replicas: replicas.sort((a, b) => (a.node < b.node ? -1 : 1)), proven: this.#proven, failed: this.#failed };
+    return { replicas: replicas.sort((a, b) => (a.node < b.node ? -1 : 1)), proven: this.#proven, isProvisional: this.#isProvisional, failed: this.#failed };
   }
 
   /** What an additional replica runs, in order of preference. */

@@ -26,10 +26,11 @@ export type Definition = z.infer<typeof definition>;
 
 const placement = z.object({
   replicas: z.array(z.object({ node: z.string(), version: z.string(), tried: names.optional() })).readonly(),
-  /** The versions that run, and the last healthy one. */
+  /** The versions that run, and the last two healthy ones. */
   versions: z.record(z.string(), storedSpec),
   authors: z.record(z.string(), authorSchema).default({}),
   proven: names.default([]),
+  isProvisional: z.boolean().default(false),
   failed: names.default([]),
   attempt: z.int().optional(),
   /** Nodes whose left-behind data the owner has acknowledged. */
@@ -37,7 +38,7 @@ const placement = z.object({
 });
 export type Placement = z.infer<typeof placement>;
 
-const UNPLACED: Placement = { replicas: [], versions: {}, authors: {}, proven: [], failed: [], dismissed: [] };
+const UNPLACED: Placement = { replicas: [], versions: {}, authors: {}, proven: [], isProvisional: false, failed: [], dismissed: [] };
 
 const change = z.object({ at: z.number(), node: z.string(), action: changeAction, spec: storedSpec.nullable(), author: authorSchema.optional() });
 
@@ -102,7 +103,10 @@ export class Records {
     );
     const earlier = [previous, ...sinceCreation.map((each) => each.spec).reverse(), ...Object.values(placed.versions)].filter((each) => each !== null);
     const known = earlier.map(versionOf);
-    return earlier[known.indexOf(rollbackVersion(versionOf(spec), known, placed) ?? '')] ?? null;
+    const found = earlier[known.indexOf(rollbackVersion(versionOf(spec), known, placed) ?? '')];
+    if (found !== undefined || previous === null) return found ?? null;
+    // An older agent recorded no outcome for the version that it replaced.
+    return history.some((each) => each.spec !== null && versionOf(each.spec) === versionOf(previous)) ? null : previous;
   }
 
   assignedTo(node: string): { readonly revision: number; readonly assignments: readonly Assignment[] } {

@@ -23,6 +23,8 @@ export class Replica {
   readonly #host: Host;
   #isWanted = true;
   #health: Health;
+  /** The values that the running process got, for its health command. */
+  #secrets: Record<string, string> | undefined;
   #usage: { readonly at: number; readonly cpuSeconds: number; readonly figures: Pick<ReplicaStatus, 'cpuPercent' | 'memoryBytes'> } | undefined;
 
   constructor(assignment: Assignment, host: Host) {
@@ -62,7 +64,7 @@ export class Replica {
     const running = await supervisor.inspect(name);
     this.#measure(running?.usage);
     if (running?.version === version) {
-      const failure = running.pid === 0 ? null : await probe(assignment, supervisor, () => this.#host.readSecrets(assignment));
+      const failure = running.pid === 0 ? null : await probe(assignment, supervisor, async () => (this.#secrets ??= await this.#host.readSecrets(assignment)));
       if (!health.observe(running, failure, performance.now())) return intervalOf(health, spec.healthCommand !== undefined);
       await supervisor.stop(name);
       return health.backoffMs;
@@ -72,6 +74,7 @@ export class Replica {
     if (running !== undefined) await supervisor.stop(name);
     if (health !== this.#health) return 0;
     await supervisor.start(assignment, secrets);
+    this.#secrets = secrets;
     health.onStarted();
     return LIMITS.startingCheckMs;
   }

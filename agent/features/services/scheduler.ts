@@ -58,7 +58,9 @@ export class Scheduler {
       planned = step((node) => !unwilling.has(node));
     }
 
-    const kept = [...known.values()].filter(({ version }) => version === planned.proven[0] || planned.replicas.some((replica) => replica.version === version));
+    const kept = [...known.values()].filter(
+      ({ version }) => planned.proven.slice(0, 2).includes(version) || planned.replicas.some((replica) => replica.version === version),
+    );
     const next: Placement = {
       ...before,
       ...planned,

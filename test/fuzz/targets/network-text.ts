@@ -1,5 +1,6 @@
 /** Targets of discovery, gossip and of the files people write: what neighbours claim, and what gets typed. */
 import { createRequire } from 'node:module';
+import { parseEnvFile } from '#agent/features/services/env-file.ts';
 import { parseConfig } from '#agent/platform/config/read-config.ts';
 import { concat, textOf, utf8 } from '#core/bytes/bytes.ts';
 import { isFault } from '#core/errors/fault.ts';
@@ -247,4 +248,20 @@ const knownHosts: FuzzTarget = {
   },
 };
 
-export const networkTextTargets: readonly FuzzTarget[] = [mdns, gossip, address, inventory, config, knownHosts];
+const envFile: FuzzTarget = {
+  name: 'env-file',
+  promise: 'an environment file gives variables with valid names, or a problem that names a line',
+  tokens: ['export ', '=', ': ', '"', "'", '\\', ' #', '\r\n'].map(utf8),
+  bytesMax: 1_024,
+  seeds: () => ['# note\nexport A=1 # one\nB="two\nlines"\n', "C='open\n", 'no value\n'].map(utf8),
+  run: (input) => {
+    const text = textOf(input);
+    if (text === undefined) return false;
+    const result = parseEnvFile(text);
+    if (result.kind === 'problem') promise(/^line \d+: /.test(result.problem), 'a problem without a line');
+    else for (const name of Object.keys(result.value)) promise(/^[A-Za-z_]\w*$/.test(name), 'an invalid name');
+    return result.kind === 'value';
+  },
+};
+
+export const networkTextTargets: readonly FuzzTarget[] = [mdns, gossip, address, inventory, config, knownHosts, envFile];

@@ -3,10 +3,11 @@ import { Health } from '#agent/features/services/health.ts';
 import { SERVICE_LIMITS as LIMITS } from '#agent/features/services/limits.ts';
 import { conditionOf, type ObservedReplica, type Plan, plan } from '#agent/features/services/plan.ts';
 
-/** `deaf` runs but never passes its health check. */
-export type Behaviour = 'good' | 'crashes' | 'deaf';
+/** `deaf` runs but never passes its health check. `crashes-late` passes it first. */
+export type Behaviour = 'good' | 'crashes' | 'crashes-late' | 'deaf';
 
 const START_PERIOD_MS = 20_000;
+const LATE_CRASH_MS = 20_000;
 /** How long an unreachable node counts as expected back. */
 const AWAY_MS = 6_000;
 
@@ -43,7 +44,7 @@ export class Cluster {
   now = 0;
   count: number;
   version = 'v0';
-  placement: Plan = { replicas: [], proven: [], failed: [] };
+  placement: Plan = { replicas: [], proven: [], isProvisional: false, failed: [] };
 
   constructor(nodes: readonly SimNode[], count: number, writesData: boolean) {
     this.nodes = nodes;
@@ -53,10 +54,6 @@ export class Cluster {
 
   isReachable({ offUntil, cutOffUntil }: SimNode): boolean {
     return this.now >= Math.max(offUntil, cutOffUntil);
-  }
-
-  works(node: SimNode, version: string): boolean {
-    return !node.isBroken && this.behaviours.get(version) === 'good';
   }
 
   /** The reachable nodes whose assigned replica is healthy. */
@@ -102,8 +99,9 @@ export class Cluster {
       process.pid = this.now;
       process.health.onStarted();
     }
-    const hasExited = node.isBroken || this.behaviours.get(version) === 'crashes';
-    const isReady = this.works(node, version) && this.now - process.startsAt >= node.startMs;
+    const behaviour = this.behaviours.get(version);
+    const hasExited = node.isBroken || behaviour === 'crashes' || (behaviour === 'crashes-late' && this.now - process.startsAt >= LATE_CRASH_MS);
+    const isReady = !hasExited && behaviour !== 'deaf' && this.now - process.startsAt >= node.startMs;
     node.hasData ||= isReady && this.#writesData;
     const mustStop = process.health.observe({ pid: hasExited ? 0 : process.pid, restarts: 0, exit: 'exited' }, isReady ? null : 'no response', this.now);
     if (!mustStop && !hasExited) return;

@@ -1,6 +1,29 @@
 import { expect, test } from 'vitest';
+import { Cluster, SimNode } from './cluster.ts';
 import { simulateService } from './scenario.ts';
 
 test('the service scheduler keeps its invariants for 300 seeds', () => {
   for (let seed = 0; seed < 300; seed += 1) expect(() => simulateService(seed)).not.toThrow();
 });
+
+test.each([1, 2, 3, 4].flatMap((count) => [true, false].map((writesData) => [count, writesData])))(
+  'a version that crashes after passing its checks gives way to the healthy one: %i replicas, data: %s',
+  (count, writesData) => {
+    const cluster = new Cluster(
+      ['a', 'b', 'c', 'd'].map((name) => new SimNode(name, 0)),
+      count,
+      writesData,
+    );
+    const runFor = (rounds) => {
+      for (let round = 0; round < rounds; round += 1) {
+        cluster.advance();
+        cluster.schedule();
+      }
+      return cluster.placement;
+    };
+    const before = runFor(50).replicas;
+    cluster.behaviours.set((cluster.version = 'v1'), 'crashes-late');
+    expect(runFor(300)).toMatchObject({ replicas: writesData ? before : before.map(() => ({ version: 'v0' })), proven: ['v0'], failed: ['v1'] });
+    expect(cluster.healthy()).toHaveLength(count);
+  },
+);
