@@ -126,6 +126,17 @@ test('a run that fails at any write leaves every object restorable, and the next
   }
 });
 
+test('an object that is purged during a run is no failure', async () => {
+  await put('temporary', 'x');
+  const { write } = BackupFolder.prototype;
+  vi.spyOn(BackupFolder.prototype, 'write').mockImplementation(async function (...values) {
+    await store('rm', '--purge', 'f/temporary');
+    return write.apply(this, values);
+  });
+  expect((await store('backup', path('racing'))).code).toBe(0);
+  expect((await json('backups', path('racing'))).generations).toMatchObject([{ state: 'complete', objects: 0 }]);
+});
+
 test('damaged and missing files are repaired, also those of older generations', async () => {
   const folder = path('damaged');
   const [old, purged] = [await put('doc', 'first'), await put('purged', 'x')];
@@ -140,7 +151,7 @@ test('damaged and missing files are repaired, also those of older generations', 
   expect([backup.repaired.toSorted(), backup.lost]).toEqual([['f/doc', 'f/doc', 'f/other'], ['f/purged']]);
   expect(readFileSync(join(folder, 'generations/2.a'))).toEqual(readFileSync(join(folder, 'generations/2.b')));
 
-  for (const copy of ['a']) flipByte(join(folder, `generations/2.${copy}`));
+  for (const copy of ['a', 'b']) flipByte(join(folder, `generations/2.${copy}`));
   expect((await store('restore', '--from', folder, '--dry-run')).out).toContain('generation 2: damaged; generation 1 was used');
   expect((await store('backup', folder)).err).toContain('generation 2 was damaged');
   expect(await json('backup', folder)).toMatchObject({ failed: [], backup: { generation: 3 } });

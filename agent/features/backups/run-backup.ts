@@ -67,18 +67,17 @@ export class BackupRun {
     const broken = promised.filter(({ version }) => !present.has(version));
     if (next.number !== inventory.newest?.number) await inventory.write(next);
 
-    const report = await transfer(this.#context, objects, false, async (object, advance) =>
-      present.has(object.version) ? undefined : this.#copy(object, present, advance).then(() => object),
-    );
+    const { report, purged } = await this.#copyNew(objects, present);
     const listed = new Set(objects.map(({ version }) => version));
     const older = broken.filter(({ version }) => !listed.has(version));
     await transfer(this.#context, older, false, (entry, advance) => this.#copy(entry, present, advance).then(() => undefined));
     report.failed.push(...carried.map(({ name }) => ({ name, error: 'the store has no record of it, so the backup keeps it' })));
 
+    const entries = next.entries.filter(({ name }) => !purged.has(name));
     // An object that could not be read keeps its fallback.
-    const missing = new Set(next.entries.flatMap(({ name, version }) => (present.has(version) ? [] : [name])));
-    const generation = { ...next, isFinished: true, fallbacks: next.fallbacks.filter(({ name }) => missing.has(name)) };
-    if (!next.isFinished || next.keep !== inventory.newest?.keep) await inventory.write(generation);
+    const missing = new Set(entries.flatMap(({ name, version }) => (present.has(version) ? [] : [name])));
+    const generation = { ...next, isFinished: true, entries, fallbacks: next.fallbacks.filter(({ name }) => missing.has(name)) };
+    if (!next.isFinished || purged.size > 0 || next.keep !== inventory.newest?.keep) await inventory.write(generation);
     pruned.push(...(await inventory.prune(next.keep)));
     const namesOf = (entries: readonly Entry[]): string[] => entries.map(({ name }) => name);
     const isLost = ({ version }: Entry): boolean => !present.has(version) && inventory.isPromised(version);
@@ -151,6 +150,23 @@ export class BackupRun {
     // Written in every run, so that a read-only disk is noticed although nothing has changed.
     await folder.writeCursor(due.at(-1)?.version ?? '0');
     return totalBytes(due);
+  }
+
+  /** An object that is purged during the run, as by `restic prune`, is no failure. */
+  async #copyNew(objects: readonly ObjectInfo[], present: Set<string>): Promise<{ report: TransferReport; purged: Set<string> }> {
+    const purged = new Set<string>();
+    const report = await transfer(this.#context, objects, false, async (object, advance) => {
+      if (present.has(object.version)) return undefined;
+      try {
+        await this.#copy(object, present, advance);
+        return object;
+      } catch (error) {
+        if (!isFault(error, 'RN-OBJECT-001') || (await this.#unknownToStore([object])).length > 0) throw error;
+        purged.add(object.name);
+        return undefined;
+      }
+    });
+    return { report: { ...report, unchanged: report.unchanged.filter((name) => !purged.has(name)) }, purged };
   }
 
   async #copy(entry: Entry, present: Set<string>, advance: Advance): Promise<void> {

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { eventually, startAgents } from '#test/kit/agents.ts';
+import { runRobonet } from '#test/kit/command-line.ts';
 
 // The test runner is not the program.
 vi.mock('#agent/service/self-command.ts', () => ({ selfCommand: () => [process.execPath, resolve(import.meta.dirname, '../../main.ts')] }));
@@ -33,6 +34,26 @@ test('a schedule runs on its node, and another node reports its age and its fail
     );
     await store('backup', folder, '--on', 'b', '--off');
     expect(await a.client.call('backups.list', {})).toEqual([]);
+  } finally {
+    await mesh.stop();
+    rmSync(disk, { recursive: true });
+  }
+}, 180_000);
+
+test('a schedule ends with the rights of its author', async () => {
+  const mesh = await startAgents(['a']);
+  const [a] = mesh.agents;
+  const asGuest = (...words) => runRobonet(a.client.path, words, undefined, { HOME: join(mesh.folder, 'guest') });
+  const disk = mkdtempSync('/dev/shm/backups-');
+  try {
+    await a.robonet(['operator', 'add', 'guest', (await asGuest('operator', 'key')).out.trim(), '--role', 'admin']);
+    expect(await asGuest('store', 'backup', disk, '--on', 'a', '--every', '1d')).toMatchObject({ code: 0 });
+    expect((await a.robonet(['store', 'backups'])).out).toContain('every 24h, by guest');
+    expect(await a.robonet(['operator', 'revoke', 'guest'])).toMatchObject({ code: 0 });
+    expect((await a.robonet(['store', 'backup', disk, '--on', 'a'])).err).toContain('guest is no longer an operator');
+    expect(a.platform('backups').problems()).toContainEqual(
+      expect.objectContaining({ code: 'BACKUP_FAILED', text: expect.stringContaining('no longer runs') }),
+    );
   } finally {
     await mesh.stop();
     rmSync(disk, { recursive: true });

@@ -51,14 +51,16 @@ export class Scheduler {
     }
     for (const schedule of own) {
       const attempts = this.#attempts.get(keyOf(schedule)) ?? this.#resume(schedule);
-      if (!attempts.isRunning && attempts.nextAt <= clock.now().mono) void health.loop('recording the result of a backup').run(() => this.#run(schedule, attempts));
+      if (!attempts.isRunning && attempts.nextAt <= clock.now().mono)
+        void health.loop('recording the result of a backup').run(() => this.#run(schedule, attempts));
     }
   }
 
   runNow(path: string, isDryRun: boolean): void {
     const { aid: host, name } = this.#platform.members.self();
     const schedule = this.#registry.schedules().find((each) => each.host === host && each.path === path);
-    if (schedule === undefined) throw new Fault(errors['RN-BACKUP-004'], `no backup to ${path} is scheduled on ${name}`, { next: 'Add --every 1d to schedule it.' });
+    if (schedule === undefined)
+      throw new Fault(errors['RN-BACKUP-004'], `no backup to ${path} is scheduled on ${name}`, { next: 'Add --every 1d to schedule it.' });
     const ended = this.#registry.whyEnded(schedule);
     if (ended !== null) throw new Fault('RN-MESH-131', `the backup may no longer run: ${ended}`, { next: 'Add --every to become its author.' });
     if (isDryRun) return;
@@ -92,9 +94,10 @@ export class Scheduler {
     const startedAt = clock.now().mono;
     Object.assign(attempts, { isRunning: true, hasReported: false, nextAt: Infinity });
     const cause = await this.#execute(schedule, attempts).catch(messageOf);
-    attempts.failures = cause === undefined ? 0 : attempts.failures + 1;
+    // A good run that could not be recorded, as without a quorum, is repeated so that `status` learns of it.
+    attempts.failures = cause === undefined && attempts.hasReported ? 0 : attempts.failures + 1;
     const retryMs = Math.min(MINUTE * 2 ** (attempts.failures - 1), LIMITS.retryMsMax, schedule.everyMs);
-    const nextAt = cause === undefined ? startedAt + schedule.everyMs : clock.now().mono + retryMs;
+    const nextAt = attempts.failures === 0 ? startedAt + schedule.everyMs : clock.now().mono + retryMs;
     Object.assign(attempts, { isRunning: false, stop: undefined, nextAt: Math.min(attempts.nextAt, nextAt) });
     const isCurrent = this.#registry.schedules().some(({ author }) => author.signature === attempts.signature);
     if (cause === undefined || attempts.hasReported || signal.aborted || !isCurrent || cause.includes('RN-BACKUP-003')) return;
@@ -102,12 +105,13 @@ export class Scheduler {
   }
 
   /** Returns why it failed. */
-  async #execute({ path, keep, systemDisk }: Schedule, attempts: Attempts): Promise<string | undefined> {
+  async #execute({ path, keep, systemDisk, author }: Schedule, attempts: Attempts): Promise<string | undefined> {
     const { workloads, runDirectory } = this.#platform;
     const options = ['--scheduled', '--quiet', '--keep', String(keep), ...(systemDisk ? ['--system-disk'] : [])];
     const run = (await workloads.launcher())({
-      kind: 'task',
+      kind: 'backup',
       name: path,
+      principal: { kind: author.kind, name: author.name, via: 'scheduled backup' },
       id: randomUUID(),
       command: [...selfCommand(), '--socket', join(runDirectory, SOCKET_NAME), 'store', 'backup', path, ...options],
       environment: {},

@@ -127,6 +127,8 @@ test('a folder is restored as of a time, to a local folder and in place', async 
   expect((await json('restore', 'notes', '--as-of', then)).done).toHaveLength(2);
   expect(await names('notes')).toContain('notes/added');
   expect(await json('restore', 'notes', '--as-of', then, '--mirror')).toMatchObject({ done: [], removed: ['notes/added'] });
+  await store('get', '/', path('all'));
+  expect((await store('get', '/', path('all'), '--mirror', '--force', '--dry-run')).out).not.toContain('delete');
   await store('get', 'notes', path('now'));
   expect(readFileSync(path('now/changed'), 'utf8')).toBe('one\n');
 });

@@ -99,7 +99,10 @@ async function getFolder(session: Session, prefix: string, objects: readonly Obj
   };
   const files = objects.filter((object) => !isFolderMarker(object) && !isLink(object));
   const report = await transfer(context, files, false, getFile);
-  const inTurn = async <Item extends { name: string; size: number }>(items: readonly Item[], work: Parameters<typeof transfer<Item>>[3]): Promise<TransferReport> => {
+  const inTurn = async <Item extends { name: string; size: number }>(
+    items: readonly Item[],
+    work: Parameters<typeof transfer<Item>>[3],
+  ): Promise<TransferReport> => {
     const result = await transfer(context, items, false, work, 1);
     report.failed.push(...result.failed);
     return result;
@@ -159,9 +162,9 @@ async function mirrorDeletions(session: Session, prefix: string, objects: readon
   const extra = tree.files.filter(({ name }) => !names.has(name));
   const gone = new Set(extra.filter((file) => isForced || wasStored(file)));
   if (!isForced && gone.size > 0) refuseIfEmptied(`"${prefix}"`, countFiles(objects), tree.files.length - extra.length + gone.size);
-  for (const file of extra)
-    if (!gone.has(file)) keep(session, file.path, file.path, `kept ${file.path}: the store has no version of it; --force deletes it`);
-  const parentsOf = (all: Iterable<string>): Set<string> => new Set([...all].flatMap((name) => [...name.matchAll(/\//g)].map(({ index }) => name.slice(0, index + 1))));
+  for (const file of extra) if (!gone.has(file)) keep(session, file.path, file.path, `kept ${file.path}: the store has no version of it; --force deletes it`);
+  const parentsOf = (all: Iterable<string>): Set<string> =>
+    new Set([...all].flatMap((name) => [...name.matchAll(/\//g)].map(({ index }) => name.slice(0, index + 1))));
   const [current, former] = [parentsOf(names), parentsOf(history.keys())];
   const removed = new Set<string>();
   const remove = async (path: string, how: typeof unlink): Promise<void> => {
@@ -171,6 +174,7 @@ async function mirrorDeletions(session: Session, prefix: string, objects: readon
   };
   for (const { path } of gone) await remove(path, unlink);
   for (const { name, path } of tree.folders)
-    if (!current.has(name) && (isForced || former.has(name)) && (await namesIn(path)).every((part) => removed.has(join(path, part)))) await remove(path, rmdir);
+    if (name !== prefix && !current.has(name) && (isForced || former.has(name)) && (await namesIn(path)).every((part) => removed.has(join(path, part))))
+      await remove(path, rmdir);
   return [...removed];
 }

@@ -4,6 +4,7 @@ import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { bytesOf, namesIn } from './local-path.ts';
+import { asFolder } from './names.ts';
 import { localFault, type TransferReport } from './transfer.ts';
 
 export interface LocalEntry {
@@ -34,11 +35,11 @@ export async function readTree(root: Pick<LocalEntry, 'path' | 'name' | 'stats'>
     if (!stats.isDirectory()) return void (stats.isFile() || stats.isSymbolicLink() ? tree.files : tree.special).push(entry);
     const parents = [stats, ...entry.parents];
     for (const part of (await namesIn(entry.path).catch(fail(entry.name))) ?? []) {
-      const [path, name] = [join(entry.path, part), `${entry.name}/${part}`];
+      const [path, name] = [join(entry.path, part), asFolder(entry.name) + part];
       const found = await lstat(bytesOf(path)).catch(fail(name));
       if (found !== undefined) await visit({ path, name, size: found.size, stats: found, parents });
     }
-    tree.folders.push({ ...entry, name: `${entry.name}/`, size: 0 });
+    tree.folders.push({ ...entry, name: asFolder(entry.name), size: 0 });
   };
   await visit({ ...root, size: 0, parents: [] });
   return tree;
