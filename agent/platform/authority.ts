@@ -90,7 +90,7 @@ export class Authority {
     if (author === undefined) return { role: 'user', ended: null, isVerified: false };
     const { credentials } = this.#node;
     const ended = (reason: string): AuthorRights => ({ role: null, ended: reason, isVerified: false });
-    const isSigned = this.#isSigned(author, subject);
+    const isSigned = this.isSigned(author, subject);
     if (isSigned === false) return ended(`its signature by ${author.name} is invalid`);
     const isOwn = author.node === this.#members.self().aid;
     const removal = credentials.removal(author.node);
@@ -98,7 +98,7 @@ export class Authority {
       const node = author.kind === 'node' ? author.name : this.#nameOf(author.node);
       if (removal !== undefined) return ended(`${node} ${REMOVALS[removal]}`);
       if (this.#members.list().find(({ aid }) => aid === author.node)?.access?.rights.work === false && !isOwn) return ended(`${node} may not start work`);
-      return { role: isOwn && author.via === undefined && author.kind !== 'key' ? 'admin' : 'user', ended: null, isVerified: isSigned === true };
+      return { role: isOwn ? 'admin' : 'user', ended: null, isVerified: isSigned === true };
     }
     if (removal === 'bar') return ended(`${author.name} saved it through a node that is banned`);
     const operator = credentials.operator(author.key);
@@ -107,7 +107,17 @@ export class Authority {
     if (operator === undefined) return ended(`${author.name} is no longer an operator`);
     const isVerified =
       isSigned === true && operator.name === author.name && (isOwn || this.#operatorOf(author.session ?? '', author.node, author.at)?.key === author.key);
-    return { role: operator.role === 'admin' && (!isVerified || author.via !== undefined) ? 'user' : operator.role, ended: null, isVerified };
+    return { role: operator.role === 'admin' && !isVerified ? 'user' : operator.role, ended: null, isVerified };
+  }
+
+  /** Whether it is an operator who has the role admin, and may use it here. The user of a node's socket is not. */
+  isAdmin({ key, role }: Principal): boolean {
+    return (role === 'admin' || role === 'local') && key !== undefined && this.#node.credentials.operator(key)?.role === 'admin';
+  }
+
+  /** Whom to record for something that needs an admin. A lesser operator who uses this node's socket does it as the node. */
+  forAdminWork(principal: Principal): Principal {
+    return principal.role === 'local' && principal.key !== undefined && !this.isAdmin(principal) ? this.ofClient(undefined, undefined) : principal;
   }
 
   /** The principal with which a definition acts, for `platform.as`. Its role is at most `user`. Throws if the author's rights have ended. */
@@ -118,7 +128,23 @@ export class Authority {
     const { aid: node, name } = this.#members.self();
     if (author === undefined) return { kind: 'node', name, node, role: 'user', via };
     const proof = isVerified && author.key !== undefined ? JSON.stringify([author, subject, via]) : undefined;
-    return { kind: author.kind, name: author.name, node, role: role === 'viewer' ? role : 'user', key: author.key, via, proof };
+    return {
+      kind: author.kind,
+      name: author.name,
+      node: author.key === undefined ? author.node : node,
+      role: role === 'viewer' ? role : 'user',
+      key: author.key,
+      via,
+      proof,
+    };
+  }
+
+  /** Whether the node named in it signed it. Undefined while that node's keys are unknown here. */
+  isSigned(author: Author, subject: string): boolean | undefined {
+    const statement = statementOf(author, subject);
+    return cached(this.#signatures, `${author.signature} ${statement}`, () =>
+      this.#node.credentials.verify(author.node, utf8(statement), Buffer.from(author.signature, 'base64url')),
+    );
   }
 
   /** Adds a change to this node's events, and so to `robonet timeline`. */
@@ -143,14 +169,6 @@ export class Authority {
       // The request then counts as the member's own.
       return undefined;
     }
-  }
-
-  /** Undefined while the node's keys are unknown here. */
-  #isSigned(author: Author, subject: string): boolean | undefined {
-    const statement = statementOf(author, subject);
-    return cached(this.#signatures, `${author.signature} ${statement}`, () =>
-      this.#node.credentials.verify(author.node, utf8(statement), Buffer.from(author.signature, 'base64url')),
-    );
   }
 
   #nameOf(node: string): string {

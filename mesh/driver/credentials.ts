@@ -1,4 +1,5 @@
 /** What the agent needs to sign a definition and to check who made a request: keys and membership, read without building a status. */
+import { hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { Operator } from '#mesh/approvals/operators.ts';
 import { labelled } from '#mesh/hcth/labels.ts';
@@ -11,6 +12,8 @@ export interface Credentials {
   operator(key: string): Operator | undefined;
   /** How an identity was removed from the mesh; undefined for a member or an unknown identity. */
   removal(aid: string): 'leave' | 'forget' | 'close' | 'bar' | undefined;
+  /** Empty without a mesh. */
+  meshId(): string;
   /** The newest log entry that this node has applied; 0 without a mesh. */
   commitIndex(): number;
   /** Signs with this node's current key. */
@@ -23,6 +26,7 @@ export function createCredentials(crypto: CryptoPort, swarm: () => Swarm | null)
   return {
     operator: (key) => swarm()?.ledger?.approvals.operators.get(key),
     removal: (aid) => swarm()?.ledger?.registry.removed.get(aid)?.how,
+    meshId: () => hex(swarm()?.ledger?.registry.mesh.id ?? new Uint8Array(0)),
     commitIndex: () => swarm()?.decided?.commitIndex ?? 0,
     sign: (message) => {
       const self = swarm()?.self;

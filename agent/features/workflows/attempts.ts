@@ -2,6 +2,7 @@
 import type { DatabaseSync } from 'node:sqlite';
 import type { CallOptions } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import type { Principal } from '#agent/platform/principal.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -10,7 +11,7 @@ import type { AttemptId, AttemptReport, AttemptRequest, Outcome } from './contra
 import { kindOf } from './definition.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
 import { callable, needsAdmin } from './methods.ts';
-import type { Repository } from './repository.ts';
+import { type Repository, subjectOf } from './repository.ts';
 import { followRequest, requestApproval } from './run-request.ts';
 import { finishTask, startTask } from './run-task.ts';
 import { Wakeup } from './timers.ts';
@@ -90,20 +91,22 @@ export class Attempts {
 
   async #start(request: AttemptRequest, from: string, stop: AbortSignal): Promise<Outcome> {
     const platform = this.#platform;
-    const { features, members, settings } = platform;
+    const { features, members, settings, authority } = platform;
     const { aid, name } = members.self();
     const kind = kindOf(request.activity);
-    const isAuthorized = (await needsAdmin(features, request.activity)) && this.#authorizations.covers(request);
+    const admin = (await needsAdmin(features, request.activity)) ? this.#authorizations.adminOf(request) : undefined;
+    const isAuthorized = admin !== undefined;
+    const principal = admin ?? authority.ofAuthor(request.author, subjectOf(request.version), `workflow ${request.workflow ?? request.run}`);
     if (!isAuthorized && from !== aid && !settings.tasks) return { error: `${name} does not run tasks for others (\`tasks: false\` in its configuration)` };
     stop.throwIfAborted();
     if (kind === 'run' || kind === 'skill') {
-      const { id, input } = await startTask(platform, request);
+      const { id, input } = await startTask(platform.as(principal), request);
       this.#setHandle(request, id);
-      const outcome = await finishTask(platform, id, request, stop);
+      const outcome = await finishTask(platform.as(principal), id, request, stop);
       const problem = outcome.error === undefined ? null : await input;
       return problem === null ? outcome : { error: problem };
     }
-    if (kind === 'call') return this.#call(request, isAuthorized, stop);
+    if (kind === 'call') return this.#call(request, principal, stop);
     if (!isAuthorized && (kind !== 'action' || from !== aid))
       return { error: `no admin submitted this step to ${name}; run or apply the file again as an admin` };
     const requested = await requestApproval(platform, request, isAuthorized);
@@ -121,10 +124,9 @@ export class Attempts {
   }
 
   /** The output of a streaming method is its last item. */
-  async #call({ activity, run }: AttemptRequest, isAuthorized: boolean, stop: AbortSignal): Promise<Outcome> {
+  async #call({ activity }: AttemptRequest, principal: Principal, stop: AbortSignal): Promise<Outcome> {
     const { call = '', with: input = {} } = activity;
-    const api = this.#platform.as({ ...this.#platform.authority.ofAgent('workflows'), via: `workflow ${run}`, role: isAuthorized ? 'admin' : 'user' })
-      .api as UntypedApi;
+    const api = this.#platform.as(principal).api as UntypedApi;
     const options: CallOptions = {
       signal: AbortSignal.any([stop, this.#platform.signal]),
     };

@@ -1,40 +1,128 @@
 /**
- * The workflows that an admin submitted to this node. Any member that may start work can write to the store, so a step gets an
- * admin's rights only on the node that holds this private copy.
+ * What an admin allowed on this node: a saved workflow's triggers, or one run. Any member that may start work can write to the store, so
+ * a step gets an admin's rights only on the node that holds such a private record.
  */
 import type { DatabaseSync } from 'node:sqlite';
 import { isDeepStrictEqual } from 'node:util';
+import type { Author } from '#agent/platform/author.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { Principal } from '#agent/platform/principal.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { defaultsOf } from './check.ts';
 import type { AttemptRequest } from './contract.ts';
 import { type Activity, activityOf, type Workflow } from './definition.ts';
-import { hasTemplate } from './expressions.ts';
+import { referencesOf, renderDeep, type Scope, splitTemplate } from './expressions.ts';
 import { renderActivity } from './render.ts';
-import { versionOf } from './repository.ts';
+import { type Repository, subjectOf, versionOf } from './repository.ts';
 
-/** Kept even when unused, because the store may not show a new definition yet. */
+/** Kept even when unused, because the store may not show a new definition or run yet. */
 const NEWEST_KEPT = 20;
 
+interface Permit {
+  readonly workflow: Workflow;
+  readonly inputs: Readonly<Record<string, string>>;
+  /** Absent if an older agent recorded it. */
+  readonly author?: Author | undefined;
+}
+
 export class Authorizations {
+  readonly #platform: Platform;
   readonly #database: DatabaseSync;
-  readonly #isInUse: (version: string) => boolean;
+  readonly #repositories: readonly Repository[];
 
-  constructor(database: DatabaseSync, isInUse: (version: string) => boolean) {
+  constructor(platform: Platform, database: DatabaseSync, repositories: readonly Repository[]) {
+    this.#platform = platform;
     this.#database = database;
-    this.#isInUse = isInUse;
+    this.#repositories = repositories;
   }
 
-  add(workflow: Workflow): void {
-    const database = this.#database;
-    for (const { version } of database.prepare('SELECT version FROM authorizations ORDER BY rowid DESC LIMIT -1 OFFSET ?').all(NEWEST_KEPT))
-      if (!this.#isInUse(String(version))) database.prepare('DELETE FROM authorizations WHERE version = ?').run(String(version));
-    database.prepare('REPLACE INTO authorizations VALUES (?, ?)').run(versionOf(workflow), JSON.stringify(workflow));
+  /** Allows the runs that the workflow's triggers start. */
+  allowTriggers(workflow: Workflow, author: Author | undefined): void {
+    const version = versionOf(workflow);
+    if (author !== undefined) this.#put(version, { workflow, inputs: defaultsOf(workflow), author });
+    this.#database.prepare('REPLACE INTO authorizations VALUES (?, ?)').run(version, JSON.stringify(workflow));
   }
 
-  /** Whether the request is that step as the admin wrote it, apart from the keys with expressions. */
-  covers({ version, step, role, activity }: AttemptRequest): boolean {
+  withdrawTriggers(version: string): void {
+    this.#database.prepare('DELETE FROM authorizations WHERE version = ?').run(version);
+    this.#database.prepare('DELETE FROM permits WHERE id = ?').run(version);
+  }
+
+  allowRun(run: string, permit: Permit): void {
+    this.#put(`run ${run}`, permit);
+  }
+
+  /** A triggered run keeps its permit when its workflow is edited or removed. */
+  noteTriggeredRuns(): void {
+    for (const { active, runs, saved } of this.#repositories)
+      for (const id of active.keys()) {
+        const run = runs.get(id);
+        if (run?.origin !== this.#platform.members.self().aid || this.#get(`run ${id}`) !== undefined) continue;
+        const permit = this.#get(run.version) ?? this.#legacy(run.version);
+        if (permit === undefined) continue;
+        const isTriggered = run.trigger.kind !== 'manual' && permit.workflow.triggers !== undefined && saved.get(run.workflow)?.version === run.version;
+        if (isTriggered) this.allowRun(id, permit);
+        else if (permit.author === undefined && run.author === undefined) this.allowRun(id, { ...permit, inputs: run.inputs });
+      }
+  }
+
+  /** The admin for whom the step acts, if the request is that step as they allowed it. Throws if they have lost the role. */
+  adminOf({ run, version, step, role, activity }: AttemptRequest): Principal | undefined {
+    if (this.#get(`run ${run}`) === undefined) this.noteTriggeredRuns();
+    const permit = this.#get(`run ${run}`);
+    if (permit === undefined || versionOf(permit.workflow) !== version) return undefined;
+    if (this.#repositories.some(({ runs }) => (runs.get(run)?.endedAt ?? null) !== null)) return undefined;
+    const { workflow, inputs, author } = permit;
+    if (!isAsWritten(activityOf(workflow.steps[step] ?? {}, role) ?? {}, activity, { inputs })) return undefined;
+    const { authority } = this.#platform;
+    const principal = authority.ofAuthor(author, subjectOf(version), `workflow ${workflow.name}`);
+    if (author !== undefined && authority.rightsOf(author, subjectOf(version)).role !== 'admin')
+      throw new Fault('RN-MESH-131', `this step needs the role admin, which ${author.name} no longer has`);
+    return { ...principal, role: 'admin' };
+  }
+
+  #get(id: string): Permit | undefined {
+    const row = this.#database.prepare('SELECT permit FROM permits WHERE id = ?').get(id);
+    return row && (JSON.parse(String(row['permit'])) as Permit);
+  }
+
+  #legacy(version: string): Permit | undefined {
     const row = this.#database.prepare('SELECT definition FROM authorizations WHERE version = ?').get(version);
-    if (row === undefined || !this.#isInUse(version)) return false;
-    const written = activityOf((JSON.parse(String(row['definition'])) as Workflow).steps[step] ?? {}, role) ?? {};
-    const keys = Object.keys({ ...written, ...activity }) as (keyof Activity)[];
-    return keys.every((key) => hasTemplate(written[key]) || isDeepStrictEqual(renderActivity({ [key]: written[key] }, {})[key], activity[key]));
+    const workflow = row && (JSON.parse(String(row['definition'])) as Workflow);
+    return workflow && { workflow, inputs: defaultsOf(workflow) };
   }
+
+  #put(id: string, permit: Permit): void {
+    const database = this.#database;
+    const older = (table: string, column: string): string[] =>
+      database
+        .prepare(`SELECT ${column} AS id FROM ${table} ORDER BY rowid DESC LIMIT -1 OFFSET ?`)
+        .all(NEWEST_KEPT)
+        .map((row) => String(row['id']));
+    for (const old of [...older('permits', 'id'), ...older('authorizations', 'version')])
+      if (!this.#repositories.some(({ definitions, active }) => (definitions.get(old) ?? active.get(old.slice('run '.length))) !== undefined))
+        this.withdrawTriggers(old);
+    database.prepare('REPLACE INTO permits VALUES (?, ?)').run(id, JSON.stringify(permit));
+  }
+}
+
+/** Only a value that the file takes from a step, an item or the trigger may differ from what this node renders itself. */
+function isAsWritten(written: Activity, actual: Activity, scope: Scope): boolean {
+  return (Object.keys({ ...written, ...actual }) as (keyof Activity)[]).every((key) => {
+    if (!isOpen(written[key])) return isDeepStrictEqual(renderActivity({ [key]: written[key] }, scope)[key], actual[key]);
+    return (key !== 'with' && key !== 'args') || hasClosedParts(written[key], actual[key], scope);
+  });
+}
+
+function hasClosedParts(written: unknown, actual: unknown, scope: Scope): boolean {
+  if (!isOpen(written)) return isDeepStrictEqual(renderDeep(written, scope), actual);
+  if (typeof written !== 'object' || written === null) return true;
+  if (typeof actual !== 'object' || actual === null || !isDeepStrictEqual(Object.keys(written).sort(), Object.keys(actual).sort())) return false;
+  return Object.entries(written).every(([key, value]) => hasClosedParts(value, (actual as Scope)[key], scope));
+}
+
+function isOpen(value: unknown): boolean {
+  if (typeof value === 'object' && value !== null) return Object.values(value).some(isOpen);
+  if (typeof value !== 'string') return false;
+  return splitTemplate(value).some((part, index) => index % 2 === 1 && referencesOf(part).some(([root]) => root !== 'inputs'));
 }

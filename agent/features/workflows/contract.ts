@@ -2,8 +2,11 @@
 import * as z from 'zod';
 import { scheduledGraph } from '#agent/features/plans/graph-schema.ts';
 import { SCHEDULE_LIMITS } from '#agent/features/plans/limits.ts';
+import { authorSchema } from '#agent/platform/author.ts';
 import type { Contract } from '#agent/platform/contract.ts';
+import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { nothing } from '#agent/platform/inputs.ts';
+import { revertNodeMethod } from '#agent/platform/revert.ts';
 import { activity, ROLES, workflowSchema } from './definition.ts';
 import { errors } from './errors.ts';
 import { runRecord, stepRecord } from './records.ts';
@@ -31,6 +34,7 @@ export const workflowView = z.object({
   description: z.string().nullable(),
   triggers: z.array(z.string()),
   nextAt: z.number().nullable(),
+  author: z.string().nullable().optional().describe('who saved it; null if an older agent did'),
 });
 export const approvalView = z.object({ run: z.string(), workflow: z.string(), step: z.string(), message: z.string() });
 export const logView = z.object({ step: z.string(), attempt: z.int(), node: z.string().nullable(), stream: z.enum(['stdout', 'stderr']), text: z.string() });
@@ -45,6 +49,8 @@ const attemptRequest = attemptId.extend({
   role: z.enum(ROLES),
   versions: versions.optional(),
   activity,
+  author: authorSchema.optional(),
+  workflow: reference.optional(),
   reason: z.string(),
   timeoutMs: z.number(),
 });
@@ -80,6 +86,12 @@ export const contract = {
       access: 'work',
       input: attemptRequest.extend({ waitMs: z.int().min(0).max(10_000) }),
       output: attemptReport,
+    },
+    'workflows.permit': {
+      summary: 'Let one run use the rights of the admin who signed this call.',
+      access: 'work',
+      input: z.object({ run: reference, workflow: workflowSchema, inputs }),
+      output: z.null(),
     },
     'workflows.stop': { summary: 'Stop an attempt, or keep it from starting.', access: 'work', input: attemptId, output: attemptReport },
   },
@@ -123,6 +135,22 @@ export const contract = {
       input: z.strictObject({ name: reference, dryRun }),
       output: workflowView,
     },
+    'workflows.restore': {
+      summary: 'Save a removed workflow again, or the version before the saved one. The caller becomes its author.',
+      role: 'user',
+      risk: 'write',
+      input: z.strictObject({ name: reference, dryRun }),
+      output: workflowView,
+    },
+    'workflows.adopt': {
+      summary: 'Become the author of a saved workflow or schedule.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ name: reference, dryRun }),
+      output: workflowView,
+    },
+    'workflows.revert-node': revertNodeMethod,
+    'workflows.dependants': dependantsMethod,
     'workflows.list': {
       summary: 'Saved workflows and recent runs, newest first.',
       role: 'viewer',
@@ -227,6 +255,11 @@ export const contract = {
   },
   events: {
     WORKFLOW_FAILED: 'a triggered run failed; it stays in the status until a run of that workflow succeeds',
+    WORKFLOW_SAVED: 'a workflow or schedule was saved; `robonet workflow restore` brings back the version before',
+    WORKFLOW_REMOVED: 'a workflow or schedule was removed; `robonet workflow restore` brings it back',
+    WORKFLOW_REVERTED: "`robonet sentinel undo` reverted a node's change to a workflow",
+    WORKFLOW_SUSPENDED: "a workflow's triggers start nothing, because its author has lost their rights; adopt or remove it",
+    WORKFLOW_NO_AUTHOR: 'an older agent saved a workflow with steps that need an admin, so no revocation ends them; adopt it',
     WORKFLOW_MISSED: 'a time was skipped because no coordinator was running then, and the trigger has `catch_up: none`',
     WORKFLOWS_STALLED: 'the coordinator cannot write to the store, for example because it is full; runs continue when it can',
     WORKFLOW_APPROVAL: 'a step waits for `robonet workflow approve` or `reject`',

@@ -36,7 +36,7 @@ export class Dispatcher {
       await work.update({ state: 'running', note: null }, { node: name, nodeId });
       return await this.#follow(
         { aid: nodeId, name },
-        { run: run.id, version: run.version, key, number, step, role, activity, reason, timeoutMs, versions },
+        { run: run.id, workflow: run.workflow, version: run.version, author: run.author, key, number, step, role, activity, reason, timeoutMs, versions },
         work,
       );
     } finally {

@@ -25,7 +25,7 @@ const scheduleFields = {
 };
 
 export const documents = {
-  workflow: documentOf('workflow', workflowView.shape).describe('`workflow apply`, `workflow remove`'),
+  workflow: documentOf('workflow', workflowView.shape).describe('`workflow apply`, `workflow remove`, `workflow restore`, `workflow adopt`'),
   'workflow-check': documentOf('workflow-check', {
     definition: z.unknown().describe('the file as it was read'),
     steps: z.array(z.strictObject({ name: text, after: z.array(text) })),

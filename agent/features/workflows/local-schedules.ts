@@ -5,12 +5,13 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Platform } from '#agent/platform/feature.ts';
+import type { Principal } from '#agent/platform/principal.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { Authorizations } from './authorizations.ts';
 import { triggerOf, workflowOfPlan } from './from-plan.ts';
 import { NO_STATUS } from './records.ts';
-import { type Change, cursorKey, type Repository, versionOf } from './repository.ts';
+import { type Change, cursorKey, type Repository, subjectOf, versionOf } from './repository.ts';
 import { type FileEntry, ScheduleFile } from './schedule-file.ts';
 import { scheduleName, timingOf } from './schedule.ts';
 import { nextAfter } from './timing.ts';
@@ -47,9 +48,9 @@ export class LocalSchedules {
   }
 
   /** Durable when it resolves. */
-  async add(entry: FileEntry): Promise<void> {
+  async add(entry: FileEntry, caller: Principal): Promise<void> {
     this.#file.put(entry);
-    await this.#local.commit(this.#writes(this.#local, entry));
+    await this.#local.commit(this.#writes(this.#local, entry, caller));
   }
 
   /** Throws if the replicated store is unavailable; the schedules then stay here. */
@@ -98,16 +99,24 @@ export class LocalSchedules {
     });
   }
 
-  #writes(repository: Repository, { id, sentence, steps, meant, zone = systemTimeZone(), addedAt, served, last, told }: FileEntry): readonly Change[] {
+  #writes(
+    repository: Repository,
+    { id, sentence, steps, meant, zone = systemTimeZone(), addedAt, served, last, told }: FileEntry,
+    caller?: Principal,
+  ): readonly Change[] {
     const workflow = workflowOfPlan(scheduleName(id), steps);
+    const { authority } = this.#platform;
+    const author =
+      caller === undefined ? this.#local.saved.get(workflow.name)?.author : authority.sign(authority.forAdminWork(caller), subjectOf(versionOf(workflow)));
     const record = {
+      ...(author !== undefined && { author }),
       version: versionOf(workflow),
       origin: this.#platform.members.self().aid,
       zone,
       savedAt: addedAt,
       schedule: { id, sentence, steps, meant },
     };
-    if (workflow.steps['action'] !== undefined) this.#authorizations.add(workflow);
+    if (workflow.steps['action'] !== undefined) this.#authorizations.allowTriggers(workflow, author);
     return [
       ...repository.save(workflow, record, served),
       ...(workflow.triggers ?? []).map((trigger) => repository.cursors.put(cursorKey(workflow.name, trigger), { position: served, seen: [] })),

@@ -1,7 +1,7 @@
 /** The problems, events and metrics of workflows. Every node derives them from its copy of the store. */
 import type { Platform, Problem, Sample } from '#agent/platform/feature.ts';
 import type { ApprovalView } from './contract.ts';
-import type { Repository } from './repository.ts';
+import { type Repository, subjectOf } from './repository.ts';
 
 export function statusProblems({ status, saved }: Repository): readonly Problem[] {
   return status.list().flatMap(({ key: name, value: { told } }): Problem[] => {
@@ -12,6 +12,24 @@ export function statusProblems({ status, saved }: Repository): readonly Problem[
     const id = schedule.id.slice(0, 8);
     const next = `See \`robonet schedule show ${id}\`; \`robonet schedule dismiss ${id}\` clears this.`;
     return [{ code: 'SCHEDULE_TELLS', severity: 'warning', text: `"${schedule.sentence}": ${told.text}`, next }];
+  });
+}
+
+export function authorProblems({ authority, node }: Platform, { saved }: Repository, privileged: ReadonlySet<string>): readonly Problem[] {
+  return saved.list().flatMap(({ key: name, value: { author, version, origin } }): Problem[] => {
+    const common = {
+      subject: name,
+      scope: 'mesh',
+      next: `Read it, then run \`robonet workflow adopt ${name}\` or \`robonet workflow remove ${name}\`.`,
+    } as const;
+    const { ended } = authority.rightsOf(author, subjectOf(version));
+    if (ended !== null) return [{ ...common, code: 'WORKFLOW_SUSPENDED', severity: 'warning', text: `workflow ${name} does not start: ${ended}` }];
+    if (!privileged.has(version)) return [];
+    if (node.credentials.removal(origin) !== undefined)
+      return [
+        { ...common, code: 'WORKFLOW_SUSPENDED', severity: 'warning', text: `workflow ${name} has admin steps, and the node that authorized them is gone` },
+      ];
+    return author === undefined ? [{ ...common, code: 'WORKFLOW_NO_AUTHOR', severity: 'notice', text: `workflow ${name} has admin steps and no author` }] : [];
   });
 }
 

@@ -1,6 +1,7 @@
 /** What the store holds about workflows and their runs. */
 import * as z from 'zod';
 import { scheduledGraph } from '#agent/features/plans/graph-schema.ts';
+import { authorSchema } from '#agent/platform/author.ts';
 
 const attempt = z.object({
   node: z.string().nullable().describe('null until a node is chosen, and for steps that need none'),
@@ -37,6 +38,7 @@ export const runRecord = z.object({
   inputs: z.record(z.string(), z.string()),
   trigger: z.looseObject({ kind: z.string() }).describe('`manual` or the kind of trigger, with its details'),
   origin: z.string().describe('the id of the node that it was submitted to'),
+  author: authorSchema.optional().describe('who started it, or saved its trigger; its steps act with their rights'),
   retry: z.object({ of: z.string(), from: z.string().nullable() }).nullable(),
   startedAt: z.number(),
   endedAt: z.number().nullable(),
@@ -61,6 +63,7 @@ export const savedRecord = z.object({
   zone: z.string(),
   savedAt: z.number(),
   schedule: scheduleRecord.optional(),
+  author: authorSchema.optional(),
 });
 
 /** A trigger has handled everything up to the time `position`, and the later events in `seen`. */

@@ -1,7 +1,7 @@
 /** Accepts definitions, and manages the saved workflows. */
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/principal.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import type { Authorizations } from './authorizations.ts';
 import { checkAgainstMesh } from './check-mesh.ts';
@@ -9,10 +9,11 @@ import { activitiesOf, checkInputs, checkWorkflow, defaultsOf, describeProblem, 
 import type { WorkflowProblem, WorkflowView } from './contract.ts';
 import type { Workflow } from './definition.ts';
 import { errors } from './errors.ts';
+import type { History } from './history.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
 import { needsAdmin } from './methods.ts';
-import type { SavedRecord } from './records.ts';
-import { type Repository, versionOf } from './repository.ts';
+import type { RunRecord, SavedRecord } from './records.ts';
+import { type Repository, subjectOf, versionOf } from './repository.ts';
 import { isScheduleName } from './schedule.ts';
 import { describeWorkflow } from './views.ts';
 
@@ -20,11 +21,13 @@ export class Registry {
   readonly #platform: Platform;
   readonly #repository: Repository;
   readonly #authorizations: Authorizations;
+  readonly #history: History;
 
-  constructor(platform: Platform, repository: Repository, authorizations: Authorizations) {
+  constructor(platform: Platform, repository: Repository, authorizations: Authorizations, history: History) {
     this.#platform = platform;
     this.#repository = repository;
     this.#authorizations = authorizations;
+    this.#history = history;
   }
 
   async check(workflow: Workflow, inputs?: Readonly<Record<string, string>>): Promise<readonly WorkflowProblem[]> {
@@ -39,11 +42,10 @@ export class Registry {
     await this.requireRole(workflow, caller);
   }
 
-  /** As `verify`, for a definition that the caller supplies. An admin thereby authorizes its steps on this node. */
-  async accept(workflow: Workflow, caller: Principal, dryRun: boolean, inputs?: Readonly<Record<string, string>>): Promise<void> {
+  /** As `verify`, for a definition that the caller supplies. */
+  async accept(workflow: Workflow, caller: Principal, inputs?: Readonly<Record<string, string>>): Promise<void> {
     if (isScheduleName(workflow.name)) throw new Fault(errors['RN-WORKFLOW-001'], 'name: this form of name is reserved for schedules');
     await this.verify(workflow, caller, inputs);
-    if (!dryRun && (await this.#isPrivileged(workflow))) this.#authorizations.add(workflow);
   }
 
   async requireRole(workflow: Workflow, caller: Principal): Promise<void> {
@@ -53,11 +55,77 @@ export class Registry {
       });
   }
 
+  /**
+   * Throws unless the caller may steer a run whose steps use an admin's rights on `origin`. The user of another node's socket is no admin there.
+   * With `role`, only those steps count.
+   */
+  async requireAdminOf({ workflow: name, version, origin }: RunRecord, caller: Principal, role?: 'compensate'): Promise<void> {
+    const { authority, members } = this.#platform;
+    const { steps } = this.#repository.definition(version);
+    const concerned = role === undefined ? steps : Object.fromEntries(Object.entries(steps).map(([key, step]) => [key, step[role] ?? {}]));
+    const isAdminHere = (caller.role === 'local' || caller.role === 'admin') && origin === members.self().aid;
+    if (isAdminHere || authority.isAdmin(caller) || !(await this.#isPrivileged({ name, steps: concerned }))) return;
+    throw new Fault('RN-MESH-131', `this would start steps of ${name} that need the role admin`, {
+      next: `Use an admin's key, or run the command on ${members.list().find(({ aid }) => aid === origin)?.name ?? 'the node that started the run'}.`,
+    });
+  }
+
+  /**
+   * Makes the caller the author of a run that they start, so that it has their rights and no more. Its privileged steps go to this node, or,
+   * for an admin, to the node that the workflow was saved on.
+   */
+  async authorize(run: RunRecord, workflow: Workflow, caller: Principal, dryRun: boolean): Promise<RunRecord> {
+    const { authority, members } = this.#platform;
+    if (!(await this.#isPrivileged(workflow))) return { ...run, author: authority.sign(caller, subjectOf(run.version)) };
+    const own = { ...run, origin: members.self().aid, author: authority.sign(authority.forAdminWork(caller), subjectOf(run.version)) };
+    if (dryRun) return own;
+    if (run.origin !== own.origin && authority.isAdmin(caller))
+      try {
+        await this.#platform.as(caller).rpc.call(run.origin, 'workflows.permit', { run: run.id, workflow, inputs: run.inputs });
+        return { ...own, origin: run.origin };
+      } catch (error) {
+        // That node is down, older, or has no proof of the admin.
+        if (!isFault(error)) throw error;
+      }
+    this.#authorizations.allowRun(run.id, { workflow, inputs: run.inputs, author: own.author });
+    return own;
+  }
+
+  /** The other end of `authorize`. */
+  permit(run: string, workflow: Workflow, inputs: Readonly<Record<string, string>>, caller: Principal): void {
+    const { authority } = this.#platform;
+    if (!authority.isAdmin(caller)) throw new Fault('RN-MESH-131', `only an admin can permit a run; ${caller.name} is none`);
+    this.#authorizations.allowRun(run, { workflow, inputs, author: authority.sign(caller, subjectOf(versionOf(workflow))) });
+  }
+
   async apply(workflow: Workflow, caller: Principal, dryRun: boolean): Promise<WorkflowView> {
+    await this.accept(workflow, caller);
+    return this.#save(workflow, { zone: systemTimeZone() }, caller, dryRun);
+  }
+
+  async adopt(name: string, caller: Principal, dryRun: boolean): Promise<WorkflowView> {
+    const saved = this.find(name);
+    return this.#save(this.#repository.definition(saved.version), saved, caller, dryRun);
+  }
+
+  async restore(name: string, caller: Principal, dryRun: boolean): Promise<WorkflowView> {
+    await this.#platform.store.get('trusted/saved');
+    const previous = this.#history.previous(name);
+    if (previous === undefined)
+      throw new Fault(errors['RN-WORKFLOW-002'], `this node has no earlier version of '${name}'`, {
+        next: 'Check the name in `robonet timeline`, or run the command on a node that was a member when it was saved.',
+      });
+    await this.requireRole(previous.workflow, caller);
+    return this.#save(previous.workflow, previous.record, caller, dryRun);
+  }
+
+  async #save(workflow: Workflow, kept: Pick<SavedRecord, 'zone' | 'schedule'>, caller: Principal, dryRun: boolean): Promise<WorkflowView> {
     const repository = this.#repository;
-    await this.accept(workflow, caller, dryRun);
-    const now = Math.round(this.#platform.clock.now().wall);
-    const record = { version: versionOf(workflow), origin: this.#platform.members.self().aid, zone: systemTimeZone(), savedAt: now };
+    const { authority, clock, members } = this.#platform;
+    const [now, version, isPrivileged] = [Math.round(clock.now().wall), versionOf(workflow), await this.#isPrivileged(workflow)];
+    const author = authority.sign(isPrivileged ? authority.forAdminWork(caller) : caller, subjectOf(version));
+    const record = { ...kept, version, origin: members.self().aid, savedAt: now, author };
+    if (isPrivileged && !dryRun) this.#authorizations.allowTriggers(workflow, author);
     for (let isSaved = false; !isSaved;) {
       const unchanged = repository.saved.unchanged(workflow.name);
       const before = repository.saved.get(workflow.name);
@@ -73,7 +141,7 @@ export class Registry {
     const saved = this.find(name);
     const workflow = this.#repository.definition(saved.version);
     await this.requireRole(workflow, caller);
-    if (!dryRun) await this.#repository.commit(this.#repository.remove(name));
+    if (!dryRun) await this.#repository.commit(this.#history.removal(name, caller));
     return this.#view(workflow, saved);
   }
 
@@ -87,6 +155,15 @@ export class Registry {
     throw new Fault(errors['RN-WORKFLOW-002'], `there is no saved workflow '${name}'${suggest(name, this.#repository.saved.keys())}`, {
       next: 'Give the path of a file, or save one with `robonet workflow apply FILE`.',
     });
+  }
+
+  /** Of the saved workflows. */
+  async privilegedVersions(): Promise<ReadonlySet<string>> {
+    const { saved, definitions } = this.#repository;
+    const versions = new Set<string>();
+    for (const { key: name, value } of saved.list())
+      if (await this.#isPrivileged(definitions.get(value.version) ?? { name, steps: {} })) versions.add(value.version);
+    return versions;
   }
 
   async #isPrivileged(workflow: Workflow): Promise<boolean> {

@@ -1,6 +1,7 @@
 /** The layout of workflows in the store. Reads use this node's copy; writes are built here and committed as transactions. */
 import { createHash, randomBytes } from 'node:crypto';
 import type * as z from 'zod';
+import { type Author, authorSchema } from '#agent/platform/author.ts';
 import type { FeatureStore } from '#agent/platform/store.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -84,6 +85,11 @@ export function versionOf(value: Workflow | Trigger): string {
   return createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16);
 }
 
+/** What an author signs. */
+export function subjectOf(version: string): string {
+  return `workflow ${version}`;
+}
+
 /** Named by its content, so that an unchanged trigger keeps its place when the workflow is edited. */
 export function cursorKey(name: string, trigger: Trigger): string {
   return `${name}/${versionOf(trigger)}`;
@@ -98,7 +104,8 @@ export function newRun(workflow: Workflow, fields: Pick<RunRecord, 'trigger' | '
 export class Repository {
   /** By version. */
   readonly definitions: Table<Workflow>;
-  /** These three are by workflow name. */
+  /** These four are by workflow name. `removed` says who removed one. */
+  readonly removed: Table<Author>;
   readonly saved: Table<SavedRecord>;
   readonly status: Table<z.output<typeof statusRecord>>;
   readonly cursors: Table<z.output<typeof cursorRecord>>;
@@ -115,6 +122,7 @@ export class Repository {
     this.#backend = backend;
     this.definitions = new Table(backend, 'definitions', workflowSchema);
     this.saved = new Table(backend, 'saved', savedRecord);
+    this.removed = new Table(backend, 'removed', authorSchema);
     this.status = new Table(backend, 'status', statusRecord);
     this.cursors = new Table(backend, 'cursors', cursorRecord);
     this.runs = new Table(backend, 'runs', runRecord);
@@ -157,6 +165,7 @@ export class Repository {
     return [
       this.definitions.put(record.version, workflow),
       this.saved.put(name, record),
+      ...(this.removed.get(name) === undefined ? [] : [this.removed.delete(name)]),
       ...wanted.filter((key) => !present.includes(key)).map((key) => this.cursors.put(key, { position: since, seen: [] })),
       ...present.filter((key) => !wanted.includes(key)).map((key) => this.cursors.delete(key)),
     ];

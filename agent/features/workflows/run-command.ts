@@ -98,6 +98,16 @@ export async function answerApproval(approved: boolean, invocation: Invocation, 
   return undefined;
 }
 
+export async function takeOver(how: 'adopt' | 'restore', invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const dryRun = invocation.flag('dryRun');
+  const saved = await clientFor(invocation).call(`workflows.${how}`, { name: invocation.argument(0) ?? '', dryRun }, { signal: context.signal });
+  const what = `${saved.name}, version ${saved.version}; its author is ${saved.author ?? ''}`;
+  if (dryRun) return sayWould(context, `${how} ${what}`);
+  context.output.document('workflow', saved);
+  context.output.line(`${how === 'adopt' ? 'adopted' : 'restored'} ${what}`);
+  return undefined;
+}
+
 export async function removeWorkflow(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const dryRun = invocation.flag('dryRun');
   const removed = await clientFor(invocation).call('workflows.remove', { name: invocation.argument(0) ?? '', dryRun }, { signal: context.signal });

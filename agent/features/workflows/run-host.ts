@@ -13,6 +13,7 @@ import type { Host, Result, Work } from './executor.ts';
 import { Journal, type Term } from './journal.ts';
 import { meaningLost } from './meant.ts';
 import type { RunRecord, ScheduleRecord, StepRecord } from './records.ts';
+import { subjectOf } from './repository.ts';
 import { runQuery } from './run-query.ts';
 import { isScheduleName } from './schedule.ts';
 import { setWallTimer, Wakeup } from './timers.ts';
@@ -58,7 +59,9 @@ export class RunHost implements Host {
   }
 
   async perform(work: Work): Promise<Result> {
-    const { platform, dispatcher, answers } = this.#context;
+    const { dispatcher, answers } = this.#context;
+    const { author, version, workflow } = this.#run;
+    const platform = this.#context.platform.as(this.#context.platform.authority.ofAuthor(author, subjectOf(version), `workflow ${workflow}`));
     const kind = kindOf(work.activity);
     const schedule = this.#schedule(work);
     if (kind === 'pool') return this.#runJob(work);

@@ -37,14 +37,14 @@ export class Runs {
 
   async start({ workflow: given, inputs, dryRun }: Input<'workflows.run'>, caller: Principal): Promise<RunView> {
     if (typeof given !== 'string') {
-      await this.#registry.accept(given as Workflow, caller, dryRun, inputs);
-      return this.#create(given as Workflow, { inputs, origin: this.#platform.members.self().aid }, dryRun);
+      await this.#registry.accept(given as Workflow, caller, inputs);
+      return this.#create(given as Workflow, { inputs, origin: this.#platform.members.self().aid }, caller, dryRun);
     }
     await this.#catchUp();
     const { version, origin } = this.#registry.find(given);
     const workflow = this.#repository.definition(version);
     await this.#registry.verify(workflow, caller, inputs);
-    return this.#create(workflow, { inputs, origin, version }, dryRun);
+    return this.#create(workflow, { inputs, origin, version }, caller, dryRun);
   }
 
   /** Uses the given definition, else the saved one if it was saved after the run began, else the run's own. */
@@ -60,10 +60,10 @@ export class Runs {
     const steps = Object.keys(workflow.steps);
     if (from !== undefined && !steps.includes(from)) throw new Fault(errors['RN-WORKFLOW-002'], `there is no step '${from}'${suggest(from, steps)}`);
     const inputs = { ...Object.fromEntries(Object.entries(previous.inputs).filter(([name]) => Object.hasOwn(workflow.inputs ?? {}, name))), ...given };
-    await (definition === undefined ? this.#registry.verify(workflow, caller, inputs) : this.#registry.accept(workflow, caller, dryRun, inputs));
+    await (definition === undefined ? this.#registry.verify(workflow, caller, inputs) : this.#registry.accept(workflow, caller, inputs));
     const source = definition === undefined ? { version, origin } : { origin: this.#platform.members.self().aid };
     const retry = { of: previous.id, from: from ?? null };
-    return this.#create(workflow, { ...source, inputs, retry, trigger: { ...previous.trigger, kind: 'manual' } }, dryRun);
+    return this.#create(workflow, { ...source, inputs, retry, trigger: { ...previous.trigger, kind: 'manual' } }, caller, dryRun);
   }
 
   async cancel(reference: string, caller: Principal, dryRun: boolean): Promise<RunView> {
@@ -72,6 +72,7 @@ export class Runs {
       const run = await this.find(reference);
       const record = active.get(run.id);
       if (record === undefined) throw new Fault(errors['RN-WORKFLOW-003'], `run ${run.id} has ended already (${this.view(run).state})`);
+      await this.#registry.requireAdminOf(run, caller, 'compensate');
       const cancelled = active.put(run.id, { ...record, cancelledBy: record.cancelledBy ?? caller.name });
       if (dryRun || (await this.#repository.commit([cancelled], [active.unchanged(run.id)]))) return this.view(run);
     }
@@ -107,6 +108,7 @@ export class Runs {
         );
       if (others.length > 0)
         throw new Fault(errors['RN-WORKFLOW-003'], `several steps wait; name one: ${[found, ...others].map((one) => `${one.run} ${one.step}`).join(', ')}`);
+      await this.#registry.requireAdminOf(await this.find(found.run), caller);
       const key = `${found.run}/${found.step}`;
       const decision = decisions.put(key, { approved, by: caller.name });
       if (dryRun || (await this.#repository.commit([decision], [decisions.unchanged(key), steps.unchanged(key)]))) return found;
@@ -160,18 +162,19 @@ export class Runs {
     }
   }
 
-  async #create(workflow: Workflow, fields: Pick<RunRecord, 'inputs' | 'origin'> & Partial<RunRecord>, dryRun: boolean): Promise<RunView> {
+  async #create(workflow: Workflow, fields: Pick<RunRecord, 'inputs' | 'origin'> & Partial<RunRecord>, caller: Principal, dryRun: boolean): Promise<RunView> {
     const repository = this.#repository;
     if (repository.active.keys().length + this.#starting >= LIMITS.activeRunsMax)
       throw new Fault(errors['RN-WORKFLOW-004'], `${String(LIMITS.activeRunsMax)} runs are unfinished`);
-    const run = newRun(workflow, { trigger: { kind: 'manual' }, startedAt: Math.round(this.#platform.clock.now().wall), ...fields });
+    const draft = newRun(workflow, { trigger: { kind: 'manual' }, startedAt: Math.round(this.#platform.clock.now().wall), ...fields });
     this.#starting += 1;
     try {
+      const run = await this.#registry.authorize(draft, workflow, caller, dryRun);
       await this.#platform.store.transact({ writes: [repository.definitions.put(run.version, workflow), ...repository.start(run)], dryRun });
+      return this.view(run, workflow);
     } finally {
       this.#starting -= 1;
     }
-    return this.view(run, workflow);
   }
 
   /** Without a quorum, this node's copy has to do. */

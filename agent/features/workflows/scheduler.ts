@@ -9,7 +9,7 @@ import { eventsOf, type TriggerEvent } from './event-sources.ts';
 import type { Term } from './journal.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
 import { type Cursor, NO_STATUS, type RunRecord, type SavedRecord } from './records.ts';
-import { type Change, cursorKey, newRun } from './repository.ts';
+import { type Change, cursorKey, newRun, subjectOf } from './repository.ts';
 import { missedStatus } from './status.ts';
 import { Wakeup } from './timers.ts';
 import { dueOf, isTimed, nextAfter } from './timing.ts';
@@ -152,8 +152,10 @@ export class Scheduler {
   }
 
   #start({ workflow, saved }: Entry, trigger: RunRecord['trigger']): readonly Change[] {
+    // `robonet status` reports it.
+    if (this.#platform.authority.rightsOf(saved.author, subjectOf(saved.version)).role === null) return [];
     const startedAt = Math.round(this.#platform.clock.now().wall);
-    return this.#term.repository.start(newRun(workflow, { trigger, origin: saved.origin, version: saved.version, startedAt }));
+    return this.#term.repository.start(newRun(workflow, { trigger, origin: saved.origin, version: saved.version, author: saved.author, startedAt }));
   }
 
   #commit({ key, workflow }: Entry, cursor: Cursor, writes: readonly Change[]): Promise<boolean> {

@@ -3,14 +3,17 @@ import { type Graph, graphId } from '#agent/features/plans/graph.ts';
 import { SCHEDULE_LIMITS as LIMITS } from '#agent/features/plans/limits.ts';
 import { timingWords } from '#agent/features/plans/timing.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import type { Principal } from '#agent/platform/principal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import type { Millis } from '#core/time/time.ts';
 import { draftOf } from './draft.ts';
 import { triggerOf } from './from-plan.ts';
+import type { History } from './history.ts';
 import type { LocalSchedules } from './local-schedules.ts';
 import { meantBy } from './meant.ts';
 import { NO_STATUS, type SavedRecord, type ScheduleRecord } from './records.ts';
+import type { Registry } from './registry.ts';
 import { newRun, type Repository } from './repository.ts';
 import { type Draft, type ScheduleView, timingOf } from './schedule.ts';
 import { nextAfter } from './timing.ts';
@@ -26,11 +29,15 @@ export class Schedules {
   readonly #platform: Platform;
   readonly #repositories: readonly Repository[];
   readonly #local: LocalSchedules;
+  readonly #registry: Registry;
+  readonly #history: History;
 
-  constructor(platform: Platform, repositories: readonly Repository[], local: LocalSchedules) {
+  constructor(platform: Platform, repositories: readonly Repository[], local: LocalSchedules, registry: Registry, history: History) {
     this.#platform = platform;
     this.#repositories = repositories;
     this.#local = local;
+    this.#registry = registry;
+    this.#history = history;
   }
 
   draft(steps: Graph): Draft {
@@ -38,7 +45,7 @@ export class Schedules {
   }
 
   /** The same plan is saved once. */
-  async add(sentence: string, steps: Graph): Promise<ScheduleView> {
+  async add(sentence: string, steps: Graph, caller: Principal): Promise<ScheduleView> {
     // Refuses what cannot run while a person is there to read why.
     this.draft(steps);
     const id = graphId(steps);
@@ -48,7 +55,7 @@ export class Schedules {
       const now = this.#now();
       const { mesh, nodes } = meantBy(steps, this.#platform.node.status());
       const entry = { id, sentence, steps: steps as ScheduleRecord['steps'], meant: { mesh, nodes: [...nodes] }, zone: systemTimeZone() };
-      await this.#local.add({ ...entry, addedAt: now, served: now, ordering: null, last: null, told: null });
+      await this.#local.add({ ...entry, addedAt: now, served: now, ordering: null, last: null, told: null }, caller);
       await this.#local.migrate().catch((error: unknown) => {
         if (!isFault(error)) throw error;
       });
@@ -63,17 +70,18 @@ export class Schedules {
   }
 
   /** Does nothing if it is running. */
-  async runNow(prefix: string): Promise<ScheduleView> {
+  async runNow(prefix: string, caller: Principal): Promise<ScheduleView> {
     const located = this.find(prefix);
     const { repository, name, saved } = located;
     if (repository.isRunning(name)) return this.view(located);
-    const run = newRun(repository.definition(saved.version), {
+    const workflow = repository.definition(saved.version);
+    const run = newRun(workflow, {
       trigger: { kind: 'manual' },
       origin: saved.origin,
       version: saved.version,
       startedAt: this.#now(),
     });
-    await repository.commit(repository.start(run), [repository.saved.unchanged(name)]);
+    await repository.commit(repository.start(await this.#registry.authorize(run, workflow, caller, false)), [repository.saved.unchanged(name)]);
     return this.view(located);
   }
 
@@ -86,11 +94,14 @@ export class Schedules {
     return this.view(located);
   }
 
-  async remove(prefix: string): Promise<ScheduleView> {
+  async remove(prefix: string, caller: Principal): Promise<ScheduleView> {
     const located = this.find(prefix);
     const view = this.view(located);
     // It is in both stores while it moves.
-    for (const repository of this.#repositories) if (repository.saved.get(located.name) !== undefined) await repository.commit(repository.remove(located.name));
+    const [local] = this.#repositories;
+    for (const repository of this.#repositories)
+      if (repository.saved.get(located.name) !== undefined)
+        await repository.commit(repository === local ? repository.remove(located.name) : this.#history.removal(located.name, caller));
     this.#local.updateFile();
     return view;
   }

@@ -1,5 +1,6 @@
 /** The workflows feature inside the running agent. */
 import { Readable } from 'node:stream';
+import { dependsOn } from '#agent/platform/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -7,11 +8,12 @@ import { Attempts } from './attempts.ts';
 import { Authorizations } from './authorizations.ts';
 import { Coordinator } from './coordinator.ts';
 import type { Workflow } from './definition.ts';
+import { History } from './history.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
 import { LocalSchedules } from './local-schedules.ts';
 import { LocalStore } from './local-store.ts';
 import { readLogs } from './logs.ts';
-import { approvalProblem, recordEvents, samples, stalledProblem, statusProblems } from './monitoring.ts';
+import { approvalProblem, authorProblems, recordEvents, samples, stalledProblem, statusProblems } from './monitoring.ts';
 import { Registry } from './registry.ts';
 import { Repository } from './repository.ts';
 import { ELECTION, Runs } from './runs.ts';
@@ -22,6 +24,7 @@ const MIGRATIONS = [
   `CREATE TABLE attempts (id TEXT PRIMARY KEY, run TEXT NOT NULL, handle TEXT, outcome TEXT NOT NULL);
    CREATE TABLE authorizations (version TEXT PRIMARY KEY, definition TEXT NOT NULL);
    CREATE TABLE local_store (key TEXT PRIMARY KEY, value TEXT NOT NULL)`,
+  'CREATE TABLE permits (id TEXT PRIMARY KEY, permit TEXT NOT NULL)',
 ];
 /** The coordinator stays this long after its last work, to prune the history and to start a next run at once. */
 const LINGER_MS = 30_000;
@@ -34,17 +37,24 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
   const database = await platform.state.database({ migrations: MIGRATIONS, pragmas: 'PRAGMA synchronous = FULL', salvages: true });
   const [replicated, local] = [new Repository(store), new Repository(new LocalStore(database))];
   const repositories = [local, replicated];
-  const authorizations = new Authorizations(database, (version) => repositories.some(({ definitions }) => definitions.get(version) !== undefined));
+  const authorizations = new Authorizations(platform, database, repositories);
+  const history = new History(platform, replicated, authorizations);
   const attempts = new Attempts(platform, database, authorizations, repositories);
-  const registry = new Registry(platform, replicated, authorizations);
+  const registry = new Registry(platform, replicated, authorizations, history);
   const runs = new Runs(platform, replicated, registry);
   const localSchedules = new LocalSchedules(platform, local, replicated, authorizations);
-  const schedules = new Schedules(platform, repositories, localSchedules);
+  const schedules = new Schedules(platform, repositories, localSchedules, registry, history);
   const [coordinator, localCoordinator] = [new Coordinator(platform, replicated), new Coordinator(platform, local)];
   const logFailure = (error: unknown): void => log(isFault(error) ? 'debug' : 'error', `schedules: ${messageOf(error)}`);
 
+  let privileged = await registry.privilegedVersions();
+
   await localSchedules.restore();
+  const noting = platform.health.loop('authorizing triggered workflow runs');
   const cleanUps = [
+    history.close,
+    replicated.saved.onChange('', () => void registry.privilegedVersions().then((versions) => (privileged = versions))),
+    ...repositories.map(({ active }) => active.onChange('', () => void noting.run(() => authorizations.noteTriggeredRuns()))),
     ...repositories.map((repository) => recordEvents(platform, repository)),
     whileBusy(replicated, () => leader.run(ELECTION, ({ signal, fence }) => coordinator.lead(signal, [fence]), { ttlMs: LIMITS.leaseMs })),
     whileBusy(local, () => {
@@ -77,6 +87,14 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
       'workflows.check': ({ definition, inputs }) => registry.check(definition as Workflow, inputs),
       'workflows.apply': ({ definition, dryRun }, { principal }) => registry.apply(definition as Workflow, principal, dryRun),
       'workflows.remove': ({ name, dryRun }, { principal }) => registry.remove(name, principal, dryRun),
+      'workflows.restore': ({ name, dryRun }, { principal }) => registry.restore(name, principal, dryRun),
+      'workflows.adopt': ({ name, dryRun }, { principal }) => registry.adopt(name, principal, dryRun),
+      'workflows.revert-node': (request, { principal }) => history.revert(request, principal),
+      'workflows.dependants': (holder) =>
+        replicated.saved
+          .list()
+          .filter(({ value }) => dependsOn(value.author, holder) || (value.origin === holder.node && privileged.has(value.version)))
+          .map(({ key, value }) => ({ what: `workflow ${key}`, ends: dependsOn(value.author, holder), next: `robonet workflow adopt ${key}` })),
       'workflows.list': ({ name }) => ({ workflows: registry.list().filter((one) => name === undefined || one.name === name), runs: runs.list(name) }),
       'workflows.run': (input, { principal }) => runs.start(input, principal),
       'workflows.retry': (input, { principal }) => runs.retry(input, principal),
@@ -89,18 +107,22 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
       'workflows.approvals': () => runs.approvals(),
       'workflows.approve': (input, { principal }) => runs.approve(input, principal),
       'schedule-draft': ({ steps }) => schedules.draft(steps),
-      'schedule-add': ({ sentence, steps }) => schedules.add(sentence, steps),
+      'schedule-add': ({ sentence, steps }, { principal }) => schedules.add(sentence, steps, principal),
       schedules: () => schedules.list(),
       schedule: async ({ schedule }) => {
         const located = schedules.find(schedule);
         return { schedule: schedules.view(located), answers: await answersOf(located) };
       },
-      'schedule-run': ({ schedule }) => schedules.runNow(schedule),
+      'schedule-run': ({ schedule }, { principal }) => schedules.runNow(schedule, principal),
       'schedule-dismiss': ({ schedule }) => schedules.dismiss(schedule),
-      'schedule-remove': ({ schedule }) => schedules.remove(schedule),
+      'schedule-remove': ({ schedule }, { principal }) => schedules.remove(schedule, principal),
     },
     rpc: {
       'workflows.attempt': ({ waitMs, ...request }, { from }) => attempts.attempt(request as Parameters<Attempts['attempt']>[0], from, waitMs),
+      'workflows.permit': ({ run, workflow, inputs }, { principal }) => {
+        registry.permit(run, workflow as Workflow, inputs, principal);
+        return null;
+      },
       'workflows.stop': (attempt) => attempts.stop(attempt),
     },
     streams: {
@@ -108,6 +130,7 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
     },
     problems: () => [
       ...repositories.flatMap(statusProblems),
+      ...authorProblems(platform, replicated, privileged),
       ...runs.approvals().map(approvalProblem),
       ...[coordinator, localCoordinator].flatMap(({ stalled }) => (stalled === null ? [] : [stalledProblem(stalled)])),
     ],

@@ -21,7 +21,7 @@ export function stepViews(workflow: Workflow, records: ReadonlyMap<string, StepR
   });
 }
 
-export function describeWorkflow({ name, description, triggers = [] }: Workflow, { version, zone, schedule }: SavedRecord, now: Millis): WorkflowView {
+export function describeWorkflow({ name, description, triggers = [] }: Workflow, { version, zone, schedule, author }: SavedRecord, now: Millis): WorkflowView {
   const nextAt = Math.min(...triggers.filter(isTimed).map((trigger) => nextAfter(trigger, now, zone)));
   return {
     name,
@@ -29,6 +29,7 @@ export function describeWorkflow({ name, description, triggers = [] }: Workflow,
     description: schedule?.sentence ?? description ?? null,
     triggers: triggers.map((trigger) => describeTrigger(trigger, zone)),
     nextAt: nextAt === Infinity ? null : nextAt,
+    author: author?.name ?? null,
   };
 }
 

@@ -1,0 +1,33 @@
+/** What depends on an operator's or a node's rights. `operator revoke`, `node bar`, `node forget` and `leave` ask each feature's `FEATURE.dependants`. */
+import * as z from 'zod';
+import type { Author } from './author.ts';
+import type { ApiMethodSpec } from './contract.ts';
+
+const holder = z.strictObject({
+  key: z.string().max(64).optional().describe("an operator's public key in hexadecimal"),
+  node: z.string().max(100).optional().describe("a node's identity"),
+  isBan: z.boolean().default(false).describe('a ban also ends what operators saved through the node'),
+});
+export type Holder = z.output<typeof holder>;
+
+const dependant = z.strictObject({
+  what: z.string().describe('such as "workflow backup"'),
+  ends: z.boolean().describe('false if it stays in force until the owner acts'),
+  next: z.string(),
+});
+export type Dependant = z.output<typeof dependant>;
+
+/** Called before the right ends. */
+export const dependantsMethod = {
+  summary: "What depends on an operator's or a node's rights.",
+  role: 'viewer',
+  risk: 'read',
+  input: holder,
+  output: z.array(dependant),
+} as const satisfies ApiMethodSpec;
+
+/** Whether `authority.rightsOf` ends this author's rights together with the holder's. */
+export function dependsOn(author: Author | undefined, { key, node, isBan }: Holder): boolean {
+  if (author === undefined) return false;
+  return (key !== undefined && author.key === key) || (author.node === node && (isBan || author.key === undefined));
+}
