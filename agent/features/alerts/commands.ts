@@ -78,6 +78,22 @@ const verbs: readonly VerbSpec[] = [
     run: async (invocation, context) => (await import('./rules-command.ts')).applyRules(invocation, context),
   },
   {
+    name: 'restore',
+    summary: 'bring back the rules and receivers that the current ones replaced',
+    options: [dryRunOption],
+    examples: [['robonet alerts restore --dry-run', 'show them first']],
+    exits: [[EXIT.badInput, 'this node has no earlier rules'], agentSilent],
+    run: async (invocation, context) => (await import('./rules-command.ts')).takeOver('restore', invocation, context),
+  },
+  {
+    name: 'adopt',
+    summary: 'become the author of the rules and receivers',
+    options: [dryRunOption],
+    examples: [['robonet alerts adopt', 'after their author was revoked']],
+    exits: [agentSilent],
+    run: async (invocation, context) => (await import('./rules-command.ts')).takeOver('adopt', invocation, context),
+  },
+  {
     name: 'test',
     summary: 'send a test notification to all receivers',
     examples: [['robonet alerts test', 'after changing a receiver']],

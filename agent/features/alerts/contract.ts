@@ -1,7 +1,9 @@
 /** What the alerts feature offers to clients and other features. */
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
+import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { nodeReference } from '#agent/platform/inputs.ts';
+import { revertNodeMethod } from '#agent/platform/revert.ts';
 import { DAY, MINUTE } from '#core/time/time.ts';
 import { errors } from './errors.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
@@ -32,10 +34,17 @@ export type SilenceView = z.output<typeof silenceView>;
 const notification = { source: ruleName, summary: z.string().min(1).max(1_000), severity: severity.default('notice'), key: z.string().max(200).optional() };
 const published = z.object({ id: z.string(), receivers: z.array(z.string()) });
 const inEffect = z.object({ rules: z.array(rule), receivers: z.array(z.string()), repeatMs: z.number() });
+const applied = inEffect.extend({
+  request: z.string().nullable().optional().describe('set if a receiver names a secret: the rules apply once this is approved'),
+});
 
 export const contract = {
   errors,
   events: {
+    ALERT_RULES_CHANGED: 'the alert rules and receivers were replaced; `robonet alerts restore` brings back the ones before',
+    ALERT_RECEIVERS_SUSPENDED: "alerts are not sent, because the rules' author has lost their rights or a receiver's secret was not approved",
+    ALERT_RULES_NO_AUTHOR: 'an older agent saved a receiver with a secret, so no revocation ends it; run `robonet alerts adopt`',
+
     ALERT_FIRING: 'an alert rule fires; see `robonet alerts`',
     ALERT_RESOLVED: 'the condition of an alert has ended',
     ALERT_UNDELIVERED: 'a receiver does not accept an alert; delivery is retried for a day',
@@ -123,8 +132,24 @@ export const contract = {
       role: 'admin',
       risk: 'write',
       input: z.strictObject({ settings: alertSettings, dryRun: z.boolean().default(false) }),
-      output: inEffect,
+      output: applied,
     },
+    'alerts.restore': {
+      summary: 'Apply the rules and receivers that the current ones replaced.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ dryRun: z.boolean().default(false) }),
+      output: applied,
+    },
+    'alerts.adopt': {
+      summary: 'Become the author of the current rules and receivers.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ dryRun: z.boolean().default(false) }),
+      output: applied,
+    },
+    'alerts.revert-node': revertNodeMethod,
+    'alerts.dependants': dependantsMethod,
   },
 } as const satisfies Contract;
 

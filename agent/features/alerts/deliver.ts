@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import type { Platform } from '#agent/platform/feature.ts';
+import { actingFor } from './authorship.ts';
 import type { AlertView } from './contract.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
 import type { Receiver } from './records.ts';
@@ -9,7 +10,8 @@ import type { Receiver } from './records.ts';
 const NTFY_PRIORITY = { notice: '3', warning: '4', critical: '5' } as const;
 const NTFY_TAG = { firing: 'warning', resolved: 'white_check_mark', notification: 'bell' } as const;
 
-export async function deliver(platform: Platform, receiver: Receiver, alert: AlertView): Promise<void> {
+export async function deliver(own: Platform, receiver: Receiver, alert: AlertView): Promise<void> {
+  const platform = actingFor(own, receiver);
   const deliveryId = `${alert.id}-${String(alert.sequence)}`;
   if (receiver.kind === 'command') return runCommand(platform, receiver, alert, deliveryId);
   const mesh = platform.node.status().mesh?.name ?? '';

@@ -1,6 +1,7 @@
 /** `robonet alerts rules`, `apply` and `test`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { clientFor } from '#agent/cli/connection.ts';
+import { approved } from '#agent/features/approvals/approval.ts';
 import type { Api, OutputOf } from '#agent/platform/contract.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -32,18 +33,28 @@ export async function showRules(invocation: Invocation, { output, signal }: Verb
   return undefined;
 }
 
-export async function applyRules(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+export async function applyRules(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
   const [client, path, dryRun] = [clientFor(invocation), invocation.argument(0) ?? '', invocation.flag('dryRun')];
   const file = readTextFile(path, LIMITS.fileBytesMax);
   if (file.kind === 'problem') throw new Fault(errors['RN-ALERT-001'], `cannot read ${path}: ${file.why}`);
   const reading = readRulesFile(file.text, (await client.call('status', {}, { signal })).nodes);
   if ('problems' in reading) throw new Fault(errors['RN-ALERT-001'], formatProblems(path, reading.problems));
-  print(await client.call('alerts.apply', { settings: reading.settings, dryRun }, { signal }), output);
+  const { request = null, ...value } = await client.call('alerts.apply', { settings: reading.settings, dryRun }, { signal });
+  print(await approved(client, { request, value }, context), output);
   output.note(
     dryRun
       ? 'The file is valid. Nothing was changed.'
       : `Applied.${reading.settings.receivers.length > 0 ? ' Try the receivers with `robonet alerts test`.' : ''}`,
   );
+  return undefined;
+}
+
+export async function takeOver(how: 'adopt' | 'restore', invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const [client, dryRun] = [clientFor(invocation), invocation.flag('dryRun')];
+  const { request = null, ...value } = await client.call(`alerts.${how}`, { dryRun }, { signal: context.signal });
+  print(await approved(client, { request, value }, context), context.output);
+  context.output.note(dryRun ? `Would ${how} these. Nothing was changed.` : 'These are in effect, with you as their author.');
   return undefined;
 }
 

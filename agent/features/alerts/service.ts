@@ -3,10 +3,12 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Api, OutputOf } from '#agent/platform/contract.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
+import { fixedName, type Principal } from '#agent/platform/principal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { SECOND } from '#core/time/time.ts';
 import { AlertStore } from './alert-store.ts';
+import { Authorship } from './authorship.ts';
 import type { SilenceView } from './contract.ts';
 import { Coordinator } from './coordinator.ts';
 import { receiverName, viewOf } from './engine.ts';
@@ -69,6 +71,11 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
       await sleep(SECOND / 2, undefined, { signal });
     }
   };
+  const authorship = new Authorship(platform);
+  const apply = async (settings: AlertSettings, principal: Principal, dryRun: boolean): Promise<OutputOf<Api['alerts.apply']>> => ({
+    ...inEffect(settings),
+    request: await authorship.apply(settings, principal, dryRun),
+  });
 
   return {
     api: {
@@ -80,7 +87,7 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
       'alerts.acknowledge': async ({ alert: reference, dryRun }, { principal, signal }) => {
         const alert = (await current()).find(({ state, id, rule }) => state === 'firing' && (rule === reference || id === reference));
         if (alert === undefined) throw new Fault(errors['RN-ALERT-002'], `no firing alert has the id or rule '${reference}'`);
-        const by = principal.name;
+        const by = fixedName(principal) ?? members.self().name;
         return view(dryRun ? alert : await atCoordinator(signal, (aid) => rpc.call(aid, 'alerts.mark', { id: alert.id, by }, { signal })));
       },
       'alerts.silence': async ({ rule = null, node, forMs, dryRun }, { principal }) => {
@@ -92,7 +99,7 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
           rule,
           aid: node === undefined ? null : members.find(node).aid,
           until: clock.now().wall + forMs,
-          by: principal.name,
+          by: fixedName(principal) ?? members.self().name,
         };
         await store.silenceKeys.transact({ writes: [{ kind: 'put', key: id, value: silence }], dryRun });
         return silenceView({ ...silence, id });
@@ -113,11 +120,11 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
       },
       'alerts.rules': () => inEffect(store.settings),
       'alerts.source': () => ({ source: store.settings.source }),
-      'alerts.apply': async ({ settings: given, dryRun }) => {
-        const settings = given as AlertSettings;
-        await store.settingsKeys.transact({ writes: [{ kind: 'put', key: 'current', value: settings }], dryRun });
-        return inEffect(settings);
-      },
+      'alerts.apply': ({ settings, dryRun }, { principal }) => apply(settings as AlertSettings, principal, dryRun),
+      'alerts.restore': async ({ dryRun }, { principal }) => apply(await authorship.previous(), principal, dryRun),
+      'alerts.adopt': ({ dryRun }, { principal }) => store.sync().then(() => apply(store.settings, principal, dryRun)),
+      'alerts.revert-node': (request, { principal }) => authorship.revert(request, principal),
+      'alerts.dependants': (holder) => authorship.dependants(holder),
     },
     rpc: {
       'alerts.report': ({ breaches }, { from }) => {
@@ -128,7 +135,7 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
       'alerts.mark': ({ id, by }) => coordinator.acknowledge(id, by),
       'alerts.publish': (notification) => coordinator.publish(notification),
     },
-    problems: () => problemsOf(store.list(), store.settings, view),
+    problems: () => [...problemsOf(store.list(), store.settings, view), ...authorship.problems()],
     overview: async () => {
       if (platform.node.status().mesh === null) return [];
       const firing = (await current()).filter(({ state }) => state === 'firing').map(({ rule }) => rule);
@@ -147,6 +154,7 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
     },
     stop: () => {
       clearInterval(timer);
+      authorship.close();
       store.close();
     },
   };

@@ -1,6 +1,7 @@
 /** What the approvals feature offers to clients and other features. */
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
+import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { approvalReason, nodeReference, nothing, requestNumber } from '#agent/platform/inputs.ts';
 import { ADMISSION_MODES } from '#mesh/admission/roles.ts';
 import { OPERATIONS } from '#mesh/approvals/catalogue.ts';
@@ -38,6 +39,7 @@ const previewed = z.discriminatedUnion('kind', [
 
 export const contract = {
   api: {
+    'approvals.all-dependants': { ...dependantsMethod, summary: "What depends on an operator's or a node's rights, from all features." },
     'approvals.preview': {
       summary: 'Run the checks of a high-risk command without requesting it.',
       role: 'viewer',

@@ -1,5 +1,6 @@
 /** What the approvals commands print with `--json`. */
 import * as z from 'zod';
+import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { count, documentOf, flag, text } from '#agent/platform/documents/shared.ts';
 import { command, risk } from '#agent/platform/documents/waiting.ts';
 
@@ -9,7 +10,7 @@ export const documents = {
   operators: documentOf('operators', { operators: z.array(operator) }).describe('`operator list`'),
   'operator-key': documentOf('operator-key', { path: text.describe('of the private key'), key: text.describe('the public key') }).describe('`operator key`'),
   'operator-added': documentOf('operator-added', { operator }).describe('`operator add`'),
-  'operator-revoked': documentOf('operator-revoked', { operator }).describe('`operator revoke`'),
+  'operator-revoked': documentOf('operator-revoked', { operator, dependants: dependantsMethod.output }).describe('`operator revoke`'),
   contexts: documentOf('contexts', { current: text, contexts: z.array(z.strictObject({ name: text, meshId: text, members: z.array(text) })) }).describe(
     '`context list`',
   ),

@@ -1,6 +1,7 @@
 /** `robonet operator`: the people who may confirm high-risk commands. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { hex } from '#core/bytes/bytes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -9,6 +10,7 @@ import { OPERATOR_NAME, OPERATOR_ROLES, type OperatorRole } from '#mesh/approval
 import { ensureOperatorKey, formatPublicKey, loadOperatorKey, parsePublicKey } from '#mesh/driver/operator-key.ts';
 import { approved, dryRun } from './approval.ts';
 import type { OperatorView } from './contract.ts';
+import { dependantsOf, noteDependants } from './dependants.ts';
 
 export async function listOperators(invocation: Invocation, { output, signal, env }: VerbContext): Promise<undefined> {
   const operators = await clientFor(invocation).call('approvals.operators', {}, { signal });
@@ -54,6 +56,8 @@ export async function revokeOperator(invocation: Invocation, context: VerbContex
   if (operator === undefined) throw new Fault('RN-MESH-020', `no operator is named '${printable(typed)}'`, { next: '`robonet operator list` shows them.' });
   if (operator.role === 'admin' && operators.filter(({ role }) => role === 'admin').length === 1)
     context.output.note('This is the last admin. Without one, high-risk commands need `robonet approve` on a voter.');
+  const dependants = await dependantsOf(client, { key: hex(parsePublicKey(operator.key)) }, context);
+  if (invocation.flag('dryRun')) noteDependants(dependants, context);
   if (invocation.flag('dryRun')) return dryRun(client, { kind: 'operator-revoke', operator }, context, `revoke the operator ${operator.name}`);
   const own = (await client.remote()) === undefined ? null : loadOperatorKey(context.env);
   try {
@@ -63,8 +67,9 @@ export async function revokeOperator(invocation: Invocation, context: VerbContex
     const isOwn = own !== null && formatPublicKey(own.key.publicKey) === operator.key;
     if (!isOwn || !isFault(await client.call('approvals.operators', {}).catch((refusal: unknown) => refusal), 'RN-MESH-131')) throw error;
   }
-  context.output.document('operator-revoked', { operator });
+  context.output.document('operator-revoked', { operator, dependants });
   context.output.line(`Revoked the operator ${printable(operator.name)}.`);
+  noteDependants(dependants, context);
   return undefined;
 }
 

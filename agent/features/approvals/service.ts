@@ -1,13 +1,17 @@
 /** The approvals feature inside the running agent. */
+import type { Dependant, Holder } from '#agent/platform/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
 import { encodeOperator } from '#mesh/approvals/operators.ts';
 import { formatPublicKey, parsePublicKey } from '#mesh/driver/operator-key.ts';
 import type { HighRiskCommand } from '#mesh/node/state/step.ts';
 import type { OperatorView } from './contract.ts';
 
-export function start({ node, approvals }: Platform): Service<'approvals'> {
+export function start(platform: Platform): Service<'approvals'> {
+  const { node, approvals } = platform;
   return {
     api: {
+      'approvals.all-dependants': (holder, { principal }) => allDependants(platform.as(principal), holder),
       'approvals.preview': (command) => {
         if (command.kind === 'operation') return approvals.preview(command.operation);
         return node.approvals.preview('operator' in command ? operatorOrder(command.kind, command.operator) : command);
@@ -30,6 +34,16 @@ export function start({ node, approvals }: Platform): Service<'approvals'> {
     // A drill exercises approval and rollout; the step itself does nothing.
     wire: { 'turn.drill': () => new Uint8Array(0) },
   };
+}
+
+async function allDependants({ features, api }: Platform, holder: Holder): Promise<Dependant[]> {
+  const call = (method: string): Promise<Dependant[]> => (api.call as (name: string, input: Holder) => Promise<Dependant[]>)(method, holder);
+  const lists = features.map(async ({ name, contract }) => {
+    const method = `${name}.dependants`;
+    if ((await contract?.())?.contract.api?.[method] === undefined) return [];
+    return call(method).catch((error: unknown) => [{ what: `${name} could not be checked (${messageOf(error)})`, ends: false, next: 'robonet status' }]);
+  });
+  return (await Promise.all(lists)).flat();
 }
 
 function operatorOrder(operation: 'operator-add' | 'operator-revoke', { name, role, key }: OperatorView): HighRiskCommand {

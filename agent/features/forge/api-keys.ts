@@ -1,11 +1,12 @@
-/** An API key names its user and is derived from the endpoint's token, so keys need no storage and all end with the endpoint. */
+/** An API key names its user and is derived from the endpoint's token, so all keys end with the endpoint. */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 
 export function keyFor(token: string, user: string): string {
   return `rn-${user}-${createHmac('sha256', token).update(user).digest('hex').slice(0, 40)}`;
 }
 
-export function userOfKey(token: string | undefined, key = ''): string | undefined {
+export function userOfKey(tokenOf: (user: string) => string | undefined, key = ''): string | undefined {
   const user = /^rn-([\w.@-]{1,64})-[0-9a-f]{40}$/.exec(key)?.[1];
+  const token = user === undefined ? undefined : tokenOf(user);
   return token !== undefined && user !== undefined && timingSafeEqual(Buffer.from(key), Buffer.from(keyFor(token, user))) ? user : undefined;
 }

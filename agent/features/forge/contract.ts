@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
+import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { endpointStatusSchema, listenSchema } from '#agent/platform/http/settings.ts';
 import { nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { errors } from './errors.ts';
@@ -128,6 +129,7 @@ export type Work = z.infer<typeof work>;
 
 export const contract = {
   api: {
+    'forge.dependants': dependantsMethod,
     'forge.list': { summary: 'The strikers of all nodes.', role: 'viewer', risk: 'read', input: nothing, output: strikerList },
     'forge.add': {
       summary: 'Probe a model server and register it on a node.',

@@ -26,7 +26,7 @@ export async function start(platform: Platform): Promise<Service<'forge'>> {
   const router = new Router(platform, directory, usage);
   const batches = new Batches(platform, router, directory);
   const endpoint: HttpEndpoint = new HttpEndpoint(platform, ENDPOINT_NAME, async () =>
-    (await import('./openai-app.ts')).application(router, directory, (key) => userOfKey(endpoint.token, key)),
+    (await import('./openai-app.ts')).application(router, directory, (key) => userOfKey((user) => endpoint.tokenOf(user), key)),
   );
   let modelFiles: Server | undefined;
   const offerModelFiles = (): void => {
@@ -69,8 +69,11 @@ export async function start(platform: Platform): Promise<Service<'forge'>> {
       'forge.usage': ({ days }) => usage.meshWide(days),
       'forge.endpoint': async ({ listen, user }, { principal }) => {
         const status = listen === undefined ? endpoint.status() : await (listen === null ? endpoint.disable() : endpoint.enable(listen));
-        return { ...status, key: endpoint.token === undefined ? null : keyFor(endpoint.token, user ?? fixedName(principal) ?? 'local') };
+        const name = user ?? fixedName(principal) ?? 'local';
+        const token = endpoint.issue(principal, name);
+        return { ...status, key: token === undefined ? null : keyFor(token, name) };
       },
+      'forge.dependants': (holder) => endpoint.dependants(holder, 'robonet forge api --user NAME'),
     },
     rpc: {
       'forge.describe': () => local.all.map(({ report }) => report),

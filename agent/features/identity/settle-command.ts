@@ -1,6 +1,7 @@
 /** `node bar`, `node unbar`, `identity settle`: what the owner decides about identities in the wrong hands, or in two. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
+import { dependantsOf, noteDependants } from '#agent/features/approvals/dependants.ts';
 import { removeVote } from '#agent/features/voters/hand-over.ts';
 import { approved, dryRun } from '#agent/features/approvals/approval.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -19,6 +20,8 @@ export async function barNode(invocation: Invocation, context: VerbContext): Pro
   const node = typed.startsWith('rn1') ? null : findNode(await client.call('status', {}, { signal: context.signal }), typed);
   const what = node === null ? typed : `${node.name} (${node.fingerprint})`;
   const hasVote = node !== null && node.voter && !node.self;
+  const dependants = await dependantsOf(client, { node: node?.aid ?? typed, isBan: true }, context);
+  if (invocation.flag('dryRun')) noteDependants(dependants, context);
   if (invocation.flag('dryRun'))
     return dryRun(
       client,
@@ -30,6 +33,7 @@ export async function barNode(invocation: Invocation, context: VerbContext): Pro
   const barred = await approved(client, await client.call('bar', { node: node?.aid ?? typed, reason }), context);
   context.output.document('barred', { node: barred, reason });
   context.output.line(`${printable(barred.name)} (${barred.fingerprint}) is banned: ${printable(reason)}. Every member refuses it from now on.`);
+  noteDependants(dependants, context);
   context.output.note(`To lift the ban, run \`robonet node unbar ${printable(barred.name)}\`. It restarts at trust 0.`);
   return undefined;
 }

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import type { Contract } from '#agent/platform/contract.ts';
+import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { address, nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { holdingSchema } from '#agent/platform/workloads/holdings.ts';
 import { ADMISSION_LIMITS } from '#mesh/admission/limits.ts';
@@ -24,6 +25,7 @@ export const contract = {
       input: z.strictObject({ node: nodeReference }),
       output: holdings,
     },
+    'members.dependants': dependantsMethod,
     init: {
       summary: 'Create a mesh.',
       role: 'local',

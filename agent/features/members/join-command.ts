@@ -2,6 +2,7 @@
 import { type AgentClient, SOCKET_PATH } from '#agent/api/client.ts';
 import { localClient, socketPath } from '#agent/cli/connection.ts';
 import { outlook } from '#agent/features/approvals/approval.ts';
+import { dependantsOf, noteDependants } from '#agent/features/approvals/dependants.ts';
 import { firstAdmin, recordOperator } from '#agent/features/approvals/operator-command.ts';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import { printStatus } from '#agent/features/status/status-command.ts';
@@ -198,6 +199,8 @@ export async function leaveMesh(invocation: Invocation, context: VerbContext): P
       plan.successor === null ? { kind: 'remove-voter', who: before.self.aid } : { kind: 'add-voter', who: plan.successor.aid, witness: false },
       context,
     );
+  const dependants = name === undefined || before.nodes.length < 2 ? [] : await dependantsOf(client, { node: before.self.aid }, context);
+  if (invocation.flag('dryRun')) noteDependants(dependants, context);
   if (invocation.flag('dryRun'))
     return sayWould(
       context,
@@ -212,6 +215,7 @@ export async function leaveMesh(invocation: Invocation, context: VerbContext): P
   if (plan !== null) await handOver(client, before, context);
   const status = await client.call('leave', { votersLost }, { signal: context.signal, timeoutMs: LEAVE_MS_MAX });
   context.output.line(`Left the mesh ${printable(name ?? '')}.`);
+  noteDependants(dependants, context);
   if (votersLost)
     context.output.note(
       'Next, run `robonet init` on one remaining machine, and `robonet invite` there for each of the others. On those, run `robonet leave --voters-lost`, then `robonet join`.',

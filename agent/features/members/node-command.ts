@@ -4,6 +4,7 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { closedWords, conditionWords, machineWords, onlineWords, roleWords, rttWords, trustWords } from '#agent/cli/node-text.ts';
+import { dependantsOf, noteDependants } from '#agent/features/approvals/dependants.ts';
 import { removeVote } from '#agent/features/voters/hand-over.ts';
 import { approved, dryRun } from '#agent/features/approvals/approval.ts';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
@@ -141,6 +142,8 @@ export async function forgetNode(invocation: Invocation, context: VerbContext): 
   const client = clientFor(invocation);
   const node = findNode(await client.call('status', {}, { signal: context.signal }), invocation.argument(0) ?? '');
   const folders = (await holdingsOn(client, node, context.signal)).filter(({ folder }) => folder !== undefined);
+  const dependants = await dependantsOf(client, { node: node.aid }, context);
+  if (invocation.flag('dryRun')) noteDependants(dependants, context);
   if (invocation.flag('dryRun'))
     return dryRun(
       client,
@@ -154,6 +157,7 @@ export async function forgetNode(invocation: Invocation, context: VerbContext): 
   context.output.document('node', { ...forgotten, ...(folders.length > 0 && { leftBehind: folders }) });
   context.output.line(`${printable(forgotten.name)} (${forgotten.fingerprint}) is no longer a member; a reinstalled machine may take its name.`);
   if (folders.length > 0) context.output.line('This data stays on it. Copy what you need before you erase it:', ...folders.map(holdingLine));
+  noteDependants(dependants, context);
   return undefined;
 }
 

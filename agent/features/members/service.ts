@@ -33,6 +33,15 @@ export async function start({ node, settings, liveSettings, api, use, fatal, mem
           return known(aid); // it has just gone, or its agent is too old
         }
       },
+      // An invitation does not record who made it or saw it.
+      'members.dependants': async () =>
+        (await node.invitations())
+          .filter(({ standing }) => standing === 'open')
+          .map(({ tokenId, label }) => ({
+            what: `the open invitation ${label ?? tokenId}, if they know it`,
+            ends: false,
+            next: `robonet invite revoke ${tokenId}`,
+          })),
       init: async (request) => {
         if (settings.clock_rate !== 1 && request.trustProfile !== 'lab') {
           throw new Fault('RN-AGENT-015', `clock_rate is ${String(settings.clock_rate)}, but the requested trust profile is ${request.trustProfile}`, {

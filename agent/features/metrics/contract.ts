@@ -1,6 +1,7 @@
 /** What the metrics feature offers to clients and other features. */
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
+import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { endpointStatusSchema, listenSchema } from '#agent/platform/http/settings.ts';
 import { nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
@@ -87,6 +88,7 @@ export const contract = {
   },
   events: { HISTORY_NOT_STORED: 'this node cannot write its metrics history; the agent keeps running and its peers still receive new samples' },
   api: {
+    'metrics.dependants': dependantsMethod,
     'metrics.current': {
       summary: 'The current values of all nodes. Answers within about two seconds, with the last known values of slow nodes.',
       role: 'viewer',

@@ -56,10 +56,11 @@ export async function start(platform: Platform): Promise<Service<'metrics'>> {
           cost: stale ? null : (answer?.cost ?? null),
         })),
       }),
-      'metrics.endpoint': async () => ({ ...(await openEndpoint()).status(), token: endpoint?.token ?? null }),
-      'metrics.serve': async ({ listen }) => {
+      'metrics.endpoint': async (_, { principal }) => ({ ...(await openEndpoint()).status(), token: endpoint?.issue(principal) ?? null }),
+      'metrics.dependants': (holder) => endpoint?.dependants(holder, 'robonet metrics prometheus status') ?? [],
+      'metrics.serve': async ({ listen }, { principal }) => {
         const opened = await openEndpoint();
-        return { ...(await (listen === null ? opened.disable() : opened.enable(listen))), token: opened.token ?? null };
+        return { ...(await (listen === null ? opened.disable() : opened.enable(listen))), token: opened.issue(principal) ?? null };
       },
       'metrics.history': async (query, { signal }) => (await import('./history.ts')).readHistory(platform, query, signal),
       'metrics.prometheus': async ({ node: reference = members.self().aid }, { signal }) => {

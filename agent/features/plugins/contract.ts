@@ -1,6 +1,7 @@
 /** What the plugins feature offers to clients and to other nodes. */
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
+import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { approvalReason, nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { errors } from './model/errors.ts';
 import { PLUGIN_LIMITS as LIMITS } from './model/limits.ts';
@@ -14,6 +15,7 @@ const requested = z.object({ request: z.string().nullable() });
 
 export const contract = {
   api: {
+    'plugins.dependants': dependantsMethod,
     'plugins.list': {
       summary: 'Installed plugins and their state on each node.',
       role: 'viewer',
@@ -104,6 +106,8 @@ export const contract = {
   settings,
   errors,
   events: {
+    PLUGIN_REMOVED: 'a plugin was removed from some or all of its nodes',
+
     PLUGIN_STARTED: 'a version of a plugin has started on this node',
     PLUGIN_REFUSED: 'a plugin failed a check on this node, and its code did not run',
     PLUGIN_DENIED: 'a plugin tried something for which it has no permission',

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { QUESTIONS } from '#agent/features/queries/registry.ts';
 import type { Api, ParsedInputOf } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import type { Principal } from '#agent/platform/principal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatPublicKey, parsePublicKey } from '#mesh/driver/operator-key.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -14,7 +15,7 @@ import type { PackageCache } from './storage/package-cache.ts';
 import { admit, checkAuthor, isGranted, needsGrant } from './package/admission.ts';
 import { compareVersions, listPermissions, type Manifest } from './model/manifest.ts';
 import { type Package, receivePackage } from './package/package.ts';
-import { type Installation, KEYS, type Records } from './storage/records.ts';
+import { type Installation, KEYS, type Records, subjectOf } from './storage/records.ts';
 import { SCRIPT_SKILL } from './model/tiers.ts';
 
 type Input<Method extends keyof Api> = ParsedInputOf<Api[Method]>;
@@ -47,15 +48,21 @@ export class Registry {
     return { release, installed: before?.value.releases[0] ?? null, nodes, offline, needsApproval, revision: before?.revision ?? 0 };
   }
 
-  async install({ digest, on, ifRevision, reason }: Input<'plugins.install'>): Promise<{ request: string | null }> {
-    const { store } = this.#platform;
+  async install({ digest, on, ifRevision, reason }: Input<'plugins.install'>, principal: Principal): Promise<{ request: string | null }> {
+    const { store, authority } = this.#platform;
     const staged = await this.#cache.obtain(digest, []);
     const { name, version, tier } = staged.manifest;
     const before = await this.#records.installations.get(name);
     const targets = this.#targets(before, on);
     const { release, needsApproval } = await this.#plan(staged, before, targets);
     const older = (before?.value.releases ?? []).filter((each) => each.digest !== digest).slice(0, LIMITS.releasesKept - 1);
-    const value: Installation = { id: before?.value.id ?? randomBytes(8).toString('hex'), releases: [release, ...older], nodes: targets.map(({ aid }) => aid) };
+    const id = before?.value.id ?? randomBytes(8).toString('hex');
+    const value: Installation = {
+      id,
+      releases: [release, ...older],
+      nodes: targets.map(({ aid }) => aid),
+      installer: authority.sign(principal, subjectOf({ id })),
+    };
     const write: Write<unknown> = { kind: 'put', key: KEYS.installations + name, value };
     if (!needsApproval) return this.#commit(name, ifRevision, [write]).then(() => ({ request: null }));
     if ((before?.revision ?? 0) !== ifRevision) throw changedMeanwhile(name);
@@ -75,13 +82,14 @@ export class Registry {
   }
 
   /** A new revision of the record ends whatever was disabled or suspended under the old one. */
-  async resume({ name, dryRun }: Input<'plugins.resume'>): Promise<Release> {
+  async resume({ name, dryRun }: Input<'plugins.resume'>, principal: Principal): Promise<Release> {
     const { value, revision } = await this.#current(name);
-    await this.#commit(name, revision, [{ kind: 'put', key: KEYS.installations + name, value }], dryRun);
+    const installer = this.#platform.authority.sign(principal, subjectOf(value));
+    await this.#commit(name, revision, [{ kind: 'put', key: KEYS.installations + name, value: { ...value, installer } }], dryRun);
     return value.releases[0];
   }
 
-  async remove({ name, on, dryRun }: Input<'plugins.remove'>): Promise<{ nodes: string[] }> {
+  async remove({ name, on, dryRun }: Input<'plugins.remove'>, principal: Principal): Promise<{ nodes: string[] }> {
     const { members } = this.#platform;
     const before = await this.#current(name);
     const installed = this.#targets(before, []);
@@ -96,6 +104,11 @@ export class Registry {
       { kind: 'delete-prefix', prefix: `${KEYS.data}${name}/` },
     ];
     await this.#commit(name, before.revision, nodes.length === 0 ? everything : [{ kind: 'put', key, value: { ...before.value, nodes } }], dryRun);
+    if (!dryRun)
+      this.#platform.authority.record(principal, {
+        code: 'PLUGIN_REMOVED',
+        text: `plugin ${name} was removed from ${removed.map((node) => node.name).join(', ')}`,
+      });
     return { nodes: removed.map((node) => node.name) };
   }
 

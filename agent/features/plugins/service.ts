@@ -1,5 +1,6 @@
 /** The plugins feature inside the running agent. */
 import type { Question } from '#agent/features/queries/declarations/question.ts';
+import { dependsOn } from '#agent/platform/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { errors } from './model/errors.ts';
@@ -38,13 +39,18 @@ export async function start(platform: Platform): Promise<Service<'plugins'>> {
   ];
   return {
     api: {
+      'plugins.dependants': (holder) =>
+        records
+          .all()
+          .filter(({ value }) => dependsOn(value.installer, holder))
+          .map(({ key }) => ({ what: `plugin ${key}`, ends: true, next: `robonet plugin resume ${key}` })),
       'plugins.list': ({ name }) => reports.list(name),
       'plugins.manifests': manifests,
       'plugins.stage': (input, { body }) => registry.stage(input, body),
-      'plugins.install': (input) => registry.install(input),
+      'plugins.install': (input, { principal }) => registry.install(input, principal),
       'plugins.rollback': (input) => registry.rollback(input),
-      'plugins.resume': (input) => registry.resume(input),
-      'plugins.remove': (input) => registry.remove(input),
+      'plugins.resume': (input, { principal }) => registry.resume(input, principal),
+      'plugins.remove': (input, { principal }) => registry.remove(input, principal),
       'plugins.logs': (input, { signal }) => reports.logs(input, signal),
       'plugins.authors': () => records.authors(),
       'plugins.set-author': (input) => registry.setAuthor(input),

@@ -1,6 +1,7 @@
 /** What the pools feature offers to clients and other features. */
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
+import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { errors } from './errors.ts';
 import { JOB_STATES } from './job-states.ts';
@@ -109,6 +110,7 @@ const placed = z.object({ nodes: z.array(z.string()) });
 
 export const contract = {
   api: {
+    'pools.dependants': dependantsMethod,
     'pools.submit': {
       summary: 'Add jobs to a pool. Returns when they are durable.',
       role: 'user',
@@ -210,6 +212,9 @@ export const contract = {
   },
   errors,
   events: {
+    POOL_WORKERS_SUSPENDED: 'whoever started the workers of a pool has lost their rights, so they were stopped',
+    POOL_WORKERS_CHANGED: 'the workers that the agents run for a pool were started or stopped',
+
     POOL_PARKED: 'a job crashed its workers three times and is not run again until it is retried',
     POOL_NO_WORKERS: 'jobs wait in a pool that has no workers',
     POOL_WORKER_HEALTH: 'a worker became slow or failed jobs that others completed, or it recovered',

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { isAbsolute, join } from 'node:path';
-import type { Platform } from '#agent/platform/feature.ts';
+import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
 import { PATH } from '#agent/platform/sandbox/sandbox.ts';
 import { eligibility } from '#agent/platform/workloads/eligibility.ts';
@@ -17,7 +17,7 @@ import { commandExecutor } from './executors.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
 import { LineExecutor } from './line-executor.ts';
 import { launchInSandbox } from './processes.ts';
-import { deploymentsIn, isTemporary } from './records.ts';
+import { deploymentsIn, isTemporary, subjectOf } from './records.ts';
 import { type Connect, Worker } from './worker.ts';
 
 /** A node's capabilities and drain state change without an event. */
@@ -80,11 +80,25 @@ export class Deployments {
     throw new Fault(errors['RN-POOL-005'], `no node can run the workers. ${told.join('; ')}`);
   }
 
+  problems(): readonly Problem[] {
+    const { store, authority } = this.#platform;
+    return deploymentsIn(store)
+      .local.list('')
+      .entries.flatMap(({ key: pool, value }): Problem[] => {
+        const { ended } = authority.rightsOf(value.author, subjectOf(pool, value));
+        const next = `Start them again with \`robonet worker start ${pool}\`, or run \`robonet worker stop ${pool}\`.`;
+        return ended === null
+          ? []
+          : [{ code: 'POOL_WORKERS_SUSPENDED', severity: 'warning', subject: pool, text: `the workers of pool ${pool} do not run: ${ended}`, next }];
+      });
+  }
+
   #reconcile(): void {
-    const { store, members, log } = this.#platform;
+    const { store, members, authority, log } = this.#platform;
     const wanted = deploymentsIn(store)
       .local.list('')
-      .entries.filter(({ value }) => obstaclesOf(members.self(), value).length === 0 && this.refusal(programOf(value)) === null);
+      .entries.filter(({ key, value }) => authority.rightsOf(value.author, subjectOf(key, value)).role !== null)
+      .filter(({ value }) => obstaclesOf(members.self(), value).length === 0 && this.refusal(programOf(value)) === null);
     for (const [pool, { revision, draining, stopping }] of this.#deployed) {
       if (wanted.some((entry) => entry.key === pool && entry.revision === revision)) continue;
       this.#deployed.delete(pool);

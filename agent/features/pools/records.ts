@@ -1,5 +1,7 @@
 /** What pools keep in the store besides the journal. */
+import { createHash } from 'node:crypto';
 import * as z from 'zod';
+import { type Author, authorSchema } from '#agent/platform/author.ts';
 import type { Problem } from '#agent/platform/feature.ts';
 import { leaderKey } from '#agent/platform/leader.ts';
 import type { FeatureStore } from '#agent/platform/store.ts';
@@ -19,8 +21,15 @@ export function isTemporary(pool: string): boolean {
 }
 
 /** By pool. */
-export function deploymentsIn(store: FeatureStore): FeatureStore<Deployment> {
-  return store.at('trusted/deployments/', deployment);
+export function deploymentsIn(store: FeatureStore): FeatureStore<Deployment & { readonly author?: Author | undefined }> {
+  return store.at('trusted/deployments/', deployment.extend({ author: authorSchema.optional() }));
+}
+
+/** What the author of a deployment signs. */
+export function subjectOf(pool: string, { command, env }: Deployment): string {
+  return `pool ${pool} ${createHash('sha256')
+    .update(JSON.stringify([command, env]))
+    .digest('hex')}`;
 }
 
 /** Its only key is the empty one. */

@@ -1,6 +1,7 @@
 /** The pools feature inside the running agent. */
 import { randomBytes } from 'node:crypto';
 import type * as z from 'zod';
+import { dependsOn } from '#agent/platform/dependants.ts';
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { fixedName } from '#agent/platform/principal.ts';
 import { validate } from '#agent/platform/validate.ts';
@@ -16,7 +17,7 @@ import { errors } from './errors.ts';
 import { functionExecutor } from './executors.ts';
 import { parseJson, readLines } from './lines.ts';
 import { workerIdentity, type WorkerMessage, workerMessage } from './messages.ts';
-import { deploymentsIn, isTemporary, problemsIn, TEMPORARY_PREFIX } from './records.ts';
+import { deploymentsIn, isTemporary, problemsIn, subjectOf, TEMPORARY_PREFIX } from './records.ts';
 import { acquire, listSemaphores } from './semaphores.ts';
 import { type Connect, Worker } from './worker.ts';
 
@@ -26,7 +27,7 @@ const MAP_LEASE_MS = 30_000;
 const RECONNECT_GRACE_MS = 2_000;
 
 export function start(platform: Platform): Service<'pools'> {
-  const { store, streams, members } = platform;
+  const { store, streams, members, authority } = platform;
   const server = serveCoordinator(platform);
   const link = new CoordinatorLink(platform);
   const client = new PoolClient(platform, link);
@@ -44,12 +45,12 @@ export function start(platform: Platform): Service<'pools'> {
       },
       'pools.run': ({ pool, ...options }, { body, principal, signal }) =>
         client.runAll(pool, readJson(body, jobRequest), { ...options, owner: fixedName(principal) ?? '', signal }),
-      async *'pools.map'({ workers, ...options }, { body, signal }) {
+      async *'pools.map'({ workers, ...options }, { body, principal, signal }) {
         const { deployment } = await deployments.place(workers);
         const pool = TEMPORARY_PREFIX + randomBytes(4).toString('hex');
         const lease = await store.lease(MAP_LEASE_MS);
         try {
-          await deployed.put(pool, deployment, { lease: lease.id });
+          await deployed.put(pool, { ...deployment, author: authority.sign(principal, subjectOf(pool, deployment)) }, { lease: lease.id });
           yield* client.runAll(pool, readJson(body, jobRequest), { ...options, signal: AbortSignal.any([signal, lease.signal]) });
         } finally {
           await lease.release();
@@ -81,19 +82,31 @@ export function start(platform: Platform): Service<'pools'> {
         }
       },
       'pools.place': async (workers) => ({ nodes: (await deployments.place(workers)).nodes }),
-      'pools.deploy': async ({ pool, workers }) => {
+      'pools.deploy': async ({ pool, workers }, { principal }) => {
         const { deployment, nodes } = await deployments.place(workers);
-        await deployed.put(pool, deployment);
+        await deployed.put(pool, { ...deployment, author: authority.sign(principal, subjectOf(pool, deployment)) });
+        authority.record(principal, { code: 'POOL_WORKERS_CHANGED', text: `the workers of pool ${pool} were started` });
         return { nodes };
       },
-      'pools.undeploy': async ({ pool, dryRun }) => {
-        if ((await deployed.get(pool)) === undefined)
+      'pools.undeploy': async ({ pool, dryRun }, { principal }) => {
+        const before = await deployed.get(pool);
+        if (before === undefined)
           throw new Fault(errors['RN-POOL-001'], `pool ${pool} has no workers that were started with --all, --on or --needs`, {
             next: `Use \`robonet pool drain ${pool}\` for other workers.`,
           });
-        if (!dryRun) await deployed.delete(pool);
+        if (dryRun) return null;
+        await deployed.delete(pool);
+        authority.record(principal, {
+          code: 'POOL_WORKERS_CHANGED',
+          text: `the workers of pool ${pool} (${before.value.command.join(' ').slice(0, 200)}) were stopped`,
+        });
         return null;
       },
+      'pools.dependants': (holder) =>
+        deployed.local
+          .list('')
+          .entries.filter(({ value }) => dependsOn(value.author, holder))
+          .map(({ key }) => ({ what: `the workers of pool ${key}`, ends: true, next: `robonet worker start ${key} --all -- COMMAND` })),
       'pools.acquire': (request, context) => acquire(platform, request, context),
       'pools.semaphores': () => listSemaphores(platform),
       'pools.barriers': () => listBarriers(platform),
@@ -102,7 +115,8 @@ export function start(platform: Platform): Service<'pools'> {
     rpc: { ...server.rpc, 'pools.refusal': (program) => deployments.refusal(program) },
     streams: server.streams,
     provides: inProcess(platform, client, connect),
-    problems: () => (problemsIn(store).local.list('').entries[0]?.value ?? []).map((problem) => ({ ...problem, scope: 'mesh' })),
+    problems: () =>
+      [...(problemsIn(store).local.list('').entries[0]?.value ?? []), ...deployments.problems()].map((problem) => ({ ...problem, scope: 'mesh' })),
     metrics: () => (server.local()?.views() ?? []).filter(({ name }) => !isTemporary(name)).flatMap(samplesOf),
   };
 }

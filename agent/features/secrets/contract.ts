@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
+import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { nodeReference } from '#agent/platform/inputs.ts';
 import { errors } from './errors.ts';
 import { READERS_MAX, SECRET_BYTES_MAX } from './limits.ts';
@@ -32,6 +33,7 @@ const requested = z.object({ request: z.string() });
 export const contract = {
   errors,
   api: {
+    'secrets.dependants': dependantsMethod,
     'secrets.list': { summary: 'All secrets, without their values.', role: 'viewer', risk: 'read', input: z.strictObject({}), output: z.array(secretView) },
     'secrets.readers': {
       summary: 'The public keys to encrypt a secret for: of the named nodes, of all, or else of its current readers.',
@@ -51,11 +53,14 @@ export const contract = {
       output: z.object({ key, trustsCaller: z.boolean() }),
     },
   },
+  events: {
+    SECRET_EXPOSED: 'a secret was encrypted for a node that is now banned; give it a new value',
+  },
 } as const satisfies Contract;
 
 export interface Secrets {
   /**
-   * Decrypts a secret on this node; `platform.redactor` masks it from then on. `dependant` is a stable label such as `service web`.
+   * Decrypts a secret on this node. `dependant` is a stable label such as `service web`.
    * It needs a quorum to rule out a revocation, unless `allowStale` is set.
    */
   read(name: string, dependant: string, options?: { readonly allowStale?: boolean }): Promise<string>;

@@ -1,4 +1,6 @@
 /** Passwords and tokens, encrypted for the nodes that need them. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Feature } from '#agent/platform/feature.ts';
 import { commands } from './commands.ts';
 
@@ -9,4 +11,13 @@ export const secrets: Feature = {
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
+  // A node masks its secrets from the start, not from their first use.
+  background: ({ store, directory }, wake) => {
+    const check = (): void => {
+      if (store.local.list('approved/', { limit: 1 }).entries.length > 0) wake();
+    };
+    if (existsSync(join(directory, 'node.key'))) wake();
+    check();
+    return store.onChange('approved/', check);
+  },
 };

@@ -2,7 +2,7 @@ import { createPrivateKey, generateKeyPairSync, type KeyObject } from 'node:cryp
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import * as z from 'zod';
-import type { Platform, Service } from '#agent/platform/feature.ts';
+import type { Platform, Problem, Service } from '#agent/platform/feature.ts';
 import { DamageError } from '#agent/platform/state/state-file.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -10,6 +10,7 @@ import { ensureDirectory, replaceFile } from '#core/node/disk.ts';
 import { envelope, type Secrets } from './contract.ts';
 import { errors } from './errors.ts';
 import { publicKeyOf, unseal } from './envelope.ts';
+import { Masks } from './masks.ts';
 import { collectReaders } from './readers.ts';
 
 const usesPrefix = (aid: string, name: string): string => `nodes/${aid}/${name}/`;
@@ -24,6 +25,12 @@ export function start(platform: Platform): Service<'secrets'> {
       const prefix = usesPrefix(member.aid, name);
       return store.local.list(prefix).entries.map(({ key }) => `${key.slice(prefix.length)} on ${member.name}`);
     });
+
+  const masks = new Masks(platform, () => nodeKey(platform.state));
+  const masking = platform.health.loop('masking secrets');
+  const mask = (): void => void masking.run(() => masks.update(secrets.local.list('').entries));
+  const unsubscribe = secrets.onChange('', mask);
+  mask();
 
   const read: Secrets['read'] = async (name, dependant, { allowStale = false } = {}) => {
     const entry = allowStale ? secrets.local.get(name) : await secrets.get(name);
@@ -40,7 +47,23 @@ export function start(platform: Platform): Service<'secrets'> {
 
   return {
     provides: { read, readers },
+    stop: unsubscribe,
+    problems: () =>
+      secrets.local.list('').entries.flatMap(({ key }): Problem[] => {
+        if (!readers(key).some((aid) => platform.node.credentials.removal(aid) === 'bar')) return [];
+        const next = `Change it where it is used, then run \`robonet secret set ${key}\`.`;
+        return [{ code: 'SECRET_EXPOSED', severity: 'warning', scope: 'mesh', subject: key, text: `a banned node can decrypt the secret ${key}`, next }];
+      }),
     api: {
+      'secrets.dependants': ({ node }) =>
+        secrets.local
+          .list('')
+          .entries.filter(({ key }) => node !== undefined && readers(key).includes(node))
+          .map(({ key }) => ({
+            what: `the secret ${key}, which the node can decrypt`,
+            ends: false,
+            next: `change it where it is used, then robonet secret set ${key}`,
+          })),
       'secrets.list': async () =>
         (await secrets.list('')).entries.map(({ key, value }) => ({
           name: key,

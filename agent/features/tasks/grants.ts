@@ -48,6 +48,10 @@ export class Grants {
   constructor(platform: Platform) {
     this.#platform = platform;
     this.#file = platform.state.file({ name: 'skill-grants.json' });
+    // The next mesh that this node joins has approved none of them.
+    platform.node.onEvent(({ code }) => {
+      if (code.startsWith('LEFT') && this.#file.isInUse) this.#file.remove();
+    });
   }
 
   list(): SkillGrant[] {

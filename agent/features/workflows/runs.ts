@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Api, ParsedInputOf } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import type { Principal } from '#agent/platform/principal.ts';
+import { fixedName, type Principal } from '#agent/platform/principal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { suggest } from './check.ts';
 import type { ApprovalView, RunView } from './contract.ts';
@@ -73,7 +73,7 @@ export class Runs {
       const record = active.get(run.id);
       if (record === undefined) throw new Fault(errors['RN-WORKFLOW-003'], `run ${run.id} has ended already (${this.view(run).state})`);
       await this.#registry.requireAdminOf(run, caller, 'compensate');
-      const cancelled = active.put(run.id, { ...record, cancelledBy: record.cancelledBy ?? caller.name });
+      const cancelled = active.put(run.id, { ...record, cancelledBy: record.cancelledBy ?? fixedName(caller) ?? this.#platform.members.self().name });
       if (dryRun || (await this.#repository.commit([cancelled], [active.unchanged(run.id)]))) return this.view(run);
     }
   }
@@ -110,7 +110,7 @@ export class Runs {
         throw new Fault(errors['RN-WORKFLOW-003'], `several steps wait; name one: ${[found, ...others].map((one) => `${one.run} ${one.step}`).join(', ')}`);
       await this.#registry.requireAdminOf(await this.find(found.run), caller);
       const key = `${found.run}/${found.step}`;
-      const decision = decisions.put(key, { approved, by: caller.name });
+      const decision = decisions.put(key, { approved, by: fixedName(caller) ?? this.#platform.members.self().name });
       if (dryRun || (await this.#repository.commit([decision], [decisions.unchanged(key), steps.unchanged(key)]))) return found;
     }
   }

@@ -54,6 +54,7 @@ function staged(platform) {
   return {
     ...platform,
     api: { ...api, call },
+    as: (principal) => staged(platform.as(principal)),
     node: new Proxy(node, { get: (target, key) => (key === 'highRiskRequest' ? highRiskRequest : (target[key]?.bind?.(target) ?? target[key])) }),
     clock: { rate: 1, now: () => ({ mono: clock.now().mono * 1_000, wall: Date.now() + offset }), realDelay: (span) => Math.min(span, 100) },
   };

@@ -2,7 +2,11 @@
 import type { IncomingMessage } from 'node:http';
 import { basename, join } from 'node:path';
 import * as z from 'zod';
+import { type Author, authorSchema } from '#agent/platform/author.ts';
+import { type Dependant, dependsOn, type Holder } from '#agent/platform/dependants.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
+import { endOfHolders, withHolder } from '#agent/platform/key-holders.ts';
+import type { Principal } from '#agent/platform/principal.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -15,16 +19,25 @@ import { type EndpointStatus, listenSchema, type ListenSettings } from './settin
 /** Without `authenticate`, requests need the endpoint's own bearer token. */
 export type EndpointApplication = Omit<HttpApplication, 'authenticate'> & Partial<Pick<HttpApplication, 'authenticate'>>;
 
+interface Key {
+  readonly user: string;
+  /** Replaces the endpoint's token for this user, after a holder lost their rights. */
+  readonly token?: string | undefined;
+  readonly holders: readonly Author[];
+}
+
 interface Saved {
   readonly listen: ListenSettings;
   readonly token: string;
+  readonly keys: readonly Key[];
 }
 
-const savedSchema = z.object({ listen: listenSchema, token: z.string() });
+const key = z.object({ user: z.string(), token: z.string().optional(), holders: z.array(authorSchema) });
+const savedSchema = z.object({ listen: listenSchema, token: z.string(), keys: z.array(key).default([]) });
 
 /** A service calls `restore` when it starts, and passes on `problems` and `stop`. */
 export class HttpEndpoint {
-  readonly #platform: Pick<Platform, 'directory' | 'state' | 'log'>;
+  readonly #platform: Pick<Platform, 'authority' | 'directory' | 'state' | 'log'>;
   readonly #name: string;
   readonly #file: StateFile;
   readonly #load: () => Promise<EndpointApplication> | EndpointApplication;
@@ -35,16 +48,35 @@ export class HttpEndpoint {
   #queue: Promise<unknown> = Promise.resolve();
 
   /** `load` runs only when the endpoint is enabled, so import hono and the handlers there. */
-  constructor(platform: Pick<Platform, 'directory' | 'state' | 'log'>, name: string, load: () => Promise<EndpointApplication> | EndpointApplication) {
+  constructor(platform: Pick<Platform, 'authority' | 'directory' | 'state' | 'log'>, name: string, load: () => Promise<EndpointApplication> | EndpointApplication) {
     this.#platform = platform;
     this.#name = name;
     this.#file = platform.state.file({ name: basename(endpointFile(platform.directory, name)) });
     this.#load = load;
   }
 
-  /** Stays the same until the endpoint is disabled. Return it only from admin methods. */
-  get token(): string | undefined {
-    return this.#saved?.token;
+  /** The token of a user, or the endpoint's only one. Undefined while it is off, or if somebody who was given the token has lost their rights. */
+  tokenOf(user = ''): string | undefined {
+    const found = this.#saved?.keys.find((each) => each.user === user);
+    return found !== undefined && this.#endOf(found) !== null ? undefined : (found?.token ?? this.#saved?.token);
+  }
+
+  /** The token to return from an admin method. Records who was given it, and replaces one that has ended. */
+  issue(principal: Principal, user = ''): string | undefined {
+    const saved = this.#saved;
+    if (saved === undefined) return undefined;
+    const { authority } = this.#platform;
+    const found = saved.keys.find((each) => each.user === user) ?? { user, holders: [] };
+    const valid = this.#endOf(found) === null ? found : { user, token: newToken(), holders: [] };
+    const holders = withHolder(authority, valid.holders, authority.forAdminWork(principal), this.#subjectOf(user));
+    if (holders !== found.holders) this.#save({ ...saved, keys: [...saved.keys.filter((each) => each !== found), { ...valid, holders }] });
+    return this.tokenOf(user);
+  }
+
+  /** `next` is the command that issues a new key. */
+  dependants(holder: Holder, next: string): Dependant[] {
+    const keys = (this.#saved?.keys ?? []).filter(({ holders }) => holder.key !== undefined && holders.some((author) => dependsOn(author, holder)));
+    return keys.map(({ user }) => ({ what: `the ${this.#subjectOf(user)}`, ends: true, next }));
   }
 
   /** Never throws: a failure becomes a problem in `status`, and a busy address is retried. */
@@ -65,11 +97,9 @@ export class HttpEndpoint {
       const token = this.#saved?.token ?? newToken();
       await this.#close();
       try {
-        this.#listener = await this.#listen({ listen, token });
-        const saved = { listen: { ...listen, port: this.#listener.port }, token };
-        this.#file.writeJson(saved);
-        this.#file.recovered();
-        [this.#saved, this.#failure] = [saved, undefined];
+        this.#listener = await this.#listen(listen);
+        this.#save({ listen: { ...listen, port: this.#listener.port }, token, keys: this.#saved?.keys ?? [] });
+        this.#failure = undefined;
       } catch (error) {
         await this.#close();
         await this.#resume();
@@ -94,7 +124,14 @@ export class HttpEndpoint {
   }
 
   problems(): readonly Problem[] {
-    if (this.#failure === undefined) return [];
+    if (this.#failure === undefined)
+      return (this.#saved?.keys ?? []).flatMap((each): Problem[] => {
+        const [ended, subject] = [this.#endOf(each), this.#subjectOf(each.user)];
+        const next = 'Show the key again with the command that enabled the endpoint; that replaces it. Then update its clients.';
+        return ended === null
+          ? []
+          : [{ code: 'RN-HTTP-001', severity: each.user === '' ? 'warning' : 'notice', subject, text: `the ${subject} is refused: ${ended}`, next }];
+      });
     const next = isFault(this.#failure) ? this.#failure.next : 'Enable the endpoint again.';
     return [{ code: 'RN-HTTP-001', severity: 'warning', text: `the ${this.#name} endpoint is down: ${messageOf(this.#failure)}`, next }];
   }
@@ -106,10 +143,24 @@ export class HttpEndpoint {
     });
   }
 
+  #subjectOf(user: string): string {
+    return `key of the ${this.#name} endpoint${user === '' ? '' : ` for ${user}`}`;
+  }
+
+  #endOf({ user, holders }: Key): string | null {
+    return endOfHolders(this.#platform.authority, holders, this.#subjectOf(user));
+  }
+
+  #save(saved: Saved): void {
+    this.#file.writeJson(saved);
+    this.#file.recovered();
+    this.#saved = saved;
+  }
+
   async #resume(): Promise<void> {
     if (this.#saved === undefined || this.#listener !== undefined) return;
     try {
-      this.#listener = await this.#listen(this.#saved);
+      this.#listener = await this.#listen(this.#saved.listen);
       this.#failure = undefined;
     } catch (error) {
       if (this.#failure === undefined) this.#platform.log('warning', `the ${this.#name} endpoint is down: ${messageOf(error)}`);
@@ -118,10 +169,10 @@ export class HttpEndpoint {
     }
   }
 
-  async #listen({ listen, token }: Saved): Promise<HttpListener> {
+  async #listen(listen: ListenSettings): Promise<HttpListener> {
     const { serveHttp } = await import('./server.ts');
     return serveHttp({
-      authenticate: ({ headers }: IncomingMessage) => hasToken(headers, token),
+      authenticate: ({ headers }: IncomingMessage) => hasToken(headers, this.tokenOf() ?? newToken()),
       ...(await this.#load()),
       listen,
       withCertificateFile: (use) => use(join(this.#platform.directory, `${this.#name}.pem`)),

@@ -47,7 +47,7 @@ function endpoint(load = echo, name = 'test') {
 
 function send(to, { headers = {}, chunks = [] } = {}) {
   return new Promise((resolve, reject) => {
-    const options = { method: 'POST', agent: false, headers: { authorization: `Bearer ${to.token}`, connection: 'keep-alive', ...headers } };
+    const options = { method: 'POST', agent: false, headers: { authorization: `Bearer ${to.tokenOf()}`, connection: 'keep-alive', ...headers } };
     const sent = request(to.status().urls[0], options, (response) => {
       response.toArray().then((parts) => resolve(`${response.statusCode} ${parts.join('')}`), reject);
     }).on('error', reject);
@@ -68,7 +68,7 @@ test('an endpoint is off until enabled, returns after a restart with its token, 
   await first.stop();
   const second = endpoint();
   await second.restore();
-  expect([second.status(), second.token, await send(second)]).toEqual([status, token, '200 got 0']);
+  expect([second.status(), second.tokenOf(), await send(second)]).toEqual([status, token, '200 got 0']);
   await second.disable();
   expect(isEndpointEnabled(directory, 'test')).toBe(false);
   await expect(fetch(status.urls[0])).rejects.toThrow();
@@ -156,7 +156,7 @@ test('curl verifies the self-signed certificate, which is kept until it expires 
   const served = endpoint();
   const { urls, certificate, fingerprint } = await served.enable({ ...anyPort, tls: 'self-signed' });
   writeFileSync(join(directory, 'ca.pem'), certificate);
-  const curl = ['-sS', '--noproxy', '*', '--cacert', join(directory, 'ca.pem'), '--oauth2-bearer', served.token, urls[0]];
+  const curl = ['-sS', '--noproxy', '*', '--cacert', join(directory, 'ca.pem'), '--oauth2-bearer', served.tokenOf(), urls[0]];
   expect((await promisify(execFile)('curl', curl)).stdout).toBe('got 0');
   expect(certificate).not.toContain('PRIVATE');
   expect((await served.enable({ ...anyPort, tls: 'self-signed' })).fingerprint).toBe(fingerprint);

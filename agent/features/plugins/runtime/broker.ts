@@ -9,7 +9,7 @@ import { validate } from '#agent/platform/validate.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
 import type { Manifest } from '../model/manifest.ts';
-import { KEYS } from '../storage/records.ts';
+import { KEYS, Records, subjectOf } from '../storage/records.ts';
 import type { Activity } from './activity.ts';
 import { httpRequest, isAllowed, sendRequest } from './http.ts';
 
@@ -67,7 +67,13 @@ export function createBroker(platform: Platform, { name, tier, permissions }: Ma
     run: (input, signal) => {
       const { skill, args } = validate(INPUTS.run, input);
       permit(permissions.skills.includes(skill), 'skills', `run the skill ${skill}`);
-      return runSkill(platform, `plugin ${name}`, [skill, ...args], signal);
+      const { value } = new Records(platform).find(name);
+      return runSkill(
+        platform.as(platform.authority.ofAuthor(value.installer, subjectOf(value), `plugin ${name}`)),
+        `plugin ${name}`,
+        [skill, ...args],
+        signal,
+      );
     },
     'state.get': () => state.readJson((json) => json).value ?? null,
     'state.set': (input) => {

@@ -1,5 +1,6 @@
 /** The plugins' keys in the replicated store. */
 import * as z from 'zod';
+import { authorSchema } from '#agent/platform/author.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -16,8 +17,13 @@ const installation = z.object({
   /** The current version first. */
   releases: z.tuple([release], release),
   nodes: z.array(z.string()),
+  /** Who installed or last resumed it. The package's signer is its `Author`. */
+  installer: authorSchema.optional(),
 });
 export type Installation = z.infer<typeof installation>;
+
+/** What an installer signs. */
+export const subjectOf = ({ id }: Pick<Installation, 'id'>): string => `plugin ${id}`;
 
 /** Applies until the installation changes. */
 const disabled = z.object({ revision: z.int(), reason: z.string().max(1_000) });
@@ -57,7 +63,9 @@ export class Records {
       .entries.map(({ value }) => value);
   }
 
-  whyDisabled({ key, revision }: Entry<Installation>): string | undefined {
+  whyDisabled({ key, revision, value }: Entry<Installation>): string | undefined {
+    const { ended } = this.#platform.authority.rightsOf(value.installer, subjectOf(value));
+    if (ended !== null) return `its installer's rights have ended: ${ended}`;
     const record = this.disabled.local.get(key)?.value;
     return record?.revision === revision ? record.reason : undefined;
   }

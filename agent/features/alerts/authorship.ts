@@ -1,0 +1,144 @@
+/** Who set the rules and receivers, what they replaced, and what a receiver may therefore do. */
+import { createHash } from 'node:crypto';
+import * as z from 'zod';
+import { type Author, authorSchema } from '#agent/platform/author.ts';
+import { DefinitionHistory } from '#agent/platform/definition-history.ts';
+import { type Dependant, dependsOn, type Holder } from '#agent/platform/dependants.ts';
+import type { Platform, Problem } from '#agent/platform/feature.ts';
+import type { Principal } from '#agent/platform/principal.ts';
+import type { RevertReport } from '#agent/platform/revert.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { errors } from './errors.ts';
+import { type AlertSettings, alertSettings, type Receiver } from './records.ts';
+import { NO_SETTINGS } from './rules.ts';
+
+const SETTINGS = 'trusted/settings/current';
+/** Written with the settings, in one approved transaction. The approval holds while both keys have the same revision. */
+const APPROVAL = 'approved/receivers';
+const NAME = 'alert rules';
+const ADOPT = 'Read `robonet alerts rules --source`, then run `robonet alerts adopt`.';
+
+interface Stored {
+  /** As written, so that fields of a newer agent count for the signature. */
+  readonly raw: Readonly<Record<string, unknown>>;
+  readonly settings: AlertSettings;
+  readonly author: Author | undefined;
+  readonly subject: string;
+  readonly revision: number;
+}
+
+const hasSecret = (receiver: Receiver): boolean => 'secret' in receiver && receiver.secret !== undefined;
+const subjectOf = (settings: object): string => `${NAME} ${createHash('sha256').update(JSON.stringify(settings)).digest('hex')}`;
+
+function storedIn({ store }: Platform): Stored | undefined {
+  const entry = store.local.get(SETTINGS);
+  const settings = alertSettings.safeParse(entry?.value).data;
+  if (entry === undefined || settings === undefined) return undefined;
+  const raw = entry.value as Stored['raw'];
+  const { author, ...signed } = raw;
+  return { raw, settings, author: authorSchema.safeParse(author).data, subject: subjectOf(signed), revision: entry.revision };
+}
+
+/** Holds the subject of the settings that were in force when this node first ran an agent that asks for approval. */
+const inheritedIn = ({ state }: Platform): ReturnType<Platform['state']['file']> => state.file({ name: 'inherited-settings.json' });
+
+function mayUseSecrets(platform: Platform, { revision, author, subject }: Stored): boolean {
+  if (platform.store.local.get(APPROVAL)?.revision === revision) return true;
+  return author === undefined && inheritedIn(platform).readJson((json) => z.string().parse(json)).value === subject;
+}
+
+/** The platform with which to deliver. Throws if the author's rights have ended, or if nobody approved the receiver's secret. */
+export function actingFor(platform: Platform, receiver: Receiver): Platform {
+  const stored = storedIn(platform);
+  if (hasSecret(receiver) && (stored === undefined || !mayUseSecrets(platform, stored)))
+    throw new Fault('RN-MESH-131', 'sending its secret was not approved', { next: ADOPT });
+  return platform.as(platform.authority.ofAuthor(stored?.author, stored?.subject ?? '', 'alert receiver'));
+}
+
+export class Authorship {
+  readonly close: () => void;
+  readonly #platform: Platform;
+  readonly #history: DefinitionHistory<Stored['raw']>;
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+    this.#history = new DefinitionHistory(platform, {
+      activity: 'alert-rules',
+      describe: () => ({ code: 'ALERT_RULES_CHANGED', text: 'the alert rules and receivers were replaced' }),
+    });
+    const loop = platform.health.loop('keeping earlier alert rules');
+    this.close = platform.store.onChange(SETTINGS, () => void loop.run(() => this.#observe()));
+    void loop.run(() => this.#inherit().then(() => this.#observe()));
+  }
+
+  /** Resolves with the request if a receiver needs a secret, and so the voters' approval. */
+  async apply(settings: AlertSettings, principal: Principal, dryRun: boolean): Promise<string | null> {
+    const { store, authority } = this.#platform;
+    const value = { ...settings, author: authority.sign(authority.forAdminWork(principal), subjectOf(settings)) };
+    const write = { kind: 'put', key: SETTINGS, value } as const;
+    const uses = settings.receivers.flatMap((receiver) =>
+      'secret' in receiver && receiver.secret !== undefined ? [`${receiver.secret} to ${URL.parse(receiver.url)?.host ?? ''}`] : [],
+    );
+    if (dryRun || uses.length === 0) return store.transact({ writes: [write], dryRun }).then(() => null);
+    const reason = `alert receivers send the secret ${uses.join(', ')}`.slice(0, 200);
+    return (await store.requestApproval({ writes: [write, { kind: 'put', key: APPROVAL, value: uses }] }, reason)).request;
+  }
+
+  /** The settings before the current ones. */
+  async previous(): Promise<AlertSettings> {
+    await this.#platform.store.get(SETTINGS);
+    this.#observe();
+    const current = storedIn(this.#platform)?.settings;
+    const previous = this.#history.find(NAME, (raw) => JSON.stringify(alertSettings.safeParse(raw).data ?? current) !== JSON.stringify(current));
+    if (previous !== undefined) return alertSettings.parse(previous);
+    throw new Fault(errors['RN-ALERT-002'], 'this node has no earlier alert rules', {
+      next: 'Run the command on a node that was a member when they were applied. An empty file returns to the built-in rules.',
+    });
+  }
+
+  async revert(request: { readonly node: string; readonly since: number; readonly dryRun: boolean }, principal: Principal): Promise<RevertReport> {
+    const { store, authority } = this.#platform;
+    await store.get(SETTINGS);
+    this.#observe();
+    return this.#history.revert(
+      { ...request, what: NAME },
+      () => storedIn(this.#platform)?.raw ?? null,
+      async (_, raw) => {
+        await (raw === null ? this.apply(NO_SETTINGS, principal, false) : store.put(SETTINGS, raw));
+        authority.record(principal, { code: 'ALERT_RULES_CHANGED', text: 'a change to the alert rules was reverted' });
+      },
+    );
+  }
+
+  dependants(holder: Holder): Dependant[] {
+    const stored = storedIn(this.#platform);
+    const ends = dependsOn(stored?.author, holder) && stored?.settings.receivers.length !== 0;
+    return ends ? [{ what: 'the delivery of alerts', ends, next: 'robonet alerts adopt' }] : [];
+  }
+
+  problems(): readonly Problem[] {
+    const stored = storedIn(this.#platform);
+    if (stored === undefined || stored.settings.receivers.length === 0) return [];
+    const { ended } = this.#platform.authority.rightsOf(stored.author, stored.subject);
+    const suspended = { code: 'ALERT_RECEIVERS_SUSPENDED', severity: 'warning', scope: 'mesh', next: ADOPT } as const;
+    if (ended !== null) return [{ ...suspended, text: `no alerts are sent: ${ended}` }];
+    if (!stored.settings.receivers.some(hasSecret)) return [];
+    if (!mayUseSecrets(this.#platform, stored)) return [{ ...suspended, text: 'alert receivers with a secret get nothing until that is approved' }];
+    if (stored.author !== undefined) return [];
+    return [{ ...suspended, code: 'ALERT_RULES_NO_AUTHOR', severity: 'notice', text: 'an alert receiver uses a secret, and has no author' }];
+  }
+
+  async #inherit(): Promise<void> {
+    const { store, node } = this.#platform;
+    const file = inheritedIn(this.#platform);
+    if (file.isInUse) return;
+    // Without a quorum, this node's copy has to do.
+    if (node.credentials.meshId() !== '' && storedIn(this.#platform) === undefined) await store.get(SETTINGS).catch(() => undefined);
+    file.writeJson(storedIn(this.#platform)?.subject ?? '');
+  }
+
+  #observe(): void {
+    const stored = storedIn(this.#platform);
+    if (stored !== undefined) this.#history.observe({ ...stored, name: NAME, value: stored.raw });
+  }
+}

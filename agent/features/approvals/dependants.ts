@@ -1,0 +1,24 @@
+/** Tells the owner what ends with an operator's or a node's rights, and what they must still change. */
+import type { AgentClient } from '#agent/api/client.ts';
+import type { Dependant, Holder } from '#agent/platform/dependants.ts';
+import { isFault } from '#core/errors/fault.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+
+/** Ask before the right ends. A failure is listed, because it must not keep the owner from ending the right. */
+export async function dependantsOf(client: AgentClient, holder: Partial<Holder>, { signal }: VerbContext): Promise<readonly Dependant[]> {
+  return client.call('approvals.all-dependants', holder, { signal }).catch((error: unknown) => {
+    if (!isFault(error) || signal.aborted) throw error;
+    return [{ what: `what depends on it is unknown (${error.message})`, ends: false, next: 'robonet status' }];
+  });
+}
+
+export function noteDependants(dependants: readonly Dependant[], { output }: VerbContext): void {
+  for (const [ends, heading] of [
+    [true, 'This stops, until an admin takes it over:'],
+    [false, 'You must still change this:'],
+  ] as const) {
+    const listed = dependants.filter((dependant) => dependant.ends === ends);
+    if (listed.length > 0) output.note(heading, ...listed.map(({ what, next }) => printable(`  ${what}: ${next}`)));
+  }
+}

@@ -1,0 +1,43 @@
+/** Has the redactor mask every secret that this node can read or once could. Old logs outlive a value, so former ones are kept, still encrypted. */
+import type { KeyObject } from 'node:crypto';
+import * as z from 'zod';
+import type { Platform } from '#agent/platform/feature.ts';
+import { envelope, type Envelope } from './contract.ts';
+import { unseal } from './envelope.ts';
+import { MASKED_MAX } from './limits.ts';
+
+const kept = z.array(z.object({ key: z.string(), value: envelope }));
+
+interface Named {
+  readonly key: string;
+  readonly value: Envelope;
+}
+
+export class Masks {
+  readonly #platform: Platform;
+  readonly #nodeKey: () => KeyObject;
+  /** By ephemeral key, which is new for each value. */
+  readonly #masked = new Set<string>();
+
+  constructor(platform: Platform, nodeKey: () => KeyObject) {
+    this.#platform = platform;
+    this.#nodeKey = nodeKey;
+  }
+
+  update(current: readonly Named[]): void {
+    const { state, members, redactor } = this.#platform;
+    const file = state.file({ name: 'masked.json' });
+    const known = file.readJson((json) => kept.parse(json)).value ?? [];
+    const added = current.flatMap(({ key, value }) => {
+      const readers = value.readers.filter(({ aid }) => aid === members.self().aid);
+      return readers.length === 0 || known.some((old) => old.value.ephemeralKey === value.ephemeralKey) ? [] : [{ key, value: { ...value, readers } }];
+    });
+    for (const { key, value } of [...known, ...added]) {
+      if (this.#masked.has(value.ephemeralKey)) continue;
+      this.#masked.add(value.ephemeralKey);
+      const secret = unseal(key, value, this.#nodeKey());
+      if (secret !== undefined) redactor.add(secret);
+    }
+    if (added.length > 0) file.writeJson([...known, ...added].slice(-MASKED_MAX));
+  }
+}

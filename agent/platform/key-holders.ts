@@ -1,0 +1,19 @@
+/** Who was given a shared credential. Each of them knows it, so it is refused once any of them has lost their rights. */
+import type { Author } from './author.ts';
+import type { Authority } from './authority.ts';
+import type { Principal } from './principal.ts';
+
+/** Why the credential must be refused, or null. */
+export function endOfHolders(authority: Pick<Authority, 'rightsOf'>, holders: readonly Author[], subject: string): string | null {
+  for (const holder of holders) {
+    const { role, ended } = authority.rightsOf(holder, subject);
+    if (role === null || role === 'viewer') return ended ?? `${holder.name} is now a viewer`;
+  }
+  return null;
+}
+
+/** The same list if the principal is on it. */
+export function withHolder(authority: Pick<Authority, 'sign'>, holders: readonly Author[], principal: Principal, subject: string): readonly Author[] {
+  const isListed = holders.some(({ key, node }) => key === principal.key && (key !== undefined || node === principal.node));
+  return isListed ? holders : [...holders, authority.sign(principal, subject)];
+}
