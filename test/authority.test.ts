@@ -1,0 +1,167 @@
+/** What ends with a right, and what one node's changes leave behind, on real agents. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { seal } from '#agent/features/secrets/envelope.ts';
+import { eventually, startAgents, type TestAgents } from '#test/kit/agents.ts';
+import { addOperator } from '#test/kit/operators.ts';
+import { startWebhook } from '#test/kit/webhook.ts';
+
+let mesh: TestAgents;
+beforeAll(async () => void (mesh = await startAgents(['attic', 'shed'])), 120_000);
+afterAll(() => mesh.stop());
+
+const attic = (feature = 'workflows') => mesh.agents[0].platform(feature);
+/** The API for the user of a node's socket, who has no key. */
+const keyless = (index: number) => mesh.agents[index].client;
+const codes = () =>
+  attic()
+    .problems()
+    .map(({ code }) => code);
+const events = () => mesh.agents[0].node.recentEvents(200).map(({ text }) => text);
+const ended = async (run: string) => (await Array.fromAsync(attic().api.stream('workflows.watch', { run, endOnly: true })))[0];
+const invites = (name: string, label: string) => ({ name, steps: { a: { call: 'invite', with: { role: 'member', uses: 1, expiresInMs: 60_000, label } } } });
+const settings = (receivers: object[], source = '') => ({ rules: [], disabled: [], receivers, repeatMs: 3_600_000, source });
+
+function file(name: string, content: object): string {
+  writeFileSync(join(mesh.folder, name), JSON.stringify(content));
+  return join(mesh.folder, name);
+}
+
+async function setSecret(name: string, value: string): Promise<void> {
+  const readers = await keyless(0).call('secrets.readers', { name, nodes: ['attic'], all: false });
+  const { request } = await keyless(0).call('secrets.set', { name, envelope: seal(name, value, readers) });
+  await attic().approvals.settled(request);
+}
+
+describe('authority', { timeout: 120_000 }, () => {
+  it("believes an operator's name only from the node that they signed for", async () => {
+    const principal = await (await addOperator(mesh, 'ada', 'user')).signedOn(1);
+    const [own, other] = mesh.agents.map(({ node }) => node.status().self.aid);
+    const { authority } = attic();
+    expect(authority.ofPeer(other, principal.proof)).toMatchObject({ kind: 'operator', name: 'ada', role: 'user' });
+    for (const [from, proof] of [
+      [own, principal.proof],
+      [other, principal.proof.replace(/\.\d/, '.9')],
+      [other, '[null]'],
+      [other, 7],
+    ])
+      expect(authority.ofPeer(from, proof).kind).toBe('node');
+    const author = mesh.agents[1].platform('workflows').authority.sign(principal, 'one');
+    expect(authority.rightsOf(author, 'one')).toEqual({ role: 'user', ended: null, isVerified: true });
+    expect(authority.rightsOf(author, 'another').role).toBeNull();
+    expect(authority.rightsOf({ ...author, name: 'root' }, 'one').role).toBeNull();
+  });
+
+  it("lends no admin's rights to a member that starts, cancels or approves a workflow", async () => {
+    const steps = { grant: { operation: 'tasks.revoke-skill', on: 'attic', with: { skill: '${{ inputs.skill }}' } } };
+    await keyless(0).call('workflows.apply', { definition: { name: 'lend', inputs: { skill: 'a' }, steps } });
+    const { id, origin } = await keyless(1).call('workflows.run', { workflow: 'lend', inputs: { skill: 'b' } });
+    expect(origin).toBe(mesh.agents[1].node.status().self.aid);
+    await eventually(() => expect(mesh.agents[0].node.status().approvals).toMatchObject([{ phase: 'open' }]));
+    await keyless(1).call('workflows.cancel', { run: id });
+    expect((await ended(id)).state).toBe('cancelled');
+    // With the admin's key, the same command needs nobody else.
+    expect(await mesh.agents[1].robonet(['workflow', 'run', 'lend', '--input', 'skill=b'])).toMatchObject({ code: 0 });
+
+    const gate = { name: 'gate', steps: { ask: { approval: 'Go?', compensate: invites('', 'undo').steps.a } } };
+    const run = (await keyless(0).call('workflows.run', { workflow: gate })).id;
+    await eventually(async () => expect(await keyless(1).call('workflows.approvals', {})).toHaveLength(1));
+    for (const method of ['workflows.approve', 'workflows.cancel'])
+      await expect(keyless(1).call(method, { run })).rejects.toMatchObject({ code: 'RN-MESH-131' });
+    await keyless(0).call('workflows.approve', { run });
+  });
+
+  it("ends a revoked admin's triggers, receivers and keys, lists them, and lets another admin adopt them", async () => {
+    const { api } = attic().as((await addOperator(mesh, 'kim', 'admin')).principalOn(0));
+    await api.call('workflows.apply', { definition: { ...invites('cards', 'by-kim'), triggers: [{ file_stored: 'cards/' }] } });
+    await api.call('alerts.apply', { settings: settings([{ kind: 'command', command: ['true'], severity: 'critical' }]) });
+    const { urls, token } = await api.call('metrics.serve', { listen: { host: '127.0.0.1', port: 0, tls: 'off', allowedHosts: [] } });
+    const scrape = async (bearer: string) => (await fetch(new URL('/metrics', urls[0]), { headers: { authorization: `Bearer ${bearer}` } })).status;
+    expect(await scrape(token)).toBe(200);
+
+    const { err } = await mesh.agents[0].robonet(['operator', 'revoke', 'kim']);
+    for (const what of ['workflow cards', 'the delivery of alerts', 'endpoint']) expect(err).toContain(what);
+    expect(codes()).toEqual(expect.arrayContaining(['WORKFLOW_SUSPENDED', 'ALERT_RECEIVERS_SUSPENDED']));
+    expect(await scrape(token)).toBe(401);
+    expect(await scrape((await keyless(0).call('metrics.endpoint', {})).token)).toBe(200);
+
+    const cursor = () => attic().store.local.list('trusted/cursors/cards/').entries[0].value.seen;
+    await attic().api.call('objects.put', { name: 'cards/one' }, { body: Readable.from([Buffer.from('x')]) });
+    await eventually(() => expect(cursor()).toHaveLength(1));
+    expect((await keyless(0).call('workflows.list', { name: 'cards' })).runs).toEqual([]);
+
+    for (const words of [
+      ['workflow', 'adopt', 'cards'],
+      ['alerts', 'adopt'],
+    ])
+      expect(await mesh.agents[0].robonet(words)).toMatchObject({ code: 0 });
+    expect(codes().filter((code) => code.endsWith('SUSPENDED'))).toEqual([]);
+    await attic().api.call('objects.put', { name: 'cards/two' }, { body: Readable.from([Buffer.from('x')]) });
+    await eventually(async () => expect((await keyless(0).call('invitations', {})).map(({ label }) => label)).toContain('by-kim'));
+  });
+
+  it("restores and reverts one node's changes, and names it in the timeline", async () => {
+    const node = mesh.agents[1].node.status().self.aid;
+    const sleeps = (name: string, seconds: number) => ({ name, steps: { a: { sleep: seconds } } });
+    const saved = async () => Object.fromEntries((await keyless(0).call('workflows.list', {})).workflows.map(({ name, version }) => [name, version]));
+    for (const name of ['edited', 'removed']) await keyless(0).call('workflows.apply', { definition: sleeps(name, 1) });
+    await keyless(0).call('alerts.apply', { settings: settings([], 'mine') });
+    const [before, since] = [await saved(), Date.now()];
+    for (let seconds = 2; seconds < 16; seconds += 1) await keyless(1).call('workflows.apply', { definition: sleeps('edited', seconds) });
+    await keyless(1).call('workflows.apply', { definition: sleeps('added', 1) });
+    await keyless(1).call('workflows.remove', { name: 'removed' });
+    await keyless(1).call('alerts.apply', { settings: settings([], 'theirs') });
+    await eventually(() =>
+      expect(events()).toEqual(expect.arrayContaining(['workflow removed was removed by shed', 'the alert rules and receivers were replaced by shed'])),
+    );
+
+    for (const [dryRun, workflows, rules] of [
+      [true, 3, 1],
+      [false, 3, 1],
+      [false, 0, 0],
+    ]) {
+      expect(await keyless(0).call('workflows.revert-node', { node, since, dryRun })).toMatchObject({ reverted: workflows, skipped: 0 });
+      expect(await keyless(0).call('alerts.revert-node', { node, since, dryRun })).toMatchObject({ reverted: rules, skipped: 0 });
+    }
+    expect(await saved()).toEqual(before);
+    expect((await keyless(0).call('alerts.source', {})).source).toBe('mine');
+
+    await keyless(1).call('workflows.remove', { name: 'removed' });
+    for (const words of [
+      ['workflow', 'restore', 'removed'],
+      ['alerts', 'restore'],
+    ])
+      expect(await mesh.agents[0].robonet(words)).toMatchObject({ code: 0 });
+    expect(await saved()).toEqual(before);
+    expect((await keyless(0).call('alerts.source', {})).source).toBe('theirs');
+  });
+
+  it('sends a secret only to an approved receiver, also if a member writes the key itself', async () => {
+    const webhook = await startWebhook();
+    await setSecret('db', 'db-password-4711');
+    const wanted = settings([{ kind: 'webhook', url: webhook.url, secret: 'db', severity: 'critical' }]);
+    const { request } = await keyless(1).call('alerts.apply', { settings: wanted });
+    expect((await keyless(1).call('request', { request })).phase).toBe('open');
+    await keyless(1).call('approvals.cancel', { request });
+    await mesh.agents[1].platform('alerts').store.put('trusted/settings/current', wanted);
+    expect((await mesh.agents[1].robonet(['alerts', 'test'])).out).toContain('was not approved');
+    expect(webhook.requests).toEqual([]);
+
+    const path = file('alerts.yaml', { receivers: [{ webhook: webhook.url, secret: 'db' }] });
+    expect(await mesh.agents[1].robonet(['alerts', 'apply', path])).toMatchObject({ code: 0 });
+    await keyless(0).call('alerts.notify', { source: 'test', summary: 'again', severity: 'critical' });
+    await eventually(() => expect(webhook.requests[0].headers.authorization).toBe('Bearer db-password-4711'));
+    await webhook.close();
+  });
+
+  it('masks a replaced secret after a restart, and lists it when its node leaves', async () => {
+    await setSecret('db', 'db-password-4712');
+    await mesh.agents[0].stop();
+    await mesh.agents[0].start();
+    await eventually(() => expect(attic().redactor.mask('db-password-4711 db-password-4712')).toBe('*** ***'));
+    const dependants = await keyless(1).call('approvals.all-dependants', { node: mesh.agents[0].node.status().self.aid });
+    expect(dependants).toContainEqual(expect.objectContaining({ what: expect.stringContaining('secret db'), ends: false }));
+  });
+});
