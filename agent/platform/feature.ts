@@ -22,6 +22,7 @@ import type {
   RpcContext,
   StreamHandlers,
 } from './contract.ts';
+import type { DataDisk } from './data-disk.ts';
 import type { Health, HealthRegistry, Problem } from './health.ts';
 import type { InstrumentedIo } from './instrumented-io.ts';
 import type { Leader } from './leader.ts';
@@ -200,6 +201,8 @@ export interface Platform extends AgentEnvironment {
   readonly signal: AbortSignal;
   /** The feature's files and databases, and the count of running time that expires their contents. */
   readonly state: FeatureState;
+  /** Where this node keeps bulk data. */
+  readonly dataDisk: DataDisk;
   /** The interface of a required feature; starts it if needed. */
   use<Name extends keyof Provided>(name: Name): Promise<Provided[Name]>;
   /** Replaces this feature's part of what the node tells other members about itself. */

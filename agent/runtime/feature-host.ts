@@ -7,6 +7,7 @@ import { Announcer } from '#agent/platform/announcer.ts';
 import { Authority } from '#agent/platform/authority.ts';
 import type { ApiRouter, Contract, Provided, Route, RpcContext, RpcMethodSpec } from '#agent/platform/contract.ts';
 import type { AgentEnvironment, AnyService, Feature, Platform } from '#agent/platform/feature.ts';
+import { DataDisk } from '#agent/platform/data-disk.ts';
 import { nextStepFor, type Problem } from '#agent/platform/health.ts';
 import { createLeader } from '#agent/platform/leader.ts';
 import { Members } from '#agent/platform/members.ts';
@@ -32,6 +33,7 @@ export class FeatureHost {
   readonly #members: Members;
   readonly #quotas: StoreQuotas;
   readonly #activity = new Activity();
+  readonly #dataDisk: DataDisk;
   readonly #rpc: PeerRpc;
   readonly #streams: PeerStreams;
   readonly #topics: PeerTopics;
@@ -56,6 +58,7 @@ export class FeatureHost {
     this.#nodeStarted = new Promise((resolve) => (this.#onNodeStarted = resolve));
     this.#members = new Members(node);
     this.#quotas = new StoreQuotas(node.store, environment.healthRegistry.for('store'));
+    this.#dataDisk = new DataDisk(environment.stateDirectory, environment.stateRegistry.forFeature('agent'), () => this.#members.self().aid);
     this.authority = new Authority(node, this.#members, environment.clock);
     this.#announcer = new Announcer(node, liveSettings);
     this.#failures = new StartFailures(environment, this.#stopping.signal, (failed) => this.#announcer.set('platform', { failed }));
@@ -111,6 +114,7 @@ export class FeatureHost {
       config: this.#environment.liveSettings.forFeature(feature.name),
       members: this.#members,
       activity: this.#activity,
+      dataDisk: this.#dataDisk,
       approvals: this.#operations,
       topics: this.#topics,
       workloads: this.#workloads,

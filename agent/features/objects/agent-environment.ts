@@ -6,6 +6,7 @@ import { parseDuration } from '#core/terminal/duration.ts';
 import type { Parsed } from '#core/terminal/parsed.ts';
 import { parseBytes } from '#core/terminal/size.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { approvedLists, folderRetention } from './approved-records.ts';
 import { settings } from './contract.ts';
 import type { Environment, Member, Policy } from './engine/environment.ts';
 import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
@@ -14,16 +15,18 @@ import { Transport } from './transport.ts';
 
 /** Stops its timers and streams when `signal` aborts. */
 export function agentEnvironment(platform: Platform, disk: LocalDisk, signal: AbortSignal): Environment {
-  const { members, clock, node, log } = platform;
+  const { members, clock, node, log, state, authority, health } = platform;
   const transport = new Transport(platform);
-  let cached: { views: readonly NodeView[]; members: readonly Member[]; policy: Policy } | undefined;
+  let cached: { views: readonly NodeView[]; members: readonly Member[]; policy: Policy; lists: readonly string[] } | undefined;
   const current = (): NonNullable<typeof cached> => {
     const views = members.list();
-    if (cached?.views !== views) cached = { views, members: storageMembers(platform, views), policy: policyOf(platform) };
+    if (cached?.views !== views) cached = { views, members: storageMembers(platform, views), policy: policyOf(platform), lists: approvedLists(platform) };
     return cached;
   };
   const unsubscribe = members.onChange(() => transport.keepOnly(current().members.flatMap(({ id, isUp }) => (isUp ? [id] : []))));
+  const activities = new Set<string>();
   signal.addEventListener('abort', () => {
+    for (const activity of activities) health.loop(activity).succeeded();
     unsubscribe();
     transport.keepOnly([]);
   });
@@ -40,6 +43,17 @@ export function agentEnvironment(platform: Platform, disk: LocalDisk, signal: Ab
       return transport.call(peer, method, request);
     },
     now: () => clock.now().wall,
+    elapsed: () => state.retention.elapsed(),
+    approvedLists: () => current().lists,
+    operatorOf: (from, proof) => {
+      const { kind, name } = authority.ofPeer(from, proof);
+      return kind === 'operator' ? name : undefined;
+    },
+    loop: (activity, round) => {
+      activities.add(activity);
+      // Work that ends because the engine stops has not failed.
+      return health.loop(activity).run(() => round().catch((error: unknown) => (signal.aborted ? undefined : Promise.reject(error as Error))));
+    },
     after: (ms, callback) => {
       if (ms === 0) {
         const immediate = setImmediate(callback);
@@ -75,14 +89,17 @@ function storageMembers({ streams }: Platform, views: readonly NodeView[]): Memb
     }));
 }
 
-function policyOf({ config, members }: Platform): Policy {
-  const { copies, grace, keep, capacity, daily_writes: daily } = config.read(settings);
+export function policyOf(platform: Platform): Policy {
+  const { config, members } = platform;
+  const { copies, grace, keep, purge_grace: purgeGrace, capacity, daily_writes: daily } = config.read(settings);
   const valueOf = (parsed: Parsed<number>): number => (parsed.kind === 'value' ? parsed.value : Number.POSITIVE_INFINITY);
   const isCard = ['sd', 'emmc'].includes(members.self().capabilities?.storage.kind ?? '');
   return {
     copies,
     graceMs: valueOf(parseDuration(grace)),
     keepMs: valueOf(parseDuration(keep)),
+    folderKeepMs: folderRetention(platform),
+    purgeGraceMs: valueOf(parseDuration(purgeGrace)),
     capacityBytes: capacity === undefined ? null : valueOf(parseBytes(capacity)),
     dailyBytesMax: daily === undefined ? (isCard ? LIMITS.cardDailyBytes : null) : valueOf(parseBytes(daily)),
     chunkBytes: LIMITS.chunkBytes,

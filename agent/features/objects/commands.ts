@@ -3,6 +3,7 @@ import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 import { acceptRisk, name, notFound, recursive, tooFew, versionId } from './options.ts';
+import { spaceVerbs } from './space-commands.ts';
 import { transferVerbs } from './transfer-commands.ts';
 
 const verbs: readonly VerbSpec[] = [
@@ -20,7 +21,12 @@ const verbs: readonly VerbSpec[] = [
     name: 'rm',
     summary: 'delete an object; it can be restored for 30 days',
     arguments: [name],
-    options: [recursive('delete a folder'), { flags: '--purge', text: 'permanently delete all versions and free their space' }, acceptRisk, dryRunOption],
+    options: [
+      recursive('delete a folder'),
+      { flags: '--purge', text: "hide all versions; with an admin's key or on a sole voter, also free their space" },
+      acceptRisk,
+      dryRunOption,
+    ],
     examples: [['robonet store rm -r photos', 'delete a folder']],
     exits: [notFound, agentSilent, tooFew],
     run: async (invocation, context) => (await import('./change-command.ts')).remove(invocation, context),
@@ -52,11 +58,12 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'status',
-    summary: 'show redundancy, repair progress and disks',
+    summary: 'show redundancy, used space, repair progress and disks',
     examples: [['robonet store status', 'the whole store']],
     exits: [agentSilent],
     run: async (invocation, context) => (await import('./status-command.ts')).status(invocation, context),
   },
+  ...spaceVerbs,
   {
     name: 'scrub',
     summary: 'verify every copy and replace damaged ones',

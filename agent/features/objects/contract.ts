@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
+import { revertNodeMethod } from '#agent/platform/revert.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
 import { parseBytes } from '#core/terminal/size.ts';
 import { errors } from './engine/errors.ts';
@@ -28,6 +29,7 @@ export const objectInfo = z.strictObject({
   conflictOf: z.string().nullable().describe('the name under which this content lost a conflict'),
   copies: count.describe('reachable copies of its least replicated part'),
   copiesWanted: count,
+  author: z.string().optional().describe('who asked for the write, as the node that accepted it states'),
 });
 export type ObjectInfo = z.infer<typeof objectInfo>;
 
@@ -46,11 +48,14 @@ export const location = z.strictObject({
 export type Location = z.infer<typeof location>;
 
 const nodeStatus = z.strictObject({
+  aid: z.string(),
   name: z.string(),
   state: z.enum([...DISK_STATES, 'draining', 'offline']),
   hasKey: z.boolean(),
   disk: z.string(),
+  complete: z.boolean().describe('false while it rebuilds its index'),
   usedBytes: count,
+  unreferencedBytes: count.describe('the part of usedBytes that no known object uses'),
   freeBytes: count.describe('that the store may still use'),
   writtenTodayBytes: count,
   dailyBytesMax: count.nullable(),
@@ -59,7 +64,13 @@ const nodeStatus = z.strictObject({
 });
 export type NodeStatus = z.infer<typeof nodeStatus>;
 
+const usage = z.strictObject({ versions: count, bytes: count.describe('of one copy; equal content is stored once but counted each time') });
+
 export const storeStatus = z.strictObject({
+  complete: z.boolean().describe('false while this node rebuilds its index; the counts are then too low'),
+  oldVersions: usage.describe('replaced and deleted versions within their retention'),
+  purged: usage.describe('purged versions within their grace period'),
+  uploads: usage.describe('unfinished uploads'),
   objects: count,
   bytes: count,
   copiesWanted: count,
@@ -83,12 +94,46 @@ export const scrubReport = z.strictObject({
 });
 export type ScrubReport = z.infer<typeof scrubReport>;
 
+export const purgedVersion = z.strictObject({ object: objectInfo, purgedAt: z.number(), purgedBy: z.string() });
+
+const freeRequest = z.strictObject({
+  what: z.enum(['old-versions', 'purged', 'uploads']),
+  name: prefix.default('').describe('an object or folder; empty for the whole store'),
+  isRecursive: z.boolean().default(true),
+  dryRun: flag,
+  reason: z.string().optional(),
+});
+export type FreeRequest = z.output<typeof freeRequest>;
+const freeResult = z.strictObject({ versions: count, bytes: count, request: z.string().nullable().describe('to be approved; null if nothing is needed') });
+export type FreeResult = z.infer<typeof freeResult>;
+
+export const retentionPolicy = z.strictObject({
+  keepMs: count.describe('for names in no listed folder'),
+  purgeGraceMs: count,
+  folders: z.array(z.strictObject({ folder: z.string(), keepMs: count })),
+});
+
+const moveRequest = z.strictObject({ path: z.string().startsWith('/').nullable().describe('null for the system disk'), replace: flag });
+const movePlan = z.strictObject({
+  from: z.string().nullable().describe('null if that disk is missing'),
+  to: z.string(),
+  bytes: count,
+  isWritable: z.boolean().describe('for the agent, as it runs now'),
+});
+export type MovePlan = z.infer<typeof movePlan>;
+export const diskStatus = z.strictObject({
+  path: z.string().nullable().describe('of the data disk; null if none is chosen'),
+  problem: z.string().nullable().describe('why the store cannot use it'),
+});
+export const rebuildStatus = z.strictObject({ complete: z.boolean(), objects: count, waitingFor: z.array(z.string()).describe('unreachable nodes') });
+
 const duration = z.string().refine((text) => parseDuration(text).kind === 'value', { error: 'expected a duration such as 90s or 30d' });
 const bytes = z.string().refine((text) => parseBytes(text).kind === 'value', { error: 'expected a size such as 500M or 20G' });
 export const settings = z.object({
   copies: z.int().min(1).max(9).default(3).describe('nodes that hold each chunk'),
   grace: duration.default('30s').describe('how long a node may be absent before its chunks are copied elsewhere'),
   keep: duration.default('30d').describe('how long replaced and deleted versions can be restored'),
+  purge_grace: duration.default('30d').describe("how long a version that was purged without the voters' approval can be restored"),
   capacity: bytes.optional().describe("the most that the store keeps on a node; by default the disk's size"),
   daily_writes: bytes.optional().describe('chunk bytes that a node writes per day; by default 16G on SD cards and eMMC, otherwise unlimited'),
 });
@@ -113,8 +158,15 @@ export const contract = {
     OBJECT_CONFLICT: 'Two nodes changed the same stored object without knowing of each other. Both results are kept; see `robonet store conflicts`.',
     OBJECT_DAMAGED: 'Stored data on a disk failed verification and is replaced from other nodes. If it happens again, replace the disk.',
     OBJECT_DISK: 'A node takes no more stored data, because its disk is full or read-only or it has used its daily write budget.',
+    OBJECT_DISK_MISSING: "The disk that holds a node's part of the store is not mounted. The node stores nothing until it is back.",
+    OBJECT_INDEX: "A node's index of the store is incomplete. Until it is rebuilt, the node lists nothing and deletes nothing.",
+    OBJECT_PURGED: 'Stored versions were purged. Unless the voters approved freeing them, `robonet store purged` lists them and an admin can restore them.',
+    OBJECT_KEY_ROTATED: 'New data is encrypted with a new key, which a removed node does not have. Older data and backups keep their key.',
     OBJECT_REDUNDANCY: 'Stored objects have fewer copies than wanted. Repair starts by itself when enough nodes are reachable.',
     OBJECT_KEY: "Only one node has the store's key. Without that node or the recovery key, nothing can be read.",
+  },
+  operations: {
+    'objects.free-unreferenced': { summary: 'Delete the chunk files that no known object uses.', risk: 'policy', input: z.object({}) },
   },
   rpc: {
     'objects.changes': { summary: "This node's state, and the records that it has learned of since a position.", ...REQUESTS.changes },
@@ -124,7 +176,12 @@ export const contract = {
       input: z.object({ id: z.string() }),
       output: secret.nullable(),
     },
-    'objects.join': { summary: "Fetch the store's key now.", access: 'work', input: z.object({}), output: z.null() },
+    'objects.join': {
+      summary: "Fetch the store's keys now, and this new one.",
+      access: 'work',
+      input: z.object({ key: z.string().optional() }),
+      output: z.null(),
+    },
   },
   streams: {
     'objects.read': { summary: 'Requests that read chunks and records.', access: 'read', ...frames },
@@ -156,11 +213,64 @@ export const contract = {
     'objects.list': { summary: 'One page of the objects under a prefix, by name.', role: 'viewer', risk: 'read', input: listInput, output: listing },
     'objects.where': { summary: 'Ask the nodes which of them hold an object.', role: 'viewer', risk: 'read', input: reference, output: location },
     'objects.remove': {
-      summary: 'Delete an object. Its versions stay for the retention period, unless they are purged.',
+      summary: 'Delete an object. Its versions stay for the retention period. A purge hides them, and holders keep them until `objects.free` is approved.',
       role: 'user',
       risk: 'write',
       input: z.strictObject({ name: objectName, purge: flag, acceptRisk: flag }),
-      output: z.strictObject({ removed: z.boolean() }),
+      output: z.strictObject({
+        removed: z.boolean(),
+        freeing: z
+          .enum(['automatic', 'signed', 'unsigned'])
+          .optional()
+          .describe('after a purge: this node is the sole voter and frees the space itself, or else whether an admin signed the call'),
+      }),
+    },
+    'objects.purged': {
+      summary: 'Stream the purged versions under a prefix that this node still holds, by name and then newest first.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ prefix: prefix.default('') }),
+      output: purgedVersion,
+      streams: 'items',
+    },
+    'objects.free': {
+      summary: 'Ask the voters to free old or purged versions for good, or free unfinished uploads at once.',
+      role: 'user',
+      risk: 'high',
+      input: freeRequest,
+      output: freeResult,
+    },
+    'objects.retention': { summary: 'How long old versions are kept.', role: 'viewer', risk: 'read', input: z.strictObject({}), output: retentionPolicy },
+    'objects.set-retention': {
+      summary: "Ask the voters to set a top-level folder's retention; null returns it to the default.",
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({ folder: objectName.max(64).regex(/^[^/]+$/), keepMs: count.nullable(), reason: z.string().optional() }),
+      output: z.strictObject({ request: z.string() }),
+    },
+    'objects.revert-node': revertNodeMethod,
+    'objects.disk': {
+      summary: "The disk that holds this node's part of the store.",
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({}),
+      output: diskStatus,
+    },
+    'objects.plan-move': { summary: 'Check a move to another disk.', role: 'local', risk: 'read', input: moveRequest, output: movePlan },
+    'objects.move': {
+      summary: "Make a disk this node's data disk and move the store there, with progress.",
+      role: 'local',
+      risk: 'write',
+      input: moveRequest,
+      output: z.strictObject({ copiedBytes: count }),
+      streams: 'items',
+    },
+    'objects.rebuild': {
+      summary: "Try to complete this node's index now. With `acceptLoss`, what was found counts as complete.",
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ acceptLoss: flag }),
+      output: rebuildStatus,
     },
     'objects.watch': {
       summary: 'Stream each new version under a prefix. With `since`, retained versions stored at or after that time come first.',
@@ -179,7 +289,7 @@ export const contract = {
       streams: 'items',
     },
     'objects.restore': {
-      summary: 'Make an earlier version the current one: by default the one before the last change.',
+      summary: 'Make an earlier version the current one: by default the one before the last change. Only an admin can restore a purged one.',
       role: 'user',
       risk: 'write',
       input: reference.extend({ acceptRisk: flag, dryRun: flag }),
@@ -236,7 +346,20 @@ export const contract = {
       input: z.strictObject({}),
       output: secret,
     },
-    'objects.import-key': { summary: 'Give this node the recovery key.', role: 'admin', risk: 'write', input: z.strictObject({ secret }), output: z.null() },
+    'objects.data-keys': {
+      summary: 'The keys that replaced the recovery key for new data, oldest first.',
+      role: 'admin',
+      risk: 'read',
+      input: z.strictObject({}),
+      output: z.array(secret),
+    },
+    'objects.import-key': {
+      summary: 'Give this node the recovery key.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ secret, dataKeys: z.array(secret).default([]) }),
+      output: z.null(),
+    },
   },
 } as const satisfies Contract;
 

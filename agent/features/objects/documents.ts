@@ -1,7 +1,7 @@
 /** What the store commands print with `--json`. */
 import * as z from 'zod';
 import { documentOf } from '#agent/platform/documents/shared.ts';
-import { listing, location, objectInfo, scrubReport, storeStatus } from './contract.ts';
+import { diskStatus, listing, location, objectInfo, purgedVersion, rebuildStatus, retentionPolicy, scrubReport, storeStatus } from './contract.ts';
 
 const transfer = {
   done: z.array(objectInfo),
@@ -30,9 +30,19 @@ const transfer = {
 export const documents = {
   'store-transfer': documentOf('store-transfer', transfer).describe('`store put`, `get`, `restore` and `backup`'),
   'store-list': documentOf('store-list', listing.omit({ next: true }).shape).describe('`store ls`, `versions` and `conflicts`'),
-  'store-remove': documentOf('store-remove', { removed: z.array(z.string()) }).describe('`store rm`'),
+  'store-remove': documentOf('store-remove', {
+    removed: z.array(z.string()),
+    held: z.boolean().optional().describe('after a purge: holders keep the data for the grace period'),
+  }).describe('`store rm`'),
   'store-where': documentOf('store-where', location.shape).describe('`store where`'),
   'store-status': documentOf('store-status', storeStatus.shape).describe('`store status`'),
   'store-scrub': documentOf('store-scrub', scrubReport.shape).describe('`store scrub`'),
-  'store-key': documentOf('store-key', { key: z.string() }).describe('`store key`'),
+  'store-purged': documentOf('store-purged', { versions: z.array(purgedVersion) }).describe('`store purged`'),
+  'store-prune': documentOf('store-prune', { versions: z.int(), bytes: z.int() }).describe('`store prune`'),
+  'store-retention': documentOf('store-retention', retentionPolicy.shape).describe('`store retention`'),
+  'store-disk': documentOf('store-disk', diskStatus.shape).describe('`store disk`'),
+  'store-rebuild': documentOf('store-rebuild', rebuildStatus.shape).describe('`store rebuild`'),
+  'store-key': documentOf('store-key', { key: z.string(), dataKeys: z.array(z.string()).describe('the keys that replaced it for new data') }).describe(
+    '`store key`',
+  ),
 } as const;

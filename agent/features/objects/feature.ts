@@ -3,11 +3,22 @@ import type { Feature } from '#agent/platform/feature.ts';
 import { commands } from './commands.ts';
 import { isStoreInUse, KEY_RECORD } from './usage.ts';
 
-const FOR_BACKUPS = ['as-of.ts', 'change-command.ts', 'key-command.ts', 'names.ts', 'options.ts', 'sync-folder.ts', 'transfer.ts', 'wording.ts', 'engine/errors.ts', 'engine/store-key.ts'];
+const FOR_BACKUPS = [
+  'as-of.ts',
+  'change-command.ts',
+  'key-command.ts',
+  'names.ts',
+  'options.ts',
+  'sync-folder.ts',
+  'transfer.ts',
+  'wording.ts',
+  'engine/errors.ts',
+  'engine/store-key.ts',
+];
 
 export const objects: Feature = {
   name: 'objects',
-  requires: [],
+  requires: ['approvals'],
   exports: ['object-store.ts', 'service.ts', 'usage.ts', 'engine/concurrency.ts', 'engine/limits.ts', ...FOR_BACKUPS],
   commands: () => commands,
   contract: () => import('./contract.ts'),

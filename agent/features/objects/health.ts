@@ -1,5 +1,5 @@
 /** The store's status, problems and metrics. */
-import type { Problem, Sample } from '#agent/platform/feature.ts';
+import type { Platform, Problem, Sample } from '#agent/platform/feature.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { NodeStatus, StoreStatus } from './contract.ts';
 import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
@@ -10,14 +10,35 @@ import { counted } from './wording.ts';
 const DAMAGE_SHOWN_MS = 7 * 86_400_000;
 const NO_REPORT = { hasKey: false, disk: '', usedBytes: 0, freeBytes: 0, writtenTodayBytes: 0, dailyBytesMax: null, damaged: 0, damagedAt: null };
 
-const totalsCache = new WeakMap<Unlocked, { seq: number; objects: number; bytes: number; conflicts: number }>();
+const totalsCache = new WeakMap<Unlocked, Pick<StoreStatus, 'objects' | 'bytes' | 'conflicts'> & { seq: number }>();
+
+/** The status without the sums that take a pass over all old versions. */
+type BasicStatus = Omit<StoreStatus, 'oldVersions' | 'purged' | 'uploads'>;
 
 export function emptyStatus(copies: number): StoreStatus {
+  const unused = { versions: 0, bytes: 0 };
   const none = { objects: 0, bytes: 0, degraded: 0, unavailable: 0, pendingBytes: 0, conflicts: 0 };
-  return { ...none, copiesWanted: copies, copiesNow: copies, settled: true, waitingFor: [], nodes: [] };
+  return {
+    ...none,
+    complete: true,
+    oldVersions: unused,
+    purged: unused,
+    uploads: unused,
+    copiesWanted: copies,
+    copiesNow: copies,
+    settled: true,
+    waitingFor: [],
+    nodes: [],
+  };
 }
 
-export function statusOf(node: Unlocked): StoreStatus {
+export function fullStatusOf(node: Unlocked): StoreStatus {
+  const [{ old, uploads }, expired] = [node.catalog.usage(), node.trash.totals(false)];
+  const oldVersions = { versions: old.versions + expired.versions, bytes: old.bytes + expired.bytes };
+  return { ...statusOf(node), oldVersions, purged: node.trash.totals(true), uploads };
+}
+
+export function statusOf(node: Unlocked): BasicStatus {
   const { env, cluster, catalog, log, repair } = node;
   let totals = totalsCache.get(node);
   if (totals?.seq !== log.durableSeq)
@@ -27,6 +48,7 @@ export function statusOf(node: Unlocked): StoreStatus {
   const { degraded, unavailable } = repair.shortfall();
   const isShortOfNodes = cluster.reachable().length < copiesWanted;
   return {
+    complete: cluster.peer(env.self).report?.index === 'complete',
     objects,
     bytes,
     conflicts,
@@ -43,13 +65,14 @@ export function statusOf(node: Unlocked): StoreStatus {
         const { report, absentSince } = cluster.peer(id);
         const { hasKey, disk, usedBytes, freeBytes, writtenTodayBytes, dailyBytesMax, damaged, damagedAt } = report ?? NO_REPORT;
         const state = absentSince !== null || report === undefined ? 'offline' : isDraining ? 'draining' : report.state;
-        return { name, state, hasKey, disk, usedBytes, freeBytes, writtenTodayBytes, dailyBytesMax, damaged, damagedAt };
+        const [complete, unreferencedBytes] = [(report?.index ?? 'complete') === 'complete', report?.unreferencedBytes ?? 0];
+        return { aid: id, name, state, complete, unreferencedBytes, hasKey, disk, usedBytes, freeBytes, writtenTodayBytes, dailyBytesMax, damaged, damagedAt };
       })
       .sort((a, b) => a.name.localeCompare(b.name)),
   };
 }
 
-export function problemsOf({ nodes, objects, degraded, unavailable, copiesWanted }: StoreStatus, now: number): Problem[] {
+export function problemsOf({ nodes, objects, degraded, unavailable, copiesWanted }: BasicStatus, now: number): Problem[] {
   const problems = nodes.flatMap((node) => diskProblems(node, now));
   const next = 'See `robonet store status`.';
   if (unavailable > 0)
@@ -69,14 +92,43 @@ export function problemsOf({ nodes, objects, degraded, unavailable, copiesWanted
       text: `only ${keyHolders[0]?.name} has the store's key`,
       next: 'Save it with `robonet store key`, and run `robonet node verify NODE` for the nodes that you trust.',
     });
-  return problems;
+  // Every node with the key sees the same, including the disks of nodes without it.
+  return problems.map((problem) => ({ ...problem, scope: 'mesh' }));
+}
+
+/** The members that this node cannot ask now. */
+export function unreachable({ members }: Platform, { cluster }: StorageNode): string[] {
+  const reachable = cluster.reachable().map(({ id }) => id);
+  return members
+    .list()
+    .flatMap(({ aid, name, access, liveness }) => (access?.rights.host === true && liveness !== 'left' && !reachable.includes(aid) ? name : []));
+}
+
+export function indexProblem(waitingFor: readonly string[], isWorking: boolean): Problem {
+  const text = "the store's index is incomplete, so this node lists and deletes nothing";
+  const giveUp = 'run `robonet store rebuild --accept-loss` on this node';
+  if (waitingFor.length > 0)
+    return {
+      code: 'OBJECT_INDEX',
+      severity: 'warning',
+      text: `${text}; it waits for ${waitingFor.join(', ')}`,
+      next: `Start one of them. If they are gone for good, ${giveUp}.`,
+    };
+  if (isWorking) return { code: 'OBJECT_INDEX', severity: 'warning', text: `${text}; it is being rebuilt`, next: 'Wait, or use another node.' };
+  const next = `Put the index back if you have it. Otherwise ${giveUp}, and restore what is missing from a backup.`;
+  return { code: 'OBJECT_INDEX', severity: 'critical', text: `${text}; no node has a complete copy`, next };
 }
 
 function diskProblems({ name, state, disk, dailyBytesMax, damaged, damagedAt }: NodeStatus, now: number): Problem[] {
   const problems: Problem[] = [];
-  const add = (severity: Problem['severity'], text: string, next: string): number => problems.push({ code: 'OBJECT_DISK', severity, text, next });
+  const add = (severity: Problem['severity'], text: string, next: string): number =>
+    problems.push({ code: 'OBJECT_DISK', subject: name, severity, text, next });
   if (state === 'full' || state === 'overfull')
-    add('warning', `${name} is full and takes no more stored data`, 'Free space on it, add a node, or run `robonet store rm --purge NAME`.');
+    add(
+      'warning',
+      `${name} is full and takes no more stored data`,
+      'See what uses the space with `robonet store status`, and free some with `robonet store prune --old-versions`; or add a node or a disk.',
+    );
   if (state === 'read-only') add('warning', `${name} cannot write to ${disk}; its data is copied to other nodes`, 'Check or replace the disk.');
   if (state === 'budget')
     add(
@@ -87,6 +139,7 @@ function diskProblems({ name, state, disk, dailyBytesMax, damaged, damagedAt }: 
   if (damagedAt !== null && now - damagedAt < DAMAGE_SHOWN_MS)
     problems.push({
       code: 'OBJECT_DAMAGED',
+      subject: name,
       severity: 'warning',
       text: `${counted(damaged, 'damaged copy', 'damaged copies')} found on ${name} in ${disk}`,
       next: 'Run `robonet store scrub`. If the number grows, replace the disk.',

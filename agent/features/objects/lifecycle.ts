@@ -1,64 +1,101 @@
-/** Creates the store at the first write, starts this node's engine, and passes the key among the trusted members. */
+/** Creates the store at the first write, and starts, restarts and moves this node's engine. */
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import * as z from 'zod';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
-import { ensureDirectory, readWholeFile, replaceFile } from '#core/node/disk.ts';
+import { Fault } from '#core/errors/fault.ts';
 import { agentEnvironment } from './agent-environment.ts';
 import { errors } from './engine/errors.ts';
+import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
 import { StorageNode, type Unlocked } from './engine/storage-node.ts';
 import { KEY_BYTES, StoreKey } from './engine/store-key.ts';
 import { LocalDisk } from './local-disk.ts';
+import { ignoreFault, keyId, StoreKeys } from './store-keys.ts';
+import { StoreLocation } from './store-location.ts';
 import { KEY_RECORD } from './usage.ts';
 
-const KEY_TIMEOUT_MS = 5_000;
+export interface Engine {
+  readonly node: StorageNode;
+  readonly keys: StoreKeys;
+  readonly disk: LocalDisk;
+  /** Monotonic. */
+  readonly startedAt: number;
+}
 
 interface Running {
   readonly id: string;
-  readonly node: Promise<StorageNode>;
+  readonly engine: Promise<Engine>;
   stop(): Promise<void>;
 }
 
 export class Lifecycle {
   /** Set while the engine runs. */
-  node: StorageNode | undefined;
+  engine: Engine | undefined;
+  readonly location: StoreLocation;
   readonly #platform: Platform;
   readonly #record: FeatureStore<string>;
+  readonly #onUnlock: (node: Unlocked) => void;
   #running: Running | undefined;
+  /** The engine starts only after this: the previous one has closed its files, and no move is switching disks. */
+  #ready: Promise<unknown> = Promise.resolve();
   #creating: Promise<void> | undefined;
+  #createdId: string | undefined;
 
-  constructor(platform: Platform) {
+  /** `onUnlock` may be called more than once for a node. */
+  constructor(platform: Platform, onUnlock: (node: Unlocked) => void) {
     this.#platform = platform;
-    this.#record = platform.store.at(KEY_RECORD, z.string().regex(/^[0-9a-f]{16}$/));
+    this.#record = platform.store.at(KEY_RECORD, keyId);
+    this.#onUnlock = onUnlock;
+    this.location = new StoreLocation(platform);
+  }
+
+  /** Undefined until the mesh's first write. */
+  get storeId(): string | undefined {
+    return this.#record.local.get('')?.value;
   }
 
   /** Undefined until the mesh's first write. Each store has its own folder, so a node that joins another mesh mixes nothing up. */
-  async start(): Promise<StorageNode | undefined> {
-    const id = this.#record.local.get('')?.value;
+  async start(): Promise<Engine | undefined> {
+    const id = this.storeId;
     if (id !== this.#running?.id) {
-      const stopping = this.stop();
+      void this.stop();
       if (id !== undefined && !this.#platform.signal.aborted) this.#running = this.#run(id);
-      await stopping;
     }
-    return this.#running?.node;
+    return this.#running?.engine;
   }
 
   /** For a call from another node, which may know of the store before this one does. */
-  async serving(): Promise<StorageNode> {
-    const node = (await this.start()) ?? (await this.#record.get('').then(() => this.start()));
-    if (node === undefined) throw new Fault(errors['RN-OBJECT-001'], 'nothing has been stored in this mesh');
-    return node;
+  async serving(): Promise<Engine> {
+    const engine = (await this.start()) ?? (await this.#record.get('').then(() => this.start()));
+    if (engine === undefined) throw new Fault(errors['RN-OBJECT-001'], 'nothing has been stored in this mesh');
+    return engine;
   }
 
-  /** Up to date with the reachable nodes. Undefined until the mesh's first write. */
+  /** Has the keys, but its index may be incomplete. Undefined until the mesh's first write. */
+  async unlock(): Promise<Unlocked | undefined> {
+    const engine = await this.start();
+    if (engine === undefined) return undefined;
+    // A node that has lost its rights may still have the key.
+    if (this.#platform.members.self().access?.rights.work === false) throw this.#locked();
+    if (engine.node.unlocked === undefined || engine.keys.missing().length > 0) await this.fetchKeys(engine);
+    if (engine.node.unlocked === undefined || engine.keys.missing().length > 0) throw this.#locked();
+    return engine.node.unlocked;
+  }
+
+  /** Complete, and up to date with the reachable nodes. Undefined until the mesh's first write. */
   async open(): Promise<Unlocked | undefined> {
-    const node = await this.start();
-    if (node === undefined) return undefined;
-    const unlocked = node.unlocked ?? (await this.fetchKey(node));
-    if (unlocked === undefined) throw this.#locked();
+    const unlocked = await this.unlock();
+    const { node } = (await this.start()) ?? {};
+    if (unlocked === undefined || node === undefined) return undefined;
+    if (node.unlocked !== unlocked) return this.open();
+    if (!node.isComplete) {
+      // The attempt under way may have begun before a peer was reachable.
+      const attempts = node.rebuild().then(() => node.rebuild());
+      await Promise.race([attempts, sleep(LIMITS.rebuildWaitMs, undefined, { ref: false })]);
+    }
+    if (!node.isComplete) throw new Fault(errors['RN-OBJECT-009'], `${this.#platform.members.self().name} is rebuilding its index of the store`);
     await node.replicator.catchUp();
     return unlocked;
   }
@@ -71,34 +108,57 @@ export class Lifecycle {
     return this.openForWriting();
   }
 
-  async fetchKey(node: StorageNode): Promise<Unlocked | undefined> {
-    const { members, rpc } = this.#platform;
-    const id = this.#running?.id ?? '';
-    for (const { aid } of members.online().filter(({ self, access }) => !self && access?.rights.work === true)) {
-      const secret = await rpc.call(aid, 'objects.share-key', { id }, { timeoutMs: KEY_TIMEOUT_MS }).catch(ignoreFault);
-      if (typeof secret === 'string' && new StoreKey(Buffer.from(secret, 'hex')).id === id) return this.importKey(secret);
-    }
-    return node.unlocked;
+  /** `more` are keys that are about to be published. */
+  async fetchKeys(engine: Engine, more: readonly string[] = []): Promise<void> {
+    engine.keys.refresh();
+    const hasFetched = await engine.keys.fetch([...engine.keys.missing(), ...more]);
+    if (hasFetched || engine.node.unlocked === undefined) await this.#useKeys(engine);
   }
 
-  async importKey(secret: string): Promise<Unlocked> {
-    const node = await this.serving();
-    const key = new StoreKey(Buffer.from(secret, 'hex'));
-    if (key.id !== this.#running?.id) throw new Fault(errors['RN-OBJECT-008'], "this is not the key of this mesh's store");
-    this.#saveKey(key);
-    return node.unlock(key);
+  /** The first secret is the store's first key, and the others are data keys. */
+  async importKeys(secrets: readonly string[]): Promise<void> {
+    const engine = await this.serving();
+    const keys = secrets.map((secret) => new StoreKey(Buffer.from(secret, 'hex')));
+    const isOurs = ({ id }: StoreKey, index: number): boolean => (index === 0 ? id === engine.keys.id : engine.keys.published.includes(id));
+    if (!keys.every(isOurs)) throw new Fault(errors['RN-OBJECT-008'], "this is not the key of this mesh's store");
+    for (const key of keys) engine.keys.save(key);
+    await this.#useKeys(engine);
   }
 
   shareKey(id: string, caller: string): string | null {
-    const isAllowed = id === this.#record.local.get('')?.value && this.#platform.members.find(caller).access?.rights.work === true;
-    const key = isAllowed ? this.#readKey(id) : undefined;
+    const storeId = this.storeId;
+    if (storeId === undefined || this.#platform.members.find(caller).access?.rights.work !== true) return null;
+    const key = (this.engine?.keys ?? new StoreKeys(this.#platform, storeId)).ring?.get(id);
     return key === undefined ? null : Buffer.from(key.secret).toString('hex');
+  }
+
+  /** Restarts the engine if its disk or its index has gone, and does what is left of a rebuild or a move. */
+  async maintain(): Promise<Engine | undefined> {
+    if (this.engine?.disk.isAttached() === false) await this.stop();
+    const engine = await this.start();
+    if (engine?.node.isComplete !== true) return engine;
+    engine.disk.recovered();
+    await engine.disk.restoreBallast();
+    await this.location.emptyVacated(engine.disk.description);
+    return engine;
+  }
+
+  /** Requests wait meanwhile. */
+  async whileStopped(work: () => Promise<void>): Promise<void> {
+    const done = this.stop().then(work);
+    this.#ready = Promise.allSettled([done]);
+    await done;
   }
 
   async stop(): Promise<void> {
     const running = this.#running;
-    this.#running = this.node = undefined;
-    await running?.stop();
+    this.#running = this.engine = undefined;
+    if (running !== undefined) this.#ready = Promise.allSettled([this.#ready, running.stop()]);
+    await this.#ready;
+  }
+
+  async #useKeys({ node, keys }: Engine): Promise<void> {
+    if (keys.ring !== undefined) this.#onUnlock(await node.unlock(keys.ring));
   }
 
   async #create(): Promise<void> {
@@ -108,44 +168,43 @@ export class Lifecycle {
     if (members.list().find(({ self }) => self)?.access?.rights.work !== true) throw this.#locked();
     if ((await this.#record.get('')) !== undefined) return;
     const key = new StoreKey(randomBytes(KEY_BYTES));
-    this.#saveKey(key);
+    // Throws if the data disk is missing.
+    this.location.folder(key.id);
+    new StoreKeys(this.#platform, key.id).save(key);
+    this.#createdId = key.id;
     const { succeeded } = await this.#record.put('', key.id, { ifRevision: 0 });
     if (!succeeded) rmSync(join(directory, key.id), { recursive: true, force: true });
+    await this.start();
     // The key must be as durable as the first write.
     const others = members.online().filter(({ self }) => !self);
     await Promise.all(others.map(({ aid }) => rpc.call(aid, 'objects.join', {}).catch(ignoreFault)));
   }
 
   #run(id: string): Running {
+    const platform = this.#platform;
     const stopped = new AbortController();
-    const opening = LocalDisk.open(join(this.#platform.directory, id));
+    // The next use, or the next round of `maintain`, starts it again.
+    const end = (): void => void (this.#running === running && this.stop());
+    const opening = this.#ready.then(() => LocalDisk.open(platform.state, id, this.location.folder(id), end));
     const running: Running = {
       id,
-      node: opening.then(async (disk) => {
-        const node = new StorageNode(agentEnvironment(this.#platform, disk, stopped.signal));
-        await node.start(this.#readKey(id));
-        return (this.node = node);
+      engine: opening.then(async (disk) => {
+        const engine = { node: new StorageNode(agentEnvironment(platform, disk, stopped.signal)), keys: new StoreKeys(platform, id), disk };
+        await engine.node.start(engine.keys.ring, this.#createdId === id);
+        if (this.#createdId === id) this.#createdId = undefined;
+        if (engine.node.unlocked !== undefined) this.#onUnlock(engine.node.unlocked);
+        const started = { ...engine, startedAt: platform.clock.now().mono };
+        if (this.#running === running) this.engine = started;
+        return started;
       }),
       stop: async () => {
-        await Promise.allSettled([running.node]);
+        await Promise.allSettled([running.engine]);
         stopped.abort();
         await opening.then((disk) => disk.close()).catch(() => undefined); // it did not open
       },
     };
-    // The next use tries again.
-    running.node.catch(() => (this.#running === running ? this.stop() : undefined));
+    running.engine.catch(end);
     return running;
-  }
-
-  #readKey(id: string): StoreKey | undefined {
-    const secret = readWholeFile(join(this.#platform.directory, id, 'key'), KEY_BYTES);
-    const key = secret === undefined ? undefined : new StoreKey(secret);
-    return key?.id === id ? key : undefined;
-  }
-
-  #saveKey({ id, secret }: StoreKey): void {
-    ensureDirectory(join(this.#platform.directory, id));
-    replaceFile(join(this.#platform.directory, id, 'key'), secret);
   }
 
   #locked(): Fault {
@@ -157,8 +216,4 @@ export class Lifecycle {
       next: 'Start a node that has it, or run `robonet store key --import FILE` with the recovery key.',
     });
   }
-}
-
-function ignoreFault(error: unknown): undefined {
-  if (!isFault(error)) throw error;
 }

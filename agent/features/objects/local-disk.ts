@@ -1,41 +1,76 @@
-/** The store's folder on this node: the database, and one file per chunk. */
-import { closeSync, constants, mkdirSync, openSync, statfsSync } from 'node:fs';
-import { type FileHandle, open, opendir, rm } from 'node:fs/promises';
+/** The store's folder on this node: the index, the journal, and one file per chunk. */
+import { closeSync, constants, existsSync, mkdirSync, openSync, rmSync, statfsSync, statSync } from 'node:fs';
+import { type FileHandle, open, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { DatabaseSync } from 'node:sqlite';
-import { openDatabase } from '#agent/platform/database.ts';
+import type { StateDatabase } from '#agent/platform/state/database.ts';
+import type { FeatureState } from '#agent/platform/state/state.ts';
 import { STATE_FILE_MODE, STATE_FOLDER_MODE } from '#core/node/disk.ts';
 import { MIGRATIONS } from './engine/database.ts';
 import type { Disk } from './engine/environment.ts';
+import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
 import { lengthOf, type Pieces } from './engine/protocol.ts';
+import { LocalJournalFile } from './journal-file.ts';
+import { BALLAST, CHUNKS, chunksIn, INDEX, JOURNAL, sizeOfFile, WRITE_AHEAD_LOG } from './store-files.ts';
 import { syncFolder } from './sync-folder.ts';
 
 /** Errors that mean the copy is gone. Others, such as too many open files, say nothing about it. */
 const LOST = new Set(['ENOENT', 'EIO', 'EBADMSG', 'EUCLEAN']);
-
-const WRITE_AHEAD_LOG = 'index.sqlite-wal';
+const BALLAST_SHARE = 0.02;
+/** With less free space than this, a failed write is blamed on a full disk. */
+const FULL_BYTES = 1024 * 1024;
 
 export class LocalDisk implements Disk {
   readonly description: string;
-  readonly database: DatabaseSync;
+  readonly database: StateDatabase;
+  readonly journal: LocalJournalFile;
   readonly #writeAheadLog: FileHandle;
   readonly #chunks: FileHandle;
+  readonly #identity: string;
 
-  private constructor(folder: string, database: DatabaseSync, writeAheadLog: FileHandle, chunks: FileHandle) {
+  private constructor(folder: string, database: StateDatabase, writeAheadLog: FileHandle, chunks: FileHandle) {
     this.description = folder;
     this.database = database;
+    this.journal = new LocalJournalFile(join(folder, JOURNAL));
     this.#writeAheadLog = writeAheadLog;
     this.#chunks = chunks;
+    this.#identity = identityOf(folder);
   }
 
-  static async open(folder: string): Promise<LocalDisk> {
-    const database = openDatabase(join(folder, 'index.sqlite'), MIGRATIONS);
-    mkdirSync(join(folder, 'chunks'), { recursive: true, mode: STATE_FOLDER_MODE });
-    for (const path of [folder, dirname(folder), dirname(dirname(folder))]) await syncFolder(path);
-    const disk = new LocalDisk(folder, database, await open(join(folder, WRITE_AHEAD_LOG)), await open(join(folder, 'chunks')));
-    // An agent that was killed may have left commits that are not durable yet.
-    await disk.flush();
-    return disk;
+  /** A damaged index is set aside, now or when a statement meets the damage; `onClosed` is then called. */
+  static async open(state: FeatureState, id: string, folder: string, onClosed: () => void): Promise<LocalDisk> {
+    if (existsSync(folder)) releaseBallast(folder);
+    mkdirSync(join(folder, CHUNKS), { recursive: true, mode: STATE_FOLDER_MODE });
+    const database = await state.database({ name: `${id}/${INDEX}`, path: join(folder, INDEX), migrations: MIGRATIONS, isRebuilt: true, onClosed });
+    try {
+      const disk = new LocalDisk(folder, database, await open(join(folder, WRITE_AHEAD_LOG)), await open(join(folder, CHUNKS)));
+      for (const path of [folder, dirname(folder), dirname(dirname(folder))]) await syncFolder(path);
+      // An agent that was killed may have left commits that are not durable yet.
+      await disk.flush();
+      return disk;
+    } catch (error) {
+      database.close();
+      throw error;
+    }
+  }
+
+  /** False once the disk is unmounted, or the open files are no longer the ones in the folder. */
+  isAttached(): boolean {
+    return identityOf(this.description) === this.#identity;
+  }
+
+  /** The index is complete again. */
+  recovered(): void {
+    if (this.database.file.loss !== undefined) this.database.file.recovered();
+  }
+
+  makeRoom(): boolean {
+    return releaseBallast(this.description);
+  }
+
+  async restoreBallast(): Promise<void> {
+    const { totalBytes, freeBytes, isReadOnly } = this.space();
+    const [path, bytes] = [join(this.description, BALLAST), Math.floor(Math.min(LIMITS.ballastBytesMax, totalBytes * BALLAST_SHARE))];
+    if (!isReadOnly && freeBytes > 2 * bytes + FULL_BYTES && !existsSync(path)) await writeFile(path, zeros(bytes), { mode: STATE_FILE_MODE });
   }
 
   /** Equivalent to `synchronous = FULL`, but on the thread pool, so that a slow card does not stall the agent. */
@@ -62,7 +97,7 @@ export class LocalDisk implements Disk {
       const { buffer, bytesRead } = await file.read(Buffer.allocUnsafeSlow((await file.stat()).size));
       return buffer.subarray(0, bytesRead);
     } catch (error) {
-      if (LOST.has((error as NodeJS.ErrnoException).code ?? '')) return undefined;
+      if (LOST.has((error as NodeJS.ErrnoException).code ?? '') && this.isAttached()) return undefined;
       throw error;
     } finally {
       await file?.close();
@@ -73,8 +108,12 @@ export class LocalDisk implements Disk {
     return rm(this.#pathOf(chunk), { force: true });
   }
 
-  async *list(): AsyncGenerator<string> {
-    for await (const { name } of await opendir(join(this.description, 'chunks'))) yield name;
+  list(): AsyncIterable<string> {
+    return chunksIn(this.description);
+  }
+
+  sizeOf(chunk: string): Promise<number | undefined> {
+    return sizeOfFile(this.#pathOf(chunk));
   }
 
   space(): ReturnType<Disk['space']> {
@@ -91,11 +130,42 @@ export class LocalDisk implements Disk {
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.#writeAheadLog.close(), this.#chunks.close()]);
     this.database.close();
+    this.journal.close();
+    await Promise.all([this.#writeAheadLog.close(), this.#chunks.close()]);
   }
 
   #pathOf(chunk: string): string {
-    return join(this.description, 'chunks', chunk);
+    return join(this.description, CHUNKS, chunk);
   }
+}
+
+function identityOf(folder: string): string {
+  try {
+    return [CHUNKS, INDEX]
+      .map((name) => statSync(join(folder, name), { bigint: true }))
+      .flatMap(({ dev, ino }) => [dev, ino])
+      .join();
+  } catch {
+    return 'missing';
+  }
+}
+
+/** Deletes the ballast if the disk is full. */
+function releaseBallast(folder: string): boolean {
+  const path = join(folder, BALLAST);
+  try {
+    const { bavail, bsize } = statfsSync(path);
+    if (bavail * bsize >= FULL_BYTES) return false;
+    rmSync(path);
+    return true;
+  } catch {
+    // There is none, or the disk is read-only.
+    return false;
+  }
+}
+
+function* zeros(bytes: number): Generator<Uint8Array> {
+  const block = Buffer.alloc(64 * 1024);
+  for (let left = bytes; left > 0; left -= block.length) yield block.subarray(0, left);
 }

@@ -5,10 +5,9 @@ import type { Location, ObjectInfo } from './contract.ts';
 import type { Entry, Page, PageRequest } from './engine/catalog.ts';
 import { errors, notFound } from './engine/errors.ts';
 import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
-import { UPLOADS_PREFIX } from './engine/retention.ts';
 import type { Unlocked } from './engine/storage-node.ts';
-import { type Summary, SYSTEM_PREFIX } from './engine/version.ts';
-import type { PutOptions, WriteOptions } from './engine/writer.ts';
+import { type Summary, SYSTEM_PREFIX, UPLOADS_PREFIX, writerOf } from './engine/version.ts';
+import type { Author, PutOptions, WriteOptions } from './engine/writer.ts';
 
 export type Body = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
@@ -36,16 +35,25 @@ const headOf = ({ name, upload }: UploadId): string => HEADS_PREFIX + name + SYS
 const partsOf = ({ upload }: UploadId): string => `${UPLOADS_PREFIX}parts/${upload}/`;
 const partOf = (id: UploadId, number: number): string => partsOf(id) + String(number).padStart(5, '0');
 
-/** A view of the store for one request. */
+/** A complete view of the store for one request. */
 export class ObjectStore {
   readonly #node: Unlocked;
+  readonly #author: Author | undefined;
 
-  constructor(node: Unlocked) {
+  /** Versions and purges record the author. */
+  constructor(node: Unlocked, author?: Author) {
     this.#node = node;
+    this.#author = author;
   }
 
   async put(name: string, body: Body, options: PutOptions = {}): Promise<ObjectInfo> {
-    return this.#written(await this.#node.writer.put(name, body, options));
+    return this.#written(await this.#node.writer.put(name, body, { ...options, author: this.#author }));
+  }
+
+  /** Whether a write would be refused for lack of room. */
+  isFull(): boolean {
+    const { cluster } = this.#node;
+    return cluster.accepting().length < cluster.copiesNeeded(false);
   }
 
   has(name: string): boolean {
@@ -93,20 +101,53 @@ export class ObjectStore {
 
   /** Undefined if there was nothing to delete. */
   async remove(name: string, options?: WriteOptions): Promise<ObjectInfo | undefined> {
-    return this.has(name) ? this.#written(await this.#node.writer.remove(name, options)) : undefined;
+    return this.has(name) ? this.#written(await this.#node.writer.remove(name, { ...options, author: this.#author })) : undefined;
   }
 
-  /** Deletes one version, or all of them, for good. Returns false if there was none. */
+  /** Hides one version, or all of them; holders keep the data for the grace period. Returns false if there was none. */
   async purge(name: string, version?: string, acceptRisk?: boolean): Promise<boolean> {
     const ids = this.#node.catalog.versions(name).flatMap(({ id }) => (version === undefined || id === version ? [id] : []));
-    if (ids.length > 0) await this.#node.writer.purge(ids.reverse(), acceptRisk);
+    if (ids.length > 0) await this.#node.writer.purge(ids.reverse(), { acceptRisk: acceptRisk === true, author: this.#author });
     return ids.length > 0;
   }
 
   /** Shares the source's chunks. */
   async copy(source: ObjectInfo, name: string, options: WriteOptions = {}): Promise<ObjectInfo> {
     const entry = this.#require(source.name, source.version);
-    return this.#written(await this.#node.writer.copy(name, [entry], { metadata: entry.metadata, ...options, etag: entry.etag }));
+    return this.#written(await this.#node.writer.copy(name, [entry], { metadata: entry.metadata, ...options, author: this.#author, etag: entry.etag }));
+  }
+
+  /** The purged versions with content that this node still holds, by name and then newest first. */
+  purged(prefix: string): { readonly object: ObjectInfo; readonly purgedAt: number; readonly purgedBy: string }[] {
+    const { env, trash } = this.#node;
+    return trash.under(prefix).flatMap((entry) => {
+      const { purge, purgeOperator, deleted, name } = entry;
+      if (purge === undefined || deleted || name.startsWith(SYSTEM_PREFIX)) return [];
+      const node = env.members().find(({ id }) => writerOf(id) === purge.node)?.name ?? purge.node;
+      return { object: this.#written(entry), purgedAt: purge.at, purgedBy: purgeOperator === undefined ? node : `${purgeOperator} on ${node}` };
+    });
+  }
+
+  /** Makes an earlier version the current one. A purged one is used only if no other fits, and only if `mayRestorePurged` does not throw. */
+  async restore(
+    {
+      name,
+      version,
+      acceptRisk,
+      dryRun,
+    }: { readonly name: string; readonly version?: string | undefined; readonly acceptRisk: boolean; readonly dryRun: boolean },
+    mayRestorePurged: () => void,
+  ): Promise<{ readonly from: ObjectInfo; readonly object: ObjectInfo | null }> {
+    const { catalog, trash, writer } = this.#node;
+    const live = catalog.versions(name);
+    const fits = ({ deleted, id }: Entry): boolean => !deleted && (version === undefined ? id !== live[0]?.id : id === version);
+    const entry = live.find(fits) ?? trash.versions(name).find(fits);
+    if (entry === undefined)
+      throw live.length === 0 || version !== undefined ? notFound(name, version) : new Fault(errors['RN-OBJECT-001'], `"${name}" has no earlier version`);
+    if (!live.includes(entry)) mayRestorePurged();
+    const from = this.#describe([entry])[0] as ObjectInfo;
+    if (dryRun) return { from, object: null };
+    return { from, object: this.#written(await writer.copy(name, [entry], { metadata: entry.metadata, etag: entry.etag, acceptRisk, author: this.#author })) };
   }
 
   async where(name: string, version?: string): Promise<Location> {
@@ -177,7 +218,12 @@ export class ObjectStore {
       digest.update(etag, 'hex');
       return entry;
     });
-    const written = await this.#node.writer.copy(id.name, sources, { metadata, acceptRisk, etag: `${digest.digest('hex')}-${parts.length}` });
+    const written = await this.#node.writer.copy(id.name, sources, {
+      metadata,
+      acceptRisk,
+      author: this.#author,
+      etag: `${digest.digest('hex')}-${parts.length}`,
+    });
     // The object is stored. Parts that cannot be purged now expire later.
     await this.abortUpload(id).catch(this.#node.env.onError);
     return this.#written(written);
@@ -187,8 +233,15 @@ export class ObjectStore {
     const entries = [...this.#node.catalog.versions(headOf(id)), ...this.#all(partsOf(id), 'listVersions')];
     await this.#node.writer.purge(
       entries.map((entry) => entry.id),
-      true,
+      { acceptRisk: true },
     );
+  }
+
+  /** All records of the unfinished uploads of the chosen names. Parts whose upload has expired count as the name ''. */
+  uploadEntries(isChosen: (name: string) => boolean): Entry[] {
+    const names = new Map(this.uploads('').map(({ name, upload }) => [upload, name]));
+    const uploadOf = (name: string): string => (name.startsWith(HEADS_PREFIX) ? name.split(SYSTEM_PREFIX).at(-1) : name.split('/').at(-2)) ?? '';
+    return this.#all(UPLOADS_PREFIX, 'listVersions').filter(({ name }) => isChosen(names.get(uploadOf(name)) ?? ''));
   }
 
   #head(id: UploadId): Entry {
@@ -228,6 +281,19 @@ export class ObjectStore {
   }
 }
 
-function infoOf({ name, id, size, etag, time, writerName, metadata, deleted, conflictOf }: Summary, copies: number, copiesWanted: number): ObjectInfo {
-  return { name, version: id, size, etag, storedAt: time, storedBy: writerName, metadata, deleted, conflictOf, copies, copiesWanted };
+function infoOf({ name, id, size, etag, time, writerName, metadata, deleted, conflictOf, author }: Summary, copies: number, copiesWanted: number): ObjectInfo {
+  return {
+    name,
+    version: id,
+    size,
+    etag,
+    storedAt: time,
+    storedBy: writerName,
+    metadata,
+    deleted,
+    conflictOf,
+    copies,
+    copiesWanted,
+    ...(author !== undefined && { author }),
+  };
 }

@@ -1,12 +1,11 @@
 /** `store scrub`: every node with the key verifies its part, and the results are added up. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Platform } from '#agent/platform/feature.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { ScrubReport } from './contract.ts';
 import type { ScrubProgress } from './engine/repair.ts';
 import type { StorageNode, Unlocked } from './engine/storage-node.ts';
+import { snapshots } from './snapshots.ts';
 
-const PROGRESS_MS = 500;
 const NAMES_MAX = 100;
 
 export async function* scrubNode(node: StorageNode): AsyncGenerator<ScrubProgress> {
@@ -44,11 +43,4 @@ export async function* scrubMesh({ streams }: Platform, { env, cluster, replicat
       return copies > 0 ? [{ node: name, disk: report.disk, copies }] : [];
     }),
   }));
-}
-
-async function* snapshots<Value>(work: Promise<void>, snapshot: () => Value): AsyncGenerator<Value> {
-  const ended = work.then(() => true);
-  ended.catch(() => undefined); // awaited below, unless the reader leaves
-  while (!(await Promise.race([ended, sleep(PROGRESS_MS, false)]))) yield snapshot();
-  yield snapshot();
 }

@@ -1,29 +1,50 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Platform, Service } from '#agent/platform/feature.ts';
-import { Fault } from '#core/errors/fault.ts';
+import type { Platform, Problem, Service } from '#agent/platform/feature.ts';
+import { describePrincipal, type Principal } from '#agent/platform/principal.ts';
+import { REVERT_LISTED_MAX } from '#agent/platform/revert.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { formatLimit } from '#core/terminal/duration.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { policyOf } from './agent-environment.ts';
+import { requestRetention } from './approved-records.ts';
+import { ChangeReports } from './change-reports.ts';
 import { settings } from './contract.ts';
 import { errors, notFound } from './engine/errors.ts';
 import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
-import type { StorageNode } from './engine/storage-node.ts';
-import { emptyStatus, metricsOf, problemsOf, statusOf } from './health.ts';
+import { planRevert, revert } from './engine/revert.ts';
+import type { StorageNode, Unlocked } from './engine/storage-node.ts';
+import type { Author } from './engine/writer.ts';
+import { Freeing } from './freeing.ts';
+import { emptyStatus, fullStatusOf, indexProblem, metricsOf, problemsOf, statusOf, unreachable } from './health.ts';
+import { isExposed, KeyRotation } from './key-rotation.ts';
 import { Lifecycle } from './lifecycle.ts';
+import { Mover } from './move.ts';
 import { ObjectStore } from './object-store.ts';
 import { scrubMesh, scrubNode } from './scrub.ts';
+import { DATA_KEYS } from './store-keys.ts';
 import { serveRequests } from './transport.ts';
 import { KEY_RECORD } from './usage.ts';
 import { summary } from './wording.ts';
 
-/** A node without the key asks for it this often, because it may have been verified since. */
+/** A node looks for its disk this often. */
+const MAINTAIN_MS = 3_000;
+/** A node without a key asks for it this often, because it may have been verified since. */
 const KEY_RETRY_MS = 10_000;
 /** `status` waits this long for fresh reports. */
 const REPORTS_MS = 1_000;
+/** A new node's index is incomplete for a moment, which is no problem. */
+const REBUILD_QUIET_MS = 5_000;
 
 export interface Objects {
-  /** Creates the store if this is its first use. Open it anew for each request. */
-  open(): Promise<ObjectStore>;
-  /** A secret that is the same on all nodes that have the store's key. */
-  deriveSecret(purpose: string): Promise<Uint8Array>;
+  /** Creates the store if this is its first use. Open it anew for each request. It throws rather than return an incomplete view. */
+  open(author?: Author): Promise<ObjectStore>;
+  /** A secret that is the same on all nodes that have the key. The default is the store's first key. */
+  deriveSecret(purpose: string, key?: string): Promise<Uint8Array>;
+  /** The id of the key for new data. */
+  activeKey(): Promise<string>;
+  /** Whether a node that has been removed had the key. The default is the store's first key. */
+  isExposed(key?: string): boolean;
   soleHoldings(): Promise<ReturnType<StorageNode['soleHoldings']> | undefined>;
 }
 
@@ -33,40 +54,76 @@ declare module '#agent/platform/contract.ts' {
   }
 }
 
-export function start(platform: Platform): Service<'objects'> {
-  const { store, clock, config, members, log } = platform;
-  const lifecycle = new Lifecycle(platform);
-  const forWriting = async (): Promise<ObjectStore> => new ObjectStore(await lifecycle.openForWriting());
-  const ifCreated = async (): Promise<ObjectStore | undefined> => {
-    const node = await lifecycle.open();
-    return node === undefined ? undefined : new ObjectStore(node);
-  };
-  const containing = async (name: string): Promise<ObjectStore> => (await ifCreated()) ?? Promise.reject(notFound(name));
+function authorOf(principal: Principal): Author {
+  return { name: describePrincipal(principal), ...(principal.kind === 'operator' && { operator: principal.name, proof: principal.proof }) };
+}
 
-  let failure: string | undefined;
-  const join = async (): Promise<null> => {
-    try {
-      const node = await lifecycle.start();
-      if (node !== undefined && node.unlocked === undefined) await lifecycle.fetchKey(node);
-      failure = undefined;
-    } catch (error) {
-      if (failure === undefined && !platform.signal.aborted) log('warning', `the object store did not start: ${messageOf(error)}`);
-      failure = messageOf(error);
-    }
-    return null;
+export function start(platform: Platform): Service<'objects'> {
+  const { store, clock, config, members, health, dataDisk } = platform;
+  const reports = new ChangeReports(platform);
+  const observed = new WeakSet<Unlocked>();
+  const lifecycle: Lifecycle = new Lifecycle(platform, (node) => {
+    if (observed.has(node)) return;
+    observed.add(node);
+    node.log.onChange.add((change) => {
+      reports.add(node, change);
+      if (change.kind === 'purged' && change.source.kind === 'own') freeing.onOwnPurge(change.target.id);
+    });
+  });
+  const [freeing, mover, rotation] = [new Freeing(platform, lifecycle), new Mover(platform, lifecycle), new KeyRotation(platform)];
+  const forWriting = async (principal?: Principal): Promise<ObjectStore> => new ObjectStore(await lifecycle.openForWriting(), principal && authorOf(principal));
+  const ifCreated = async (principal?: Principal): Promise<ObjectStore | undefined> => {
+    const node = await lifecycle.open();
+    return node === undefined ? undefined : new ObjectStore(node, principal && authorOf(principal));
   };
-  const timer = setInterval(() => void join(), clock.realDelay(KEY_RETRY_MS)).unref();
-  const unsubscribe = store.onChange(KEY_RECORD, () => void join());
-  void join();
+  const containing = async (name: string, principal?: Principal): Promise<ObjectStore> => (await ifCreated(principal)) ?? Promise.reject(notFound(name));
+  const serving = async (): Promise<StorageNode> => (await lifecycle.serving()).node;
+  const isAdmin = ({ key, kind }: Principal): boolean => kind === 'operator' && platform.node.credentials.operator(key ?? '')?.role === 'admin';
+  const hex = (secret: Uint8Array): string => Buffer.from(secret).toString('hex');
+
+  const maintain = async (): Promise<void> => {
+    try {
+      await lifecycle.maintain();
+      health.clear('start');
+    } catch (error) {
+      if (!platform.signal.aborted) health.raise('start', startProblem(error));
+    }
+  };
+  const fetchKeys = async (): Promise<void> => {
+    const engine = await lifecycle.start().catch(() => undefined); // `maintain` reports it
+    if (engine !== undefined) await lifecycle.fetchKeys(engine);
+  };
+  const join = (): void => void maintain().then(() => health.loop("fetching the store's key").run(fetchKeys));
+  health.every("checking the store's disk", MAINTAIN_MS, maintain);
+  health.every("fetching the store's key", KEY_RETRY_MS, fetchKeys);
+  health.every("replacing the store's key", MAINTAIN_MS, () => lifecycle.engine && rotation.step(lifecycle.engine.node, lifecycle.engine.keys));
+  const onDataKeys = (): void => {
+    lifecycle.engine?.keys.refresh();
+    join();
+  };
+  const subscriptions = [store.onChange(KEY_RECORD, join), store.onChange(DATA_KEYS, onDataKeys)];
+  join();
 
   return {
     provides: {
-      open: forWriting,
-      deriveSecret: async (purpose) => (await lifecycle.openForWriting()).key.derive(`secret ${purpose}`),
-      soleHoldings: async () => (await lifecycle.start())?.soleHoldings(),
+      open: async (author) => new ObjectStore(await lifecycle.openForWriting(), author),
+      deriveSecret: async (purpose, id) => {
+        const { keys } = await lifecycle.openForWriting();
+        return (keys.get(id ?? '') ?? keys.root).derive(`secret ${purpose}`);
+      },
+      activeKey: async () => (await lifecycle.openForWriting()).keys.active.id,
+      isExposed: (id) => lifecycle.engine !== undefined && isExposed(platform, lifecycle.engine.node, lifecycle.engine.keys, id ?? lifecycle.engine.keys.id),
+      soleHoldings: async () => (await lifecycle.start())?.node.soleHoldings(),
+    },
+    operations: {
+      'objects.free-unreferenced': async () => {
+        const node = await serving();
+        if (!node.isComplete) throw new Fault(errors['RN-OBJECT-009'], 'this node is rebuilding its index of the store');
+        return `freed ${formatBytes(await node.freeUnreferenced())}`;
+      },
     },
     api: {
-      'objects.put': async ({ name, ...options }, { body }) => (await forWriting()).put(name, body, options),
+      'objects.put': async ({ name, ...options }, { body, principal }) => (await forWriting(principal)).put(name, body, options),
       async *'objects.get'({ offset, length, ...reference }) {
         yield* (await containing(reference.name)).read(reference, offset, length);
       },
@@ -76,9 +133,59 @@ export function start(platform: Platform): Service<'objects'> {
         return { objects, folders, next: next?.after ?? null };
       },
       'objects.where': async ({ name, version }) => (await containing(name)).where(name, version),
-      'objects.remove': async ({ name, purge, acceptRisk }) => {
-        const objects = await ifCreated();
-        return { removed: purge ? (await objects?.purge(name, undefined, acceptRisk)) === true : (await objects?.remove(name, { acceptRisk })) !== undefined };
+      'objects.remove': async ({ name, purge, acceptRisk }, { principal }) => {
+        const objects = await ifCreated(principal);
+        if (!purge) return { removed: (await objects?.remove(name, { acceptRisk })) !== undefined };
+        const removed = (await objects?.purge(name, undefined, acceptRisk)) === true;
+        // Also those that other nodes purged earlier.
+        for (const { id } of lifecycle.engine?.node.unlocked?.trash.versions(name) ?? []) freeing.onOwnPurge(id);
+        return { removed, freeing: freeing.isAutomatic ? 'automatic' : isAdmin(principal) ? 'signed' : 'unsigned' };
+      },
+      async *'objects.purged'({ prefix }) {
+        yield* (await ifCreated())?.purged(prefix) ?? [];
+      },
+      'objects.free': async (request) => {
+        const node = await lifecycle.open();
+        return node === undefined ? { versions: 0, bytes: 0, request: null } : freeing.free(node, request);
+      },
+      'objects.retention': () => {
+        const { keepMs, purgeGraceMs, folderKeepMs } = policyOf(platform);
+        return { keepMs, purgeGraceMs, folders: Array.from(folderKeepMs, ([folder, ms]) => ({ folder, keepMs: ms })) };
+      },
+      'objects.set-retention': async ({ folder, keepMs, reason }) => {
+        const text = reason ?? `keep old versions in ${folder}/ for ${keepMs === null ? 'the default time' : formatLimit(keepMs)}`;
+        return { request: (await requestRetention(platform, folder, keepMs, text)).request };
+      },
+      'objects.revert-node': async ({ node: suspect, since, dryRun }, { principal }) => {
+        const node = await lifecycle.open();
+        if (node === undefined) return { what: 'objects', reverted: 0, skipped: 0, changes: [], skips: [] };
+        await node.replicator.copyAll();
+        if (!dryRun && suspect !== node.env.self && members.online().some(({ aid }) => aid === suspect)) await node.replicator.pullRestricted(suspect);
+        const plan = await planRevert(node, suspect, since);
+        const { reversals, skips } = dryRun ? plan : await revert(node.writer, plan, authorOf(principal));
+        const changes = reversals
+          .slice(0, REVERT_LISTED_MAX)
+          .map(({ name, restore }) => ({ name, action: restore === undefined ? 'delete it' : 'restore the earlier version' }));
+        return { what: 'objects', reverted: reversals.length, skipped: skips.length, changes, skips: skips.slice(0, REVERT_LISTED_MAX) };
+      },
+      'objects.disk': () => {
+        const status = dataDisk.status();
+        const path = 'path' in status ? status.path : null;
+        try {
+          lifecycle.location.folder(lifecycle.storeId ?? '');
+          return { path, problem: null };
+        } catch (error) {
+          return { path, problem: messageOf(error) };
+        }
+      },
+      'objects.plan-move': (request) => mover.plan(request),
+      'objects.move': (request, { signal }) => mover.move(request, signal),
+      'objects.rebuild': async ({ acceptLoss }) => {
+        const node = (await lifecycle.start())?.node;
+        if (node === undefined) return { complete: true, objects: 0, waitingFor: [] };
+        await (acceptLoss ? node.acceptLoss() : node.rebuild());
+        await maintain();
+        return { complete: node.isComplete, objects: node.unlocked?.catalog.totals().objects ?? 0, waitingFor: unreachable(platform, node) };
       },
       async *'objects.watch'({ prefix, since }, { signal }) {
         let objects = await ifCreated();
@@ -95,21 +202,19 @@ export function start(platform: Platform): Service<'objects'> {
           ({ next } = page);
         }
       },
-      'objects.restore': async ({ name, version, acceptRisk, dryRun }) => {
-        const objects = await containing(name);
-        const versions = objects.versions(name);
-        const from = versions.find((each, index) => !each.deleted && (version === undefined ? index > 0 : each.version === version));
-        if (versions.length === 0 || (from === undefined && version !== undefined)) throw notFound(name, version);
-        if (from === undefined) throw new Fault(errors['RN-OBJECT-001'], `"${name}" has no earlier version`);
-        return { from, object: dryRun ? null : await objects.copy(from, name, { acceptRisk }) };
-      },
+      'objects.restore': async (request, { principal }) =>
+        (await containing(request.name, principal)).restore(request, () => {
+          if (principal.role !== 'local' && principal.role !== 'admin')
+            throw new Fault('RN-MESH-131', `"${request.name}" was purged, so only an admin can restore it`);
+        }),
       'objects.conflicts': async () => (await ifCreated())?.conflicts() ?? [],
       'objects.status': async () => {
-        const node = await lifecycle.open();
+        const node = await lifecycle.unlock();
         if (node === undefined) return emptyStatus(Math.min(config.read(settings).copies, members.list().length));
-        lifecycle.node?.report();
-        await Promise.race([node.replicator.pullAll(), sleep(REPORTS_MS, undefined, { ref: false })]);
-        return statusOf(node);
+        const refreshed = Promise.all([node.replicator.pullAll(), lifecycle.engine?.node.rebuild()]);
+        await Promise.race([refreshed, sleep(REPORTS_MS, undefined, { ref: false })]);
+        lifecycle.engine?.node.report();
+        return fullStatusOf(node);
       },
       async *'objects.scrub'(_, { signal }) {
         const node = await lifecycle.open();
@@ -124,42 +229,52 @@ export function start(platform: Platform): Service<'objects'> {
         number,
         etag: (await (await forWriting()).putPart(id, number, body, { acceptRisk })).etag,
       }),
-      'objects.upload-complete': async ({ parts, acceptRisk, ...id }) => (await forWriting()).completeUpload(id, parts, acceptRisk),
+      'objects.upload-complete': async ({ parts, acceptRisk, ...id }, { principal }) => (await forWriting(principal)).completeUpload(id, parts, acceptRisk),
       'objects.upload-abort': async (id) => (await forWriting()).abortUpload(id).then(() => null),
-      'objects.key': async () => Buffer.from((await lifecycle.openForWriting()).key.secret).toString('hex'),
-      'objects.import-key': ({ secret }) => lifecycle.importKey(secret).then(() => null),
+      'objects.key': async () => hex(((await lifecycle.unlock()) ?? (await lifecycle.openForWriting())).keys.root.secret),
+      'objects.data-keys': async () => {
+        const keys = (await lifecycle.unlock())?.keys;
+        return lifecycle.engine?.keys.published.flatMap((id) => keys?.get(id) ?? []).map(({ secret }) => hex(secret)) ?? [];
+      },
+      'objects.import-key': ({ secret, dataKeys }) => lifecycle.importKeys([secret, ...dataKeys]).then(() => null),
     },
     rpc: {
-      'objects.changes': async (value, { from }) => (await (await lifecycle.serving()).serve(from, 'changes', { value })).value,
+      'objects.changes': async (value, { from }) => (await (await serving()).serve(from, 'changes', { value })).value,
       'objects.share-key': ({ id }, { from }) => lifecycle.shareKey(id, from),
-      'objects.join': () => lifecycle.serving().then(join),
+      'objects.join': async ({ key }) => lifecycle.fetchKeys(await lifecycle.serving(), key === undefined ? [] : [key]).then(() => null),
     },
     streams: {
       async *'objects.read'(_, context) {
-        yield* serveRequests(await lifecycle.serving(), 'read', context);
+        yield* serveRequests(serving, 'read', context);
       },
       async *'objects.write'(_, context) {
-        yield* serveRequests(await lifecycle.serving(), 'work', context);
+        yield* serveRequests(serving, 'work', context);
       },
       async *'objects.scrub-node'() {
-        yield* scrubNode(await lifecycle.serving());
+        yield* scrubNode(await serving());
       },
     },
     problems: () => {
-      if (failure !== undefined)
-        return [{ code: 'OBJECT_DISK', severity: 'warning', text: `the object store did not start: ${failure}`, next: 'Run `robonet doctor`.' }];
-      const node = lifecycle.node?.unlocked;
-      return node === undefined ? [] : problemsOf(statusOf(node), clock.now().wall);
+      if (lifecycle.engine === undefined) return [];
+      const { node, startedAt } = lifecycle.engine;
+      if (node.isComplete) return node.unlocked === undefined ? [] : problemsOf(statusOf(node.unlocked), clock.now().wall);
+      return clock.now().mono - startedAt < REBUILD_QUIET_MS ? [] : [indexProblem(unreachable(platform, node), !node.isRebuildStuck)];
     },
     overview: () => {
-      const status = lifecycle.node?.unlocked && statusOf(lifecycle.node.unlocked);
+      const node = lifecycle.engine?.node.unlocked;
+      const status = node && statusOf(node);
       return status === undefined ? [] : [{ name: 'objectsAtRisk', value: status.degraded, text: `store: ${summary(status)}` }];
     },
-    metrics: () => (lifecycle.node === undefined ? [] : metricsOf(lifecycle.node)),
+    metrics: () => (lifecycle.engine === undefined ? [] : metricsOf(lifecycle.engine.node)),
     stop: () => {
-      clearInterval(timer);
-      unsubscribe();
+      for (const unsubscribe of subscriptions) unsubscribe();
+      reports.flush();
       return lifecycle.stop();
     },
   };
+}
+
+function startProblem(error: unknown): Problem {
+  if (isFault(error, 'RN-OBJECT-010')) return { code: 'OBJECT_DISK_MISSING', severity: 'critical', text: error.message, next: error.next };
+  return { code: 'OBJECT_DISK', severity: 'critical', text: `the object store did not start: ${messageOf(error)}`, next: 'Run `robonet doctor`.' };
 }

@@ -5,6 +5,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
+import type { StoreStatus } from './contract.ts';
 import { counted, guarantee, redundancy, repairState, STATE_WORDS, summary } from './wording.ts';
 import { patient, progressLine } from './transfer.ts';
 
@@ -19,6 +20,7 @@ export async function status(invocation: Invocation, context: VerbContext): Prom
   output.line(
     ...renderPairs([
       ['stored', summary(store)],
+      ...spaceRows(store),
       ['new writes', isRefused ? `refused: ${counted(copiesNow, 'node')} can take them` : redundancy({ copies: copiesNow, copiesWanted })],
       ['repair', printable(repairState(store))],
       ...(conflicts === 0 ? [] : [['conflicts', `${conflicts}; see \`robonet store conflicts\``] as const]),
@@ -26,7 +28,7 @@ export async function status(invocation: Invocation, context: VerbContext): Prom
   );
   const rows = nodes.map((node) => [
     printable(node.name),
-    STATE_WORDS[node.state],
+    STATE_WORDS[node.state] + ((node.complete as boolean | undefined) === false ? ', rebuilding its index' : ''),
     formatBytes(node.usedBytes),
     formatBytes(node.freeBytes),
     formatBytes(node.writtenTodayBytes) + (node.dailyBytesMax === null ? '' : ` of ${formatBytes(node.dailyBytesMax)}`),
@@ -35,6 +37,22 @@ export async function status(invocation: Invocation, context: VerbContext): Prom
   ]);
   const columns = [{ heading: 'NODE' }, { heading: 'STATE' }, right('USED'), right('FREE'), right('WRITTEN TODAY'), { heading: 'KEY' }, right('DAMAGED')];
   if (rows.length > 0) output.line('', ...renderTable(columns, rows, output.palette.dim));
+}
+
+/** What uses space besides the current objects, each with the command that frees it. An older agent reports none of it. */
+function spaceRows({ oldVersions, purged, uploads, nodes }: Partial<StoreStatus>): (readonly [string, string])[] {
+  const unreferenced = nodes?.reduce((sum, node) => sum + (node.unreferencedBytes || 0), 0) ?? 0;
+  const row = (label: string, flag: string, usage?: { versions: number; bytes: number }): readonly [string, string] => [
+    label,
+    usage === undefined || usage.versions === 0 ? 'none' : `${formatBytes(usage.bytes)}; free it with \`robonet store prune ${flag}\``,
+  ];
+  if (oldVersions === undefined) return [];
+  return [
+    row('old versions', '--old-versions', oldVersions),
+    row('unfinished uploads', '--uploads', uploads),
+    ...(purged?.versions === 0 ? [] : [row('purged, restorable', '--purged', purged)]),
+    ...(unreferenced === 0 ? [] : [row('unreferenced', '--unreferenced', { versions: 1, bytes: unreferenced })]),
+  ];
 }
 
 export async function where(invocation: Invocation, context: VerbContext): Promise<undefined> {

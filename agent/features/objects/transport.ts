@@ -95,13 +95,18 @@ export class Transport {
   }
 }
 
-export async function* serveRequests(node: StorageNode, access: 'read' | 'work', { from, upload }: StreamContext<Uint8Array>): AsyncGenerator<Uint8Array> {
+/** `serving` is asked for each request, because the engine may restart while the stream is open. */
+export async function* serveRequests(
+  serving: () => Promise<StorageNode>,
+  access: 'read' | 'work',
+  { from, upload }: StreamContext<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
   const responses = new FrameWriter();
   const slots = new Semaphore(SERVED_AT_ONCE);
   const handle = async (method: string, value: unknown, data: Message<unknown>['data']): Promise<Message<unknown>> => {
     const spec = Object.hasOwn(REQUESTS, method) ? REQUESTS[method as Method] : undefined;
     if (spec?.access !== access) throw new Fault('RN-AGENT-008', `this stream does not serve ${method.slice(0, 40)}`);
-    return node.serve(from, method as Method, { value: validate(spec.input, value), data });
+    return (await serving()).serve(from, method as Method, { value: validate(spec.input, value), data });
   };
   const receiving = (async () => {
     const reader = new FrameReader();

@@ -27,8 +27,10 @@ export function guarantee(copies: number): string {
   return copies === 1 ? 'it is lost if one disk fails' : `it survives the loss of ${copies === 2 ? 'one node' : `any ${copies - 1} nodes`}`;
 }
 
-export function summary({ objects, bytes, copiesWanted, degraded, unavailable }: StoreStatus): string {
+export function summary({ objects, bytes, copiesWanted, degraded, unavailable, complete }: Omit<StoreStatus, 'oldVersions' | 'purged' | 'uploads'>): string {
   const size = `${counted(objects, 'object')}, ${formatBytes(bytes)}`;
+  // An older agent sends no such field.
+  if ((complete as boolean | undefined) === false) return `at least ${size}; the index is being rebuilt`;
   if (unavailable > 0) return `${size}; ${counted(unavailable, 'version')} cannot be read`;
   if (degraded > 0) return `${size}; ${counted(degraded, 'version')} with fewer than ${copiesWanted} copies`;
   return `${size}, ${redundancy({ copies: copiesWanted, copiesWanted })}`;

@@ -5,6 +5,7 @@ import { endpointStatusSchema, listenSchema } from '#agent/platform/http/setting
 export const access = endpointStatusSchema.extend({ region: z.string(), accessKeyId: z.string(), secretAccessKey: z.string() });
 
 export const contract = {
+  events: { S3_CREDENTIALS: 'The S3 credentials derive from a key that a removed node had. They keep working until you rotate them.' },
   api: {
     's3.status': { summary: 'The S3 endpoint of this node.', role: 'viewer', risk: 'read', input: z.strictObject({}), output: endpointStatusSchema },
     's3.enable': {

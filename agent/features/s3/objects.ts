@@ -6,6 +6,7 @@ import { requireBucket } from './buckets.ts';
 import { S3_LIMITS as LIMITS } from './limits.ts';
 import { metadataOf, objectHeaders, versionHeaders } from './metadata.ts';
 import { checkKey, isBucketName, type Reply, type S3Request, xmlReply } from './request.ts';
+import { mayUseReserve } from './restic.ts';
 import { notImplemented, S3Error, toS3Error } from './s3-error.ts';
 import { parseTarget } from './target.ts';
 import { childrenOf, type Fields, readXml, textOf } from './xml.ts';
@@ -13,7 +14,8 @@ import { childrenOf, type Fields, readXml, textOf } from './xml.ts';
 const DELETIONS_AT_ONCE = 64;
 
 export async function putObject(request: S3Request): Promise<Reply> {
-  const object = await request.store.put(request.name, request.body(), { metadata: metadataOf(request), verify: request.verifyMd5 });
+  const { store, name } = request;
+  const object = await store.put(name, request.body(), { metadata: metadataOf(request), verify: request.verifyMd5, useReserve: mayUseReserve(store, name) });
   return { headers: { ...versionHeaders(object), ...request.checksums } };
 }
 
@@ -93,7 +95,7 @@ function find(store: ObjectStore, bucket: string, key: string, version: string |
     : new S3Error('NoSuchVersion', 'The specified version does not exist.');
 }
 
-/** With a version, deletes it for good. */
+/** With a version, purges it. Its holders keep the data for the grace period, unless the voters free it. */
 async function remove(store: ObjectStore, name: string, version: string | undefined): Promise<{ version: string | undefined; isMarker: boolean }> {
   const object = version === undefined ? await store.remove(name) : store.stat(name, version);
   if (version !== undefined) await store.purge(name, version);

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { Objects } from '#agent/features/objects/service.ts';
-import type { Platform, Service } from '#agent/platform/feature.ts';
+import type { Platform, Problem, Service } from '#agent/platform/feature.ts';
 import { HttpEndpoint } from '#agent/platform/http/endpoint.ts';
 import { LOOPBACK } from '#agent/platform/http/options.ts';
 import { S3_PORT } from './limits.ts';
@@ -9,20 +9,34 @@ import type { Credentials } from './signature.ts';
 /** Requests may be signed for any region. This is the one that clients assume. */
 const REGION = 'us-east-1';
 
+const EXPOSED: Problem = {
+  code: 'S3_CREDENTIALS',
+  severity: 'warning',
+  scope: 'mesh',
+  text: 'a node that was removed knows the S3 credentials',
+  next: 'Run `robonet store s3 --rotate`, and give your S3 clients the new credentials.',
+};
+
 export async function start(platform: Platform): Promise<Service<'s3'>> {
   const objects: Objects = await platform.use('objects');
   const generation = platform.store.at('trusted/generation', z.int());
+  // The store's first key until the credentials are rotated. A removed node could derive any credentials from a key that it had.
+  const sourceKey = platform.store.at('trusted/key', z.string());
+  const keyNow = (): string | undefined => sourceKey.local.get('')?.value;
   let cached: Credentials | undefined;
   const credentials = async (): Promise<Credentials> => {
     if (cached !== undefined) return cached;
     const number = generation.local.get('')?.value ?? 0;
-    const [id, secret] = await Promise.all([objects.deriveSecret(`s3 id ${number}`), objects.deriveSecret(`s3 secret ${number}`)]);
-    if (number !== (generation.local.get('')?.value ?? 0)) return credentials();
+    const key = keyNow();
+    const [id, secret] = await Promise.all([objects.deriveSecret(`s3 id ${number}`, key), objects.deriveSecret(`s3 secret ${number}`, key)]);
+    if (number !== (generation.local.get('')?.value ?? 0) || key !== keyNow()) return credentials();
     return (cached = { accessKeyId: `RN${Buffer.from(id).toString('hex', 0, 9).toUpperCase()}`, secretAccessKey: Buffer.from(secret).toString('hex', 0, 20) });
   };
   const forget = (): void => (cached = undefined);
-  const unsubscribe = [generation.onChange('', forget), platform.members.onChange(forget)];
-  const endpoint = new HttpEndpoint(platform, 's3', async () => (await import('./application.ts')).application(() => objects.open(), credentials));
+  const unsubscribe = [generation.onChange('', forget), sourceKey.onChange('', forget), platform.members.onChange(forget)];
+  const endpoint = new HttpEndpoint(platform, 's3', async () =>
+    (await import('./application.ts')).application(() => objects.open({ name: 'S3', via: 's3' }), credentials),
+  );
   await endpoint.restore();
   return {
     api: {
@@ -31,12 +45,13 @@ export async function start(platform: Platform): Promise<Service<'s3'>> {
         await objects.open();
         const isKept = listen === undefined && endpoint.status().urls.length > 0;
         const status = isKept ? endpoint.status() : await endpoint.enable(listen ?? { host: LOOPBACK, port: S3_PORT, tls: 'off', allowedHosts: [] });
+        if (rotate) await sourceKey.put('', await objects.activeKey());
         if (rotate) await generation.put('', ((await generation.get(''))?.value ?? 0) + 1).then(forget);
         return { ...status, region: REGION, ...(await credentials()) };
       },
       's3.disable': () => endpoint.disable(),
     },
-    problems: () => endpoint.problems(),
+    problems: () => [...endpoint.problems(), ...(endpoint.status().urls.length > 0 && objects.isExposed(keyNow()) ? [EXPOSED] : [])],
     stop: () => {
       for (const stop of unsubscribe) stop();
       return endpoint.stop();

@@ -1,5 +1,6 @@
 /**
- * One seed: a round or two of writes, copies, deletions, purges and garbage collection amid power cuts, partitions, full disks, bit rot and lost disks.
+ * One seed: a round or two of writes, copies, deletions, purges and garbage collection amid power cuts, partitions, full disks, wrong clocks, bit rot,
+ * lost indexes and lost disks. A purged version must keep its copies until the quorum frees it or its grace period ends.
  * A write that stated N copies must survive N - 1 events that destroy data. Each round ends with healing, after which all nodes must agree.
  */
 import { hash } from 'node:crypto';
@@ -38,6 +39,7 @@ class Scenario {
   readonly #versions = new Map<string, Version>();
   readonly #acknowledged: Acknowledged[] = [];
   readonly #purged = new Set<string>();
+  readonly #freed = new Set<string>();
   /** Versions that were replaced before the retention period last passed. */
   readonly #expirable = new Set<string>();
   #destructions = 0;
@@ -51,14 +53,18 @@ class Scenario {
     const world = this.#world;
     for (const machine of world.machines) {
       machine.clockOffsetMs = world.below(4_000) - 2_000;
-      world.boot(machine);
+      world.boot(machine, machine === world.machines[0]);
     }
     await world.run(200);
+    // The agent has every node join before the first write.
+    await world.finish(Promise.all(world.machines.map(async ({ node }) => node?.rebuild().then(() => node.rebuild()))));
     for (let step = 0; step < CALM_STEPS; step += 1) await world.finish(this.#operate().catch(this.#expectFault));
     for (let round = 0; round < rounds; round += 1) {
+      await world.finish(Promise.all(world.machines.map(async ({ node }) => node?.collect())));
       const versions = [...this.#versions.values()];
-      for (const version of versions) if (versions.some((other) => this.#follows(other, version))) this.#expirable.add(version.id);
-      for (const machine of world.machines) machine.clockOffsetMs += POLICY.keepMs;
+      for (const version of versions)
+        if (this.#purged.has(version.id) || versions.some((other) => this.#follows(other, version))) this.#expirable.add(version.id);
+      for (const machine of world.machines) machine.skippedMs += POLICY.keepMs;
       world.trouble = this.#pick([0, 0.02, 0.1]);
       for (let step = 0; step < STEPS; step += 1) {
         if (world.chance(0.3)) this.#injectFault();
@@ -75,10 +81,11 @@ class Scenario {
 
   async #operate(): Promise<void> {
     const world = this.#world;
-    const { node } = this.#pick(world.machines);
-    const kind = this.#pick(['put', 'put', 'put', 'put', 'copy', 'copy', 'remove', 'purge', 'read', 'collect', 'collect'] as const);
+    const { node, isServing } = this.#pick(world.machines);
+    if (!isServing) return;
+    const kind = this.#pick(['put', 'put', 'put', 'put', 'copy', 'copy', 'remove', 'purge', 'free', 'read', 'collect', 'collect'] as const);
     if (kind === 'collect') return node?.collect();
-    if (node?.unlocked === undefined) return;
+    if (node?.unlocked === undefined || !node.isComplete) return;
     const { writer, catalog, replicator } = node.unlocked;
     await replicator.catchUp();
     const [name, acceptRisk] = [this.#pick(NAMES), world.chance(0.2)];
@@ -90,7 +97,10 @@ class Scenario {
     else if (kind === 'read') await read(node.unlocked, source);
     else {
       this.#purged.add(source.id);
-      await writer.purge([source.id], acceptRisk);
+      await writer.purge([source.id], { acceptRisk });
+      if (kind === 'purge') return;
+      this.#freed.add(source.id);
+      world.approvedLists.push(...(await node.freeLists.propose([source.id])));
     }
   }
 
@@ -115,7 +125,22 @@ class Scenario {
   #injectFault(): void {
     const world = this.#world;
     const machine = this.#pick(world.machines);
-    const kind = this.#pick(['power', 'power', 'blackout', 'split', 'split', 'join', 'full', 'resize', 'drain', 'rot', 'disk'] as const);
+    const kind = this.#pick([
+      'power',
+      'power',
+      'blackout',
+      'split',
+      'split',
+      'join',
+      'full',
+      'resize',
+      'drain',
+      'clock',
+      'rot',
+      'disk',
+      'index',
+      'index',
+    ] as const);
     if (kind === 'power' || kind === 'blackout')
       for (const each of kind === 'power' ? [machine] : world.machines) {
         world.cutPower(each);
@@ -125,12 +150,16 @@ class Scenario {
       for (const each of world.machines) each.side = kind === 'split' ? world.below(2) : 0;
       world.updateViews();
     } else if (kind === 'full') machine.isFull = !machine.isFull;
+    else if (kind === 'clock') machine.clockOffsetMs = this.#pick([0, 40 * 86_400_000, -40 * 86_400_000, 1e6 - world.now]);
     else if (kind === 'resize') machine.totalBytes = this.#pick([1e5, 1e6, 1e7]);
     else if (kind === 'drain') for (const each of world.machines) each.isDraining = each === machine && world.machines.length > POLICY.copies;
     else if (this.#destructions < POLICY.copies - 1) {
       this.#destructions += 1;
       if (kind === 'disk') world.replaceDisk(machine);
-      else for (const [chunk, data] of machine.files) if (world.chance(0.7)) machine.files.set(chunk, flipBit(data, world.below(8 * data.length)));
+      else if (kind === 'index') {
+        world.loseIndex(machine);
+        if (world.chance(0.3)) world.loseJournal(machine);
+      } else for (const [chunk, data] of machine.files) if (world.chance(0.7)) machine.files.set(chunk, flipBit(data, world.below(8 * data.length)));
       world.after(world.below(2_000), () => world.boot(machine));
     }
   }
@@ -144,9 +173,13 @@ class Scenario {
     }
     world.updateViews();
     await world.run(3_500);
+    await world.finish(Promise.all(world.machines.map(async ({ node }) => node?.replicator.pullAll().then(() => node.rebuild()))));
+    if (world.machines.some(({ node }) => node?.isComplete !== true)) throw new Error('an index was not rebuilt');
     if (this.#destructions > 0) await world.finish(Promise.all(world.machines.map(async ({ node }) => node?.scrub({ checkedBytes: 0, unavailable: [] }))));
-    await world.finish(Promise.all(world.machines.map(async ({ node }) => node?.collect().then(() => node.holder.removeStrayFiles()))));
+    await world.finish(Promise.all(world.machines.map(async ({ node }) => node?.collect().then(() => node.adoptFiles()))));
     await this.#untilSettled();
+    await world.finish(Promise.all(world.machines.map(async ({ node }) => node?.freeUnreferenced())));
+    await world.run(200);
   }
 
   /** Repair never settles a version that lost all its copies, so this gives up after a while. */
@@ -164,7 +197,7 @@ class Scenario {
     const [error] = this.#world.errors;
     if (error !== undefined) throw error;
     for (const { version, copies } of this.#acknowledged)
-      if (!this.#purged.has(version.id) && !this.#expirable.has(version.id) && this.#intactCopies(version) < copies - this.#destructions)
+      if (!this.#freed.has(version.id) && !this.#expirable.has(version.id) && this.#intactCopies(version) < copies - this.#destructions)
         throw new Error(`${version.id} stated ${copies} copies, and has ${this.#intactCopies(version)} after ${this.#destructions} losses`);
   }
 
@@ -182,9 +215,15 @@ class Scenario {
       ),
     );
     if (listings.size > 1) throw new Error('the nodes list different versions');
-    const needed = new Set(everything(node).flatMap(({ id }) => Array.from(chunksOf(this.#versionOf(node, id)), (chunk) => chunk.id)));
-    for (const { id, files } of world.machines)
+    for (const { id, files, node: own } of world.machines) {
+      const trashed = [...this.#versions.values()].filter((version) => own?.holder.satisfies([version.id, '']) === false);
+      const needed = new Set(
+        [...everything(node).map((entry) => this.#versionOf(node, entry.id)), ...trashed].flatMap((version) =>
+          Array.from(chunksOf(version), (chunk) => chunk.id),
+        ),
+      );
       for (const chunk of files.keys()) if (!needed.has(chunk)) throw new Error(`${id} keeps the unused chunk ${chunk}`);
+    }
 
     const survivors = this.#acknowledged.splice(0).filter(({ version, copies }) => copies > this.#destructions && !this.#purged.has(version.id));
     for (const { version } of survivors) {

@@ -2,7 +2,8 @@
 import { DatabaseSync } from 'node:sqlite';
 import { setImmediate as settle } from 'node:timers/promises';
 import { MIGRATIONS } from '#agent/features/objects/engine/database.ts';
-import type { Disk, Environment, Policy } from '#agent/features/objects/engine/environment.ts';
+import type { Disk, Environment, JournalFile, Policy } from '#agent/features/objects/engine/environment.ts';
+import { KeyRing } from '#agent/features/objects/engine/key-ring.ts';
 import { REQUESTS } from '#agent/features/objects/engine/protocol.ts';
 import { StorageNode } from '#agent/features/objects/engine/storage-node.ts';
 import { StoreKey } from '#agent/features/objects/engine/store-key.ts';
@@ -10,7 +11,18 @@ import { isFault } from '#core/errors/fault.ts';
 import { createRng, type Rng } from '#core/random/random.ts';
 
 export const KEY = new StoreKey(Buffer.alloc(32, 7));
-export const POLICY: Policy = { copies: 3, graceMs: 2_000, keepMs: 3_600_000, capacityBytes: null, dailyBytesMax: null, chunkBytes: 16, inlineBytesMax: 8 };
+export const POLICY: Policy = {
+  copies: 3,
+  graceMs: 2_000,
+  keepMs: 3_600_000,
+  folderKeepMs: new Map(),
+  purgeGraceMs: 3_600_000,
+  capacityBytes: null,
+  dailyBytesMax: null,
+  chunkBytes: 16,
+  inlineBytesMax: 8,
+};
+const START = 1_800_000_000_000;
 const TIMEOUT_MS = 1_500;
 
 interface SimEvent {
@@ -20,18 +32,26 @@ interface SimEvent {
 
 export class Machine {
   node: StorageNode | undefined;
+  /** Like the agent, it answers only once it has started. */
+  isServing = false;
   /** Always inside a transaction: a flush commits it, and a power cut rolls it back. */
   database = newDatabase();
   files = new Map<string, Uint8Array>();
+  journal: Buffer = Buffer.alloc(0);
+  /** A power cut may lose what follows. */
+  journalSyncedBytes = 0;
+  policy = POLICY;
   side = 0;
   totalBytes = 1_000_000;
   isFull = false;
   isDraining = false;
   clockOffsetMs = 0;
+  /** Running time that the scenario has skipped. */
+  skippedMs = 0;
   /** The failure detector's view, which lags behind. */
   readonly seenDown = new Set<Machine>();
   readonly id: string;
-  readonly isTrusted: boolean;
+  isTrusted: boolean;
 
   constructor(id: string, isTrusted: boolean) {
     this.id = id;
@@ -47,7 +67,8 @@ export class World {
   /** Share of messages and disk writes that are delayed, and of messages that are lost. */
   trouble = 0;
   onBoot: (node: StorageNode) => void = () => undefined;
-  now = 1_800_000_000_000;
+  now = START;
+  readonly approvedLists: string[] = [];
   readonly #rng: Rng;
   /** Latest first. */
   readonly #events: SimEvent[] = [];
@@ -93,12 +114,15 @@ export class World {
     return work;
   }
 
-  boot(machine: Machine): void {
+  boot(machine: Machine, isCreator = false): void {
     if (machine.node !== undefined) return;
     const node: StorageNode = new StorageNode(this.#environment(machine, () => machine.node === node));
     machine.node = node;
-    node.start(machine.isTrusted ? KEY : undefined).then(
-      () => this.onBoot(node),
+    node.start(machine.isTrusted ? new KeyRing(KEY) : undefined, isCreator).then(
+      () => {
+        machine.isServing = true;
+        this.onBoot(node);
+      },
       (error: unknown) => this.errors.push(error),
     );
     this.updateViews();
@@ -106,15 +130,31 @@ export class World {
 
   /** Unflushed commits may or may not survive. */
   cutPower(machine: Machine): void {
-    machine.node = undefined;
+    [machine.node, machine.isServing] = [undefined, false];
+    if (this.chance(0.5))
+      machine.journal = machine.journal.subarray(0, machine.journalSyncedBytes + this.below(machine.journal.length - machine.journalSyncedBytes + 1));
     machine.database.exec(`${this.chance(0.3) ? 'COMMIT' : 'ROLLBACK'}; BEGIN`);
     this.updateViews();
   }
 
-  replaceDisk(machine: Machine): void {
+  /** The agent stops, and the journal and the chunk files stay. */
+  loseIndex(machine: Machine): void {
+    machine.journalSyncedBytes = machine.journal.length;
     this.cutPower(machine);
     machine.database.close();
-    [machine.database, machine.files] = [newDatabase(), new Map<string, Uint8Array>()];
+    machine.database = newDatabase();
+    this.#count('index lost');
+  }
+
+  loseJournal(machine: Machine): void {
+    this.cutPower(machine);
+    [machine.journal, machine.journalSyncedBytes] = [Buffer.alloc(0), 0];
+  }
+
+  replaceDisk(machine: Machine): void {
+    this.loseIndex(machine);
+    this.loseJournal(machine);
+    machine.files = new Map();
   }
 
   updateViews(): void {
@@ -148,7 +188,22 @@ export class World {
           after(1, () => resolve(value));
         }),
       );
+    let rewritten: Buffer | undefined;
+    const current = (): Buffer => rewritten ?? machine.journal;
+    const journal: JournalFile = {
+      size: () => current().length,
+      read: (offset, length) => current().subarray(offset, offset + length),
+      append: (bytes) =>
+        void (rewritten === undefined ? (machine.journal = Buffer.concat([machine.journal, bytes])) : (rewritten = Buffer.concat([rewritten, bytes]))),
+      sync: () => later(() => void (machine.journalSyncedBytes = machine.journal.length)),
+      beginRewrite: () => void (rewritten = Buffer.alloc(0)),
+      endRewrite: () => later(() => void ([machine.journal, machine.journalSyncedBytes, rewritten] = [current(), current().length, undefined])),
+    };
+    const onError = (error: unknown): void => void (isFault(error) || this.errors.push(error));
     const disk: Disk = {
+      journal,
+      sizeOf: (chunk) => Promise.resolve(files.get(chunk)?.length),
+      makeRoom: () => false,
       description: machine.id,
       flush: () => later(() => database.exec('COMMIT; BEGIN')),
       write: (chunk, data) => later(() => void files.set(chunk, Buffer.concat(data))),
@@ -162,7 +217,7 @@ export class World {
       database,
       disk,
       after,
-      policy: () => POLICY,
+      policy: () => machine.policy,
       members: () =>
         this.machines.map((each) => ({
           id: each.id,
@@ -179,7 +234,7 @@ export class World {
           const cancel = after(TIMEOUT_MS, () => reject(new Error('timeout')));
           const passes = (): boolean => peer.side === machine.side && !this.chance(this.trouble / 4);
           this.after(this.#delay(), () => {
-            if (peer.node === undefined || !passes()) return;
+            if (peer.node === undefined || !peer.isServing || !passes()) return;
             this.#count(method);
             peer.node.serve(machine.id, method, request).then(
               (response) => passes() && after(this.#delay(), () => [cancel(), resolve(response)]),
@@ -187,10 +242,14 @@ export class World {
             );
           });
         }),
-      now: () => this.now + machine.clockOffsetMs,
+      now: () => this.now + machine.skippedMs + machine.clockOffsetMs,
+      elapsed: () => this.now - START + machine.skippedMs,
+      approvedLists: () => this.approvedLists,
+      operatorOf: () => undefined,
+      loop: (_, round) => round().catch(onError),
       randomHex: (bytes) => Buffer.from(Array.from({ length: bytes }, () => this.below(256))).toString('hex'),
       notify: (code) => this.#count(code),
-      onError: (error) => void (isFault(error) || this.errors.push(error)),
+      onError,
     };
   }
 }

@@ -1,9 +1,23 @@
 /** The index of names and versions, on nodes that have the key. A version is retired once it is replaced, or if it is a deletion. */
 import type { Database } from './database.ts';
-import { isLater, type Summary, supersedes, SYSTEM_PREFIX, type Version } from './version.ts';
+import { AFTER_ALL as HIGHEST, isLater, type Summary, supersedes, SYSTEM_PREFIX, UPLOADS_PREFIX, type Version } from './version.ts';
 
-/** A version with its position in this node's log. */
-export interface Entry extends Summary {
+/** What this node observed when a version arrived. */
+export interface Receipt {
+  /** The node that sent it first-hand, otherwise its stated writer. */
+  readonly origin: string;
+  readonly receivedAt: number;
+  /** The operator whose signature this node has verified. */
+  readonly operator: string | undefined;
+}
+
+export interface Usage {
+  readonly versions: number;
+  readonly bytes: number;
+}
+
+/** A version with its position in this node's log. Versions that an earlier release indexed have no receipt. */
+export interface Entry extends Summary, Partial<Receipt> {
   readonly seq: number;
   readonly isCurrent: boolean;
 }
@@ -30,8 +44,6 @@ interface Row {
 
 const SELECT = 'SELECT seq, retired, summary FROM versions';
 const NEWEST_FIRST = 'ORDER BY name, time DESC, id DESC';
-/** Sorts after any text that follows a prefix. */
-const HIGHEST = '\u{10FFFF}'.repeat(4);
 const FIRST_USER_NAME = ' ';
 
 export class Catalog {
@@ -81,16 +93,57 @@ export class Catalog {
     this.#database.run('DELETE FROM contested WHERE seq = ?', seq);
   }
 
+  /** Only inside a commit. Starts the retention of retired versions and of uploads, at this running time. */
+  startRetention(elapsed: number): void {
+    const database = this.#database;
+    const insert = 'INSERT OR IGNORE INTO retirements SELECT seq, ? FROM versions WHERE';
+    database.run(`${insert} retired IS NOT NULL`, elapsed);
+    database.run(`${insert} name >= ? AND name < ?`, elapsed, UPLOADS_PREFIX, UPLOADS_PREFIX + HIGHEST);
+    // The count restarts if its file is lost.
+    database.run('UPDATE retirements SET since = ?1 WHERE since > ?1', elapsed);
+    database.run('UPDATE trash SET since = min(since, ?1), retired_since = min(retired_since, ?1) WHERE since > ?1 OR retired_since > ?1', elapsed);
+  }
+
+  retiredSince(seq: number): number | undefined {
+    return this.#database.get<{ since: number }>('SELECT since FROM retirements WHERE seq = ?', seq)?.since;
+  }
+
+  /** Versions whose retention started by `before`, in the order of the log. */
+  retiredBy(before: number, after: number, limit: number): { readonly seq: number; readonly id: string; readonly name: string; readonly since: number }[] {
+    const sql = 'SELECT seq, id, name, since FROM retirements JOIN versions USING (seq) WHERE seq > ? AND since <= ? ORDER BY seq LIMIT ?';
+    return this.#database.all(sql, after, before, limit);
+  }
+
   /** A deletion expires last, or the version before it would reappear. */
-  expired(before: number, limit: number): Entry[] {
+  mayExpire(seq: number): boolean {
     const isLatest = 'NOT EXISTS (SELECT 1 FROM versions v WHERE v.name = versions.name AND (v.time, v.id) > (versions.time, versions.id))';
     const hasOthers = 'EXISTS (SELECT 1 FROM versions v WHERE v.name = versions.name AND v.seq <> versions.seq)';
-    return this.#select(`WHERE retired <= ? AND seq NOT IN contested AND NOT (${isLatest} AND ${hasOthers}) ORDER BY retired LIMIT ?`, before, limit);
+    return this.#select(`WHERE seq = ? AND retired IS NOT NULL AND seq NOT IN contested AND NOT (${isLatest} AND ${hasOthers})`, seq).length > 0;
   }
 
   totals(): { readonly objects: number; readonly bytes: number } {
     const sql = 'SELECT count(*) AS objects, total(size) AS bytes FROM versions WHERE retired IS NULL AND name >= ?';
     return { objects: 0, bytes: 0, ...this.#database.get<object>(sql, FIRST_USER_NAME) };
+  }
+
+  /** Replaced and deleted versions, and the parts of unfinished uploads. */
+  usage(): { readonly old: Usage; readonly uploads: Usage } {
+    const sum = (where: string, ...values: string[]): Usage => ({
+      versions: 0,
+      bytes: 0,
+      ...this.#database.get<object>(`SELECT count(*) AS versions, total(size) AS bytes FROM versions WHERE ${where}`, ...values),
+    });
+    return { old: sum('retired IS NOT NULL AND name >= ?', FIRST_USER_NAME), uploads: sum('name >= ? AND name < ?', UPLOADS_PREFIX, UPLOADS_PREFIX + HIGHEST) };
+  }
+
+  /** Replaced and deleted versions, oldest first for each name. It leaves out names with an unresolved conflict. */
+  retiredUnder(prefix: string): Entry[] {
+    const isSettled = 'name NOT IN (SELECT name FROM versions WHERE seq IN contested)';
+    return this.#select(
+      `WHERE retired IS NOT NULL AND name >= ? AND name < ? AND ${isSettled} ORDER BY name, time, id`,
+      prefix || FIRST_USER_NAME,
+      prefix + HIGHEST,
+    );
   }
 
   /** Current objects in the byte order of their names. */
@@ -109,28 +162,33 @@ export class Catalog {
     );
   }
 
-  add(seq: number, { content: _content, ...version }: Version, now: number): void {
+  /** Returns the version that it replaces as the latest, as that was before. */
+  add(seq: number, { content: _content, ...version }: Version, receipt: Receipt, now: number): Entry | undefined {
     const latest = this.latest(version.name);
     const wins = latest === undefined || isLater(version, latest);
-    // A board without a real-time clock may be far behind, which must not shorten the retention.
+    // Only earlier releases expire by this time, after a rollback.
     const retired = Math.max(now, version.time);
     const { name, time, id, size, isInline, conflictOf, deleted } = version;
     const columns = [seq, name, time, id, size, Number(isInline), Number(conflictOf !== null), wins && !deleted ? null : retired];
-    this.#database.run('INSERT INTO versions VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)', ...columns, JSON.stringify(version));
-    if (latest === undefined) return;
+    this.#database.run('INSERT INTO versions VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)', ...columns, JSON.stringify({ ...version, ...receipt }));
+    if (latest === undefined) return undefined;
     if (wins) this.#database.run('UPDATE versions SET retired = ? WHERE seq = ? AND retired IS NULL', retired, latest.seq);
     const [winner, loser] = wins ? [version, latest] : [latest, version];
     if (!supersedes(winner, loser) && !loser.deleted && !name.startsWith(SYSTEM_PREFIX))
       this.#database.run('INSERT OR IGNORE INTO contested VALUES (?)', wins ? latest.seq : seq);
+    return wins ? latest : undefined;
   }
 
   remove(seq: number): void {
     const removed = this.bySeq(seq);
     if (removed === undefined) return;
     this.#database.run('DELETE FROM versions WHERE seq = ?', seq);
+    this.#database.run('DELETE FROM retirements WHERE seq = ?', seq);
     this.settle(seq);
     const latest = this.latest(removed.name);
-    if (latest?.deleted === false && !latest.isCurrent) this.#database.run('UPDATE versions SET retired = NULL WHERE seq = ?', latest.seq);
+    if (latest?.deleted !== false || latest.isCurrent) return;
+    this.#database.run('UPDATE versions SET retired = NULL WHERE seq = ?', latest.seq);
+    this.#database.run('DELETE FROM retirements WHERE seq = ?', latest.seq);
   }
 
   /** Seeks past each folder, so a page costs the same however many objects its folders hold. */

@@ -2,6 +2,7 @@
 import { Fault } from '#core/errors/fault.ts';
 import type { Environment, Member } from './environment.ts';
 import { errors } from './errors.ts';
+import { MeshClock } from './mesh-clock.ts';
 import type { Candidate } from './placement.ts';
 import type { Input, Message, Method, Output, Pieces, Report } from './protocol.ts';
 
@@ -17,7 +18,7 @@ export interface ReachableNode extends Member, Candidate {
 export interface Peer {
   /** The latest one, even if the node has gone since. */
   report: Report | undefined;
-  /** Null while it responds. */
+  /** In running time; null while it responds. */
   absentSince: number | null;
   /** It made a read wait; cleared by its next report. */
   isSlow: boolean;
@@ -27,6 +28,7 @@ export interface Peer {
 }
 
 export class Cluster {
+  readonly clock: MeshClock;
   readonly #env: Environment;
   readonly #serve: Environment['call'];
   readonly #peers = new Map<string, Peer>();
@@ -35,11 +37,12 @@ export class Cluster {
   constructor(env: Environment, serve: Environment['call']) {
     this.#env = env;
     this.#serve = serve;
+    this.clock = new MeshClock(env);
   }
 
   peer(id: string): Peer {
     let peer = this.#peers.get(id);
-    if (peer === undefined) this.#peers.set(id, (peer = { report: undefined, absentSince: this.#env.now(), isSlow: false, copiedSeq: 0, openWrites: [] }));
+    if (peer === undefined) this.#peers.set(id, (peer = { report: undefined, absentSince: this.#env.elapsed(), isSlow: false, copiedSeq: 0, openWrites: [] }));
     return peer;
   }
 
@@ -47,7 +50,7 @@ export class Cluster {
     const nodes: ReachableNode[] = [];
     for (const member of this.#env.members()) {
       const peer = this.peer(member.id);
-      if (!member.isUp) peer.absentSince ??= this.#env.now();
+      if (!member.isUp) peer.absentSince ??= this.#env.elapsed();
       if (peer.absentSince === null && peer.report !== undefined) nodes.push({ ...member, report: peer.report, weight: peer.report.capacityBytes });
     }
     return nodes;
@@ -56,6 +59,11 @@ export class Cluster {
   /** Nodes that take new chunks. */
   accepting(): ReachableNode[] {
     return this.reachable().filter(({ report, isDraining }) => report.state === 'ok' && !isDraining);
+  }
+
+  /** Nodes that take new objects that fit in their record. */
+  acceptingSmall(): ReachableNode[] {
+    return this.writable().filter(({ report }) => report.state !== 'overfull');
   }
 
   /** Nodes that count as copies of new records. */
@@ -67,7 +75,7 @@ export class Cluster {
   inGrace(): Member[] {
     return this.#env.members().filter(({ id }) => {
       const { absentSince, report } = this.peer(id);
-      return absentSince !== null && report?.usedBytes !== 0 && this.#env.now() - absentSince < this.#env.policy().graceMs;
+      return absentSince !== null && report?.usedBytes !== 0 && this.#env.elapsed() - absentSince < this.#env.policy().graceMs;
     });
   }
 
@@ -102,7 +110,7 @@ export class Cluster {
       return await (isSelf ? this.#serve(node, method, { value, data }) : this.#env.call(node, method, { value, data }));
     } catch (error) {
       if (isSelf) this.#env.onError(error);
-      else this.peer(node).absentSince ??= this.#env.now();
+      else this.peer(node).absentSince ??= this.#env.elapsed();
       return undefined;
     }
   }

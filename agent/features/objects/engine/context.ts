@@ -3,16 +3,18 @@ import type { Cluster } from './cluster.ts';
 import type { Database } from './database.ts';
 import type { Environment } from './environment.ts';
 import type { Holder } from './holder.ts';
+import type { KeyRing } from './key-ring.ts';
 import type { RecordLog } from './record-log.ts';
 import type { Replicator } from './replicator.ts';
-import type { StoreKey } from './store-key.ts';
+import type { Trash } from './trash.ts';
 
 /** The parts of a node that has the key. */
 export interface Context {
   readonly env: Environment;
-  readonly key: StoreKey;
+  readonly keys: KeyRing;
   readonly database: Database;
   readonly catalog: Catalog;
+  readonly trash: Trash;
   readonly log: RecordLog;
   readonly holder: Holder;
   readonly cluster: Cluster;

@@ -20,6 +20,16 @@ export const MIGRATIONS = [
    CREATE INDEX chunked_versions ON versions (seq) WHERE inline = 0;
    CREATE INDEX conflict_copies ON versions (name) WHERE conflict = 1 AND retired IS NULL;
    CREATE TABLE contested (seq INTEGER PRIMARY KEY)`,
+  // `since` and `retired_since` are this node's running time. `removals` are chunk files whose last record was freed.
+  `CREATE TABLE retirements (seq INTEGER PRIMARY KEY, since INTEGER NOT NULL);
+   CREATE TABLE trash (
+     seq INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE, since INTEGER NOT NULL, retired_since INTEGER, purge TEXT, operator TEXT,
+     name TEXT, time INTEGER, size INTEGER, summary TEXT, body BLOB NOT NULL);
+   CREATE INDEX trash_by_name ON trash (name, time DESC, id DESC);
+   CREATE TABLE removals (chunk TEXT PRIMARY KEY) WITHOUT ROWID;
+   CREATE TABLE free_lists (digest TEXT NOT NULL, position INTEGER NOT NULL, id TEXT NOT NULL, PRIMARY KEY (digest, position)) WITHOUT ROWID;
+   CREATE INDEX free_lists_by_id ON free_lists (id);
+   CREATE TABLE free_list_status (digest TEXT PRIMARY KEY, since INTEGER NOT NULL, done INTEGER NOT NULL) WITHOUT ROWID`,
 ];
 
 interface Pending {
@@ -29,8 +39,10 @@ interface Pending {
 }
 
 export class Database {
-  /** When a write last failed. */
+  /** The running time at which a write last failed. */
   failedAt = Number.NEGATIVE_INFINITY;
+  /** Runs after each flush, before the commits resolve. */
+  onDurable: () => void = () => undefined;
   readonly #env: Environment;
   readonly #statements = new Map<string, StatementSync>();
   #queue: Pending[] = [];
@@ -83,13 +95,14 @@ export class Database {
     const batch = this.#queue;
     this.#queue = [];
     try {
-      const results = this.#transact(batch);
+      const results = this.#transactWithRoom(batch);
       if (this.#isDirty) await this.#env.disk.flush();
       this.#isDirty = false;
       for (const effect of this.#effects.splice(0)) effect();
+      this.onDurable();
       for (const [index, { resolve }] of batch.entries()) resolve(results[index] as never);
     } catch (error) {
-      this.failedAt = this.#env.now();
+      this.failedAt = this.#env.elapsed();
       const fault = new Fault(errors['RN-OBJECT-007'], `the store's index on ${this.#env.disk.description} cannot be written: ${messageOf(error)}`, {
         cause: error,
       });
@@ -97,6 +110,15 @@ export class Database {
     }
     if (this.#queue.length > 0) this.#env.after(0, () => void this.#drain());
     else this.#isRunning = false;
+  }
+
+  #transactWithRoom(batch: readonly Pending[]): unknown[] {
+    try {
+      return this.#transact(batch);
+    } catch (error) {
+      if (!this.#env.disk.makeRoom()) throw error;
+      return this.#transact(batch);
+    }
   }
 
   #transact(batch: readonly Pending[]): unknown[] {

@@ -13,7 +13,20 @@ export interface Member {
   readonly sleeps: boolean;
 }
 
+export interface JournalFile {
+  size(): number;
+  /** Shorter at the end of the file. */
+  read(offset: number, length: number): Uint8Array;
+  /** All or nothing, but not durable before `sync`. */
+  append(bytes: Uint8Array): void;
+  sync(): Promise<void>;
+  /** Continues in an empty file, which replaces the old one durably at `endRewrite`. */
+  beginRewrite(): void;
+  endRewrite(): Promise<void>;
+}
+
 export interface Disk {
+  readonly journal: JournalFile;
   readonly description: string;
   /** Makes the database's commits durable. */
   flush(): Promise<void>;
@@ -23,6 +36,10 @@ export interface Disk {
   read(chunk: string): Promise<Uint8Array | undefined>;
   remove(chunk: string): Promise<void>;
   list(): AsyncIterable<string> | Iterable<string>;
+  /** Undefined if the file is missing. */
+  sizeOf(chunk: string): Promise<number | undefined>;
+  /** Frees some space if the disk is full. Returns whether it did. */
+  makeRoom(): boolean;
   space(): { readonly totalBytes: number; readonly freeBytes: number; readonly isReadOnly: boolean };
 }
 
@@ -30,6 +47,10 @@ export interface Policy {
   readonly copies: number;
   readonly graceMs: number;
   readonly keepMs: number;
+  /** Replaces `keepMs` for these top-level folders. */
+  readonly folderKeepMs: ReadonlyMap<string, number>;
+  /** How long a version that was purged without the quorum's approval can be restored. */
+  readonly purgeGraceMs: number;
   readonly capacityBytes: number | null;
   readonly dailyBytesMax: number | null;
   readonly chunkBytes: number;
@@ -47,10 +68,18 @@ export interface Environment {
   call<Name extends Method>(node: string, method: Name, request: Message<Input<Name>>): Promise<Message<Output<Name>>>;
   /** Milliseconds since 1970. */
   now(): number;
+  /** Milliseconds that this node has run in all. No clock setting changes it. */
+  elapsed(): number;
+  /** Digests of the lists of versions that the quorum has approved for freeing. */
+  approvedLists(): readonly string[];
+  /** The operator who signed this proof for that node, if it is valid now. */
+  operatorOf(node: string, proof: string): string | undefined;
   /** Returns the function that cancels the timer. */
   after(ms: number, callback: () => void): () => void;
   randomHex(bytes: number): string;
   notify(code: 'OBJECT_CONFLICT' | 'OBJECT_DAMAGED', text: string): void;
-  /** For failures of background work, which is tried again. */
+  /** Runs one round of background work, and reports it if it keeps failing. Never rejects. */
+  loop(activity: string, round: () => Promise<void>): Promise<unknown>;
+  /** For other failures of work that is tried again. */
   onError(error: unknown): void;
 }

@@ -1,5 +1,8 @@
-/** The chunks on this node. A chunk is kept while a record claims it, even a record that has not arrived yet. */
-import { KeyedLock } from './concurrency.ts';
+/**
+ * The chunks on this node. A chunk is kept while a record claims it, even a record that has not arrived yet. A file is deleted only when
+ * the index says that its last record was freed; a file that the index does not know is kept as unreferenced.
+ */
+import { forEachLimited, KeyedLock } from './concurrency.ts';
 import type { Database } from './database.ts';
 import type { Environment } from './environment.ts';
 import { OBJECT_LIMITS as LIMITS } from './limits.ts';
@@ -10,8 +13,15 @@ import { hasValidChecksum } from './store-key.ts';
 const DAY_MS = 86_400_000;
 /** After a failed write, the disk counts as read-only for this long. */
 const FAILURE_MS = 30_000;
+/** Stands for the record in the claim on a file that no known record uses. */
+const NO_RECORD = '0'.repeat(32);
+const FILES_AT_ONCE = 64;
+/** The share of the reserve that even writes with `useReserve` leave free. */
+const LAST_RESERVE = 1 / 8;
 
 export class Holder {
+  /** While the index is incomplete, a chunk without claims may belong to a record that is still to come. */
+  keepsAll = false;
   readonly #env: Environment;
   readonly #database: Database;
   readonly #log: RecordLog;
@@ -21,6 +31,7 @@ export class Holder {
   /** During a search for abandoned writes: those that have not claimed anything since it began. */
   #suspects = new Set<string>();
   #usedBytes: number;
+  #unreferencedBytes: number;
   /** Bytes that are being written. */
   #reservedBytes = 0;
   #written: { day: number; bytes: number };
@@ -31,21 +42,22 @@ export class Holder {
     this.#database = database;
     this.#log = log;
     this.#usedBytes = database.get<{ bytes: number }>('SELECT total(size) AS bytes FROM (SELECT size FROM claims GROUP BY chunk)')?.bytes ?? 0;
+    this.#unreferencedBytes = database.get<{ bytes: number }>('SELECT total(size) AS bytes FROM claims WHERE record = ?', NO_RECORD)?.bytes ?? 0;
     this.#written = database.readState('written') ?? { day: 0, bytes: 0 };
     this.#damage = database.readState('damage') ?? { count: 0, at: null };
-    log.onPurge.add((record) => this.#dropRecord(record));
+    log.onFree.add((record) => this.#dropRecord(record));
   }
 
   report(): Omit<Report, 'epoch' | 'hasKey'> {
     const { disk } = this.#env;
     const { totalBytes, freeBytes, isReadOnly } = disk.space();
     const { capacityBytes, dailyBytesMax, chunkBytes } = this.#env.policy();
-    const reserve = Math.min(totalBytes * LIMITS.reserveShare, LIMITS.reserveBytesMax);
+    const reserve = reserveOf(totalBytes);
     const room = (capacityBytes ?? Number.POSITIVE_INFINITY) - this.#usedBytes;
     const writtenTodayBytes = this.#writtenToday();
     const needed = this.#reservedBytes + 2 * chunkBytes;
     const state = (): Report['state'] => {
-      if (isReadOnly || this.#env.now() - this.#database.failedAt < FAILURE_MS) return 'read-only';
+      if (isReadOnly || this.#env.elapsed() - this.#database.failedAt < FAILURE_MS) return 'read-only';
       if (freeBytes < reserve / 2 || room < 0) return 'overfull';
       if (Math.min(freeBytes - reserve, room) < needed) return 'full';
       return dailyBytesMax !== null && writtenTodayBytes + needed > dailyBytesMax ? 'budget' : 'ok';
@@ -56,6 +68,7 @@ export class Holder {
       capacityBytes: Math.min(capacityBytes ?? totalBytes, totalBytes),
       freeBytes: Math.max(0, Math.floor(Math.min(freeBytes - reserve, room))),
       usedBytes: this.#usedBytes,
+      unreferencedBytes: this.#unreferencedBytes,
       writtenTodayBytes,
       dailyBytesMax,
       damaged: this.#damage.count,
@@ -71,26 +84,34 @@ export class Holder {
     return this.#database.get('SELECT 1 FROM claims WHERE chunk = ? AND record = ?', chunk, record) !== undefined;
   }
 
+  /** Whether this node needs no copy for the claim: it has one, or it has freed the record. */
+  satisfies(claim: Claim): boolean {
+    return this.has(claim) || this.#log.isFreed(claim[0]);
+  }
+
   /** Resolves to true when chunk and claim are durable, and to false if the disk does not take them. */
-  put([record, chunk]: Claim, data: Pieces): Promise<boolean> {
+  put([record, chunk]: Claim, data: Pieces, useReserve = false): Promise<boolean> {
     return this.#files.run(chunk, async () => {
       const size = lengthOf(data);
       const existing = this.holds(chunk) ? await this.#env.disk.read(chunk) : undefined;
       const written = existing !== undefined && Buffer.concat(data).equals(existing) ? 0 : size;
-      if (written > 0 && this.report().state !== 'ok') return false;
+      // A chunk's bytes never change, so no sender may replace an intact copy.
+      if (written > 0 && existing !== undefined && this.#isIntact(chunk, existing)) return false;
+      if (written > 0 && this.report().state !== 'ok' && !(useReserve && this.#hasReserve(written))) return false;
+      const isNew = written > 0 && existing === undefined && (await this.#env.disk.sizeOf(chunk)) === undefined;
       this.#reservedBytes += written;
       try {
         if (written > 0) await this.#env.disk.write(chunk, data);
         this.#written = { day: this.#today(), bytes: this.#writtenToday() + written };
         await this.#database.commit(() => {
           this.#database.writeState('written', this.#written);
-          if (!this.#addClaim([record, chunk], size)) this.#database.whenDurable(() => this.#removeIfUnclaimed(chunk));
+          if (!this.#addClaim([record, chunk], size) && isNew) this.#scheduleRemoval(chunk);
         });
         return true;
       } catch (error) {
-        this.#database.failedAt = this.#env.now();
+        this.#database.failedAt = this.#env.elapsed();
         this.#env.onError(error);
-        this.#removeIfUnclaimed(chunk);
+        if (isNew) this.#removeIfUnclaimed(chunk);
         return false;
       } finally {
         this.#reservedBytes -= written;
@@ -106,7 +127,9 @@ export class Holder {
     return data;
   }
 
-  claim(claims: readonly Claim[]): Promise<boolean[]> {
+  async claim(claims: readonly Claim[]): Promise<boolean[]> {
+    // A power cut may have left such a file half written.
+    for (const [, chunk] of this.#unreferencedBytes > 0 ? claims : []) if (this.has([NO_RECORD, chunk])) await this.verify(chunk);
     return this.#database.commit(() =>
       claims.map((claim) => {
         const size = this.#sizeOf(claim[1]);
@@ -115,9 +138,14 @@ export class Holder {
     );
   }
 
+  /** Adds the claims whose files have the expected size. The next scrub verifies them. */
+  reclaim(uses: readonly { readonly record: string; readonly chunk: string; readonly size: number }[]): Promise<void> {
+    return this.#database.commit(() => uses.forEach(({ record, chunk, size }) => this.#sizeOf(chunk) === size && this.#addClaim([record, chunk], size)));
+  }
+
   async confirm(claims: readonly Claim[]): Promise<boolean[]> {
     for (const claim of claims) if (this.has(claim)) await this.verify(claim[1]);
-    return this.#database.commit(() => claims.map((claim) => this.has(claim) && !this.#leaving.has(claim.join())));
+    return this.#database.commit(() => claims.map((claim) => this.satisfies(claim) && !this.#leaving.has(claim.join())));
   }
 
   /** A claim is marked before the keepers are asked, so two holders can never each release it in reliance on the other. */
@@ -137,11 +165,12 @@ export class Holder {
     return this.#files.run(chunk, async () => {
       if (!this.holds(chunk)) return false;
       const data = await this.#env.disk.read(chunk);
-      const { key } = this.#log;
-      if (data !== undefined && (key === undefined ? !isRejected && hasValidChecksum(data) : key.openChunk(chunk, [data]) !== undefined)) return true;
+      if (data !== undefined && this.#isIntact(chunk, data) && !(isRejected && this.#log.keys === undefined)) return true;
+      const isCopy = !this.has([NO_RECORD, chunk]);
       await this.#database.commit(() => {
-        for (const { record } of this.#database.all<{ record: string }>('SELECT record FROM claims WHERE chunk = ?', chunk)) this.#dropClaim([record, chunk]);
-        this.countDamage();
+        for (const { record } of this.#database.all<{ record: string }>('SELECT record FROM claims WHERE chunk = ?', chunk))
+          this.#dropClaim([record, chunk], true);
+        if (isCopy) this.countDamage();
       });
       return false;
     });
@@ -165,7 +194,10 @@ export class Holder {
 
   /** Drops the claims of writes that never produced a record. `openWrites` must first learn all records, or else return undefined. */
   async dropAbandoned(openWrites: () => Promise<readonly string[] | undefined>): Promise<void> {
-    const rows = this.#database.all<{ record: string }>('SELECT DISTINCT record FROM claims WHERE record NOT IN (SELECT id FROM records)');
+    const rows = this.#database.all<{ record: string }>(
+      'SELECT DISTINCT record FROM claims WHERE record NOT IN (SELECT id FROM records) AND record <> ?',
+      NO_RECORD,
+    );
     if (rows.length === 0) return;
     const suspects = (this.#suspects = new Set(rows.map(({ record }) => record)));
     const open = await openWrites();
@@ -175,16 +207,56 @@ export class Holder {
     });
   }
 
-  /** A crash can leave a file without a claim. */
-  async removeStrayFiles(): Promise<void> {
-    for await (const chunk of this.#env.disk.list()) if (!this.holds(chunk)) this.#removeIfUnclaimed(chunk);
+  /** Finishes interrupted removals, and keeps every other file that the index does not know. Returns whether there was such a file. */
+  async adoptStrayFiles(): Promise<boolean> {
+    const [database, { disk }] = [this.#database, this.#env];
+    for (const { chunk } of database.all<{ chunk: string }>('SELECT chunk FROM removals')) this.#removeIfUnclaimed(chunk);
+    const isStray = (chunk: string): boolean => !this.holds(chunk) && database.get('SELECT 1 FROM removals WHERE chunk = ?', chunk) === undefined;
+    const strays: string[] = [];
+    for await (const chunk of disk.list()) if (/^[0-9a-f]{32}$/.test(chunk) && isStray(chunk)) strays.push(chunk);
+    let hasAdopted = false;
+    await forEachLimited(strays, FILES_AT_ONCE, (chunk) =>
+      this.#files.run(chunk, async () => {
+        const size = await disk.sizeOf(chunk);
+        if (size !== undefined && (await database.commit(() => isStray(chunk) && this.#addClaim([NO_RECORD, chunk], size)))) hasAdopted = true;
+      }),
+    );
+    return hasAdopted;
+  }
+
+  /** Only on a person's order. Returns the bytes freed. */
+  async freeUnreferenced(): Promise<number> {
+    const before = this.#unreferencedBytes;
+    await this.#database.commit(() => this.keepsAll || this.#dropRecord(NO_RECORD));
+    return before - this.#unreferencedBytes;
+  }
+
+  #isIntact(chunk: string, data: Uint8Array): boolean {
+    const { keys } = this.#log;
+    return keys === undefined || keys.lacksKeys ? hasValidChecksum(data) : keys.openChunk(chunk, [data]) !== undefined;
+  }
+
+  #hasReserve(bytes: number): boolean {
+    const { totalBytes, freeBytes } = this.#env.disk.space();
+    const reserve = reserveOf(totalBytes);
+    const room = (this.#env.policy().capacityBytes ?? Number.POSITIVE_INFINITY) - this.#usedBytes;
+    return this.report().state !== 'read-only' && Math.min(freeBytes - reserve * LAST_RESERVE, room + reserve) >= this.#reservedBytes + bytes;
   }
 
   #addClaim([record, chunk]: Claim, size: number): boolean {
-    if (this.#log.stateOf(record) === 'purged') return false;
+    if (this.#log.isFreed(record)) return false;
     this.#suspects.delete(record);
     if (!this.holds(chunk)) this.#database.whenDurable(() => (this.#usedBytes += size));
+    const isAdopted = record !== NO_RECORD && this.has([NO_RECORD, chunk]);
+    const adoptedSize = isAdopted ? (this.#sizeOf(chunk) ?? size) : size;
     this.#database.run('INSERT OR IGNORE INTO claims VALUES (?, ?, ?)', chunk, record, size);
+    if (record === NO_RECORD) this.#database.whenDurable(() => (this.#unreferencedBytes += size));
+    if (isAdopted) {
+      this.#database.run('DELETE FROM claims WHERE chunk = ? AND record = ?', chunk, NO_RECORD);
+      this.#database.whenDurable(
+        () => ([this.#unreferencedBytes, this.#usedBytes] = [this.#unreferencedBytes - adoptedSize, this.#usedBytes + size - adoptedSize]),
+      );
+    }
     return true;
   }
 
@@ -192,20 +264,28 @@ export class Holder {
     for (const { chunk } of this.#database.all<{ chunk: string }>('SELECT chunk FROM claims WHERE record = ?', record)) this.#dropClaim([record, chunk]);
   }
 
-  #dropClaim([record, chunk]: Claim): void {
+  #dropClaim([record, chunk]: Claim, isDamaged = false): void {
     const size = this.#sizeOf(chunk);
+    if (size === undefined || !this.has([record, chunk])) return;
     this.#database.run('DELETE FROM claims WHERE chunk = ? AND record = ?', chunk, record);
-    if (size === undefined || this.holds(chunk)) return;
-    this.#database.whenDurable(() => {
-      this.#usedBytes -= size;
-      this.#removeIfUnclaimed(chunk);
-    });
+    if (record === NO_RECORD) this.#database.whenDurable(() => (this.#unreferencedBytes -= size));
+    if (this.holds(chunk)) return;
+    this.#database.whenDurable(() => (this.#usedBytes -= size));
+    if (this.keepsAll && !isDamaged) this.#addClaim([NO_RECORD, chunk], size);
+    else this.#scheduleRemoval(chunk);
+  }
+
+  #scheduleRemoval(chunk: string): void {
+    this.#database.run('INSERT OR IGNORE INTO removals VALUES (?)', chunk);
+    this.#database.whenDurable(() => this.#removeIfUnclaimed(chunk));
   }
 
   /** Asks inside a commit, because a power cut could bring back a claim whose removal is not durable yet. */
   #removeIfUnclaimed(chunk: string): void {
+    const database = this.#database;
     const remove = async (): Promise<void> => {
-      if (!(await this.#database.commit(() => this.holds(chunk)))) await this.#env.disk.remove(chunk);
+      if (!(await database.commit(() => this.holds(chunk)))) await this.#env.disk.remove(chunk);
+      await database.commit(() => database.run('DELETE FROM removals WHERE chunk = ?', chunk));
     };
     this.#files.run(chunk, remove).catch((error: unknown) => this.#env.onError(error));
   }
@@ -221,4 +301,8 @@ export class Holder {
   #writtenToday(): number {
     return this.#written.day === this.#today() ? this.#written.bytes : 0;
   }
+}
+
+function reserveOf(totalBytes: number): number {
+  return Math.min(totalBytes * LIMITS.reserveShare, LIMITS.reserveBytesMax);
 }

@@ -48,6 +48,14 @@ export const OBJECT_LIMITS = {
   reserveShare: 0.1,
   /** Upper bound of that reserve. */
   reserveBytesMax: 2 * GIB,
+  /** A file of this size, or of 2 % of a smaller disk, is deleted when the disk is full, so that deletions can still be recorded. */
+  ballastBytesMax: 8 * MIB,
+  /** Versions in one list that the quorum approves for freeing; more are split into several lists. */
+  freeListIdsMax: 20_000,
+  /** Approved lists that the mesh remembers. A node that was away for longer frees those versions when their grace period ends. */
+  freeListsMax: 200,
+  /** A request waits this long for a rebuild of the index before it fails. */
+  rebuildWaitMs: 20 * SECOND,
   /** Chunk bytes that a node on an SD card or eMMC writes per day, unless `objects.daily_writes` is set. */
   cardDailyBytes: 16 * GIB,
 } as const;

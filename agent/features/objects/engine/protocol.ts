@@ -9,13 +9,24 @@ const flags = z.array(z.boolean());
 const claim = z.tuple([id, id]);
 export type Claim = [record: string, chunk: string];
 
-/** An encrypted version, or the proof that it was purged. */
-const record = z.object({ id, purged: z.boolean(), body: z.custom<Uint8Array>((value) => value instanceof Uint8Array) });
+const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array);
+
+/** Who purged a version. A holder believes the node only if it heard from that node itself. */
+const purge = z.object({ node: z.string().max(64), author: z.string().max(200).optional(), via: z.enum(['s3', 'undo']).optional(), at: z.number() });
+export type Purge = z.infer<typeof purge>;
+
+/** An encrypted version, or its tombstone. `hidden` is the version that a tombstone hides, while the sender has it in its trash. */
+const record = z.object({ id, purged: z.boolean(), body: bytes, hidden: bytes.optional(), by: purge.optional() });
 export type SealedRecord = z.infer<typeof record>;
 
 /** `full` and `budget` nodes keep their chunks but accept no more. The chunks of `overfull` and `read-only` nodes are copied elsewhere. */
 export const DISK_STATES = ['ok', 'full', 'overfull', 'budget', 'read-only'] as const;
 
+/** `rebuilding`: the node has the records of its journal, and waits for its peers. `partial`: it had no undamaged journal. */
+const INDEX_STATES = ['complete', 'rebuilding', 'partial'] as const;
+export type IndexState = (typeof INDEX_STATES)[number];
+
+/** Earlier releases do not send the optional fields. */
 export const report = z.object({
   /** Changes when the node's database is created anew. */
   epoch: z.string(),
@@ -29,6 +40,13 @@ export const report = z.object({
   dailyBytesMax: count.nullable(),
   damaged: count,
   damagedAt: z.number().nullable(),
+  index: z.enum(INDEX_STATES).optional(),
+  /** Part of `usedBytes`: chunk files that no known record uses. */
+  unreferencedBytes: count.optional(),
+  /** The ids of the keys that it has. */
+  keys: z.array(z.string()).optional(),
+  /** Its wall clock. */
+  now: z.number().optional(),
 });
 export type Report = z.infer<typeof report>;
 
@@ -41,9 +59,16 @@ export const REQUESTS = {
   },
   /** Returns the records of the first `count` ids. */
   fetch: { access: 'read', input: z.object({ ids: z.array(id) }), output: z.object({ records: z.array(record), count: z.int().min(1) }) },
-  push: { access: 'work', input: z.object({ records: z.array(record) }), output: z.null() },
+  /** `key` is the one that sealed the records, and `proof` an operator's signature for them. */
+  push: {
+    access: 'work',
+    input: z.object({ records: z.array(record), key: z.string().optional(), proof: z.string().max(4_096).optional() }),
+    output: z.null(),
+  },
+  /** The ids of a list that is approved for freeing; none if the node does not have it. */
+  list: { access: 'read', input: z.object({ digest: z.string() }), output: z.array(id) },
   /** The chunk travels as the request's data. */
-  put: { access: 'work', input: z.object({ claim }), output: z.boolean() },
+  put: { access: 'work', input: z.object({ claim, useReserve: z.boolean().optional() }), output: z.boolean() },
   /** The chunk travels as the response's data. */
   get: { access: 'read', input: z.object({ chunk: id }), output: z.boolean() },
   /** Adds the claims whose chunks the node already holds. */

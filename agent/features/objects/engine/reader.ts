@@ -4,7 +4,7 @@ import type { Context } from './context.ts';
 import { errors } from './errors.ts';
 import { OBJECT_LIMITS as LIMITS } from './limits.ts';
 import { rank } from './placement.ts';
-import type { Pieces } from './protocol.ts';
+import type { Pieces, SealedRecord } from './protocol.ts';
 import { chunksOf, type Summary, type Version } from './version.ts';
 
 export interface Chunk {
@@ -21,17 +21,18 @@ export class Reader {
 
   /** Replaces a damaged local record with another node's. */
   async load({ id, name }: Summary): Promise<Version> {
-    const { log, key, cluster, database, holder } = this.#context;
-    const record = log.read(id);
-    if (record?.purged !== false) throw new Fault(errors['RN-OBJECT-001'], `this version of "${name}" has been purged`);
-    const local = key.openRecord(record);
+    const { log, keys, cluster, database, holder } = this.#context;
+    const bodyOf = (record: SealedRecord | undefined): Uint8Array | undefined => (record?.purged === false ? record.body : record?.hidden);
+    const own = bodyOf(log.read(id));
+    if (own === undefined) throw new Fault(errors['RN-OBJECT-001'], `this version of "${name}" has been purged`);
+    const local = keys.openRecord({ id, purged: false, body: own });
     if (local !== undefined) return local;
     for (const node of cluster.reachable()) {
-      const [copy] = (await cluster.call(node.id, 'fetch', { ids: [id] }))?.value.records ?? [];
-      const version = copy?.id === id ? key.openRecord(copy) : undefined;
-      if (copy === undefined || version === undefined) continue;
+      const body = bodyOf((await cluster.call(node.id, 'fetch', { ids: [id] }))?.value.records[0]);
+      const version = body === undefined ? undefined : keys.openRecord({ id, purged: false, body });
+      if (body === undefined || version === undefined) continue;
       await database.commit(() => {
-        log.replaceDamaged(copy);
+        log.replaceDamaged(id, body);
         holder.countDamage();
       });
       return version;
@@ -78,13 +79,13 @@ export class Reader {
 
   /** A holder that returns altered data is told to drop its copy. */
   async fetchFrom(node: string, id: string): Promise<Chunk | undefined> {
-    const { cluster, key } = this.#context;
+    const { cluster, keys } = this.#context;
     const response = await cluster.call(node, 'get', { chunk: id });
     if (response?.value !== true) return undefined;
     const sealed = response.data ?? [];
-    const plain = key.openChunk(id, sealed);
+    const plain = keys.openChunk(id, sealed);
     if (plain !== undefined) return { sealed, plain };
-    await cluster.call(node, 'reject', { chunk: id });
+    if (!keys.lacksKeys) await cluster.call(node, 'reject', { chunk: id });
     return undefined;
   }
 

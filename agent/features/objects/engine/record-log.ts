@@ -1,10 +1,14 @@
-/** All records of the mesh, in the order in which this node learned of them. A purge replaces its record for good. */
-import type { Catalog } from './catalog.ts';
+/**
+ * All records of the mesh, in the order in which this node learned of them. A tombstone replaces its record for good and hides the
+ * version. This node then keeps the version in the trash until it has its own reason to free it.
+ */
+import type { Catalog, Receipt } from './catalog.ts';
 import type { Database } from './database.ts';
 import type { Environment } from './environment.ts';
+import type { KeyRing } from './key-ring.ts';
 import type { SealedRecord } from './protocol.ts';
-import type { StoreKey } from './store-key.ts';
-import type { Version } from './version.ts';
+import type { Trash } from './trash.ts';
+import { isUploadId, type Summary, SYSTEM_PREFIX, UPLOADS_PREFIX, type Version, writerOf } from './version.ts';
 
 const INDEX_BATCH = 200;
 
@@ -15,42 +19,73 @@ interface Row {
   readonly body: Uint8Array;
 }
 
+/** How a record reached this node. */
+export interface Source {
+  /** `own`: made here. `push`: sent by the node that made it. `pull`: copied from a log, so possibly relayed. `journal`: known here before. */
+  readonly kind: 'own' | 'push' | 'pull' | 'journal';
+  readonly from: string;
+  /** The operator whose signature this node has verified. */
+  readonly operator?: string | undefined;
+  /** When this node was last up to date with `from`. A pulled record cannot be older than that, whatever it claims. */
+  readonly notBefore?: number;
+}
+
+/** A deletion, overwrite or purge of a user's object. */
+export interface Change {
+  readonly kind: 'deleted' | 'overwritten' | 'purged';
+  /** The version that was replaced or purged. */
+  readonly target: Summary & { readonly isCurrent: boolean };
+  readonly source: Source;
+  /** The last characters of the id of the node that made it. */
+  readonly origin: string;
+  readonly author: string | undefined;
+  readonly via: Summary['via'];
+}
+
 export class RecordLog {
-  key: StoreKey | undefined;
+  keys: KeyRing | undefined;
   /** Others see only durable records, because a power cut makes the later positions be used again. */
   durableSeq: number;
-  /** Runs inside the commit. `seq` is where the purged record was. */
-  readonly onPurge = new Set<(id: string, seq: number | undefined) => void>();
+  /** Runs inside the commit, when a record's chunks are no longer needed. */
+  readonly onFree = new Set<(id: string) => void>();
+  /** Runs inside the commit, when a position of the log is given up. */
+  readonly onVacate = new Set<(seq: number) => void>();
   /** Runs once a version is durable. */
   readonly onVersion = new Set<(version: Version) => void>();
+  /** Runs once a change is durable. */
+  readonly onChange = new Set<(change: Change) => void>();
   readonly #env: Environment;
   readonly #database: Database;
   readonly #catalog: Catalog;
+  readonly #trash: Trash;
   #lastSeq: number;
 
-  constructor(env: Environment, database: Database, catalog: Catalog) {
+  constructor(env: Environment, database: Database, catalog: Catalog, trash: Trash) {
     this.#env = env;
     this.#database = database;
     this.#catalog = catalog;
+    this.#trash = trash;
     this.#lastSeq = this.durableSeq = database.get<{ seq: number | null }>('SELECT max(seq) AS seq FROM records')?.seq ?? 0;
   }
 
-  /** Indexes the records that arrived while this node had no key. */
-  async unlock(key: StoreKey): Promise<void> {
+  /** Indexes the records that arrived while this node lacked one of the keys. */
+  async unlock(keys: KeyRing): Promise<void> {
     const database = this.#database;
-    if (database.readState('indexed') === key.id) this.key = key;
-    for (let after = 0; this.key === undefined;)
-      await database.commit(() => {
-        const rows = database.all<Row>('SELECT * FROM records WHERE seq > ? AND purged = 0 ORDER BY seq LIMIT ?', after, INDEX_BATCH);
-        for (const { seq, id, body } of rows) {
-          const version = key.openRecord({ id, purged: false, body });
-          if (version !== undefined && this.#catalog.bySeq(seq) === undefined) this.#catalog.add(seq, version, this.#env.now());
-          after = seq;
-        }
-        if (rows.length === INDEX_BATCH) return;
-        database.writeState('indexed', key.id);
-        this.key = key;
-      });
+    const ids = keys.ids.join();
+    let isDone = database.readState('indexed') === ids;
+    if (isDone) this.keys = keys;
+    for (let after = 0; !isDone;)
+      await database
+        .commit(() => {
+          const rows = database.all<Row>('SELECT * FROM records WHERE seq > ? ORDER BY seq LIMIT ?', after, INDEX_BATCH);
+          for (const row of rows) this.#index(row, keys);
+          if (rows.length < INDEX_BATCH) {
+            database.writeState('indexed', ids);
+            this.keys = keys;
+          }
+          return { last: rows.at(-1)?.seq ?? after, count: rows.length };
+        })
+        .then(({ last, count }) => ([after, isDone] = [last, count < INDEX_BATCH]));
   }
 
   stateOf(id: string): 'unknown' | 'live' | 'purged' {
@@ -58,9 +93,21 @@ export class RecordLog {
     return row === undefined ? 'unknown' : row.purged === 0 ? 'live' : 'purged';
   }
 
+  /** Purged, and no longer in this node's trash. */
+  isFreed(id: string): boolean {
+    return this.stateOf(id) === 'purged' && !this.#trash.has(id);
+  }
+
+  /** A tombstone comes with the record that it hides, while that is in the trash. */
   read(id: string): SealedRecord | undefined {
-    const row = this.#database.get<Row>('SELECT purged, body FROM records WHERE id = ?', id);
-    return row === undefined ? undefined : { id, purged: row.purged === 1, body: row.body };
+    const row = this.#database.get<Row>('SELECT id, purged, body FROM records WHERE id = ?', id);
+    return row === undefined ? undefined : this.#recordOf(row);
+  }
+
+  /** The durable records after a position. */
+  since(after: number, limit: number): { readonly seq: number; readonly record: SealedRecord }[] {
+    const rows = this.#database.all<Row>('SELECT * FROM records WHERE seq > ? AND seq <= ? ORDER BY seq LIMIT ?', after, this.durableSeq, limit);
+    return rows.map((row) => ({ seq: row.seq, record: this.#recordOf(row) }));
   }
 
   changes(after: number, limit: number): { changes: [string, boolean][]; last: number } {
@@ -68,26 +115,124 @@ export class RecordLog {
     return { changes: rows.map(({ id, purged }) => [id, purged === 1]), last: rows.at(-1)?.seq ?? after };
   }
 
-  /** Only inside a commit. Ignores a record that is known or not authentic. Pass `opened` for a record that was sealed here. */
-  apply(record: SealedRecord, opened?: Version): void {
-    const database = this.#database;
-    const known = database.get<Row>('SELECT seq, purged FROM records WHERE id = ?', record.id);
-    if (known !== undefined && (known.purged === 1 || !record.purged)) return;
-    const version = record.purged ? undefined : (opened ?? this.key?.openRecord(record));
-    if (this.key !== undefined && (record.purged ? !this.key.isPurge(record) : version === undefined)) return;
-    const seq = (this.#lastSeq += 1);
-    database.run('INSERT OR REPLACE INTO records VALUES (?, ?, ?, ?)', seq, record.id, Number(record.purged), record.body);
-    if (version !== undefined) this.#catalog.add(seq, version, this.#env.now());
-    if (known !== undefined) this.#catalog.remove(known.seq);
-    if (record.purged) for (const listener of this.onPurge) listener(record.id, known?.seq);
-    database.whenDurable(() => {
-      this.durableSeq = seq;
-      if (version !== undefined) for (const listener of this.onVersion) listener(version);
-    });
+  /** Only inside a commit. Pass `opened` for a record that was sealed here. A record is `unreadable` if it is damaged or needs another key. */
+  apply(record: SealedRecord, source: Source, opened?: Version): 'added' | 'known' | 'unreadable' {
+    const known = this.#database.get<Row>('SELECT * FROM records WHERE id = ?', record.id);
+    if (record.purged) return this.#applyTombstone(record, source, known);
+    if (known !== undefined) return 'known';
+    const version = opened ?? this.keys?.openRecord(record);
+    if (this.keys !== undefined && version === undefined) return 'unreadable';
+    const seq = this.#append(record);
+    if (version === undefined) return 'added';
+    const receipt = this.#receiptOf(version, source);
+    const replaced = this.#catalog.add(seq, version, receipt, this.#env.now());
+    this.#database.whenDurable(() => this.onVersion.forEach((listener) => listener(version)));
+    if (replaced?.isCurrent === true && (version.deleted || version.etag !== replaced.etag))
+      this.#announce({ kind: version.deleted ? 'deleted' : 'overwritten', target: replaced, source, ...receipt, author: version.author, via: version.via });
+    return 'added';
+  }
+
+  /** Only inside a commit. Purges the record if necessary, and releases its chunks. The caller has the evidence for it. */
+  free(id: string): void {
+    const known = this.#database.get<Row>('SELECT * FROM records WHERE id = ?', id);
+    if (known?.purged === 1 && !this.#trash.has(id)) return;
+    const tombstone = known?.purged === 1 ? { id, purged: true, body: known.body } : this.keys?.root.purgeRecord(id);
+    if (tombstone === undefined) return;
+    this.#replace(known, tombstone);
+    this.#release(id);
   }
 
   /** Only inside a commit. */
-  replaceDamaged({ id, body }: SealedRecord): void {
+  replaceDamaged(id: string, body: Uint8Array): void {
     this.#database.run('UPDATE records SET body = ? WHERE id = ? AND purged = 0', body, id);
+    this.#database.run('UPDATE trash SET body = ? WHERE id = ?', body, id);
+  }
+
+  #applyTombstone(record: SealedRecord, source: Source, known: Row | undefined): 'added' | 'known' | 'unreadable' {
+    const { id, by } = record;
+    const wasFreedHere = source.kind === 'journal' && record.hidden === undefined;
+    if (known?.purged === 1) {
+      if (!wasFreedHere || !this.#trash.has(id)) return 'known';
+      this.free(id);
+      return 'added';
+    }
+    if (this.keys?.root.isPurge(record) === false) return 'unreadable';
+    const body = known?.body ?? record.hidden;
+    const entry = known === undefined ? undefined : this.#catalog.bySeq(known.seq);
+    const version = entry ?? (body === undefined ? undefined : this.#describe({ id, purged: false, body }, source, this.keys));
+    const retiredSince = known === undefined ? undefined : this.#catalog.retiredSince(known.seq);
+    const seq = this.#replace(known, record);
+    const isUpload = isUploadId(id) || version?.name.startsWith(UPLOADS_PREFIX) === true;
+    if (body === undefined || wasFreedHere || isUpload) {
+      this.#release(id);
+      return 'added';
+    }
+    // Expiry is anonymous and never concerns a current version. A sender cannot pass a purge off as either.
+    const isPurge = by !== undefined || entry?.isCurrent === true;
+    const origin = source.kind === 'push' || by === undefined ? writerOf(source.from) : by.node;
+    const at = source.kind === 'own' || source.kind === 'push' ? this.#env.now() : this.#plausible(by?.at ?? this.#env.now(), source);
+    const purge = isPurge ? { node: origin, author: by?.author, via: by?.via, at } : undefined;
+    this.#trash.add({ seq, id, body, version, purge, operator: source.operator, retiredSince });
+    if (isPurge && version !== undefined)
+      this.#announce({ kind: 'purged', target: { ...version, isCurrent: entry?.isCurrent === true }, source, origin, author: by?.author, via: by?.via });
+    if (this.#trash.isApproved(id)) this.free(id);
+    return 'added';
+  }
+
+  #index({ seq, id, purged, body }: Row, keys: KeyRing): void {
+    const source: Source = { kind: 'journal', from: this.#env.self };
+    if (purged === 1) {
+      const hidden = this.#trash.undescribed(id);
+      const version = hidden === undefined ? undefined : this.#describe({ id, purged: false, body: hidden }, source, keys);
+      if (version !== undefined) this.#trash.describe(version);
+    } else if (this.#catalog.bySeq(seq) === undefined) {
+      const version = keys.openRecord({ id, purged: false, body });
+      if (version !== undefined) this.#catalog.add(seq, version, this.#receiptOf(version, source), this.#env.now());
+    }
+  }
+
+  #describe(record: SealedRecord, source: Source, keys: KeyRing | undefined): (Summary & Receipt) | undefined {
+    const version = keys?.openRecord(record);
+    if (version === undefined) return undefined;
+    const { content: _content, ...summary } = version;
+    return { ...summary, ...this.#receiptOf(version, { kind: 'journal', from: source.from }) };
+  }
+
+  #receiptOf({ writer, time, conflictOf }: Summary, source: Source): Receipt {
+    const isFirstHand = (source.kind === 'own' || source.kind === 'push') && conflictOf === null;
+    if (isFirstHand) return { origin: writerOf(source.from), receivedAt: this.#env.now(), operator: source.operator };
+    return { origin: writer, receivedAt: this.#plausible(time, source), operator: undefined };
+  }
+
+  #plausible(time: number, { notBefore = 0 }: Source): number {
+    return Math.min(this.#env.now(), Math.max(time, notBefore));
+  }
+
+  #announce(change: Change): void {
+    if (!change.target.name.startsWith(SYSTEM_PREFIX)) this.#database.whenDurable(() => this.onChange.forEach((listener) => listener(change)));
+  }
+
+  #append({ id, purged, body }: SealedRecord): number {
+    const seq = (this.#lastSeq += 1);
+    this.#database.run('INSERT OR REPLACE INTO records VALUES (?, ?, ?, ?)', seq, id, Number(purged), body);
+    this.#database.whenDurable(() => (this.durableSeq = seq));
+    return seq;
+  }
+
+  #replace(known: Row | undefined, tombstone: SealedRecord): number {
+    if (known !== undefined) {
+      this.#catalog.remove(known.seq);
+      for (const listener of this.onVacate) listener(known.seq);
+    }
+    return this.#append(tombstone);
+  }
+
+  #release(id: string): void {
+    this.#trash.remove(id);
+    for (const listener of this.onFree) listener(id);
+  }
+
+  #recordOf({ id, purged, body }: Row): SealedRecord {
+    return { id, purged: purged === 1, body, ...(purged === 1 && this.#trash.attachmentOf(id)) };
   }
 }

@@ -19,6 +19,9 @@ const VERSIONS_PER_STEP = 200;
 const CLAIMS_PER_RELEASE = 16;
 const RETRY_MS_MAX = 60_000;
 
+/** Marks a version in the trash. It is repaired like any other, but its redundancy is not reported. */
+const TRASHED = 0x40;
+
 /** A byte per log position: 0 until audited, otherwise its copies plus one, with this flag while chunks still have to move. */
 const UNSETTLED = 0x80;
 
@@ -50,7 +53,7 @@ export class Repair {
   constructor(context: Context, reader: Reader) {
     this.#context = context;
     this.#reader = reader;
-    context.log.onPurge.add((_, seq) => seq !== undefined && this.#setHealth(seq, 0));
+    context.log.onVacate.add((seq) => this.#setHealth(seq, 0));
   }
 
   /** Whether the audit is up to date and found nothing left to move. */
@@ -72,6 +75,7 @@ export class Repair {
     const wanted = this.#context.cluster.copiesWanted();
     let [degraded, unavailable] = [0, 0];
     for (const value of this.#health) {
+      if ((value & TRASHED) !== 0) continue;
       const copies = (value & ~UNSETTLED) - 1;
       if (copies >= 0 && copies < wanted) degraded += 1;
       if (copies === 0) unavailable += 1;
@@ -83,20 +87,20 @@ export class Repair {
   async step(): Promise<void> {
     const { env, log } = this.#context;
     const topology = this.#currentTopology();
-    const isFull = topology !== this.#topology || Math.abs(env.now() - this.#auditedAt) > LIMITS.auditMs;
-    const isRetry = env.now() >= this.#retry.at;
+    const isFull = topology !== this.#topology || env.elapsed() - this.#auditedAt > LIMITS.auditMs;
+    const isRetry = env.elapsed() >= this.#retry.at;
     const [known, until] = [this.#auditedSeq, log.durableSeq];
     if (!isFull && !isRetry && known === until) return;
     const isChosen = ({ seq }: Entry): boolean => isFull || seq > known || (this.#health[seq] ?? 0) >= UNSETTLED;
     const after = isFull || isRetry ? 0 : known;
-    if (isFull) [this.#topology, this.#auditedAt, this.#retry] = [topology, env.now(), { at: env.now(), delay: 0 }];
+    if (isFull) [this.#topology, this.#auditedAt, this.#retry] = [topology, env.elapsed(), { at: env.elapsed(), delay: 0 }];
     // Counting comes first, so that listings and progress are right while a long repair runs.
     const pendingBytes = await this.#audit(after, isChosen, async () => undefined);
     this.pendingBytes = (after === 0 ? 0 : this.pendingBytes) + pendingBytes;
     this.#auditedSeq = until;
     const isUnsettled = (): boolean => this.#health.some((value) => value >= UNSETTLED);
     if (isUnsettled()) {
-      this.#retry.at = env.now();
+      this.#retry.at = env.elapsed();
       if (this.#context.cluster.inGrace().length === 0)
         await this.#audit(
           after,
@@ -105,7 +109,7 @@ export class Repair {
         );
     }
     const delay = Math.min(RETRY_MS_MAX, this.#retry.delay + LIMITS.syncMs / 2);
-    this.#retry = isUnsettled() ? { at: env.now() + delay, delay } : { at: Number.POSITIVE_INFINITY, delay: 0 };
+    this.#retry = isUnsettled() ? { at: env.elapsed() + delay, delay } : { at: Number.POSITIVE_INFINITY, delay: 0 };
   }
 
   /** Verifies this node's records and chunks, and its share of the chunks on nodes without the key. */
@@ -152,9 +156,9 @@ export class Repair {
 
   /** Probes the chosen versions, lets `act` change their holders, and records their health. Returns the bytes left to copy. */
   async #audit(after: number, isChosen: (entry: Entry) => boolean, act: (placements: readonly Placement[]) => Promise<void>): Promise<number> {
-    const { catalog, cluster, env } = this.#context;
+    const { catalog, trash, cluster, env } = this.#context;
     let pendingBytes = 0;
-    let group: { readonly seq: number; readonly placements: readonly Placement[] }[] = [];
+    let group: { readonly seq: number; readonly id: string; readonly placements: readonly Placement[] }[] = [];
     let claims = 0;
     const finish = async (): Promise<void> => {
       const all = group.flatMap(({ placements }) => placements);
@@ -165,7 +169,7 @@ export class Repair {
       const nodes = cluster.reachable();
       // The nodes may change and change back before the next step, which must then audit again.
       if (this.#topology !== this.#currentTopology()) this.#topology = '';
-      for (const { seq, placements } of group) {
+      for (const { seq, id, placements } of group) {
         let [copies, unsettled] = [cluster.copiesWanted(), 0];
         for (const placement of placements) {
           const { missing, surplus } = this.#plan(placement, nodes);
@@ -174,16 +178,19 @@ export class Repair {
           if (placement.holders.size > 0) pendingBytes += missing.length * placement.size;
         }
         if (catalog.bySeq(seq) !== undefined) this.#setHealth(seq, (copies + 1) | unsettled);
+        // Retrying is pointless for a version that nobody may ever ask for and that has lost a part.
+        else if (trash.byId(id)?.seq === seq) this.#setHealth(seq, (copies + 1) | TRASHED | (copies > 0 ? unsettled : 0));
       }
       [group, claims] = [[], 0];
     };
     for (let seq = after; ;) {
-      const entries = catalog.chunkedSince(seq, VERSIONS_PER_STEP);
+      const both = [...catalog.chunkedSince(seq, VERSIONS_PER_STEP), ...trash.since(seq, VERSIONS_PER_STEP)];
+      const entries = both.sort((a, b) => a.seq - b.seq).slice(0, VERSIONS_PER_STEP);
       for (const entry of entries) {
         seq = entry.seq;
-        const placements = isChosen(entry) ? await this.#placementsOf(entry) : undefined;
+        const placements = !entry.isInline && isChosen(entry) ? await this.#placementsOf(entry) : undefined;
         if (placements === undefined) continue;
-        group.push({ seq, placements });
+        group.push({ seq, id: entry.id, placements });
         claims += placements.length;
         if (claims >= CLAIMS_PER_REQUEST) await finish();
       }
@@ -207,6 +214,10 @@ export class Repair {
   async #probe(placements: readonly Placement[]): Promise<void> {
     const { cluster } = this.#context;
     await Promise.all(cluster.reachable().map(({ id }) => this.#ask(id, 'probe', placements)));
+    // A node without the key cannot tell by itself which records use the files that it found after losing its index.
+    const short = placements.filter(({ holders }) => holders.size < cluster.copiesWanted());
+    const finders = cluster.reachable().filter(({ report }) => (report.unreferencedBytes ?? 0) > 0 && report.state !== 'read-only');
+    await Promise.all(finders.map(({ id }) => this.#ask(id, 'claim', short)));
   }
 
   async #ask(node: string, method: 'probe' | 'claim', placements: readonly Placement[]): Promise<void> {
@@ -232,7 +243,9 @@ export class Repair {
 
   /** A holder is preferred, because it can read the chunk from its own disk. */
   #isCoordinator({ claim, holders }: Placement, nodes: readonly ReachableNode[]): boolean {
-    const able = rank(claim[1], nodes).filter(({ report, isTrusted }) => isTrusted && report.hasKey && report.state !== 'read-only');
+    const able = rank(claim[1], nodes).filter(
+      ({ report, isTrusted }) => isTrusted && report.hasKey && report.state !== 'read-only' && (report.index ?? 'complete') === 'complete',
+    );
     return (able.find(({ id }) => holders.has(id)) ?? able[0])?.id === this.#context.env.self;
   }
 
@@ -257,9 +270,12 @@ export class Repair {
         this.pendingBytes = Math.max(0, this.pendingBytes - size);
       }
     });
-    const releases = own.flatMap((placement) => {
+    const coordinated = new Set(own);
+    const releases = placements.flatMap((placement) => {
       const plan = this.#plan(placement, nodes);
-      return plan.missing.length > 0 ? [] : plan.surplus.map((node) => ({ node, keepers: plan.targets.toSorted(), placement }));
+      // A coordinator that counted before another node made a copy does not know of the surplus.
+      const surplus = coordinated.has(placement) || this.#retry.delay >= 2 * LIMITS.syncMs ? plan.surplus : [];
+      return plan.missing.length > 0 ? [] : surplus.map((node) => ({ node, keepers: plan.targets.toSorted(), placement }));
     });
     for (const group of Map.groupBy(releases, ({ node, keepers }) => [node, ...keepers].join()).values())
       for (const batch of batchesOf(group, CLAIMS_PER_RELEASE)) {
@@ -274,7 +290,17 @@ export class Repair {
     const { cluster } = this.#context;
     const nodes = cluster
       .reachable()
-      .map(({ id, weight, sleeps, isDraining, report }) => [id, weight, sleeps, isDraining, report.state, report.hasKey, report.epoch, report.damaged]);
+      .map(({ id, weight, sleeps, isDraining, report }) => [
+        id,
+        weight,
+        sleeps,
+        isDraining,
+        report.state,
+        report.hasKey,
+        report.epoch,
+        report.damaged,
+        report.index,
+      ]);
     return [cluster.copiesWanted(), cluster.inGrace().length, ...nodes].join();
   }
 

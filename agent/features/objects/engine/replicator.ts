@@ -3,13 +3,14 @@ import type { Cluster } from './cluster.ts';
 import type { Database } from './database.ts';
 import type { Environment, Member } from './environment.ts';
 import { OBJECT_LIMITS as LIMITS } from './limits.ts';
-import type { SealedRecord } from './protocol.ts';
+import type { Report, SealedRecord } from './protocol.ts';
 import type { RecordLog } from './record-log.ts';
 
 export const BATCH_BYTES = 512 * 1024;
 
 interface Outgoing {
   readonly records: readonly SealedRecord[];
+  readonly proof: string | undefined;
   readonly done: (isDurable: boolean) => void;
 }
 
@@ -21,6 +22,8 @@ export class Replicator {
   readonly #pulling = new Map<string, Promise<boolean>>();
   /** When the last pull from each node ended. No entry if the node has been down since. */
   readonly #pulledAt = new Map<string, number>();
+  /** When the last pull that reached the end of each node's log began. */
+  readonly #syncedAt = new Map<string, number>();
   readonly #outboxes = new Map<string, Outgoing[]>();
   /** By node: why its records could not be stored here. */
   readonly #failures = new Map<string, unknown>();
@@ -35,7 +38,7 @@ export class Replicator {
   /** After a start, a sleep or another node's return, waits until this node has caught up. Throws if it cannot. */
   async catchUp(): Promise<void> {
     const now = this.#env.now();
-    const behind = this.#others().filter(({ id, isUp }) => isUp && now - (this.#pulledAt.get(id) ?? Number.NEGATIVE_INFINITY) > LIMITS.responseMsMax);
+    const behind = this.#others().filter(({ id, isUp }) => isUp && Math.abs(now - (this.#pulledAt.get(id) ?? Number.NEGATIVE_INFINITY)) > LIMITS.responseMsMax);
     if (behind.length > 0) await Promise.all(behind.map((member) => this.#pull(member)));
     for (const failure of this.#failures.values()) throw failure;
   }
@@ -45,16 +48,26 @@ export class Replicator {
     await Promise.all(this.#others().map((member) => this.#pull(member)));
   }
 
-  /** The writes under way on all other nodes, once this node has every record that they had at the call. Undefined if one does not respond. */
-  async openWrites(): Promise<readonly string[] | undefined> {
+  /** For each other member, its report once this node has every record that it had at the call; undefined if this node has not. */
+  async copyAll(): Promise<(Report | undefined)[]> {
     await Promise.all(this.#pulling.values());
+    return Promise.all(this.#others().map(async (member) => ((await this.#pull(member)) ? this.#cluster.peer(member.id).report : undefined)));
+  }
+
+  /** Copies the log of a node whose records are otherwise refused, so that a revert covers them too. */
+  async pullRestricted(id: string): Promise<void> {
+    await this.#copyLog({ id, isTrusted: true });
+  }
+
+  /** The writes under way on all other nodes, once this node has every record that they had at the call. Undefined if one does not respond or is rebuilding. */
+  async openWrites(): Promise<readonly string[] | undefined> {
     const others = this.#others();
-    const results = await Promise.all(others.map((member) => this.#pull(member)));
-    return results.includes(false) ? undefined : others.flatMap(({ id }) => this.#cluster.peer(id).openWrites);
+    const isKnown = (await this.copyAll()).every((report) => report !== undefined && (report.index ?? 'complete') === 'complete');
+    return isKnown ? others.flatMap(({ id }) => this.#cluster.peer(id).openWrites) : undefined;
   }
 
   /** Resolves to the other nodes, draining ones aside, that have made the records durable. It waits only briefly for more than `enough`. */
-  push(records: readonly SealedRecord[], enough: number): Promise<string[]> {
+  push(records: readonly SealedRecord[], enough: number, proof?: string): Promise<string[]> {
     const targets = this.#cluster.reachable().filter(({ id, report }) => id !== this.#env.self && report.state !== 'read-only');
     if (targets.length === 0) return Promise.resolve([]);
     return new Promise((resolve) => {
@@ -64,6 +77,7 @@ export class Replicator {
       for (const { id, isDraining } of targets)
         this.#enqueue(id, {
           records,
+          proof,
           done: (isDurable) => {
             if (isDurable && !isDraining) stored.push(id);
             waiting -= 1;
@@ -89,8 +103,11 @@ export class Replicator {
     while (outbox.length > 0) {
       let bytes = 0;
       const last = outbox.findIndex(({ records }) => (bytes += records.reduce((sum, { body }) => sum + body.length, 0)) >= BATCH_BYTES);
-      const batch = outbox.splice(0, last < 0 ? outbox.length : last + 1);
-      const isDurable = (await this.#cluster.call(node, 'push', { records: batch.flatMap(({ records }) => records) })) !== undefined;
+      const proof = outbox[0]?.proof;
+      const other = outbox.findIndex((outgoing) => outgoing.proof !== proof);
+      const batch = outbox.splice(0, Math.min(last < 0 ? outbox.length : last + 1, other < 0 ? outbox.length : other));
+      const request = { records: batch.flatMap(({ records }) => records), key: this.#log.keys?.active.id, proof };
+      const isDurable = (await this.#cluster.call(node, 'push', request)) !== undefined;
       for (const { done } of isDurable ? batch : [...batch, ...outbox.splice(0)]) done(isDurable);
     }
     this.#outboxes.delete(node);
@@ -121,7 +138,9 @@ export class Replicator {
     return pulling;
   }
 
-  async #copyLog({ id: node, isTrusted }: Member): Promise<boolean> {
+  async #copyLog({ id: node, isTrusted }: Pick<Member, 'id' | 'isTrusted'>): Promise<boolean> {
+    const startedAt = this.#env.now();
+    const source = { kind: 'pull', from: node, notBefore: this.#syncedAt.get(node) ?? 0 } as const;
     const peer = this.#cluster.peer(node);
     let cursor = this.#database.readState<{ epoch: string; after: number }>(`cursor ${node}`) ?? { epoch: '', after: 0 };
     for (;;) {
@@ -129,19 +148,26 @@ export class Replicator {
       if (response === undefined) return false;
       const { report, changes, last, open } = response;
       Object.assign(peer, { report, absentSince: null, isSlow: false, openWrites: open });
-      // Without the key, this node cannot tell whether an untrusted node's records are authentic.
-      if (changes.length === 0 || (!isTrusted && this.#log.key === undefined)) break;
+      if (report.now !== undefined) this.#cluster.clock.observe(node, report.now);
+      if (changes.length === 0) break;
+      const { keys } = this.#log;
+      // An untrusted node may relay records, but only while it cannot make any, and only to a node that can tell.
+      const isRefused = !isTrusted && (keys === undefined || report.hasKey || this.#database.readState(`had key ${node}`) !== undefined);
       let ids = changes.filter(([id, purged]) => (purged ? this.#log.stateOf(id) !== 'purged' : this.#log.stateOf(id) === 'unknown')).map(([id]) => id);
+      if (isRefused && ids.length > 0) return false;
       while (ids.length > 0) {
         const fetched = (await this.#cluster.call(node, 'fetch', { ids }))?.value;
         if (fetched === undefined) return false;
-        await this.#database.commit(() => fetched.records.forEach((record) => this.#log.apply(record)));
+        const results = await this.#database.commit(() => fetched.records.map((record) => this.#log.apply(record, source)));
+        const mayNeedKey = keys !== undefined && (keys.lacksKeys || report.keys?.some((id) => keys.get(id) === undefined) === true);
+        if (mayNeedKey && results.includes('unreadable')) return false;
         ids = ids.slice(fetched.count);
       }
       cursor = { epoch: report.epoch, after: last };
       await this.#database.commit(() => this.#database.writeState(`cursor ${node}`, cursor));
     }
     this.#failures.clear();
+    this.#syncedAt.set(node, startedAt);
     return true;
   }
 }

@@ -1,12 +1,12 @@
-/** Keeps the losers of conflicts under their own names, and purges what has expired. */
+/** Keeps the losers of conflicts under their own names, and frees what has expired by this node's own running time. */
 import { isFault } from '#core/errors/fault.ts';
 import type { Context } from './context.ts';
+import type { Policy } from './environment.ts';
 import { OBJECT_LIMITS as LIMITS } from './limits.ts';
-import { conflictCopyOf, supersedes, SYSTEM_PREFIX } from './version.ts';
+import type { TrashAge } from './trash.ts';
+import { conflictCopyOf, folderOf, supersedes, UPLOADS_PREFIX } from './version.ts';
 import type { Writer } from './writer.ts';
 
-/** Multipart uploads and their parts. */
-export const UPLOADS_PREFIX = `${SYSTEM_PREFIX}uploads/`;
 const PURGES_PER_COMMIT = 200;
 
 export async function resolveConflicts({ catalog, database, log, env }: Context, writer: Writer): Promise<void> {
@@ -26,16 +26,36 @@ export async function resolveConflicts({ catalog, database, log, env }: Context,
   }
 }
 
-/** These purges are not pushed. Other nodes pull them in order, so a deleted object never reappears. */
-export async function purgeExpired({ catalog, database, log, key, env }: Context): Promise<void> {
-  const purge = (entries: readonly { readonly id: string }[]): number => {
-    for (const { id } of entries) log.apply(key.purgeRecord(id));
-    return entries.length;
-  };
-  for (let count = 1; count > 0;) count = await database.commit(() => purge(catalog.expired(env.now() - env.policy().keepMs, PURGES_PER_COMMIT)));
-  for (let after: string | undefined = ''; after !== undefined;) {
-    const { entries, next } = catalog.list({ prefix: UPLOADS_PREFIX, after, delimiter: '', limit: PURGES_PER_COMMIT });
-    await database.commit(() => purge(entries.filter(({ time }) => env.now() - time > LIMITS.uploadMsMax)));
-    after = next?.after;
-  }
+type Parts = Pick<Context, 'env' | 'database' | 'catalog' | 'trash' | 'log'>;
+
+/** These tombstones are not pushed. Other nodes pull them in order, so a deleted object never reappears. */
+export async function freeExpired({ env, database, catalog, trash, log }: Parts): Promise<void> {
+  const [policy, now] = [env.policy(), env.elapsed()];
+  await database.commit(() => catalog.startRetention(now));
+  const shortest = Math.min(policy.keepMs, LIMITS.uploadMsMax, ...policy.folderKeepMs.values());
+  for (let [after, isDone] = [0, false]; !isDone;)
+    [after, isDone] = await database.commit((): [number, boolean] => {
+      const rows = catalog.retiredBy(now - shortest, after, PURGES_PER_COMMIT);
+      for (const { seq, id, name, since } of rows)
+        if (name.startsWith(UPLOADS_PREFIX) ? now - since >= LIMITS.uploadMsMax : now - since >= keepMsOf(policy, name) && catalog.mayExpire(seq)) log.free(id);
+      return [rows.at(-1)?.seq ?? after, rows.length < PURGES_PER_COMMIT];
+    });
+  for (let [after, isDone] = [0, false]; !isDone;)
+    [after, isDone] = await database.commit((): [number, boolean] => {
+      const rows = trash.ages(after, PURGES_PER_COMMIT);
+      for (const row of rows) if (now >= dueAt(policy, row)) log.free(row.id);
+      return [rows.at(-1)?.seq ?? after, rows.length < PURGES_PER_COMMIT];
+    });
+}
+
+function keepMsOf({ keepMs, folderKeepMs }: Policy, name: string): number {
+  return folderKeepMs.get(folderOf(name)) ?? keepMs;
+}
+
+/** A purge never makes an old version outlast its retention, and another node's expiry never shortens it. */
+function dueAt(policy: Policy, { name, since, retiredSince, isPurge }: TrashAge): number {
+  if (name === null) return since + Math.max(policy.purgeGraceMs, isPurge === 1 ? 0 : policy.keepMs);
+  const keepMs = keepMsOf(policy, name);
+  if (isPurge === 0) return (retiredSince ?? since) + keepMs;
+  return Math.min(since + policy.purgeGraceMs, (retiredSince ?? Number.POSITIVE_INFINITY) + keepMs);
 }

@@ -1,18 +1,24 @@
 /** One node of the store: serves the other nodes and runs the background work. */
+import { Fault } from '#core/errors/fault.ts';
 import { Catalog } from './catalog.ts';
 import { Cluster } from './cluster.ts';
 import type { Context } from './context.ts';
 import { Database } from './database.ts';
 import type { Environment } from './environment.ts';
+import { errors } from './errors.ts';
+import { FreeLists } from './free-lists.ts';
 import { Holder } from './holder.ts';
+import { Journal } from './journal.ts';
+import type { KeyRing } from './key-ring.ts';
 import { OBJECT_LIMITS as LIMITS } from './limits.ts';
-import type { Input, Message, Method, Output, Pieces, Report, SealedRecord } from './protocol.ts';
+import type { IndexState, Input, Message, Method, Output, Pieces, Report, SealedRecord } from './protocol.ts';
 import { Reader } from './reader.ts';
+import { isRebuilt, reclaimChunks } from './rebuild.ts';
 import { RecordLog } from './record-log.ts';
 import { Repair, type ScrubProgress } from './repair.ts';
 import { BATCH_BYTES, Replicator } from './replicator.ts';
-import { purgeExpired, resolveConflicts } from './retention.ts';
-import type { StoreKey } from './store-key.ts';
+import { freeExpired, resolveConflicts } from './retention.ts';
+import { Trash } from './trash.ts';
 import { Writer } from './writer.ts';
 
 const CHANGES_PER_RESPONSE = 500;
@@ -32,71 +38,83 @@ export class StorageNode {
   readonly cluster: Cluster;
   readonly holder: Holder;
   readonly replicator: Replicator;
+  readonly freeLists: FreeLists;
   unlocked: Unlocked | undefined;
+  /** The last attempt to complete the index found too little. */
+  isRebuildStuck = false;
   readonly #env: Environment;
   readonly #database: Database;
   readonly #catalog: Catalog;
+  readonly #trash: Trash;
   readonly #log: RecordLog;
-  readonly #epoch: string;
+  readonly #journal: Journal;
   readonly #openWrites = new Set<string>();
+  #epoch: string;
+  #index: IndexState;
+  #rebuilding: Promise<void> | undefined;
+  #hasAdopted = false;
   /** The end of the log when this node began to drain. Later writes do not rely on it. */
   #inServiceSeq = 0;
   #wasDraining = false;
 
   constructor(env: Environment) {
     this.#env = env;
-    this.#database = new Database(env);
-    this.#catalog = new Catalog(this.#database);
-    this.#log = new RecordLog(env, this.#database, this.#catalog);
-    this.holder = new Holder(env, this.#database, this.#log);
+    const database = (this.#database = new Database(env));
+    this.#catalog = new Catalog(database);
+    this.#trash = new Trash(env, database);
+    this.#log = new RecordLog(env, database, this.#catalog, this.#trash);
+    this.#journal = new Journal(env, database, this.#log);
+    this.holder = new Holder(env, database, this.#log);
     this.cluster = new Cluster(env, (from, method, request) => this.serve(from, method, request));
-    this.replicator = new Replicator(env, this.#database, this.#log, this.cluster);
-    this.#epoch = this.#database.readState('epoch') ?? env.randomHex(8);
+    this.replicator = new Replicator(env, database, this.#log, this.cluster);
+    this.freeLists = new FreeLists(env, database, this.#log, this.cluster);
+    const epoch = database.readState<string>('epoch');
+    this.#epoch = epoch ?? env.randomHex(8);
+    this.#index = database.readState('index') ?? (epoch === undefined ? 'partial' : 'complete');
+    this.holder.keepsAll = !this.isComplete;
+    database.onDurable = () => {
+      try {
+        this.#journal.append(this.isComplete);
+      } catch (error) {
+        env.onError(error); // the background work tries again
+      }
+    };
     this.report();
   }
 
-  /** Background work runs until the environment stops its timers. */
-  async start(key: StoreKey | undefined): Promise<void> {
-    const database = this.#database;
-    if (database.readState('epoch') === undefined) await database.commit(() => database.writeState('epoch', this.#epoch));
-    if (key !== undefined) await this.unlock(key);
-    const syncMs = (): number => Math.max(LIMITS.syncMs, SYNC_MS_PER_NODE * this.#env.members().length);
-    this.#repeat(syncMs, async () => {
-      this.report();
-      void this.replicator.pullAll();
-    });
-    this.#repeat(
-      () => LIMITS.syncMs / 3,
-      async () => {
-        if (this.unlocked === undefined) return;
-        await this.replicator.catchUp();
-        await resolveConflicts(this.unlocked, this.unlocked.writer);
-        await this.unlocked.repair.step();
-      },
-    );
-    this.#repeat(
-      () => LIMITS.collectMs,
-      () => this.collect(),
-    );
-    this.#repeat(
-      () => LIMITS.auditMs,
-      async () => {
-        await this.holder.removeStrayFiles();
-        const scrubbedAt = database.readState<number>('scrubbed');
-        if (scrubbedAt === undefined) await database.commit(() => database.writeState('scrubbed', this.#env.now()));
-        else if (this.#env.now() - scrubbedAt > LIMITS.scrubMs) await this.scrub({ checkedBytes: 0, unavailable: [] });
-      },
-    );
+  /** False while the index may lack records. The node then deletes nothing, and its catalog must not be shown. */
+  get isComplete(): boolean {
+    return this.#index === 'complete';
   }
 
-  async unlock(key: StoreKey): Promise<Unlocked> {
-    await this.#log.unlock(key);
+  /** Background work runs until the environment stops its timers. Only the node that creates the store knows that it is empty. */
+  async start(keys: KeyRing | undefined, isCreator = false): Promise<void> {
+    const [database, env] = [this.#database, this.#env];
+    if (database.readState('epoch') === undefined)
+      await database.commit(() => {
+        database.writeState('epoch', this.#epoch);
+        database.writeState('index', this.#index);
+      });
+    const isJournalWhole = await this.#journal.replay(() => {
+      // The index is older than the journal, so peers must not continue from their positions in it.
+      database.writeState('epoch', (this.#epoch = env.randomHex(8)));
+      database.writeState('indexed', null);
+    });
+    if (!this.isComplete && (isCreator || isJournalWhole)) await this.#setIndex(isCreator ? 'complete' : 'rebuilding');
+    if (keys !== undefined) await this.unlock(keys);
+    this.#startBackgroundWork();
+  }
+
+  /** Call it again after adding a key. */
+  async unlock(keys: KeyRing): Promise<Unlocked> {
+    await this.#log.unlock(keys);
     if (this.unlocked !== undefined) return this.unlocked;
     const { holder, cluster, replicator } = this;
-    const context = { env: this.#env, key, database: this.#database, catalog: this.#catalog, log: this.#log, holder, cluster, replicator };
+    const context = { env: this.#env, keys, database: this.#database, catalog: this.#catalog, trash: this.#trash, log: this.#log, holder, cluster, replicator };
     const reader = new Reader(context);
     this.#log.onVersion.add(({ name, conflictOf }) => {
-      if (conflictOf !== null) this.#env.notify('OBJECT_CONFLICT', `"${conflictOf}" was changed on two nodes at once; the earlier change is kept as "${name}"`);
+      if (conflictOf !== null && this.isComplete)
+        this.#env.notify('OBJECT_CONFLICT', `"${conflictOf}" was changed on two nodes at once; the earlier change is kept as "${name}"`);
     });
     this.unlocked = { ...context, reader, writer: new Writer(context, reader, this.#openWrites), repair: new Repair(context, reader) };
     this.report();
@@ -107,26 +125,118 @@ export class StorageNode {
   report(): Report {
     if (!this.#wasDraining || !this.cluster.isDraining()) this.#inServiceSeq = this.#log.durableSeq;
     this.#wasDraining = this.cluster.isDraining();
-    const report = { ...this.holder.report(), epoch: this.#epoch, hasKey: this.unlocked !== undefined };
+    const keys = this.unlocked?.keys.ids ?? [];
+    const report = { ...this.holder.report(), epoch: this.#epoch, hasKey: keys.length > 0, keys, index: this.#index, now: this.#env.now() };
     Object.assign(this.cluster.peer(this.#env.self), { report, absentSince: null, isSlow: false });
     return report;
   }
 
+  /** One attempt to complete the index; joins one that is under way. */
+  rebuild(): Promise<void> {
+    if (this.isComplete) return Promise.resolve();
+    return (this.#rebuilding ??= this.#rebuild(false).finally(() => (this.#rebuilding = undefined)));
+  }
+
+  /** Declares the index complete with what this node can reach now. Chunks that no record uses stay as unreferenced. */
+  async acceptLoss(): Promise<void> {
+    await this.rebuild();
+    if (!this.isComplete) await this.#rebuild(true);
+  }
+
   async collect(): Promise<void> {
-    if (this.unlocked !== undefined) {
-      await this.replicator.catchUp();
-      await purgeExpired(this.unlocked);
-    }
+    if (!this.isComplete) return;
+    await this.replicator.catchUp();
+    await freeExpired({ env: this.#env, database: this.#database, catalog: this.#catalog, trash: this.#trash, log: this.#log });
+    await this.freeLists.forgetUnapproved();
     await this.holder.dropAbandoned(async () => {
       const own = [...this.#openWrites];
       return (await this.replicator.openWrites())?.concat(own);
     });
   }
 
+  /** Keeps the files that the index does not know, and claims those that a record uses. */
+  async adoptFiles(): Promise<void> {
+    if (await this.holder.adoptStrayFiles()) await this.#reclaim();
+  }
+
+  async freeUnreferenced(): Promise<number> {
+    await this.replicator.copyAll();
+    await this.#reclaim();
+    return this.holder.freeUnreferenced();
+  }
+
   async scrub(progress: ScrubProgress): Promise<void> {
     await this.unlocked?.repair.scrub(progress);
     await this.#database.commit(() => this.#database.writeState('scrubbed', this.#env.now()));
     this.report();
+  }
+
+  async #rebuild(acceptsLoss: boolean): Promise<void> {
+    const peers = await this.replicator.copyAll();
+    if (!this.#hasAdopted) await this.holder.adoptStrayFiles();
+    this.#hasAdopted = true;
+    this.isRebuildStuck = !acceptsLoss && !isRebuilt(this.#index, peers);
+    if (this.isRebuildStuck) return;
+    await this.#reclaim();
+    await this.#setIndex('complete');
+  }
+
+  async #reclaim(): Promise<void> {
+    const before = this.report().unreferencedBytes;
+    if (this.unlocked === undefined || before === 0) return;
+    await reclaimChunks(this.unlocked);
+    // Nothing has verified those files yet.
+    if (this.report().unreferencedBytes !== before) await this.#database.commit(() => this.#database.writeState('scrubbed', 0));
+  }
+
+  async #setIndex(state: IndexState): Promise<void> {
+    await this.#database.commit(() => this.#database.writeState('index', state));
+    this.#index = state;
+    this.holder.keepsAll = !this.isComplete;
+    this.#database.onDurable();
+    this.report();
+  }
+
+  #startBackgroundWork(): void {
+    const [database, env] = [this.#database, this.#env];
+    const stepMs = (): number => LIMITS.syncMs / 3;
+    const syncMs = (): number => Math.max(LIMITS.syncMs, SYNC_MS_PER_NODE * env.members().length);
+    const [collectMs, auditMs] = [(): number => LIMITS.collectMs, (): number => LIMITS.auditMs];
+    this.#repeat("copying the store's records", syncMs, async () => {
+      this.report();
+      void this.replicator.pullAll();
+      for (const { id, report } of this.cluster.reachable()) {
+        const [key, value] = [`had key ${id}`, report.keys ?? []];
+        if (report.hasKey && JSON.stringify(database.readState(key)) !== JSON.stringify(value)) await database.commit(() => database.writeState(key, value));
+      }
+    });
+    this.#repeat("writing the store's journal", stepMs, () => this.#journal.catchUp(() => this.isComplete));
+    this.#repeat('freeing purged objects', stepMs, async () => (this.isComplete ? this.freeLists.carryOut() : undefined));
+    this.#repeat('repairing stored objects', stepMs, async () => {
+      await this.rebuild();
+      if (this.unlocked === undefined || !this.isComplete) return;
+      await this.replicator.catchUp();
+      await resolveConflicts(this.unlocked, this.unlocked.writer);
+      await this.unlocked.repair.step();
+    });
+    this.#repeat('freeing expired objects', collectMs, async () => {
+      await this.collect();
+      await this.#journal.checkpoint();
+    });
+    this.#repeat("checking the store's files", auditMs, async () => {
+      if (!this.isComplete) return;
+      await this.adoptFiles();
+      await this.#journal.inspect();
+      const scrubbedAt = database.readState<number>('scrubbed');
+      if (scrubbedAt === undefined) await database.commit(() => database.writeState('scrubbed', env.now()));
+      else if (Math.abs(env.now() - scrubbedAt) > LIMITS.scrubMs) await this.scrub({ checkedBytes: 0, unavailable: [] });
+    });
+  }
+
+  /** The nodes that this one has seen with the key, and the ids of the keys that each had. */
+  keyHolders(): Map<string, readonly string[]> {
+    const rows = this.#database.all<{ key: string; value: string }>("SELECT key, value FROM state WHERE key GLOB 'had key *'");
+    return new Map(rows.map(({ key, value }) => [key.slice('had key '.length), JSON.parse(value) as string[]]));
   }
 
   /** What the mesh would miss if this node were unplugged now. */
@@ -159,21 +269,25 @@ export class StorageNode {
       for (; count < ids.length && bytes < BATCH_BYTES; count += 1) {
         const record = this.#log.read(ids[count] ?? '');
         if (record !== undefined) records.push(record);
-        bytes += record?.body.length ?? 0;
+        bytes += (record?.body.length ?? 0) + (record?.hidden?.length ?? 0);
       }
       return { value: { records, count } };
     },
-    push: async ({ records }) => {
-      await this.#database.commit(() => records.forEach((record) => this.#log.apply(record)));
+    list: ({ digest }) => ({ value: this.freeLists.read(digest) }),
+    push: async ({ records, key, proof }, from) => {
+      if (key !== undefined && this.#log.keys !== undefined && this.#log.keys.get(key) === undefined)
+        throw new Fault(errors['RN-OBJECT-004'], 'this node does not have the newest key yet');
+      const source = { kind: 'push', from, operator: proof === undefined ? undefined : this.#env.operatorOf(from, proof) } as const;
+      await this.#database.commit(() => records.forEach((record) => this.#log.apply(record, source)));
       return { value: null };
     },
-    put: async ({ claim }, _, data) => ({ value: !this.cluster.isDraining() && (await this.holder.put(claim, data)) }),
+    put: async ({ claim, useReserve }, _, data) => ({ value: !this.cluster.isDraining() && (await this.holder.put(claim, data, useReserve)) }),
     get: async ({ chunk }) => {
       const data = await this.holder.get(chunk);
       return data === undefined ? { value: false } : { value: true, data: [data] };
     },
     claim: async ({ claims }) => ({ value: await this.holder.claim(claims) }),
-    probe: ({ claims }) => ({ value: claims.map((claim) => this.holder.has(claim)) }),
+    probe: ({ claims }) => ({ value: claims.map((claim) => this.holder.satisfies(claim)) }),
     confirm: async ({ claims }) => ({ value: await this.holder.confirm(claims) }),
     release: async ({ claims, keepers }) => ({
       value: await this.holder.release(claims, async () => {
@@ -187,11 +301,8 @@ export class StorageNode {
     },
   };
 
-  #repeat(delayMs: () => number, work: () => Promise<void>): void {
-    const run = (): void =>
-      void work()
-        .catch(this.#env.onError)
-        .finally(() => this.#env.after(delayMs(), run));
+  #repeat(activity: string, delayMs: () => number, work: () => Promise<void>): void {
+    const run = (): void => void this.#env.loop(activity, work).then(() => this.#env.after(delayMs(), run));
     this.#env.after(0, run);
   }
 }

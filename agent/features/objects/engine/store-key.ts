@@ -13,6 +13,8 @@ const CHECKSUM_BYTES = 4;
 /** A sealed chunk is a CRC-32 of the rest, the authentication tag, and the ciphertext. */
 const HEADER_BYTES = CHECKSUM_BYTES + TAG_BYTES;
 
+export const SEALED_OVERHEAD_BYTES = HEADER_BYTES;
+
 export class StoreKey {
   readonly secret: Uint8Array;
   /** Public; identifies the key. */

@@ -4,6 +4,13 @@ import { createHash } from 'node:crypto';
 /** Names that begin with this are the store's own. They sort before all others, and users cannot type them. */
 export const SYSTEM_PREFIX = '\u0001';
 
+/** Multipart uploads and their parts. */
+export const UPLOADS_PREFIX = `${SYSTEM_PREFIX}uploads/`;
+/** Sorts after any text that follows a prefix. */
+export const AFTER_ALL = '\u{10FFFF}'.repeat(4);
+/** Ends the ids of uploads and parts, so that holders without the key know that they need no grace period. */
+export const UPLOAD_ID_SUFFIX = 'ffffffffff';
+
 const CHUNK_ID_BYTES = 16;
 const REFERENCE_BYTES = CHUNK_ID_BYTES + 4;
 
@@ -15,6 +22,10 @@ export interface Summary {
   readonly time: number;
   readonly writer: string;
   readonly writerName: string;
+  /** Who asked for the write, as the writer states it. Absent in versions of earlier releases. */
+  readonly author?: string | undefined;
+  /** It came through the S3 endpoint, or reverts another node's change. */
+  readonly via?: 's3' | 'undo' | undefined;
   /** Version vector: for each writer, the time of its last version that this one replaces. */
   readonly replaces: Readonly<Record<string, number>>;
   readonly deleted: boolean;
@@ -56,6 +67,20 @@ export function* chunksOf({ isInline, content }: Version): Generator<ChunkRefere
 /** The time comes first, so that new ids are appended to the database's index. */
 export function recordId(time: number, suffix: string): string {
   return Math.floor(time).toString(16).padStart(12, '0') + suffix.slice(0, 20);
+}
+
+export function isUploadId(id: string): boolean {
+  return id.endsWith(UPLOAD_ID_SUFFIX);
+}
+
+/** How records name a node. */
+export function writerOf(node: string): string {
+  return node.slice(-12);
+}
+
+/** The top-level folder, or '' for a name outside any. */
+export function folderOf(name: string): string {
+  return name.slice(0, Math.max(0, name.indexOf('/')));
 }
 
 /** The latest version of a name wins on every node. */

@@ -9,12 +9,22 @@ import { OBJECT_LIMITS as LIMITS } from './limits.ts';
 import { rank } from './placement.ts';
 import type { Claim, Pieces, SealedRecord } from './protocol.ts';
 import type { Reader } from './reader.ts';
-import { type ChunkReference, chunksOf, encodeChunks, recordId, type Summary, type Version } from './version.ts';
+import type { StoreKey } from './store-key.ts';
+import { type ChunkReference, chunksOf, encodeChunks, recordId, type Summary, UPLOAD_ID_SUFFIX, UPLOADS_PREFIX, type Version, writerOf } from './version.ts';
 
 export const CLAIMS_PER_REQUEST = 1_000;
 const NOTHING = new Uint8Array(0);
 
+export interface Author {
+  readonly name: string;
+  readonly via?: Summary['via'];
+  /** Set if the author is an operator, with the signature that proves it to other nodes if there is one. */
+  readonly operator?: string | undefined;
+  readonly proof?: string | undefined;
+}
+
 export interface WriteOptions {
+  readonly author?: Author | undefined;
   readonly metadata?: Readonly<Record<string, string>>;
   readonly acceptRisk?: boolean;
 }
@@ -24,12 +34,17 @@ export interface PutOptions extends WriteOptions {
   readonly verify?: (md5: string) => void;
   /** Parts are never inline, so that they can be joined. */
   readonly isPart?: boolean;
+  /** The write is needed to read from or to prune a full store, so it may use part of the disks' reserve. */
+  readonly useReserve?: boolean;
 }
 
 export interface CopyOptions extends WriteOptions {
   readonly etag: string;
   readonly conflict?: { readonly id: string; readonly loser: Summary };
 }
+
+/** The nodes that can take a write. */
+type Takers = 'accepting' | 'acceptingSmall' | 'writable';
 
 type Content = Pick<Version, 'content' | 'isInline' | 'size' | 'etag' | 'copies'> & Partial<Version>;
 
@@ -49,7 +64,8 @@ export class Writer {
 
   /** The body's buffers must not be reused. */
   put(name: string, body: AsyncIterable<Uint8Array> | Iterable<Uint8Array>, options: PutOptions = {}): Promise<Summary> {
-    return this.#write(name, options, 'accepting', async (id, needed) => {
+    const { useReserve = false, acceptRisk = false } = options;
+    return this.#write(name, options, useReserve ? 'writable' : 'acceptingSmall', async (id, needed) => {
       const { chunkBytes, inlineBytesMax } = this.#context.env.policy();
       const md5 = createHash('md5');
       const chunks: ChunkReference[] = [];
@@ -57,12 +73,13 @@ export class Writer {
       let pending: Uint8Array[] = [];
       let [size, pendingBytes, copies] = [0, 0, this.#context.cluster.copiesWanted()];
       const flush = async (): Promise<void> => {
+        if (chunks.length === 0 && !useReserve) await this.#admit('accepting', acceptRisk);
         if (inFlight.length >= LIMITS.uploadChunksMax) copies = Math.min(copies, (await inFlight.shift()) ?? copies);
         await this.#slots.acquire();
         const chunk = this.#seal(pending, pendingBytes);
         chunks.push({ id: chunk.id, size: pendingBytes });
         [pending, pendingBytes] = [[], 0];
-        const placing = this.#place([id, chunk.id], chunk.data, needed).finally(() => this.#slots.release());
+        const placing = this.#place([id, chunk.id], chunk.data, needed, [], useReserve).finally(() => this.#slots.release());
         placing.catch(() => undefined); // awaited through `inFlight`
         inFlight.push(placing);
       };
@@ -110,41 +127,45 @@ export class Writer {
     return this.#write(name, options, 'writable', () => Promise.resolve({ content: NOTHING, isInline: true, size: 0, etag: '', copies, deleted: true }));
   }
 
-  /** Deletes versions for good, in the given order. */
-  async purge(ids: readonly string[], acceptRisk = false): Promise<void> {
+  /** Hides versions, in the given order. Each holder decides when it frees them. */
+  async purge(ids: readonly string[], { acceptRisk = false, author }: WriteOptions = {}): Promise<void> {
+    const { env, keys } = this.#context;
     const needed = await this.#admit('writable', acceptRisk);
+    const by = { node: writerOf(env.self), author: author?.name, via: author?.via, at: env.now() };
     for (const batch of batchesOf(ids, CLAIMS_PER_REQUEST)) {
-      const records = batch.map((id) => this.#context.key.purgeRecord(id));
-      await this.#publish(records, needed);
+      const records = batch.map((id) => ({ ...keys.root.purgeRecord(id), by }));
+      await this.#publish(records, needed, author);
     }
   }
 
   async #write(
     name: string,
-    { metadata = {}, acceptRisk = false }: WriteOptions,
-    kind: 'accepting' | 'writable',
+    { metadata = {}, acceptRisk = false, author }: WriteOptions,
+    kind: Takers,
     fill: (id: string, needed: number) => Promise<Content>,
     sharedId?: string,
   ): Promise<Summary> {
-    const { env, key, catalog, database, log } = this.#context;
+    const { env, keys, catalog, cluster, database, log } = this.#context;
     if (Buffer.byteLength(Object.entries(metadata).flat().join('')) > LIMITS.metadataBytesMax)
       throw new Fault(errors['RN-OBJECT-005'], `the metadata of "${name}" has more than ${LIMITS.metadataBytesMax} bytes`);
     const needed = await this.#admit(kind, acceptRisk);
-    const id = sharedId ?? recordId(env.now(), env.randomHex(10));
+    const id = sharedId ?? recordId(env.now(), name.startsWith(UPLOADS_PREFIX) ? env.randomHex(5) + UPLOAD_ID_SUFFIX : env.randomHex(10));
     this.#open.add(id);
     try {
       const content = await fill(id, needed).catch(async (error: unknown) => {
         // Frees the chunks. Another node may still complete a write with a shared id.
-        if (sharedId === undefined) await database.commit(() => log.apply(key.purgeRecord(id))).catch(env.onError);
+        if (sharedId === undefined) await database.commit(() => log.free(id)).catch(env.onError);
         throw error;
       });
       const latest = catalog.latest(name);
       const version: Version = {
         id,
         name,
-        time: Math.max(Math.floor(env.now()), (latest?.time ?? 0) + 1),
-        writer: env.self.slice(-12),
+        time: Math.max(cluster.clock.now(env.members()), (latest?.time ?? 0) + 1),
+        writer: writerOf(env.self),
         writerName: env.members().find((member) => member.id === env.self)?.name ?? env.self,
+        ...(author && { author: author.name }),
+        ...(author?.via && { via: author.via }),
         replaces: latest === undefined ? {} : { ...latest.replaces, [latest.writer]: latest.time },
         deleted: false,
         metadata,
@@ -152,15 +173,15 @@ export class Writer {
         ...content,
         copies: Math.min(content.copies, this.#context.cluster.writable().length),
       };
-      const record = key.sealRecord(version, Buffer.from(env.randomHex(12), 'hex'));
-      return { ...version, copies: Math.min(version.copies, await this.#publish([record], needed, version)) };
+      const record = keys.active.sealRecord(version, Buffer.from(env.randomHex(12), 'hex'));
+      return { ...version, copies: Math.min(version.copies, await this.#publish([record], needed, author, version)) };
     } finally {
       this.#open.delete(id);
     }
   }
 
   /** Refuses before anything is written. Returns the copies that the write needs. */
-  async #admit(kind: 'accepting' | 'writable', acceptRisk: boolean): Promise<number> {
+  async #admit(kind: Takers, acceptRisk: boolean): Promise<number> {
     const { env, cluster, replicator } = this.#context;
     const needed = cluster.copiesNeeded(acceptRisk);
     if (cluster.peer(env.self).report?.state === 'read-only') throw new Fault(errors['RN-OBJECT-007'], `${env.disk.description} is read-only`);
@@ -172,35 +193,37 @@ export class Writer {
   }
 
   /** Returns the number of nodes on which the records are durable. */
-  async #publish(records: readonly SealedRecord[], needed: number, version?: Version): Promise<number> {
+  async #publish(records: readonly SealedRecord[], needed: number, author: Author | undefined, version?: Version): Promise<number> {
     const { env, database, log, cluster, replicator } = this.#context;
-    const local = database.commit(() => records.forEach((record) => log.apply(record, version)));
+    const source = { kind: 'own', from: env.self, operator: author?.operator } as const;
+    const local = database.commit(() => records.forEach((record) => log.apply(record, source, version)));
     // Holders keep claims only while the writer has the write open or has its record.
     if (version?.isInline === false) await local;
     const own = cluster.isDraining() ? [] : [env.self];
-    const [others] = await Promise.all([replicator.push(records, cluster.copiesWanted() - own.length), local]);
+    const [others] = await Promise.all([replicator.push(records, cluster.copiesWanted() - own.length, author?.proof), local]);
     const stored = [...own, ...others];
     if (stored.length < needed) throw cluster.tooFew(stored, needed, 'The change is on too few nodes. It takes effect unless they are lost.');
     return stored.length;
   }
 
-  #seal(pieces: Pieces, length: number): ReturnType<Context['key']['sealChunk']> {
+  #seal(pieces: Pieces, length: number): ReturnType<StoreKey['sealChunk']> {
     const scratch = (this.#scratch ??= Buffer.allocUnsafeSlow(this.#context.env.policy().chunkBytes));
     let at = 0;
     for (const piece of pieces) {
       scratch.set(piece, at);
       at += piece.length;
     }
-    return this.#context.key.sealChunk(scratch.subarray(0, length));
+    return this.#context.keys.active.sealChunk(scratch.subarray(0, length));
   }
 
   /** Stores a chunk on its best nodes, and on the next in rank for each that fails. Returns its copies. */
-  async #place(claim: Claim, data: Pieces, needed: number, holders: string[] = []): Promise<number> {
+  async #place(claim: Claim, data: Pieces, needed: number, holders: string[], useReserve = false): Promise<number> {
     const { cluster } = this.#context;
-    const candidates = rank(claim[1], cluster.accepting()).filter(({ id }) => !holders.includes(id));
+    const full = useReserve ? cluster.writable().filter(({ report }) => report.state !== 'ok') : [];
+    const candidates = [...rank(claim[1], cluster.accepting()), ...rank(claim[1], full)].filter(({ id }) => !holders.includes(id));
     const placeOne = async (): Promise<void> => {
       for (let node = candidates.shift(); node !== undefined; node = candidates.shift())
-        if ((await cluster.call(node.id, 'put', { claim }, data))?.value === true) return void holders.push(node.id);
+        if ((await cluster.call(node.id, 'put', { claim, useReserve }, data))?.value === true) return void holders.push(node.id);
     };
     await Promise.all(Array.from({ length: cluster.copiesWanted() - holders.length }, placeOne));
     if (holders.length >= needed) return holders.length;

@@ -1,0 +1,39 @@
+/** What the quorum has decided about the store. No single node can write these keys. */
+import { randomBytes } from 'node:crypto';
+import * as z from 'zod';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { PendingWrite } from '#mesh/driver/store/store.ts';
+import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
+
+const listsOf = ({ store }: Platform) => store.at('approved/free/', z.array(z.string()));
+const retentionOf = ({ store }: Platform) => store.at('approved/retention/', z.int().min(0));
+
+/** Digests of the lists of versions that may be freed. */
+export function approvedLists(platform: Platform): string[] {
+  return listsOf(platform)
+    .local.list('')
+    .entries.flatMap(({ value }) => value);
+}
+
+/** Also drops the oldest approvals beyond the limit. */
+export function requestFreeing(platform: Platform, digests: readonly string[], reason: string): Promise<PendingWrite> {
+  const lists = listsOf(platform);
+  const oldest = lists.local
+    .list('')
+    .entries.toSorted((a, b) => b.revision - a.revision)
+    .slice(LIMITS.freeListsMax - 1);
+  const put = { kind: 'put' as const, key: randomBytes(8).toString('hex'), value: [...digests] };
+  return lists.requestApproval({ writes: [put, ...oldest.map(({ key }) => ({ kind: 'delete', key }) as const)] }, reason);
+}
+
+/** Milliseconds by top-level folder. */
+export function folderRetention(platform: Platform): Map<string, number> {
+  const { entries } = retentionOf(platform).local.list('');
+  return new Map(entries.map(({ key, value }) => [decodeURIComponent(key), value]));
+}
+
+/** Null returns the folder to the setting `objects.keep`. */
+export function requestRetention(platform: Platform, folder: string, keepMs: number | null, reason: string): Promise<PendingWrite> {
+  const key = encodeURIComponent(folder);
+  return retentionOf(platform).requestApproval({ writes: [keepMs === null ? { kind: 'delete', key } : { kind: 'put', key, value: keepMs }] }, reason);
+}

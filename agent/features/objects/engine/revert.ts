@@ -1,0 +1,71 @@
+/** Plans and carries out the revert of one node's changes. It relies on what this node observed: who sent a change, and when it arrived. */
+import { isFault } from '#core/errors/fault.ts';
+import type { Entry } from './catalog.ts';
+import { forEachLimited } from './concurrency.ts';
+import type { Context } from './context.ts';
+import type { TrashEntry } from './trash.ts';
+import { isLater, SYSTEM_PREFIX, writerOf } from './version.ts';
+import type { Author, Writer } from './writer.ts';
+
+const ENTRIES_PER_STEP = 1_000;
+const WRITES_AT_ONCE = 128;
+
+export interface Reversal {
+  readonly name: string;
+  /** Undefined if the name is to be deleted. */
+  readonly restore: Entry | undefined;
+}
+
+export interface RevertPlan {
+  readonly reversals: Reversal[];
+  readonly skips: { readonly name: string; readonly reason: string }[];
+}
+
+export async function planRevert({ env, catalog, trash }: Context, node: string, since: number): Promise<RevertPlan> {
+  const suspect = writerOf(node);
+  const isOwnRevert = ({ via, origin }: Entry): boolean => via === 'undo' && origin === writerOf(env.self);
+  const isWritten = (entry: Entry): boolean =>
+    (entry.origin ?? entry.writer) === suspect && (entry.receivedAt ?? entry.time) >= since && entry.operator === undefined && !isOwnRevert(entry);
+  // A tombstone without a purge may be a forged expiry, so those versions can be restored too.
+  const isPurged = ({ purge, purgeOperator }: TrashEntry): boolean => purge?.node === suspect && purge.at >= since && purgeOperator === undefined;
+  const names = new Set<string>();
+  const scan = async <Item extends Entry>(read: (seq: number) => Item[], isChanged: (item: Item) => boolean): Promise<void> => {
+    for (let items = read(0); items.length > 0; items = read(items.at(-1)?.seq ?? 0)) {
+      for (const item of items) if (isChanged(item) && !item.name.startsWith(SYSTEM_PREFIX)) names.add(item.name);
+      await new Promise<void>((resolve) => env.after(0, resolve));
+    }
+  };
+  await scan((seq) => catalog.since(seq, ENTRIES_PER_STEP), isWritten);
+  await scan((seq) => trash.since(seq, ENTRIES_PER_STEP), isPurged);
+  const plan: RevertPlan = { reversals: [], skips: [] };
+  for (const name of [...names].sort()) {
+    const live = catalog.versions(name);
+    const hidden = trash.versions(name).filter((entry) => isPurged(entry) || entry.purge === undefined);
+    const all = [...live, ...hidden].sort((a, b) => (isLater(a, b) ? -1 : 1));
+    const [current, before] = [live[0], all.find((entry) => !isWritten(entry))];
+    if (current !== undefined && current === before) {
+      if (current.via !== 'undo' && live.some(isWritten)) plan.skips.push({ name, reason: `${current.writerName} changed it afterwards` });
+    } else if (before?.deleted === false) plan.reversals.push({ name, restore: before });
+    else if (before === undefined && Object.keys(all.at(-1)?.replaces ?? {}).length > 0) plan.skips.push({ name, reason: 'the earlier version has expired' });
+    else if (current?.deleted === false) plan.reversals.push({ name, restore: undefined });
+  }
+  return plan;
+}
+
+/** Returns what was done. A name whose earlier version cannot be read is skipped; any other failure ends the run. */
+export async function revert(writer: Writer, { reversals, skips }: RevertPlan, author: Author): Promise<RevertPlan> {
+  const done: RevertPlan = { reversals: [], skips: [...skips] };
+  const options = { author: { ...author, via: 'undo' } } as const;
+  await forEachLimited(reversals, WRITES_AT_ONCE, async (reversal) => {
+    const { name, restore } = reversal;
+    try {
+      if (restore === undefined) await writer.remove(name, options);
+      else await writer.copy(name, [restore], { ...options, etag: restore.etag, metadata: restore.metadata });
+      done.reversals.push(reversal);
+    } catch (error) {
+      if (!isFault(error) || !['RN-OBJECT-001', 'RN-OBJECT-003'].includes(error.code)) throw error;
+      done.skips.push({ name, reason: error.message });
+    }
+  });
+  return done;
+}

@@ -1,0 +1,72 @@
+/** Frees old versions, purged versions and unfinished uploads, each without touching the others. */
+import type { Platform } from '#agent/platform/feature.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { requestFreeing } from './approved-records.ts';
+import type { FreeRequest, FreeResult } from './contract.ts';
+import type { Entry } from './engine/catalog.ts';
+import type { Unlocked } from './engine/storage-node.ts';
+import type { Lifecycle } from './lifecycle.ts';
+import { ObjectStore } from './object-store.ts';
+import { counted } from './wording.ts';
+
+/** Purges within this time share one request. */
+const BATCH_MS = 300;
+
+export class Freeing {
+  readonly #platform: Platform;
+  readonly #lifecycle: Lifecycle;
+  readonly #ownPurges = new Set<string>();
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(platform: Platform, lifecycle: Lifecycle) {
+    this.#platform = platform;
+    this.#lifecycle = lifecycle;
+  }
+
+  /** A sole voter is its own quorum. */
+  get isAutomatic(): boolean {
+    const voters = this.#platform.members.list().filter(({ voter }) => voter);
+    return voters.length === 1 && voters[0]?.self === true;
+  }
+
+  /** Uploads are freed at once. The rest is freed on each node when the returned request has been approved. */
+  async free(node: Unlocked, { what, name, isRecursive, dryRun, reason }: FreeRequest): Promise<FreeResult> {
+    const isChosen = (each: string): boolean => each === name || (isRecursive && each.startsWith(name === '' ? '' : name.replace(/\/?$/, '/')));
+    const trashed = (isPurge: boolean): Entry[] => node.trash.under(name).filter(({ purge }) => (purge !== undefined) === isPurge);
+    const entries =
+      what === 'uploads'
+        ? new ObjectStore(node).uploadEntries(isChosen)
+        : (what === 'purged' ? trashed(true) : [...trashed(false), ...node.catalog.retiredUnder(name)]).filter((entry) => isChosen(entry.name));
+    const ids = entries.map(({ id }) => id);
+    const result = { versions: ids.length, bytes: entries.reduce((sum, { size }) => sum + size, 0), request: null };
+    if (dryRun || ids.length === 0) return result;
+    if (what === 'uploads') return node.writer.purge(ids, { acceptRisk: true }).then(() => result);
+    const summary = `free ${counted(ids.length, what === 'purged' ? 'purged version' : 'old version')} (${formatBytes(result.bytes)}) for good`;
+    return { ...result, request: (await this.#request(ids, `${summary}${reason === undefined ? '' : `: ${reason}`}`)).request };
+  }
+
+  /** Call it for each version that this node has purged. */
+  onOwnPurge(id: string): void {
+    if (!this.isAutomatic) return;
+    this.#ownPurges.add(id);
+    this.#timer ??= setTimeout(() => void this.#freeOwnPurges(), BATCH_MS).unref();
+  }
+
+  async #freeOwnPurges(): Promise<void> {
+    const ids = [...this.#ownPurges];
+    this.#ownPurges.clear();
+    try {
+      await (await this.#request(ids, `free ${counted(ids.length, 'purged version')} for good`)).result(this.#platform.signal);
+    } catch (error) {
+      const text = `purged objects could not be freed at once, and keep their space for the grace period: ${messageOf(error)}`;
+      if (!this.#platform.signal.aborted) this.#platform.log('warning', text);
+    }
+    this.#timer = this.#ownPurges.size === 0 ? undefined : setTimeout(() => void this.#freeOwnPurges(), BATCH_MS).unref();
+  }
+
+  async #request(ids: readonly string[], reason: string): ReturnType<typeof requestFreeing> {
+    const { node } = await this.#lifecycle.serving();
+    return requestFreeing(this.#platform, await node.freeLists.propose(ids), reason.slice(0, 120));
+  }
+}

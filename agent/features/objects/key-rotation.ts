@@ -1,0 +1,51 @@
+/** Replaces the key for new data when a node that had it is removed from the mesh. */
+import { randomBytes } from 'node:crypto';
+import type { Platform } from '#agent/platform/feature.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { errors } from './engine/errors.ts';
+import type { StorageNode } from './engine/storage-node.ts';
+import { KEY_BYTES, StoreKey } from './engine/store-key.ts';
+import { ignoreFault, type StoreKeys } from './store-keys.ts';
+
+/** Whether a node that has been removed had this key. */
+export function isExposed({ node: mesh }: Platform, node: StorageNode, keys: StoreKeys, id: string): boolean {
+  // Nodes of earlier releases report no key ids, and have only the first key.
+  return [...node.keyHolders()].some(([aid, ids]) => (id === keys.id || ids.includes(id)) && mesh.credentials.removal(aid) !== undefined);
+}
+
+export class KeyRotation {
+  readonly #platform: Platform;
+  /** A key that was made but could not be published yet. */
+  #pending: StoreKey | undefined;
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+  }
+
+  /** Does nothing unless a rotation is due and this is the first reachable node with the key. Throws while it has to wait. */
+  async step(node: StorageNode, keys: StoreKeys): Promise<void> {
+    const { rpc, node: mesh } = this.#platform;
+    const { unlocked } = node;
+    if (unlocked === undefined || unlocked.keys.lacksKeys || !isExposed(this.#platform, node, keys, unlocked.keys.active.id)) return;
+    const { env, cluster, replicator } = unlocked;
+    const holders = cluster.reachable().filter(({ isTrusted, report }) => isTrusted && report.hasKey);
+    if (holders.some(({ id }) => id < env.self)) return;
+    const waiting = (text: string, next: string): Fault =>
+      new Fault(errors['RN-OBJECT-004'], `a removed node still has the key for new data; ${text}`, { next });
+    const trusted = env.members().filter(({ isTrusted }) => isTrusted);
+    const isCurrent = (id: string): boolean => cluster.peer(id).report?.keys !== undefined || (node.keyHolders().get(id)?.length ?? 0) > 0;
+    const outdated = trusted.find(({ id }) => !isCurrent(id));
+    if (outdated !== undefined) throw waiting(`${outdated.name} could not read data under a new key`, 'Start that node, or run `robonet update --everywhere`.');
+    const key = (this.#pending ??= new StoreKey(randomBytes(KEY_BYTES)));
+    keys.save(key);
+    await node.unlock(unlocked.keys);
+    await Promise.all(holders.map(async ({ id }) => id === env.self || rpc.call(id, 'objects.join', { key: key.id }).catch(ignoreFault)));
+    await replicator.copyAll();
+    const copies = cluster.reachable().filter(({ report }) => report.keys?.includes(key.id) === true).length;
+    if (copies < Math.min(2, trusted.length)) throw waiting('a second node must hold the new key first', 'Start the nodes that are offline.');
+    const isPublished = await keys.publish(key.id);
+    this.#pending = undefined;
+    const text = 'the store uses a new key for new data, because a node that had the old one was removed; save the output of `robonet store key` again';
+    if (isPublished) mesh.record({ code: 'OBJECT_KEY_ROTATED', severity: 'warning', text });
+  }
+}

@@ -1,0 +1,79 @@
+/** The commands for disks and space. */
+import { agentSilent, notApproved, operationOptions, reasonOption } from '#agent/cli/options.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
+
+export const spaceVerbs: readonly VerbSpec[] = [
+  {
+    name: 'purged',
+    summary: 'list purged versions that can still be restored',
+    arguments: [{ form: '[prefix]', text: 'a folder, or the beginning of names' }],
+    examples: [['robonet store purged photos', 'what was purged, when and by whom']],
+    exits: [agentSilent],
+    run: async (invocation, context) => (await import('./space-command.ts')).purged(invocation, context),
+  },
+  {
+    name: 'prune',
+    summary: 'free old versions, purged versions or unfinished uploads',
+    description: "Current objects are never touched. All but --uploads need the voters' approval, which an admin's key gives in one step.",
+    arguments: [{ form: '[folder]', text: 'a folder or one object; default: the whole store' }],
+    options: [
+      { flags: '--old-versions', text: 'replaced and deleted versions' },
+      { flags: '--purged', text: 'purged versions that are in their grace period' },
+      { flags: '--uploads', text: 'unfinished uploads, including those under way' },
+      { flags: '--unreferenced', text: 'chunk files that no known object uses', conflicts: ['oldVersions', 'purged', 'uploads'] },
+      ...operationOptions,
+    ],
+    examples: [
+      ['robonet store prune --old-versions backups', 'free what restic has deleted'],
+      ['robonet store prune --uploads --dry-run', 'show what unfinished uploads use'],
+    ],
+    exits: [agentSilent, notApproved],
+    run: async (invocation, context) => (await import('./space-command.ts')).prune(invocation, context),
+  },
+  {
+    name: 'retention',
+    summary: 'show or set how long a top-level folder keeps old versions',
+    description: "A change needs the voters' approval. Other folders use the setting objects.keep.",
+    arguments: [
+      { form: '[folder]', text: 'a top-level folder, which is a bucket in S3' },
+      { form: '[duration]', text: 'such as 1d or 12w, 0 to keep none, or default' },
+    ],
+    options: [reasonOption, dryRunOption],
+    examples: [
+      ['robonet store retention', 'list the folders with a retention of their own'],
+      ['robonet store retention backups 2d', 'free what restic deletes after two days'],
+    ],
+    exits: [agentSilent, notApproved],
+    run: async (invocation, context) => (await import('./space-command.ts')).retention(invocation, context),
+  },
+  {
+    name: 'disk',
+    summary: "show or change the disk that holds this node's part of the store",
+    description: 'The store keeps running while its data moves. If the command is interrupted, the old disk stays in use; run it again to resume.',
+    arguments: [{ form: '[folder]', text: 'where the disk is mounted' }],
+    options: [
+      { flags: '--system', text: 'move back to the system disk' },
+      { flags: '--replace', text: 'the present disk is missing for good; refill from the other nodes' },
+      dryRunOption,
+    ],
+    examples: [
+      ['robonet store disk', 'show the disk in use'],
+      ['sudo robonet store disk /mnt/usb', 'move the data to a USB disk'],
+    ],
+    exits: [
+      [EXIT.failed, 'the disk cannot be used'],
+      [EXIT.unavailable, 'the data disk is missing, or the agent is not running'],
+    ],
+    run: async (invocation, context) => (await import('./disk-command.ts')).disk(invocation, context),
+  },
+  {
+    name: 'rebuild',
+    summary: "show whether this node's index is complete, or end a rebuild that cannot finish",
+    description: 'A node rebuilds a lost index by itself, from its journal and from the other nodes.',
+    options: [{ flags: '--accept-loss', text: 'continue with the objects found so far' }, dryRunOption],
+    examples: [['robonet store rebuild', 'say what a rebuild is waiting for']],
+    exits: [[EXIT.tryAgain, 'the index is incomplete'], agentSilent],
+    run: async (invocation, context) => (await import('./disk-command.ts')).rebuild(invocation, context),
+  },
+];

@@ -1,0 +1,122 @@
+/** Where this node keeps its part of the store, and how that moves to another disk. The keys always stay in the state folder. */
+import { accessSync, constants, existsSync, statfsSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import * as z from 'zod';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { StateFile } from '#agent/platform/state/state-file.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import type { MovePlan } from './contract.ts';
+import { errors } from './engine/errors.ts';
+import { removeStoreFiles, sizeOfStore } from './store-files.ts';
+
+const recordSchema = z.object({
+  /** The folder was on a file system of its own, mounted by the owner. */
+  mounted: z.string().optional(),
+  /** A folder that the store has moved out of, to be emptied. */
+  vacated: z.string().optional(),
+});
+type LocationRecord = z.infer<typeof recordSchema>;
+
+export class StoreLocation {
+  readonly #platform: Platform;
+  readonly #file: StateFile;
+  #record: LocationRecord;
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+    this.#file = platform.state.file({ name: 'location.json', path: join(platform.stateDirectory, 'objects-location.json') });
+    this.#record = this.#file.readJson((json) => recordSchema.parse(json)).value ?? {};
+  }
+
+  /** Throws while the disk is missing. */
+  folder(id: string): string {
+    const { dataDisk } = this.#platform;
+    const [status, base] = [dataDisk.status(), dataDisk.folder('objects')];
+    if (status.kind === 'unknown')
+      throw new Fault(errors['RN-OBJECT-010'], "the record of this node's data disk is lost", {
+        next: 'Run `sudo robonet store disk FOLDER` with the folder that you chose before, or `sudo robonet store disk --system --replace` if there was none.',
+      });
+    if (base === undefined) throw new Fault(errors['RN-OBJECT-010'], `the data disk is missing: ${'path' in status ? status.path : ''} is not mounted`);
+    const folder = join(base, id);
+    if (status.kind !== 'system') return folder;
+    const isMounted = !dataDisk.isOnSystemDisk(folder);
+    if (this.#record.mounted === folder && !isMounted) throw new Fault(errors['RN-OBJECT-010'], `the store's disk is missing: ${folder} is not mounted`);
+    if (isMounted && this.#record.mounted !== folder) this.#save({ ...this.#record, mounted: folder });
+    return folder;
+  }
+
+  /** Undefined while the disk is missing. */
+  folderIfPresent(id: string): string | undefined {
+    try {
+      return this.folder(id);
+    } catch (error) {
+      if (isFault(error, 'RN-OBJECT-010')) return undefined;
+      throw error;
+    }
+  }
+
+  /** Changes nothing. `path` is null for the system disk, and `id` is undefined before the mesh's first write. */
+  async plan(id: string | undefined, path: string | null, replace: boolean): Promise<MovePlan> {
+    const { dataDisk, stateDirectory } = this.#platform;
+    if (path !== null) this.#checkDisk(path);
+    const [from, to] = [this.folderIfPresent(id ?? '') ?? null, join(dataDisk.folderOn(path, 'objects'), id ?? '')];
+    if (from === null && !replace && (path === null || !dataDisk.isPrepared(path))) this.folder(id ?? '');
+    const isCopied = id !== undefined && from !== null && from !== to;
+    const bytes = isCopied ? await sizeOfStore(from) : 0;
+    const { bavail, bsize } = statfsSync(path ?? stateDirectory);
+    const needed = isCopied ? bytes - (await sizeOfStore(to)) : 0;
+    if (needed > bavail * bsize)
+      throw new Fault(
+        errors['RN-OBJECT-011'],
+        `${path ?? 'the system disk'} has ${formatBytes(bavail * bsize)} free, and the store needs ${formatBytes(needed)}`,
+      );
+    return { from, to, bytes, isWritable: path === null || isWritable(join(path, 'robonet')) || isWritable(path) };
+  }
+
+  /** Call it once the data is durable on the new disk. */
+  switchTo(path: string | null, vacated: string | undefined): void {
+    if (vacated !== undefined) this.#save({ ...this.#record, vacated });
+    this.#platform.dataDisk.choose(path);
+    if (this.#record.mounted !== undefined) this.#save({ ...this.#record, mounted: undefined });
+  }
+
+  /** Call it once the store runs in `current`. */
+  async emptyVacated(current: string): Promise<void> {
+    const { vacated } = this.#record;
+    if (vacated === undefined) return;
+    if (existsSync(vacated) && !isSameFolder(vacated, current)) await removeStoreFiles(vacated);
+    this.#save({ ...this.#record, vacated: undefined });
+  }
+
+  #checkDisk(path: string): void {
+    const refusal = (text: string, next: string): Fault => new Fault(errors['RN-OBJECT-011'], text, { next });
+    if (!existsSync(path) || !statSync(path).isDirectory())
+      throw refusal(`${path} is not a folder that the agent can see`, 'Mount the disk under /mnt or /srv, in a folder that all users may enter.');
+    if (this.#platform.dataDisk.isOnSystemDisk(path))
+      throw refusal(
+        `${path} is on the system disk; no other disk is mounted there`,
+        `Mount the disk, add it to /etc/fstab with the option nofail, and try again.`,
+      );
+  }
+
+  #save(record: LocationRecord): void {
+    this.#file.writeJson(record);
+    this.#record = record;
+  }
+}
+
+/** Two paths may lead to one folder, through a link or a bind mount. */
+export function isSameFolder(one: string, other: string): boolean {
+  const [first, second] = [one, other].map((path) => statSync(path, { throwIfNoEntry: false, bigint: true }));
+  return one === other || (first !== undefined && first.dev === second?.dev && first.ino === second.ino);
+}
+
+function isWritable(path: string): boolean {
+  try {
+    accessSync(path, constants.W_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}

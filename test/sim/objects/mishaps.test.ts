@@ -1,0 +1,199 @@
+/** Single mishaps and single misbehaving nodes, each in a calm simulated mesh. */
+import { afterEach, expect, test } from 'vitest';
+import { encodeFrame, readFrames } from '#agent/features/objects/engine/journal.ts';
+import { planRevert, revert } from '#agent/features/objects/engine/revert.ts';
+import { createRng } from '#core/random/random.ts';
+import { KEY, POLICY, World } from './world.ts';
+
+const DAY = 86_400_000;
+let world;
+afterEach(() => {
+  expect(world?.errors ?? []).toEqual([]);
+  world?.close();
+  world = undefined;
+});
+
+async function mesh(...trusted) {
+  world = new World('mishaps', trusted);
+  for (const machine of world.machines) world.boot(machine, machine === world.machines[0]);
+  await world.run(5_000);
+  return world.machines;
+}
+const content = (text) => Buffer.from(text.padEnd(40, '.'));
+const put = ({ node }, name, text, options) => world.finish(node.unlocked.writer.put(name, [content(text)], options));
+const names = ({ node }) => node.unlocked.catalog.list({ prefix: '', after: '', delimiter: '', limit: 100 }).entries.map(({ name }) => name);
+async function read({ node: { unlocked } }, name, entry = unlocked.catalog.latest(name)) {
+  const pieces = await world.finish(unlocked.reader.load(entry).then((version) => Array.fromAsync(unlocked.reader.read(version, 0, entry.size))));
+  return String(Buffer.concat(pieces)).replace(/\.+$/, '');
+}
+async function pass(ms, machines = world.machines) {
+  for (const skipped of [0, ms]) {
+    for (const machine of machines) machine.skippedMs += skipped;
+    await world.finish(Promise.all(world.machines.map(({ node }) => node?.collect())));
+    await world.run(4_000);
+  }
+}
+const fileCounts = () => world.machines.map(({ files }) => files.size);
+
+test('a sole node rebuilds its index from the journal, with its trash', async () => {
+  const [a] = await mesh(true);
+  await put(a, 'kept', 'one');
+  await world.finish(a.node.unlocked.writer.purge([(await put(a, 'purged', 'two')).id]));
+  world.loseIndex(a);
+  world.boot(a);
+  await world.run(3_000);
+  expect([a.node.isComplete, names(a), await read(a, 'kept'), a.node.report().unreferencedBytes]).toEqual([true, ['kept'], 'one', 0]);
+  expect(await read(a, 'purged', a.node.unlocked.trash.versions('purged')[0])).toBe('two');
+});
+
+test('without index and journal, a sole node stays incomplete and keeps every file until it is told otherwise', async () => {
+  const [a] = await mesh(true);
+  await put(a, 'lost', 'one');
+  const before = fileCounts();
+  world.loseIndex(a);
+  world.loseJournal(a);
+  world.boot(a);
+  await pass(100 * DAY);
+  expect([a.node.isComplete, a.node.isRebuildStuck, fileCounts()]).toEqual([false, true, before]);
+  await world.finish(a.node.acceptLoss());
+  await pass(100 * DAY);
+  expect([a.node.isComplete, fileCounts()]).toEqual([true, before]);
+  expect(await world.finish(a.node.freeUnreferenced())).toBeGreaterThan(0);
+  await world.run(200);
+  expect(fileCounts()).toEqual([0]);
+});
+
+test('a rebuild waits for a complete peer, and finds the only copies on a node without the key', async () => {
+  const [a, b] = await mesh(true, false);
+  await put(a, 'photo', 'one');
+  a.files.clear();
+  world.loseIndex(a);
+  world.cutPower(b);
+  world.boot(a);
+  await world.run(10_000);
+  expect(a.node.isComplete).toBe(false);
+  world.loseIndex(b);
+  world.boot(b);
+  await world.run(20_000);
+  expect([a.node.isComplete, b.node.isComplete, await read(a, 'photo'), a.files.size]).toEqual([true, true, 'one', b.files.size]);
+});
+
+test('no clock and no setting of one node frees a version on the others', async () => {
+  const [a, b, c] = await mesh(true, true, false);
+  const { id } = await put(a, 'photo', 'one');
+  await world.finish(a.node.unlocked.writer.remove('photo'));
+  const [count] = fileCounts();
+  b.clockOffsetMs = 40 * DAY;
+  await pass(0);
+  expect([a, b].map(({ node }) => node.unlocked.catalog.byId(id) !== undefined)).toEqual([true, true]);
+  b.policy = { ...POLICY, keepMs: 0, purgeGraceMs: 0 };
+  await pass(POLICY.keepMs / 2);
+  expect([a.files.size, b.files.size, c.files.size]).toEqual([count, 0, count]);
+  expect(await read(a, 'photo', a.node.unlocked.trash.byId(id))).toBe('one');
+  await pass(POLICY.keepMs);
+  expect(fileCounts()).toEqual([0, 0, 0]);
+});
+
+test('a folder has its own retention', async () => {
+  const [a] = await mesh(true);
+  a.policy = { ...POLICY, folderKeepMs: new Map([['short', 1_000]]) };
+  for (const name of ['short/x', 'shorter/x', 'short']) for (const text of ['one', 'two']) await put(a, name, text);
+  await pass(2_000);
+  expect(['short/x', 'shorter/x', 'short'].map((name) => a.node.unlocked.catalog.versions(name).length)).toEqual([1, 2, 2]);
+});
+
+test.each([40 * DAY, -40 * DAY, -1_799_000_000_000])('a clock that is off by %i ms does not decide between concurrent writes', async (offset) => {
+  const [a, b] = await mesh(true, true, true);
+  b.clockOffsetMs = offset;
+  await world.run(4_000);
+  for (const [name, first, second] of [
+    ['x', a, b],
+    ['y', b, a],
+  ]) {
+    b.side = 1;
+    await put(first, name, 'older', { acceptRisk: true });
+    await world.run(1_000);
+    await put(second, name, 'newer', { acceptRisk: true });
+    b.side = 0;
+    await world.run(10_000);
+    expect([await read(a, name), await read(b, name)]).toEqual(['newer', 'newer']);
+  }
+});
+
+test('a purge is held, repaired and handed to a node that was away, until a list is approved', async () => {
+  const [a, b, c, d] = await mesh(true, true, true, false);
+  world.cutPower(c);
+  await world.run(3_000);
+  const { id } = await put(a, 'photo', 'one');
+  await world.finish(b.node.unlocked.writer.purge([id]));
+  const digests = await world.finish(b.node.freeLists.propose([id]));
+  world.replaceDisk(a);
+  for (const machine of [a, c]) world.boot(machine);
+  await pass(POLICY.purgeGraceMs / 2);
+  await world.run(30_000);
+  expect([names(c), await read(c, 'photo', c.node.unlocked.trash.byId(id))]).toEqual([[], 'one']);
+  expect(fileCounts().reduce((sum, count) => sum + count)).toBe(9);
+  world.approvedLists.push(...digests);
+  await world.run(10_000);
+  expect([...fileCounts(), d.node.report().usedBytes]).toEqual([0, 0, 0, 0, 0]);
+});
+
+test('a sender cannot replace a chunk, or pass a purge off as an expiry or an upload', async () => {
+  const [a, b] = await mesh(true, true);
+  const { id } = await put(a, 'photo', 'one');
+  for (const chunk of a.files.keys()) await world.finish(a.node.serve(b.id, 'put', { value: { claim: [id, chunk] }, data: [Buffer.alloc(36)] }));
+  await world.finish(a.node.serve(b.id, 'push', { value: { records: [KEY.purgeRecord(id)] } }));
+  b.files.clear();
+  await pass(POLICY.purgeGraceMs / 2);
+  const entry = a.node.unlocked.trash.byId(id);
+  expect([entry.purge.node, await read(a, 'photo', entry)]).toEqual([b.id, 'one']);
+});
+
+test('records are not pulled from a node that has the key but is no longer trusted', async () => {
+  const [a, b] = await mesh(true, true);
+  await put(a, 'photo', 'one');
+  b.isTrusted = false;
+  b.side = 1;
+  await world.run(4_000);
+  await put(b, 'photo', 'changed', { acceptRisk: true });
+  b.side = 0;
+  await world.run(10_000);
+  expect(await read(a, 'photo')).toBe('one');
+});
+
+test("a revert undoes one node's overwrites, deletions, purges and new names, whatever its clock says", async () => {
+  const [a, b] = await mesh(true, true);
+  const versions = {};
+  for (const name of ['overwritten', 'deleted', 'purged', 'later', 'earlier']) versions[name] = await put(a, name, 'good');
+  await put(b, 'earlier', 'kept');
+  await world.run(1_000);
+  const since = world.now;
+  b.clockOffsetMs = -40 * DAY;
+  for (const name of ['overwritten', 'overwritten', 'later', 'new']) await put(b, name, 'bad');
+  await world.finish(b.node.unlocked.writer.remove('deleted'));
+  await world.finish(b.node.unlocked.writer.purge([versions.purged.id]));
+  await put(a, 'later', 'kept');
+  const plan = () => world.finish(planRevert(a.node.unlocked, b.id, since));
+  const { reversals, skips } = await world.finish(revert(a.node.unlocked.writer, await plan(), { name: 'admin' }));
+  expect([reversals.length, skips.map(({ name }) => name)]).toEqual([4, ['later']]);
+  const found = {};
+  for (const name of names(b)) found[name] = await read(b, name);
+  expect(found).toEqual({ overwritten: 'good', deleted: 'good', purged: 'good', later: 'kept', earlier: 'kept' });
+  expect((await plan()).reversals).toEqual([]);
+});
+
+test('the journal reader reports any damage, and returns every frame that it did not touch', () => {
+  const rng = createRng('journal');
+  const below = (bound) => Math.floor(rng.next() * bound);
+  for (let round = 0; round < 300; round += 1) {
+    const frames = Array.from({ length: 8 }, (_, seq) => encodeFrame({ seq, record: { id: 'x', purged: false, body: Buffer.alloc(below(6_000), 'RNJ1') } }));
+    const bytes = Buffer.concat(frames);
+    const start = below(bytes.length);
+    const end = Math.min(bytes.length, start + 1 + below(5_000));
+    for (let at = start; at < end; at += 1) bytes[at] ^= 1 + below(255);
+    let offset = 0;
+    const untouched = frames.flatMap(({ length }, seq) => ((offset += length) <= start || offset - length >= end ? [seq] : []));
+    const found = [...readFrames({ size: () => bytes.length, read: (at, length) => bytes.subarray(at, at + length) }, 0)];
+    expect([found.includes(null), found.flatMap((frame) => frame?.seq ?? [])]).toEqual([true, untouched]);
+  }
+});
