@@ -72,11 +72,8 @@ export class HistoryStore {
     } catch (error) {
       if (this.failure === null) this.#platform.log('warning', `the metrics history cannot be written: ${messageOf(error)}`);
       this.failure = messageOf(error);
-      if (this.#platform.signal?.aborted === true) return;
-      this.#retry ??= setTimeout(() => {
-        this.#retry = undefined;
-        void this.flush();
-      }, LIMITS.sampleMs).unref();
+      clearTimeout(this.#retry);
+      if (this.#platform.signal?.aborted !== true) this.#retry = setTimeout(() => void this.flush(), LIMITS.sampleMs).unref();
     }
   }
 

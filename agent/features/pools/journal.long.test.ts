@@ -51,7 +51,7 @@ test('15 MB of results stay within the quota, and old waiting and failed jobs ou
   const results = await Promise.all(Array.from({ length: 500 }, (_, index) => client.run('flood', { id: String(index) })));
   clearInterval(sampling);
   expect(results.filter(({ output }) => (output as string).length === 30_000)).toHaveLength(500);
-  expect(most).toBeLessThan(LIMITS.journalBytesMax + 1024 * 1024);
+  expect(most).toBeLessThan(LIMITS.retainedBytesMax + 1024 * 1024);
   expect(agent.logged.filter((line) => line.includes('coordinator'))).toEqual([]);
   await restart();
   await eventually(async () => expect((await countsOf('flood')).succeeded * 30_000).toBeLessThan(LIMITS.retainedBytesMax));
