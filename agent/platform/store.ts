@@ -6,7 +6,7 @@ import type { Millis } from '#core/time/time.ts';
 import type { Lease, Listing, ListOptions, LocalReads, PendingWrite, PutOptions, Store, WatchOptions } from '#mesh/driver/store/store.ts';
 import { type Change, type Committed, type Entry, STORE_ERRORS, type Transaction, type Write } from '#mesh/store/types.ts';
 import { pack, unpack } from './payload.ts';
-import type { QuotaStore } from './state/store-quotas.ts';
+import type { QuotaStore } from './store-quotas.ts';
 import { validate } from './validate.ts';
 
 /**

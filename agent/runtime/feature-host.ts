@@ -16,7 +16,8 @@ import type { Principal } from '#agent/platform/principal.ts';
 import { PeerRpc } from '#agent/platform/rpc.ts';
 import { PeerStreams } from '#agent/platform/streams.ts';
 import { PeerTopics } from '#agent/platform/topics.ts';
-import { StoreQuotas } from '#agent/platform/state/store-quotas.ts';
+import { lossProblem } from '#agent/platform/state-problems.ts';
+import { StoreQuotas } from '#agent/platform/store-quotas.ts';
 import { FeatureStore } from '#agent/platform/store.ts';
 import { WorkloadRegistry } from '#agent/platform/workloads/registry.ts';
 import { assert } from '#core/errors/assert.ts';
@@ -189,7 +190,11 @@ export class FeatureHost {
         ];
       }
     });
-    return [...this.#environment.healthRegistry.list(), ...this.#environment.stateRegistry.problems(this.#environment.settings.name), ...hooked];
+    return [
+      ...this.#environment.healthRegistry.list(),
+      ...this.#environment.stateRegistry.losses().map((loss) => lossProblem(loss, this.#environment.settings.name)),
+      ...hooked,
+    ];
   }
 
   #watch(feature: Feature): void {

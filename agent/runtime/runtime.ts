@@ -10,7 +10,7 @@ import type { AgentEnvironment, BindingView } from '#agent/platform/feature.ts';
 import { HealthRegistry } from '#agent/platform/health.ts';
 import { InstrumentedIo } from '#agent/platform/instrumented-io.ts';
 import { SOCKET_NAME } from '#agent/platform/paths.ts';
-import { diskProblem } from '#agent/platform/state/disk-problem.ts';
+import { diskProblem } from '#agent/platform/disk-problem.ts';
 import { StateRegistry } from '#agent/platform/state/state.ts';
 import { LogFeed, Spans } from '#agent/platform/telemetry.ts';
 import { isLogged } from '#core/log/log.ts';

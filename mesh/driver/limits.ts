@@ -32,12 +32,6 @@ export const DRIVER_LIMITS = {
   /** First and longest delay before a change of site signing keys is retried because a voter was offline or behind; it doubles each time. */
   siteKeyRetryMsMin: SECOND,
   siteKeyRetryMsMax: 30 * SECOND,
-  /** Interval for checking free disk space. */
-  diskLookMs: 5 * SECOND,
-  /** Longest wait between attempts to resume on a disk that keeps failing. */
-  diskRetryMsMax: MINUTE,
-  /** Space reserved for the mesh's own writes on a full disk; at most 1/32 of the disk. */
-  diskReserveBytes: 4 * 1024 * 1024,
   /** Percent of one core that handshakes with unknown peers may use. */
   handshakeCpuPercent: 10,
 } as const;

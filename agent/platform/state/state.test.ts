@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { DAY, HOUR } from '#core/time/time.ts';
+import { lossProblem } from '../state-problems.ts';
 import { Retention } from './retention.ts';
 import { StateRegistry } from './state.ts';
 
@@ -13,7 +14,7 @@ function setUp() {
   const folder = mkdtempSync(join(tmpdir(), 'state-'));
   const registry = new StateRegistry(folder, { now: () => ({ mono: 0, wall: NOW }) }, () => undefined);
   onTestFinished(() => (registry.stop(), rmSync(folder, { recursive: true })));
-  return { state: registry.forFeature('sample'), codes: () => registry.problems('attic').map(({ code }) => code) };
+  return { state: registry.forFeature('sample'), codes: () => registry.losses().map((loss) => lossProblem(loss, 'attic').code) };
 }
 
 async function filled(state, options = {}) {

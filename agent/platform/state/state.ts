@@ -6,9 +6,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { removeFile } from '#core/node/disk.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { DriverClock } from '#mesh/driver/clock.ts';
-import type { Problem } from '../health.ts';
 import type { DatabaseOptions, StateDatabase } from './database.ts';
-import { type Loss, lossProblem } from './problems.ts';
 import { Retention, type RetentionRecord } from './retention.ts';
 import { type FileSpec, MARKERS_FOLDER, StateFile, writeMarker } from './state-file.ts';
 
@@ -17,6 +15,15 @@ export interface FeatureState {
   /** Opens or creates the database, `data.sqlite` by default, and applies the migrations it lacks. The agent closes it. */
   database(options: DatabaseOptions & Partial<FileSpec>): Promise<StateDatabase>;
   readonly retention: Retention;
+}
+
+/** A file that was found damaged or missing. */
+export interface Loss {
+  readonly feature: string;
+  readonly name: string;
+  readonly kind: 'damaged' | 'absent';
+  readonly isRebuilding: boolean;
+  readonly marker: string;
 }
 
 export const DATABASE_NAME = 'data.sqlite';
@@ -80,13 +87,9 @@ export class StateRegistry {
     };
   }
 
-  problems(nodeName: string): Problem[] {
-    return this.#losses().map((loss) => lossProblem(loss, nodeName));
-  }
-
   /** Ends the report of every loss that is not being rebuilt. Returns the files as FEATURE/NAME. */
   dismiss(isDryRun: boolean): string[] {
-    const losses = this.#losses().filter(({ isRebuilding }) => !isRebuilding);
+    const losses = this.losses().filter(({ isRebuilding }) => !isRebuilding);
     for (const { marker } of isDryRun ? [] : losses) {
       this.#unwritten.delete(marker);
       removeFile(marker);
@@ -94,7 +97,7 @@ export class StateRegistry {
     return losses.map(({ feature, name }) => `${feature}/${name}`);
   }
 
-  #losses(): Loss[] {
+  losses(): Loss[] {
     const folder = join(this.#directory, MARKERS_FOLDER);
     return this.#markers().flatMap((marker): Loss[] => {
       const [, feature, name, rebuilding, kind] = /^([^.]+)\.(.+)\.(rebuilding-)?(damaged|absent)$/.exec(marker) ?? [];

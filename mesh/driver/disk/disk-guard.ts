@@ -3,10 +3,14 @@ import type { Fault } from '#core/errors/fault.ts';
 import type { DiskCalls } from '#core/node/disk.ts';
 import type { Fullness } from '#mesh/consensus/lease/storage-watch.ts';
 import type { Persist } from '#mesh/node/state/step.ts';
-import { DRIVER_LIMITS as LIMITS } from '../limits.ts';
-import type { MeshNodeOptions } from '../mesh-node-options.ts';
+import { STATE_DISK_LIMITS as LIMITS } from './limits.ts';
 import { DiskMonitor } from './disk-monitor.ts';
 import { DeferredRecords, type DiskState, isWriteFault } from './disk-state.ts';
+
+interface Options {
+  readonly stateDirectory: string;
+  readonly onDiskState?: (state: DiskState) => void;
+}
 
 interface Host {
   readonly isSoleVoter: () => boolean;
@@ -20,7 +24,7 @@ export class DiskGuard {
   readonly deferred = new DeferredRecords();
   readonly #monitor: DiskMonitor;
   readonly #host: Host;
-  readonly #listener: MeshNodeOptions['onDiskState'];
+  readonly #listener: Options['onDiskState'];
   #state: DiskState = { mode: 'ok' };
   #fullness: Fullness = 'ample';
   #timer: NodeJS.Timeout | undefined;
@@ -28,7 +32,7 @@ export class DiskGuard {
   #attempts = 0;
   #attemptedAt = -Infinity;
 
-  constructor({ stateDirectory, onDiskState }: MeshNodeOptions, host: Host) {
+  constructor({ stateDirectory, onDiskState }: Options, host: Host) {
     this.#monitor = new DiskMonitor(stateDirectory);
     this.#listener = onDiskState;
     this.#host = host;

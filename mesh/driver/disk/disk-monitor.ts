@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { attempt, removeFile, replaceFile } from '#core/node/disk.ts';
 import { type Fullness, fullnessOf } from '#mesh/consensus/lease/storage-watch.ts';
-import { DRIVER_LIMITS as LIMITS } from '../limits.ts';
+import { STATE_DISK_LIMITS as LIMITS } from './limits.ts';
 import { Reserve, unlessRefused } from './reserve.ts';
 
 export interface DiskReading {

@@ -1,14 +1,6 @@
 /** The problems that `robonet status` shows for lost files. */
-import type { Problem } from '../health.ts';
-
-/** A file that was found damaged or missing. */
-export interface Loss {
-  readonly feature: string;
-  readonly name: string;
-  readonly kind: 'damaged' | 'absent';
-  readonly isRebuilding: boolean;
-  readonly marker: string;
-}
+import type { Problem } from './health.ts';
+import type { Loss } from './state/state.ts';
 
 /** By feature: what a lost file held, and how it comes back. */
 const ADVICE: Readonly<Record<string, readonly [lost: string, next: string]>> = {

@@ -1,6 +1,6 @@
 /** The problem that `robonet status` shows for the disk of the state folder. */
 import type { DiskState } from '#mesh/driver/disk/disk-state.ts';
-import type { Problem } from '../health.ts';
+import type { Problem } from './health.ts';
 
 const EFFECTS = {
   full: 'it does not lead the mesh if another voter can, and new files may not be saved',

@@ -8,7 +8,7 @@ import { limitOf, STORE_QUOTAS, UNASSIGNED_BYTES } from './store-quotas.ts';
 const names = Object.keys(STORE_QUOTAS);
 
 test('every feature that writes to the store has a reserve, and the reserves fit', () => {
-  const sources = [...typescriptOf(readTree(resolve(import.meta.dirname, '../../..')))].filter(([path]) => path.startsWith('agent/features/') && !isTest(path));
+  const sources = [...typescriptOf(readTree(resolve(import.meta.dirname, '../..')))].filter(([path]) => path.startsWith('agent/features/') && !isTest(path));
   const writers = sources.filter(([, text]) => /\bstore\.(at|transact|requestApproval)\(/.test(text)).map(([path]) => path.split('/')[2]);
   expect(writers.filter((name) => !names.includes(name))).toEqual([]);
   expect(Object.values(STORE_QUOTAS).reduce((sum, { reservedBytes }) => sum + reservedBytes, UNASSIGNED_BYTES)).toBeLessThanOrEqual(STORE_LIMITS.totalBytesMax);
