@@ -1,7 +1,7 @@
 /** Alerts, silences and settings in the replicated store. Changes to alerts stay in memory until the store accepts them. */
 import type { FeatureStore } from '#agent/platform/store.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
-import { type Alert, alertRecord, type AlertSettings, alertSettings, type Silence, silenceRecord } from './records.ts';
+import { type Alert, alertRecord, type AlertSettings, fromStored, type Silence, silenceRecord, storedSettings } from './records.ts';
 import { NO_SETTINGS } from './rules.ts';
 
 interface Unsaved {
@@ -25,7 +25,7 @@ export class AlertStore {
   #cache: Stored | undefined;
 
   constructor(store: FeatureStore) {
-    this.settingsKeys = store.at('trusted/settings/', alertSettings);
+    this.settingsKeys = store.at('trusted/settings/', storedSettings);
     this.silenceKeys = store.at('trusted/silences/', silenceRecord);
     this.#alertKeys = store.at('trusted/alerts/', alertRecord);
     this.close = store.onChange('trusted/', () => (this.#cache = undefined));
@@ -86,10 +86,12 @@ export class AlertStore {
     }
   }
 
+  /** Ended silences are kept until there are many, so that a wrong clock does not delete those in force. */
   async prune(now: number): Promise<void> {
     const ended = this.list().filter(({ state, pending }) => state !== 'firing' && Object.keys(pending).length === 0);
     for (const { id } of ended.slice(LIMITS.historyMax)) await this.#alertKeys.delete(id);
-    for (const { id, until } of this.silences) if (until <= now) await this.silenceKeys.delete(id);
+    const expired = this.silences.filter(({ until }) => until <= now).sort((a, b) => b.until - a.until);
+    for (const { id } of expired.slice(LIMITS.silencesMax)) await this.silenceKeys.delete(id);
   }
 
   #entry(id: string): Unsaved | undefined {
@@ -98,7 +100,7 @@ export class AlertStore {
 
   #stored(): Stored {
     return (this.#cache ??= {
-      settings: this.settingsKeys.local.list('current').entries[0]?.value ?? NO_SETTINGS,
+      settings: fromStored(this.settingsKeys.local.list('current').entries[0]?.value ?? NO_SETTINGS),
       silences: this.silenceKeys.local.list('').entries.map(({ key: id, value }) => ({ ...value, id })),
       alerts: new Map(this.#alertKeys.local.list('').entries.map(({ key, value: alert, revision }) => [key, { alert, revision }])),
     });

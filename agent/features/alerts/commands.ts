@@ -17,7 +17,19 @@ const FILE_FORMAT = `The file replaces all earlier custom rules and receivers:
       severity: critical        # the lowest that it receives
     - command: logger "$ALERT_SUMMARY"
       on: nas
+    - discord: https://discord.com/api/webhooks/ID/TOKEN
+    - slack: https://hooks.slack.com/services/T/B/TOKEN
+    - gotify: https://gotify.example.org
+      secret: gotify-token
+    - telegram: -1001234567890  # the chat
+      secret: bot-token
+    - email: me@example.org
+      server: smtp://me@mail.example.org:587
+      secret: mail-password
+  heartbeat: https://example.org/ping/ID   # requested every minute
   rules:
+    - name: stuck
+      problem: BACKGROUND_FAILING   # any code of \`robonet status --json\`
     - name: busy
       when: cpu > 90            # any metric of \`robonet metrics\`
       for: 10m                  # default: 1m

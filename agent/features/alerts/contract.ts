@@ -33,7 +33,12 @@ export type SilenceView = z.output<typeof silenceView>;
 
 const notification = { source: ruleName, summary: z.string().min(1).max(1_000), severity: severity.default('notice'), key: z.string().max(200).optional() };
 const published = z.object({ id: z.string(), receivers: z.array(z.string()) });
-const inEffect = z.object({ rules: z.array(rule), receivers: z.array(z.string()), repeatMs: z.number() });
+const inEffect = z.object({
+  rules: z.array(rule),
+  receivers: z.array(z.string()),
+  repeatMs: z.number(),
+  heartbeat: z.string().optional().describe('its host'),
+});
 const applied = inEffect.extend({
   request: z.string().nullable().optional().describe('set if a receiver names a secret: the rules apply once this is approved'),
 });
@@ -46,6 +51,7 @@ export const contract = {
     ALERT_RULES_NO_AUTHOR: 'an older agent saved a receiver with a secret, so no revocation ends it; run `robonet alerts adopt`',
 
     ALERT_FIRING: 'an alert rule fires; see `robonet alerts`',
+    MESH_BLACKOUT: 'all nodes that stay on were down at the same time',
     ALERT_RESOLVED: 'the condition of an alert has ended',
     ALERT_UNDELIVERED: 'a receiver does not accept an alert; delivery is retried for a day',
   },
@@ -53,8 +59,14 @@ export const contract = {
     'alerts.report': {
       summary: "The rules whose condition holds on the caller's node.",
       access: 'read',
-      input: z.object({ breaches: z.array(breach).max(2 * LIMITS.rulesMax) }),
+      input: z.object({ breaches: z.array(breach).max(2 * LIMITS.rulesMax), hasNewProblems: z.boolean().optional() }),
       output: z.null(),
+    },
+    'alerts.relay': {
+      summary: 'Send an alert to a receiver that the coordinator cannot reach. Null if it was accepted.',
+      access: 'work',
+      input: z.object({ receiver: z.string().max(64), alert: alertView }),
+      output: z.object({ reason: z.string().max(200), isRefusal: z.boolean(), retryAfterMs: z.number() }).nullable(),
     },
     'alerts.unsaved': { summary: 'Alerts that this node could not write to the store.', access: 'read', input: z.object({}), output: z.array(alertRecord) },
     'alerts.mark': { summary: 'Acknowledge an alert.', access: 'read', input: z.object({ id: ruleName, by: z.string().max(80) }), output: alertRecord },

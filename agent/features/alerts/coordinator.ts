@@ -4,20 +4,29 @@ import type { OutputOf, ParsedInputOf, Rpc } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { HOUR } from '#core/time/time.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
 import type { AlertStore } from './alert-store.ts';
-import { evaluate, isSilenced, newAlert, queued, receiverKey, receiverName, viewOf } from './engine.ts';
+import { BLACKOUT_RULE, findBlackout } from './blackout.ts';
+import { canAcknowledge, evaluate, isSilenced, newAlert, queued, receiverKey, receiverName, viewOf } from './engine.ts';
 import { errors } from './errors.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
 import type { MeshWatch } from './mesh-watch.ts';
 import type { Alert, Receiver } from './records.ts';
+import { send } from './sender.ts';
+
+type Notification = ParsedInputOf<Rpc['alerts.publish']>;
 
 export class Coordinator {
   readonly #platform: Platform;
   readonly #store: AlertStore;
   readonly #mesh: MeshWatch;
   /** By receiver. `at` is infinite while an attempt is under way, so a receiver gets one alert at a time. */
-  readonly #nextAttempt = new Map<string, { readonly at: number; readonly failures: number }>();
+  readonly #nextAttempt = new Map<string, { readonly at: number; readonly failures: number; readonly isThrottled?: boolean }>();
+  /** By alert id and sequence: when this node first tried to deliver it. Monotonic. */
+  #firstTried = new Map<string, number>();
+  #storeFailingSince: number | undefined;
+  #blackout: string | undefined;
   #role: 'none' | 'leader' | 'deputy' = 'none';
   #running: Promise<void> = Promise.resolve();
   #waiting: Promise<void> | undefined;
@@ -32,7 +41,7 @@ export class Coordinator {
   run(): Promise<void> {
     this.#waiting ??= this.#running.then(async () => {
       this.#waiting = undefined;
-      if (!this.#platform.signal.aborted) await this.#round().catch((error: unknown) => this.#log(error));
+      if (!this.#platform.signal.aborted) await this.#platform.health.loop('evaluating alerts').run(() => this.#round());
     });
     return (this.#running = this.#waiting);
   }
@@ -40,15 +49,25 @@ export class Coordinator {
   async acknowledge(id: string, by: string): Promise<Alert> {
     await this.#ensureCoordinating();
     const alert = this.#store.get(id);
-    if (alert?.state !== 'firing') throw new Fault(errors['RN-ALERT-002'], `alert ${id} is not firing`);
+    if (alert === undefined || !canAcknowledge(alert)) throw new Fault(errors['RN-ALERT-002'], `alert ${id} is not firing`);
     const acknowledged = { ...alert, acknowledgedBy: by, hasNews: false };
     this.#store.set(acknowledged);
     await this.run();
     return acknowledged;
   }
 
-  async publish({ source, key, summary, severity }: ParsedInputOf<Rpc['alerts.publish']>): Promise<OutputOf<Rpc['alerts.publish']>> {
+  get isCoordinating(): boolean {
+    return this.#mesh.coordinator?.self === true;
+  }
+
+  async publish(notification: Notification): Promise<OutputOf<Rpc['alerts.publish']>> {
     await this.#ensureCoordinating();
+    const published = this.#queue(notification);
+    await this.run();
+    return published;
+  }
+
+  #queue({ source, key, summary, severity }: Notification): OutputOf<Rpc['alerts.publish']> {
     const { settings, silences } = this.#store;
     const id = hash('sha256', JSON.stringify([source, key])).slice(0, 12);
     const now = this.#platform.clock.now().wall;
@@ -58,7 +77,6 @@ export class Coordinator {
       if (this.#store.list().filter(({ pending }) => Object.keys(pending).length > 0).length >= LIMITS.historyMax)
         throw new Fault(errors['RN-ALERT-003'], `${String(LIMITS.historyMax)} notifications are already waiting for delivery`);
       this.#store.set(alert);
-      await this.run();
     }
     return { id, receivers: settings.receivers.filter((receiver) => receiverKey(receiver) in alert.pending).map(receiverName) };
   }
@@ -78,31 +96,59 @@ export class Coordinator {
     }
     // A deputy keeps its role through the election that ends an outage, so that it then hands over its alerts.
     if (mesh.hasLeader || this.#role !== 'deputy') this.#role = role;
-    if (role !== 'none') this.#evaluate();
+    if (role === 'none') mesh.problems.reset();
+    else this.#evaluate();
+    if (role === 'leader') this.#reportBlackout();
     // An alert is stored before it is sent, so the next leader continues with the same id.
-    if (mesh.hasLeader && !(await this.#tryStore(() => store.save()))) return;
+    if (mesh.hasLeader && !(await this.#save())) return;
     if (role !== 'none') this.#deliver();
-    if (role === 'leader') await this.#tryStore(() => store.prune(this.#platform.clock.now().wall));
+    if (role === 'leader' && store.unsaved.length === 0) await this.#tryStore(() => store.prune(this.#platform.clock.now().wall));
   }
 
-  /** False while the quorum is in doubt. Other failures, such as a full store, must not hold back alerts. */
+  async #save(): Promise<boolean> {
+    const saving = this.#platform.health.loop('storing alerts');
+    return this.#tryStore(async () => {
+      try {
+        await this.#store.save();
+        saving.succeeded();
+        this.#storeFailingSince = undefined;
+      } catch (error) {
+        saving.failed(error);
+        throw error;
+      }
+    });
+  }
+
+  #reportBlackout(): void {
+    const blackout = findBlackout(this.#platform.members.list(), this.#mesh.problems.checks);
+    if (blackout === undefined || blackout.key === this.#blackout) return;
+    this.#blackout = blackout.key;
+    this.#queue({ source: BLACKOUT_RULE, severity: 'critical', ...blackout });
+  }
+
+  /** False for a short time while the quorum is in doubt. A full store or a leader that cannot write must not hold back alerts. */
   async #tryStore(action: () => Promise<void>): Promise<boolean> {
     try {
       await action();
       return true;
     } catch (error) {
       this.#log(error);
+      const { mono } = this.#platform.clock.now();
+      if (mono - (this.#storeFailingSince ??= mono) >= LIMITS.unstoredMs) return true;
       return !isFault(error, STORE_ERRORS.unavailable) && !isFault(error, STORE_ERRORS.unknownOutcome);
     }
   }
 
   #evaluate(): void {
     const { node, clock } = this.#platform;
+    const { problems } = this.#mesh;
+    problems.refresh();
     const changed = evaluate(this.#store.list(), {
       now: clock.now().wall,
       settings: this.#store.settings,
       silences: this.#store.silences,
-      observe: (rule) => this.#mesh.observe(rule),
+      criticalCodes: problems.problems.flatMap(({ problem: { code, severity } }) => (severity === 'critical' ? [code] : [])),
+      observe: (rule) => this.#mesh.observe(rule, this.#store.settings.rules.includes(rule)),
       isUnknown: (rule, aid) => this.#mesh.isUnknown(rule, aid),
       newId: () => randomBytes(6).toString('hex'),
     });
@@ -120,13 +166,19 @@ export class Coordinator {
     const unsaved = this.#store.unsaved;
     // Those that have not failed go first, so that one rejected message does not block the others.
     const deliveries = this.#store.list().flatMap((alert) => Object.entries(alert.pending).map(([key, error]) => ({ alert, key, error })));
+    const idOf = ({ id, sequence }: Alert): string => `${id} ${String(sequence)}`;
+    this.#firstTried = new Map(deliveries.map(({ alert }) => [idOf(alert), this.#firstTried.get(idOf(alert)) ?? mono]));
     for (const { alert, key, error } of deliveries.reverse().sort((a, b) => Number(a.error !== null) - Number(b.error !== null))) {
       // Stored deliveries are left to the leader, which may be working on the other side of a partition.
       if (this.#role === 'deputy' && !unsaved.includes(alert)) continue;
       const receiver = receivers.get(key);
       const attemptAt = this.#nextAttempt.get(key)?.at ?? 0;
-      if (receiver === undefined || wall - (alert.queuedAt ?? 0) > LIMITS.retryForMs) this.#finish(alert, key, false);
-      else if (attemptAt <= mono || (error === null && Number.isFinite(attemptAt))) void this.#attempt(alert, key, receiver);
+      // The wall clock alone would drop the very alert that says it is wrong.
+      const triedMs = mono - (this.#firstTried.get(idOf(alert)) ?? mono);
+      const isOverdue = triedMs > LIMITS.retryForMs || (wall - (alert.queuedAt ?? 0) > LIMITS.retryForMs && triedMs > 2 * LIMITS.retryMsMax);
+      if (receiver === undefined || isOverdue) this.#finish(alert, key, false);
+      else if (attemptAt <= mono || (error === null && Number.isFinite(attemptAt) && this.#nextAttempt.get(key)?.isThrottled !== true))
+        void this.#attempt(alert, key, receiver);
     }
   }
 
@@ -134,15 +186,16 @@ export class Coordinator {
     const { clock, log } = this.#platform;
     const failures = (this.#nextAttempt.get(key)?.failures ?? 0) + 1;
     this.#nextAttempt.set(key, { at: Number.POSITIVE_INFINITY, failures });
-    try {
-      await (await import('./deliver.ts')).deliver(this.#platform, receiver, viewOf(alert, this.#store.silences, clock.now().wall));
+    const failure = await send(this.#platform, this.#mesh.problems, receiver, viewOf(alert, this.#store.silences, clock.now().wall), failures - 1);
+    if (failure === null) {
       this.#nextAttempt.delete(key);
       this.#finish(alert, key, true);
-    } catch (error) {
-      this.#nextAttempt.set(key, { at: clock.now().mono + Math.min(LIMITS.retryMsMax, 2 ** failures * 1_000), failures });
+    } else {
+      const { reason, retryAfterMs } = failure;
+      const pauseMs = Math.max(Math.min(LIMITS.retryMsMax, 2 ** failures * 1_000), Math.min(HOUR, retryAfterMs));
+      this.#nextAttempt.set(key, { at: clock.now().mono + pauseMs, failures, isThrottled: retryAfterMs > 0 });
       const latest = this.#store.get(alert.id);
       if (latest?.pending[key] !== null || this.#platform.signal.aborted) return;
-      const reason = messageOf(error).slice(0, 200);
       log('warning', `alert ${alert.id} was not delivered to ${receiverName(receiver)}: ${reason}`);
       this.#store.set({ ...latest, pending: { ...latest.pending, [key]: reason } });
     }

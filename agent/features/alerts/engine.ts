@@ -1,9 +1,10 @@
 /** Decides when alerts fire, repeat and resolve. Pure. */
 import { hash } from 'node:crypto';
+import { BLACKOUT_RULE } from './blackout.ts';
 import type { AlertView } from './contract.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
 import { type Alert, type AlertSettings, type Receiver, type Rule, severity, type Severity, type Silence } from './records.ts';
-import { conditionText, rulesOf } from './rules.ts';
+import { conditionText, CRITICAL_PROBLEM, expandedRules } from './rules.ts';
 
 const NODES_NAMED = 10;
 
@@ -12,6 +13,8 @@ export interface Observation {
   readonly aid: string;
   readonly name: string;
   readonly detail: string;
+  /** A subject that the alert does not yet have for this node is news. */
+  readonly subjects?: readonly string[];
   readonly forMs: number;
   /** Time since `forMs` was measured. */
   readonly ageMs: number;
@@ -21,6 +24,8 @@ export interface Situation {
   readonly now: number;
   readonly settings: AlertSettings;
   readonly silences: readonly Silence[];
+  /** The codes of the critical problems. */
+  readonly criticalCodes?: readonly string[];
   observe(rule: Rule): readonly Observation[];
   /** A member without a recent report stays in the alerts that name it. */
   isUnknown(rule: Rule, aid: string): boolean;
@@ -34,10 +39,15 @@ export function receiverName(receiver: Receiver): string {
   return `${receiver.kind} ${receiver.kind === 'command' ? (receiver.command[0] ?? '') : new URL(receiver.url).host}`;
 }
 
-export function isSilenced({ rule, nodes }: Pick<Alert, 'rule' | 'nodes'>, silences: readonly Silence[], now: number): boolean {
-  const active = silences.filter((silence) => silence.until > now && (silence.rule === null || silence.rule === rule));
+export function isSilenced({ rule, nodes, problem }: Pick<Alert, 'rule' | 'nodes' | 'problem'>, silences: readonly Silence[], now: number): boolean {
+  const active = silences.filter(
+    (silence) => silence.until > now && (silence.rule === null || silence.rule === rule || (problem !== undefined && silence.rule === CRITICAL_PROBLEM)),
+  );
   return active.some(({ aid }) => aid === null) || (nodes.length > 0 && nodes.every((node) => active.some(({ aid }) => aid === node.aid)));
 }
+
+/** A blackout stays in `robonet status` until somebody has seen it. */
+export const canAcknowledge = ({ state, rule, acknowledgedBy }: Alert): boolean => state === 'firing' || (rule === BLACKOUT_RULE && acknowledgedBy === null);
 
 export function viewOf(alert: Alert, silences: readonly Silence[], now: number): AlertView {
   const { id, sequence, rule, state, severity: level, summary, nodes, startedAt, endedAt, acknowledgedBy } = alert;
@@ -59,13 +69,14 @@ export function queued(alert: Alert, receivers: readonly Receiver[], now: number
 
 /** Returns the alerts that are new or have changed. */
 export function evaluate(alerts: readonly Alert[], situation: Situation): readonly Alert[] {
-  const rules = rulesOf(situation.settings);
   const firing = alerts.filter(({ state }) => state === 'firing');
+  const rules = expandedRules(situation.settings, [...(situation.criticalCodes ?? []), ...firing.flatMap(({ problem }) => problem ?? [])]);
   const opened = rules
     .filter(({ name }) => !firing.some(({ rule }) => rule === name))
     .flatMap((rule) => {
       if (joining(rule, situation.observe(rule)).length === 0) return [];
-      return newAlert({ id: situation.newId(), rule: rule.name, state: 'firing', severity: rule.severity, summary: '', startedAt: situation.now });
+      const alert = newAlert({ id: situation.newId(), rule: rule.name, state: 'firing', severity: rule.severity, summary: '', startedAt: situation.now });
+      return rule.problem === undefined ? alert : { ...alert, problem: rule.problem };
     });
   return [...firing, ...opened].flatMap((alert) => {
     const rule = rules.find(({ name }) => name === alert.rule);
@@ -84,16 +95,18 @@ function advance(alert: Alert, rule: Rule, situation: Situation): Alert {
   const { now, settings, silences } = situation;
   const observed = new Map(situation.observe(rule).map((observation) => [observation.aid, observation]));
   const kept = alert.nodes.filter(({ aid }) => observed.has(aid) || situation.isUnknown(rule, aid));
-  const others = [...observed.values()].filter(({ aid }) => !alert.nodes.some((node) => node.aid === aid));
-  const added = joining(rule, others).map(({ aid, name }) => ({ aid, name }));
-  const nodes = [...kept, ...added].sort((a, b) => a.name.localeCompare(b.name));
+  const isKnown = ({ aid, subjects = [] }: Observation): boolean =>
+    alert.nodes.some((node) => node.aid === aid && subjects.every((subject) => node.subjects?.includes(subject) === true));
+  const others = [...observed.values()].filter((observation) => !isKnown(observation));
+  const added = joining(rule, others).map(({ aid, name, subjects }) => ({ aid, name, ...(subjects && { subjects: [...subjects] }) }));
+  const nodes = [...kept.filter(({ aid }) => !added.some((node) => node.aid === aid)), ...added].sort((a, b) => a.name.localeCompare(b.name));
   if (nodes.length === 0) return resolved(alert, situation);
 
   const summary = summaryOf(rule, nodes, observed);
   let next = added.length > 0 || kept.length < alert.nodes.length ? { ...alert, nodes, summary } : alert;
   if (added.length > 0 && (alert.queuedAt === null || !isSilenced({ rule: rule.name, nodes: added }, silences, now)))
     next = { ...next, hasNews: true, acknowledgedBy: null };
-  const isRepeatDue = next.acknowledgedBy === null && next.queuedAt !== null && now - next.queuedAt >= settings.repeatMs;
+  const isRepeatDue = next.acknowledgedBy === null && next.queuedAt !== null && Math.abs(now - next.queuedAt) >= settings.repeatMs;
   return (next.hasNews || isRepeatDue) && !isSilenced(next, silences, now) ? queued({ ...next, summary }, settings.receivers, now) : next;
 }
 

@@ -4,7 +4,7 @@ import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 export const ALERT_LIMITS = {
   /** Custom rules. */
   rulesMax: 50,
-  /** Webhooks, ntfy topics and commands. */
+  /** Receivers of all kinds. */
   receiversMax: 10,
   /** Size of the rules file. */
   fileBytesMax: 16 * 1024,
@@ -14,6 +14,14 @@ export const ALERT_LIMITS = {
   groupWaitMs: 12 * SECOND,
   /** A node's report counts for this long. */
   reportValidMs: 35 * SECOND,
+  /** The coordinator asks each member for its problems this often, and whenever a member announces a change. */
+  recheckMs: 5 * MINUTE,
+  /** Alerts are sent without being stored once the store has failed for this long. */
+  unstoredMs: 20 * SECOND,
+  /** Members that take turns to send what the coordinator cannot. */
+  relaysMax: 4,
+  /** Time between requests to the heartbeat URL. */
+  heartbeatMs: MINUTE,
   /** Without a leader for this long, another node coordinates. */
   leaderlessMs: 8 * SECOND,
   /** Default time between repeats of an unacknowledged alert. */

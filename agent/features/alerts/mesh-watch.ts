@@ -1,23 +1,27 @@
 /** Which node coordinates alerts, and what it observes: the membership as it sees it, and the other nodes' reports. */
 import { quorumMargin } from '#agent/features/status/problems.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { hasFailedFeature } from '#agent/platform/health.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Observation } from './engine.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
+import type { ProblemWatch } from './problem-watch.ts';
 import type { Breach, Rule } from './records.ts';
 import { membershipConditions } from './rules.ts';
 
 export class MeshWatch {
-  /** The leader, or without a quorum the first reachable voter. Undefined during an election and outside a mesh. */
+  /** The leader; without a quorum, or if its alerts feature has failed, the first reachable voter. Undefined during an election and outside a mesh. */
   coordinator: NodeView | undefined;
   hasLeader = false;
+  readonly problems: ProblemWatch;
   readonly #platform: Platform;
   readonly #reports = new Map<string, { readonly at: number; readonly breaches: readonly Breach[] }>();
   /** By rule and node. Every node keeps these timers, so a new leader does not start them again. */
   #conditions = new Map<string, ReadonlyMap<string, { readonly name: string; readonly since: number }>>();
   #ledAt: number;
 
-  constructor(platform: Platform) {
+  constructor(platform: Platform, problems: ProblemWatch) {
+    this.problems = problems;
     this.#platform = platform;
     this.#ledAt = platform.clock.now().mono;
   }
@@ -33,9 +37,10 @@ export class MeshWatch {
     if (this.hasLeader || nodes.length === 0) this.#ledAt = mono;
     // A laptop that was carried out of the house must not report the mesh as down.
     const staysOn = ({ capabilities }: NodeView): boolean => capabilities?.sleeps !== true;
-    const candidates = online.filter((node) => staysOn(node) || !nodes.some(staysOn));
+    const candidates = online.filter((node) => (staysOn(node) || !nodes.some(staysOn)) && !hasFailedFeature(node, 'alerts'));
     const [deputy] = candidates.sort((a, b) => Number(b.voter) - Number(a.voter) || (a.aid < b.aid ? -1 : 1));
-    this.coordinator = leader ?? (mono - this.#ledAt >= LIMITS.leaderlessMs ? deputy : undefined);
+    if (leader === undefined) this.coordinator = mono - this.#ledAt >= LIMITS.leaderlessMs ? deputy : undefined;
+    else this.coordinator = hasFailedFeature(leader, 'alerts') ? deputy : leader;
     this.#conditions = new Map(
       [...membershipConditions(nodes, margin, this.hasLeader)].map(([rule, affected]) => [
         rule,
@@ -48,7 +53,9 @@ export class MeshWatch {
     this.#reports.set(from, { at: this.#platform.clock.now().mono, breaches });
   }
 
-  observe(rule: Rule): readonly Observation[] {
+  /** A rule that `isCustom` matches its problem at any severity. */
+  observe(rule: Rule, isCustom: boolean): readonly Observation[] {
+    if (rule.problem !== undefined) return this.problems.observe(rule.problem, !isCustom).filter(({ aid }) => rule.on?.includes(aid) ?? true);
     const { mono } = this.#platform.clock.now();
     if (rule.when === undefined)
       return [...(this.#conditions.get(rule.name) ?? [])]
@@ -62,6 +69,7 @@ export class MeshWatch {
   }
 
   isUnknown(rule: Rule, aid: string): boolean {
+    if (rule.problem !== undefined) return this.problems.isUnknown(aid);
     const ageMs = this.#platform.clock.now().mono - (this.#reports.get(aid)?.at ?? Number.NEGATIVE_INFINITY);
     return rule.when !== undefined && ageMs > LIMITS.reportValidMs && this.#member(aid) !== undefined;
   }

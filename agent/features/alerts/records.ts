@@ -10,6 +10,8 @@ export const rule = z.object({
   name: z.string().max(64),
   /** Absent in the built-in rules about membership. */
   when: z.object({ metric: z.string(), operator: z.enum(OPERATORS), threshold: z.number() }).optional(),
+  /** Instead of `when`: the code of a problem in `robonet status`. */
+  problem: z.string().max(64).optional(),
   forMs: z.number().min(0),
   /** How long it keeps firing after the condition has ended. */
   keepMs: z.number().min(0).optional(),
@@ -23,7 +25,15 @@ const url = z.url({ protocol: /^https?$/ });
 const receiver = z.intersection(
   z.object({ severity }),
   z.discriminatedUnion('kind', [
-    z.object({ kind: z.enum(['webhook', 'ntfy']), url, secret: z.string().optional() }),
+    z.object({ kind: z.enum(['webhook', 'ntfy', 'discord', 'slack', 'gotify']), url, secret: z.string().optional() }),
+    z.object({ kind: z.literal('telegram'), url, chat: z.string(), secret: z.string() }),
+    z.object({
+      kind: z.literal('email'),
+      url: z.url({ protocol: /^smtps?$/ }),
+      from: z.string(),
+      to: z.array(z.string()).min(1),
+      secret: z.string().optional(),
+    }),
     z.object({ kind: z.literal('command'), command: z.array(z.string()).min(1), on: z.string().optional() }),
   ]),
 );
@@ -33,9 +43,22 @@ export const alertSettings = z.object({
   disabled: z.array(z.string()),
   receivers: z.array(receiver).max(LIMITS.receiversMax),
   repeatMs: z.number().min(MINUTE),
+  heartbeat: url.optional(),
   /** The file as it was typed. */
   source: z.string().max(LIMITS.fileBytesMax),
 });
+
+/** Earlier agents ignore all settings if `receivers` holds a kind that they do not know, so later kinds are stored beside it. */
+export const storedSettings = alertSettings.extend({ laterReceivers: z.array(receiver).optional() });
+
+export function toStored(settings: AlertSettings): z.output<typeof storedSettings> {
+  const isEarly = ({ kind }: Receiver): boolean => kind === 'webhook' || kind === 'ntfy' || kind === 'command';
+  return { ...settings, receivers: settings.receivers.filter(isEarly), laterReceivers: settings.receivers.filter((each) => !isEarly(each)) };
+}
+
+export function fromStored({ laterReceivers = [], ...settings }: z.output<typeof storedSettings>): AlertSettings {
+  return { ...settings, receivers: [...settings.receivers, ...laterReceivers] };
+}
 
 /** A rule whose condition has held on one node for `forMs`. */
 export const breach = z.object({ rule: z.string().max(64), forMs: z.number(), detail: z.string().max(200) });
@@ -44,10 +67,12 @@ export const alertRecord = z.object({
   id: z.string(),
   sequence: z.int(),
   rule: z.string(),
+  /** The code of the problem that it is about. */
+  problem: z.string().optional(),
   state: z.enum(['firing', 'resolved', 'notification']),
   severity,
   summary: z.string(),
-  nodes: z.array(z.object({ aid: z.string(), name: z.string() })),
+  nodes: z.array(z.object({ aid: z.string(), name: z.string(), subjects: z.array(z.string()).optional() })),
   startedAt: z.number(),
   endedAt: z.number().nullable(),
   acknowledgedBy: z.string().nullable(),
@@ -64,6 +89,7 @@ export const silenceRecord = z.object({ rule: z.string().nullable(), aid: z.stri
 
 export type Rule = z.output<typeof rule>;
 export type Receiver = z.output<typeof receiver>;
+export type HttpReceiver = Exclude<Receiver, { kind: 'command' | 'email' }>;
 export type AlertSettings = z.output<typeof alertSettings>;
 export type Breach = z.output<typeof breach>;
 export type Alert = z.output<typeof alertRecord>;

@@ -61,7 +61,7 @@ export async function takeOver(how: 'adopt' | 'restore', invocation: Invocation,
 export async function testReceivers(invocation: Invocation, { output, signal }: VerbContext): Promise<ExitCode> {
   const client = clientFor(invocation);
   const { id, receivers } = await client.call('alerts.notify', { source: 'test', summary: 'This is a test notification.', severity: 'critical' }, { signal });
-  const deadline = performance.now() + 2 * LIMITS.deliveryTimeoutMs;
+  const deadline = performance.now() + 3 * LIMITS.deliveryTimeoutMs;
   let pending: OutputOf<Api['alerts.deliveries']>['pending'];
   do {
     await sleep(POLL_MS, undefined, { signal });
@@ -86,5 +86,6 @@ function print(inEffect: OutputOf<Api['alerts.rules']>, output: Output): undefin
   const columns = ['RULE', 'WHEN', 'FOR', 'SEVERITY', 'NODES'].map((heading) => ({ heading }));
   output.line(...renderTable(columns, rows, output.palette.dim), '');
   output.line(`Receivers: ${printable(inEffect.receivers.join(', ')) || 'none'}. Alerts repeat every ${formatDuration(inEffect.repeatMs)}.`);
+  if (inEffect.heartbeat !== undefined) output.line(`Heartbeat: ${printable(inEffect.heartbeat)}, every ${formatDuration(LIMITS.heartbeatMs)}.`);
   return undefined;
 }

@@ -3,22 +3,19 @@ import * as z from 'zod';
 import { METRIC_NAMES, METRICS, type Unit } from '#agent/features/metrics/catalog.ts';
 import type { FileProblem } from '#core/node/user-files/problem.ts';
 import { readSettings } from '#core/node/user-files/read-settings.ts';
-import type { KeyPath } from '#core/node/user-files/value-reader.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
 import { parseBytes } from '#core/terminal/size.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
-import { type AlertSettings, OPERATORS, type Receiver, type Rule, severity } from './records.ts';
+import { type Check, level, names, readReceiver, receiverEntry, url } from './receivers-file.ts';
+import { type AlertSettings, OPERATORS, type Rule } from './records.ts';
 import { DEFAULT_RULES } from './rules.ts';
 
 const SUFFIXES: Partial<Record<Unit, RegExp>> = { percent: /%$/, celsius: /°?C$/i, watts: /W$/i };
 
-const level = severity.describe('notice, warning or critical');
 const duration = z.string().describe('a duration such as 30s, 5m or 4h');
-const names = z.union([z.string(), z.array(z.string())]);
-const url = z.url({ protocol: /^https?$/ }).describe('an address that starts with http:// or https://');
 
 const ruleEntry = z.strictObject({
   name: z
@@ -30,6 +27,11 @@ const ruleEntry = z.strictObject({
     .describe('a condition such as cpu > 90')
     .meta({ aliases: ['expr', 'condition'] })
     .optional(),
+  problem: z
+    .string()
+    .regex(/^[\w-]{1,64}$/)
+    .describe('the code of a problem, such as SERVICE_FAILING')
+    .optional(),
   for: duration.optional(),
   severity: level.optional(),
   on: names
@@ -37,15 +39,6 @@ const ruleEntry = z.strictObject({
     .meta({ aliases: ['nodes'] })
     .optional(),
   summary: z.string().max(200).describe('text of at most 200 characters').optional(),
-});
-
-const receiverEntry = z.strictObject({
-  webhook: url.optional(),
-  ntfy: url.optional(),
-  command: names.describe('a shell command, or a list of words').optional(),
-  on: z.string().describe('a node name').optional(),
-  secret: z.string().describe('the name of a secret').optional(),
-  severity: level.default('notice'),
 });
 
 const file = z.strictObject({
@@ -61,15 +54,13 @@ const file = z.strictObject({
     .default([]),
   disable: names.describe('names of rules').default([]),
   repeat: duration.optional(),
+  heartbeat: url.optional(),
 });
 
 interface Member {
   readonly aid: string;
   readonly name: string;
 }
-
-/** Collects a problem at a place in the file, and returns the value if there is one. */
-type Check = <Value>(path: KeyPath, result: Parsed<Value>) => Value | undefined;
 
 export function readRulesFile(
   source: string,
@@ -84,7 +75,7 @@ export function readRulesFile(
     problems.push({ ...reading.locate(path), text: result.problem });
     return undefined;
   };
-  const { rules: entries, receivers, disable, repeat } = reading.settings;
+  const { rules: entries, receivers, disable, repeat, heartbeat } = reading.settings;
   const rules = entries.map((entry, index) => {
     if (entries.findIndex(({ name }) => name === entry.name) < index) check(['rules', index, 'name'], problem(`there is already a rule '${entry.name}'`));
     return readRule(entry, members, (path, result) => check(['rules', index, ...path], result));
@@ -94,9 +85,17 @@ export function readRulesFile(
   if (repeatMs < MINUTE) check(['repeat'], problem('repeat must be at least 1m'));
   const settings = {
     rules,
-    receivers: receivers.flatMap((entry, index) => readReceiver(entry, members, (path, result) => check(['receivers', index, ...path], result)) ?? []),
+    receivers: receivers.flatMap(
+      (entry, index) =>
+        readReceiver(
+          entry,
+          (name) => identityOf(name, members),
+          (path, result) => check(['receivers', index, ...path], result),
+        ) ?? [],
+    ),
     disabled: [disable].flat().flatMap((name) => check(['disable'], oneOf('rule', name, ruleNames)) ?? []),
     repeatMs,
+    heartbeat,
     source,
   };
   return problems.length > 0 ? { problems: problems.sort((a, b) => a.line - b.line) } : { settings };
@@ -105,10 +104,14 @@ export function readRulesFile(
 /** A rule with the name of a default rule changes only the keys that it has. */
 function readRule(entry: z.output<typeof ruleEntry>, members: readonly Member[], check: Check): Rule {
   const base = DEFAULT_RULES.find(({ name }) => name === entry.name);
-  if (base === undefined && entry.when === undefined) check(['name'], problem(`rule '${entry.name}' needs a condition, such as when: cpu > 90`));
+  if (base === undefined && entry.when === undefined && entry.problem === undefined)
+    check(['name'], problem(`rule '${entry.name}' needs a condition, such as when: cpu > 90`));
   if (base !== undefined && base.when === undefined && entry.when !== undefined) check(['when'], problem(`the condition of ${base.name} is built in`));
+  if (entry.problem !== undefined && (base ?? entry.when) !== undefined) check(['problem'], problem('a rule about a problem has its own name and no when:'));
+  const code = entry.problem?.toUpperCase();
   return {
     name: entry.name,
+    problem: code?.startsWith('RN-') === true ? code : code?.replaceAll('-', '_'),
     when: entry.when === undefined ? base?.when : check(['when'], parseCondition(entry.when)),
     forMs: (entry.for === undefined ? base?.forMs : check(['for'], parseDuration(entry.for))) ?? MINUTE,
     keepMs: base?.keepMs,
@@ -116,21 +119,6 @@ function readRule(entry: z.output<typeof ruleEntry>, members: readonly Member[],
     on: entry.on === undefined ? undefined : [entry.on].flat().flatMap((name) => check(['on'], identityOf(name, members)) ?? []),
     summary: entry.summary ?? base?.summary,
   };
-}
-
-function readReceiver(entry: z.output<typeof receiverEntry>, members: readonly Member[], check: Check): Receiver | undefined {
-  const { webhook, ntfy, command, on, secret } = entry;
-  if ([webhook, ntfy, command].filter((value) => value !== undefined).length !== 1)
-    return check([], problem('a receiver needs exactly one of webhook, ntfy and command'));
-  if (command === undefined) {
-    if (on !== undefined) return check(['on'], problem('only a command takes on:'));
-    if (ntfy !== undefined && new URL(ntfy).pathname === '/') return check(['ntfy'], problem('the address needs a topic, as in https://ntfy.sh/my-topic'));
-    return { kind: ntfy === undefined ? 'webhook' : 'ntfy', url: ntfy ?? webhook ?? '', secret, severity: entry.severity };
-  }
-  if (secret !== undefined) return check(['secret'], problem('only a webhook or ntfy takes a secret'));
-  if (command.length === 0) return check(['command'], problem('the command is empty'));
-  const words = typeof command === 'string' ? ['sh', '-c', command] : command;
-  return { kind: 'command', command: words, on: on === undefined ? undefined : check(['on'], identityOf(on, members)), severity: entry.severity };
 }
 
 export function parseCondition(text: string): Parsed<NonNullable<Rule['when']>> {

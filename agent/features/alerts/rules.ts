@@ -7,6 +7,11 @@ import type { AlertSettings, Breach, Rule } from './records.ts';
 
 const above = (metric: MetricName, threshold: number): Rule['when'] => ({ metric, operator: '>', threshold });
 
+/** Stands for one rule per code of a critical problem, named after the code. */
+export const CRITICAL_PROBLEM = 'critical-problem';
+/** Other rules alert about these. */
+const COVERED_CODES = ['ALERT_FIRING', 'ISOLATED', 'QUORUM_UNREACHABLE', 'QUORUM_STALLED', 'REPAIR_OFFERED'];
+
 export const DEFAULT_RULES: readonly Rule[] = [
   { name: 'node-down', forMs: MINUTE, severity: 'critical', summary: 'Node down' },
   { name: 'quorum-at-risk', forMs: 2 * MINUTE, severity: 'warning', summary: 'One more failed voter makes the mesh read-only; offline' },
@@ -15,6 +20,7 @@ export const DEFAULT_RULES: readonly Rule[] = [
   { name: 'heat', when: above('overheating', 0), forMs: 2 * MINUTE, keepMs: 2 * MINUTE, severity: 'warning', summary: 'Overheating' },
   { name: 'under-voltage', when: above('under_voltage', 0), forMs: 0, keepMs: 10 * MINUTE, severity: 'warning', summary: 'Supply voltage too low' },
   { name: 'failed-service', when: above('failed_services', 0), forMs: 2 * MINUTE, severity: 'warning', summary: 'Failed service' },
+  { name: CRITICAL_PROBLEM, forMs: 15 * SECOND, severity: 'critical' },
 ];
 
 export const NO_SETTINGS: AlertSettings = { rules: [], disabled: [], receivers: [], repeatMs: LIMITS.repeatMs, source: '' };
@@ -24,9 +30,24 @@ export function rulesOf({ rules, disabled }: AlertSettings): readonly Rule[] {
   return [...DEFAULT_RULES.filter(({ name }) => !rules.some((custom) => custom.name === name)), ...rules].filter(({ name }) => !disabled.includes(name));
 }
 
+/** `rulesOf`, with `critical-problem` replaced by a rule for each of these codes that no custom rule covers. */
+export function expandedRules(settings: AlertSettings, codes: readonly string[]): readonly Rule[] {
+  const rules = rulesOf(settings);
+  return rules.flatMap((rule) => {
+    if (rule.name !== CRITICAL_PROBLEM) return [rule];
+    return [...new Set(codes)].flatMap((problem) => {
+      const words = problem.toLowerCase().replaceAll('_', '-');
+      const name = rules.some((other) => other.name === words) ? `problem-${words}`.slice(0, 64) : words;
+      const isCovered = COVERED_CODES.includes(problem) || settings.rules.some((custom) => custom.problem === problem);
+      return isCovered ? [] : [{ ...rule, name, problem, summary: rule.summary ?? 'Critical problem' }];
+    });
+  });
+}
+
 const metricOf = ({ when }: Rule): MetricName | undefined => METRIC_NAMES.find((name) => name === when?.metric);
 
 export function conditionText(rule: Rule): string {
+  if (rule.problem !== undefined) return `problem ${rule.problem}`;
   const metric = metricOf(rule);
   if (rule.when === undefined || metric === undefined) return 'built in';
   const { operator, threshold } = rule.when;

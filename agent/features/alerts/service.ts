@@ -5,18 +5,20 @@ import type { Api, OutputOf } from '#agent/platform/contract.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { fixedName, type Principal } from '#agent/platform/principal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import { messageOf } from '#core/node/command-line/report.ts';
 import { SECOND } from '#core/time/time.ts';
 import { AlertStore } from './alert-store.ts';
 import { Authorship } from './authorship.ts';
 import type { SilenceView } from './contract.ts';
 import { Coordinator } from './coordinator.ts';
-import { receiverName, viewOf } from './engine.ts';
+import { canAcknowledge, receiverKey, receiverName, viewOf } from './engine.ts';
 import { errors } from './errors.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
 import { MeshWatch } from './mesh-watch.ts';
-import type { Alert, AlertSettings, Silence } from './records.ts';
-import { rulesOf, ThresholdTracker } from './rules.ts';
+import { ProblemWatch } from './problem-watch.ts';
+import { type Alert, type AlertSettings, type Silence, toStored } from './records.ts';
+import { Reporter } from './reporter.ts';
+import { CRITICAL_PROBLEM, rulesOf } from './rules.ts';
+import { sendHere } from './sender.ts';
 import { pendingOf, problemsOf, watchChanges } from './views.ts';
 
 /** Bounds the work under an accelerated clock. */
@@ -25,25 +27,24 @@ const LIST_TIMEOUT_MS = 500;
 const COORDINATOR_ATTEMPTS = 30;
 
 export async function start(platform: Platform): Promise<Service<'alerts'>> {
-  const { members, rpc, clock, log } = platform;
+  const { members, rpc, clock, health } = platform;
+  const problems = new ProblemWatch(platform, await platform.use('status'));
   const store = new AlertStore(platform.store);
-  const mesh = new MeshWatch(platform);
+  const mesh = new MeshWatch(platform, problems);
   const coordinator = new Coordinator(platform, store, mesh);
-  const timer = setInterval(() => void coordinator.run(), Math.max(TIMER_MS_MIN, clock.realDelay(LIMITS.evaluateMs))).unref();
-
-  const thresholds = new ThresholdTracker();
-  let hasReported = false;
-  (await platform.use('metrics')).onSample((reading, details) => {
-    const self = members.self();
-    const rules = rulesOf(store.settings).filter(({ on }) => on?.includes(self.aid) ?? true);
-    const breaches = thresholds.update(rules, reading, details);
-    const isNamed = store.list().some(({ state, nodes }) => state === 'firing' && nodes.some(({ aid }) => aid === self.aid));
-    // A healthy node sends nothing, unless the coordinator may hold an unsaved alert about it.
-    const isNeeded = breaches.length > 0 || hasReported || isNamed || !mesh.hasLeader;
-    hasReported = breaches.length > 0;
-    if (!isNeeded || mesh.coordinator === undefined || self.access?.rights.read !== true) return;
-    rpc.call(mesh.coordinator.aid, 'alerts.report', { breaches }).catch((error: unknown) => log('debug', `alerts: ${messageOf(error)}`));
-  });
+  const reporter = new Reporter(platform, store, mesh);
+  const tick = (): void => {
+    void coordinator.run();
+    reporter.tick();
+  };
+  const timer = setInterval(tick, Math.max(TIMER_MS_MIN, clock.realDelay(LIMITS.evaluateMs))).unref();
+  const sendHeartbeat = async (): Promise<void> => {
+    const { heartbeat } = store.settings;
+    if (heartbeat === undefined || !coordinator.isCoordinating) return;
+    await (await import('./send-http.ts')).sendHttp(new URL(heartbeat), { method: 'GET', headers: { 'User-Agent': 'robonet' }, signal: platform.signal });
+  };
+  const heartbeatOptions = { graceMs: 2.5 * LIMITS.heartbeatMs, next: 'Check the address, or change it with `robonet alerts apply`.' };
+  health.every('sending the heartbeat', LIMITS.heartbeatMs, sendHeartbeat, heartbeatOptions);
 
   const current = async (): Promise<readonly Alert[]> => {
     const deputy = mesh.hasLeader ? undefined : mesh.coordinator;
@@ -85,7 +86,7 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
       }),
       'alerts.watch': (_, { signal }) => watchChanges(async () => (await current()).map(view), signal),
       'alerts.acknowledge': async ({ alert: reference, dryRun }, { principal, signal }) => {
-        const alert = (await current()).find(({ state, id, rule }) => state === 'firing' && (rule === reference || id === reference));
+        const alert = (await current()).find((each) => canAcknowledge(each) && (each.rule === reference || each.id === reference));
         if (alert === undefined) throw new Fault(errors['RN-ALERT-002'], `no firing alert has the id or rule '${reference}'`);
         const by = fixedName(principal) ?? members.self().name;
         return view(dryRun ? alert : await atCoordinator(signal, (aid) => rpc.call(aid, 'alerts.mark', { id: alert.id, by }, { signal })));
@@ -127,9 +128,15 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
       'alerts.dependants': (holder) => authorship.dependants(holder),
     },
     rpc: {
-      'alerts.report': ({ breaches }, { from }) => {
+      'alerts.report': ({ breaches, hasNewProblems }, { from }) => {
+        if (hasNewProblems === true) problems.noteChange(from);
         mesh.report(from, breaches);
         return null;
+      },
+      'alerts.relay': ({ receiver: key, alert }) => {
+        const receiver = store.settings.receivers.find((each) => receiverKey(each) === key);
+        if (receiver === undefined) throw new Fault(errors['RN-ALERT-002'], 'this node does not know that receiver yet');
+        return sendHere(platform, receiver, alert);
       },
       'alerts.unsaved': () => store.unsaved,
       'alerts.mark': ({ id, by }) => coordinator.acknowledge(id, by),
@@ -142,7 +149,9 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
       return [{ name: 'alerts', value: firing.length, text: firing.length === 0 ? 'no alerts' : `alerts: ${firing.join(', ')}` }];
     },
     metrics: () => {
-      const firing = new Set(store.list().flatMap(({ state, rule }) => (state === 'firing' ? [rule] : [])));
+      const firing = new Set(
+        store.list().flatMap(({ state, rule, problem }) => (state !== 'firing' ? [] : problem === undefined ? [rule] : [rule, CRITICAL_PROBLEM])),
+      );
       const help = 'Whether the alert rule fires anywhere in the mesh.';
       return rulesOf(store.settings).map(({ name: rule }) => ({
         name: 'robonet_alert_firing',
@@ -161,5 +170,6 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
 }
 
 function inEffect(settings: AlertSettings): OutputOf<Api['alerts.rules']> {
-  return { rules: [...rulesOf(settings)], receivers: settings.receivers.map(receiverName), repeatMs: settings.repeatMs };
+  const heartbeat = settings.heartbeat === undefined ? {} : { heartbeat: new URL(settings.heartbeat).host };
+  return { rules: [...rulesOf(settings)], receivers: settings.receivers.map(receiverName), repeatMs: settings.repeatMs, ...heartbeat };
 }

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Problem } from '#agent/platform/feature.ts';
 import { SECOND } from '#core/time/time.ts';
+import { BLACKOUT_RULE } from './blackout.ts';
 import type { AlertView } from './contract.ts';
 import { receiverKey, receiverName } from './engine.ts';
 import type { Alert, AlertSettings } from './records.ts';
@@ -17,7 +18,11 @@ export function pendingOf({ pending }: Alert, { receivers }: AlertSettings): rea
 }
 
 export function problemsOf(alerts: readonly Alert[], settings: AlertSettings, view: (alert: Alert) => AlertView): readonly Problem[] {
-  const firing = alerts.filter((alert) => alert.state === 'firing' && alert.acknowledgedBy === null && !COVERED_RULES.has(alert.rule) && !view(alert).silenced);
+  const firing = alerts.filter(
+    (alert) =>
+      alert.state === 'firing' && alert.acknowledgedBy === null && alert.problem === undefined && !COVERED_RULES.has(alert.rule) && !view(alert).silenced,
+  );
+  const blackout = alerts.find(({ rule }) => rule === BLACKOUT_RULE);
   const failures = alerts.flatMap((alert) => pendingOf(alert, settings)).filter(({ error }) => error !== null);
   return [
     ...firing.map(({ rule, severity, summary }) => ({
@@ -27,6 +32,7 @@ export function problemsOf(alerts: readonly Alert[], settings: AlertSettings, vi
       text: summary,
       next: `robonet alerts acknowledge ${rule}`,
     })),
+    ...(blackout?.acknowledgedBy === null ? [blackoutProblem(blackout)] : []),
     ...[...Map.groupBy(failures, ({ receiver }) => receiver)].map(([receiver, [first, ...others]]): Problem => ({
       code: 'ALERT_UNDELIVERED',
       scope: 'mesh',
@@ -35,6 +41,16 @@ export function problemsOf(alerts: readonly Alert[], settings: AlertSettings, vi
       next: 'Delivery is retried for a day. Check the receiver, or change it with `robonet alerts apply`.',
     })),
   ];
+}
+
+function blackoutProblem({ summary }: Alert): Problem {
+  return {
+    code: 'MESH_BLACKOUT',
+    scope: 'mesh',
+    severity: 'notice',
+    text: summary,
+    next: `To clear this, run \`robonet alerts acknowledge ${BLACKOUT_RULE}\`.`,
+  };
 }
 
 /** The firing alerts, then each change, oldest first. */

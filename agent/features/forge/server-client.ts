@@ -2,6 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import { createParser } from 'eventsource-parser';
 import * as z from 'zod';
+import { sendOutgoing } from '#core/node/outgoing.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
@@ -68,14 +69,9 @@ export async function* streamChat(server: Server, request: object, signal: Abort
 }
 
 async function send({ url, key }: Server, path: string, body: object | undefined, signal: AbortSignal): Promise<IncomingMessage> {
-  const { request } = await (url.startsWith('https:') ? import('node:https') : import('node:http'));
   const headers = { 'content-type': 'application/json', ...(key === undefined ? {} : { authorization: `Bearer ${key}` }) };
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    // llama-server closes kept connections without notice, which would fail the next request.
-    request(new URL(path, `${url}/`), { method: body === undefined ? 'GET' : 'POST', headers, signal, agent: false }, resolve)
-      .on('error', reject)
-      .end(body === undefined ? undefined : JSON.stringify(body));
-  });
+  const request = body === undefined ? { method: 'GET' } : { method: 'POST', body: JSON.stringify(body) };
+  const response = await sendOutgoing(new URL(path, `${url}/`), { ...request, headers, signal, isDirect: true });
   if (response.statusCode !== 200) throw refusal(response.statusCode ?? 0, await textOf(response));
   return response;
 }

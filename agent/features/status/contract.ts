@@ -48,7 +48,12 @@ export interface HealthInterface {
 
 export const contract = {
   rpc: {
-    'status.report': { summary: "This node's problems and clock.", access: 'read', input: z.object({ bytesMax: z.int().min(0) }), output: healthReport },
+    'status.report': {
+      summary: "This node's problems and clock.",
+      access: 'read',
+      input: z.object({ bytesMax: z.int().min(0), meshUptimeMs: z.number() }),
+      output: healthReport,
+    },
   },
   api: {
     status: {

@@ -2,7 +2,7 @@
 import type { Platform } from '#agent/platform/feature.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { type Millis, SECOND } from '#core/time/time.ts';
+import { type Instant, type Millis, SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { HealthReport } from './report.ts';
 import type { Check } from './verdict.ts';
@@ -14,8 +14,7 @@ const BYTES = 32_000;
 
 interface Answer {
   readonly check: Check;
-  /** Monotonic. */
-  readonly at: Millis;
+  readonly at: Instant;
   readonly incarnation: number | null;
 }
 
@@ -27,10 +26,22 @@ export class HealthChecks {
   readonly #ownReport: () => HealthReport;
   readonly #answers = new Map<string, Answer>();
   readonly #requests = new Map<string, Promise<void>>();
+  /** Monotonic. */
+  #meshStartedAt: Millis;
 
   constructor(platform: Platform, ownReport: () => HealthReport) {
     this.#platform = platform;
     this.#ownReport = ownReport;
+    this.#meshStartedAt = platform.clock.now().mono;
+  }
+
+  get meshUptimeMs(): Millis {
+    return this.#platform.clock.now().mono - this.#meshStartedAt;
+  }
+
+  /** A laptop runs on through a blackout, or sleeps through it, so its word does not count. */
+  noteMeshUptime({ capabilities }: NodeView, uptimeMs: Millis): void {
+    if (capabilities?.sleeps !== true) this.#meshStartedAt = Math.min(this.#meshStartedAt, this.#platform.clock.now().mono - uptimeMs);
   }
 
   /** Asks the online members whose answer is too old. Takes at most three seconds, and never rejects. */
@@ -41,21 +52,21 @@ export class HealthChecks {
     for (const aid of this.#answers.keys()) if (!ids.has(aid)) this.#answers.delete(aid);
     const isDue = (node: NodeView): boolean => {
       const last = this.#answers.get(node.aid);
-      if (last === undefined || last.incarnation !== node.incarnation) return true;
+      if (last === undefined || last.incarnation !== node.incarnation || hasJumped(last.at, clock.now())) return true;
       // An older agent counts each unknown call against the caller, and is upgraded only by a restart.
       if ('failure' in last.check && last.check.failure === 'older-version') return false;
-      return clock.now().mono - last.at >= maxAge(node, last.check);
+      return clock.now().mono - last.at.mono >= maxAge(node, last.check);
     };
     await Promise.all(online.filter(isDue).map((node) => this.#request(node)));
   }
 
   /** This node's report, and the answers of the last `maxAgeMs`, advanced to the present. */
   current(maxAgeMs = Infinity): ReadonlyMap<string, Check> {
-    const { mono } = this.#platform.clock.now();
+    const now = this.#platform.clock.now();
     const checks = new Map<string, Check>([[this.#platform.members.self().aid, { report: this.#ownReport() }]]);
     for (const [aid, { check, at }] of this.#answers) {
-      const ageMs = mono - at;
-      if (ageMs > maxAgeMs) continue;
+      const ageMs = now.mono - at.mono;
+      if (ageMs > maxAgeMs || hasJumped(at, now)) continue;
       if ('failure' in check) checks.set(aid, check);
       else
         checks.set(aid, {
@@ -70,23 +81,31 @@ export class HealthChecks {
     const request =
       this.#requests.get(aid) ??
       this.#ask(node).then((check) => {
-        this.#answers.set(aid, { check, at: this.#platform.clock.now().mono, incarnation });
+        this.#answers.set(aid, { check, at: this.#platform.clock.now(), incarnation });
         this.#requests.delete(aid);
       });
     this.#requests.set(aid, request);
     return request;
   }
 
-  async #ask({ aid, trust }: NodeView): Promise<Check> {
+  async #ask(node: NodeView): Promise<Check> {
+    const { aid, trust } = node;
     const { rpc, streams } = this.#platform;
     try {
       if (!streams.isSupportedBy(aid)) return { failure: 'older-version', detail: '' };
       const bytesMax = trust?.may.includes('call-read-only') === true ? BYTES : BYTES_NEWCOMER;
-      return { report: await rpc.call(aid, 'status.report', { bytesMax }, { timeoutMs: TIMEOUT_MS }) };
+      const report = await rpc.call(aid, 'status.report', { bytesMax, meshUptimeMs: this.meshUptimeMs }, { timeoutMs: TIMEOUT_MS });
+      this.noteMeshUptime(node, report.meshUptimeMs);
+      return { report };
     } catch (error) {
       if (isFault(error, 'RN-AGENT-008') && error.message.includes('does not support')) return { failure: 'older-version', detail: '' };
       if (isFault(error, 'RN-MESH-021') || isFault(error, 'RN-AGENT-002')) return { failure: 'silent', detail: 'it did not answer in time' };
       return { failure: isFault(error, 'RN-MESH-023') ? 'silent' : 'refused', detail: messageOf(error) };
     }
   }
+}
+
+/** This node has slept or its clock was set, so the age of an answer is unknown. */
+function hasJumped(then: Instant, now: Instant): boolean {
+  return Math.abs(now.wall - then.wall - (now.mono - then.mono)) > 10 * SECOND;
 }

@@ -21,6 +21,8 @@ export const healthReport = z.object({
   /** Null under an accelerated clock. */
   wall: z.number().nullable(),
   uptimeMs: z.number(),
+  /** How long some node that stays on has been running without a gap, as far as this one knows. */
+  meshUptimeMs: z.number(),
   /** How the agent's previous run as a member ended. After a power cut or crash, `at` is the time of its last write. */
   previousRun: z.object({ isClean: z.boolean(), at: z.number() }).nullable(),
 });

@@ -34,9 +34,16 @@ export function start(platform: Platform): Service<'status'> {
   const ownReport = (): HealthReport => {
     const { wall, mono } = clock.now();
     const problems = [...ownProblems(node.status(), interfaces()?.filter(({ used }) => used).length ?? null), ...platform.problems()];
-    return { problems, omitted: 0, wall: clock.rate === 1 ? wall : null, uptimeMs: mono - startedAt, previousRun: run.previous };
+    return {
+      problems,
+      omitted: 0,
+      wall: clock.rate === 1 ? wall : null,
+      uptimeMs: mono - startedAt,
+      meshUptimeMs: checks.meshUptimeMs,
+      previousRun: run.previous,
+    };
   };
-  const checks = new HealthChecks(platform, ownReport);
+  const checks: HealthChecks = new HealthChecks(platform, ownReport);
   const answer = (maxAgeMs: number): StatusAnswer => {
     const status = node.status();
     return {
@@ -71,7 +78,12 @@ export function start(platform: Platform): Service<'status'> {
         return { checks: current, problems: locateProblems(node.status(), current, Date.now()) };
       },
     },
-    rpc: { 'status.report': ({ bytesMax }) => fitted(ownReport(), bytesMax) },
+    rpc: {
+      'status.report': ({ bytesMax, meshUptimeMs }, { from }) => {
+        checks.noteMeshUptime(platform.members.find(from), meshUptimeMs);
+        return fitted(ownReport(), bytesMax);
+      },
+    },
     api: {
       status: () => answer(VALID_MS),
       'status.checked': checkedAnswer,

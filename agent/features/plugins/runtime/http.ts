@@ -1,7 +1,7 @@
 /** HTTP requests that the agent makes for a plugin. */
-import type { IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
 import * as z from 'zod';
+import { sendOutgoing } from '#core/node/outgoing.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
 
@@ -28,18 +28,13 @@ export function isAllowed({ hostname, port, protocol }: URL, allowed: readonly s
 
 /** Redirects are returned, not followed, so that each request is checked. */
 export async function sendRequest({ url, method, headers, body }: z.infer<typeof httpRequest>, stopping: AbortSignal): Promise<unknown> {
-  const { request } = new URL(url).protocol === 'https:' ? await import('node:https') : await import('node:http');
   const timeout = AbortSignal.timeout(LIMITS.httpMsMax);
   try {
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      request(url, { method, headers, agent: false, signal: AbortSignal.any([stopping, timeout]) }, resolve)
-        .on('error', reject)
-        .end(body);
-    });
+    const response = await sendOutgoing(new URL(url), { method, headers, body, signal: AbortSignal.any([stopping, timeout]) });
     return { status: response.statusCode, headers: response.headers, body: await readPayload(response, 'the response') };
   } catch (error) {
     if (timeout.aborted) throw new Error('the request timed out', { cause: error });
-    throw error instanceof AggregateError ? error.errors[0] : error;
+    throw error;
   }
 }
 

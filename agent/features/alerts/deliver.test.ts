@@ -1,0 +1,131 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { SMTPServer } from 'smtp-server';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { startWebhook } from '#test/kit/webhook.ts';
+import { fromStored, toStored } from './records.ts';
+import { readRulesFile } from './rules-file.ts';
+import { send, sendHere } from './sender.ts';
+
+let hook;
+beforeAll(async () => void (hook = await startWebhook()));
+afterAll(() => hook.close());
+
+const SUMMARY = '@everyone <!channel> *disk* & é';
+const alert = { id: 'abc', sequence: 2, rule: 'heat', state: 'firing', severity: 'critical', summary: SUMMARY, nodes: ['attic'] };
+const platform = {
+  use: async () => ({ read: async () => '12:TOKEN\n' }),
+  node: { status: () => ({ mesh: { name: 'home' } }) },
+  redactor: { mask: (message) => message.replaceAll('12:TOKEN', '***') },
+  signal: new AbortController().signal,
+};
+const read = (entry) => readRulesFile(`receivers: [${entry}]`, []);
+const receiverOf = (entry) => read(entry).settings.receivers[0];
+
+async function sent(entry, summary = SUMMARY) {
+  expect(await sendHere(platform, receiverOf(entry), { ...alert, summary })).toBeNull();
+  const { url, headers, body } = hook.requests.at(-1);
+  return { path: url.pathname + url.search, headers, body: JSON.parse(body) };
+}
+
+async function listening(server) {
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  return (server.server ?? server).address().port;
+}
+
+test('Discord gets plain text that mentions nobody, within 2,000 characters', async () => {
+  expect(await sent(`{discord: "${hook.url}/api/webhooks/1", secret: s}`)).toMatchObject({
+    path: '/api/webhooks/1/12:TOKEN?wait=true',
+    body: { content: 'home: heat firing\n@everyone \\<!channel\\> \\*disk\\* & é', allowed_mentions: { parse: [] } },
+  });
+  const { content } = (await sent(`{discord: "${hook.url}/api/webhooks/1/x"}`, '🔥'.repeat(3000))).body;
+  expect([content.length <= 2000, content.isWellFormed()]).toEqual([true, true]);
+});
+
+test('Slack gets its three control characters escaped', async () => {
+  expect((await sent(`{slack: "${hook.url}/services/T/B/x"}`)).body).toEqual({
+    text: 'home: heat firing\n@everyone &lt;!channel&gt; *disk* &amp; é',
+    mrkdwn: false,
+  });
+});
+
+test('Gotify gets a title and a priority, with the token in a header or in the address', async () => {
+  expect(await sent(`{gotify: "${hook.url}/gotify/", secret: s}`)).toMatchObject({
+    path: '/gotify/message',
+    headers: { 'x-gotify-key': '12:TOKEN' },
+    body: { title: 'home: heat firing', message: SUMMARY, priority: 8 },
+  });
+  expect((await sent(`{gotify: "${hook.url}/message?token=A"}`)).path).toBe('/message?token=A');
+});
+
+test('Telegram gets text without markup, within 4,096 characters', async () => {
+  const entry = `{telegram: -1001234567890, secret: s, server: "${hook.url}"}`;
+  expect(await sent(entry)).toMatchObject({ path: '/bot12:TOKEN/sendMessage', body: { chat_id: '-1001234567890', text: `home: heat firing\n${SUMMARY}` } });
+  expect((await sent(entry, 'x'.repeat(5000))).body.text).toHaveLength(4096);
+});
+
+test("a refusal carries the receiver's reason and pause, and not the token", async () => {
+  const body = JSON.stringify({ ok: false, description: 'Too Many Requests for 12:TOKEN', parameters: { retry_after: 7 } });
+  const port = await listening(createServer((_, response) => response.writeHead(429).end(body)));
+  expect(await sendHere(platform, receiverOf(`{telegram: 1, secret: s, server: "http://127.0.0.1:${port}"}`), alert)).toEqual({
+    reason: 'HTTP 429 Too Many Requests: Too Many Requests for ***',
+    isRefusal: true,
+    retryAfterMs: 7000,
+  });
+});
+
+test.each(['smtp', 'smtps'])('an e-mail over %s is sent after a login, unless the certificate is not trusted', async (protocol) => {
+  const mails = [];
+  const server = new SMTPServer({
+    secure: protocol === 'smtps',
+    allowInsecureAuth: true,
+    disableReverseLookup: true,
+    onAuth: ({ username, password }, _, done) => done(password === '12:TOKEN' ? null : new Error('wrong'), { user: username }),
+    onData: async (stream, { user, envelope }, done) => {
+      mails.push({ user, to: envelope.rcptTo.map(({ address }) => address), raw: await text(stream) });
+      done();
+    },
+  }).on('error', () => undefined);
+  const receiver = receiverOf(`{email: "a@x.test, b@x.test", server: "${protocol}://me@x.test@127.0.0.1:${await listening(server)}", secret: s}`);
+  const failure = await sendHere(platform, receiver, alert);
+  if (protocol === 'smtps') return expect([failure.reason, mails]).toEqual([expect.stringContaining('certificate'), []]);
+  expect([failure, mails]).toMatchObject([
+    null,
+    [{ user: 'me@x.test', to: ['a@x.test', 'b@x.test'], raw: expect.stringContaining('Subject: home: heat firing') }],
+  ]);
+});
+
+test('another member sends what this node cannot, but not what the receiver refused', async () => {
+  const asked = [];
+  const members = { online: () => [{ aid: 'b', voter: true, access: { rights: { work: true } }, capabilities: null }] };
+  const withPeer = { ...platform, members, rpc: { call: async (aid) => (asked.push(aid), null) } };
+  const watch = { checks: new Map([['b', { report: {} }]]) };
+  const hangsUp = await listening(createServer((request) => request.socket.destroy()));
+  const refuses = await listening(createServer((_, response) => response.writeHead(400).end('no_text')));
+  expect(await send(withPeer, watch, receiverOf(`{slack: "http://127.0.0.1:${hangsUp}/x"}`), alert, 0)).toBeNull();
+  expect(await send(withPeer, watch, receiverOf(`{slack: "http://127.0.0.1:${refuses}/x"}`), alert, 0)).toMatchObject({
+    reason: 'HTTP 400 Bad Request: no_text',
+  });
+  expect(asked).toEqual(['b']);
+});
+
+test.each([
+  ['{telegram: 5}', "bot's token"],
+  ['{telegram: me, secret: s}', 'chat id'],
+  ['{gotify: "http://nas"}', 'application token'],
+  ['{email: me@x.test}', 'needs a server'],
+  ['{email: me, server: nas}', 'not an e-mail address'],
+  ['{email: me@x.test, server: "smtp://me:pw@nas"}', 'store the password as a secret'],
+  ['{email: me@x.test, server: nas, secret: s}', 'needs both'],
+])('%s is refused', (entry, message) => {
+  expect(read(entry).problems).toMatchObject([{ text: expect.stringContaining(message) }]);
+});
+
+test('an earlier agent finds only the kinds of receiver that it knows', () => {
+  const { settings } = read('{ntfy: "http://nas/t"}, {email: me@x.test, server: "nas:465"}');
+  expect(toStored(settings).receivers.map(({ kind }) => kind)).toEqual(['ntfy']);
+  expect(fromStored(toStored(settings))).toEqual(settings);
+  expect(settings.receivers[1]).toMatchObject({ url: 'smtps://nas:465', from: 'me@x.test' });
+});

@@ -1,0 +1,42 @@
+/** Sends one alert through an SMTP server. */
+import { createTransport } from 'nodemailer';
+import { connectOutgoing, hostOf, isLoopback, systemTrust } from '#core/node/outgoing.ts';
+import { deliveryIdOf, type Message, titleOf } from './formats.ts';
+import { ALERT_LIMITS as LIMITS } from './limits.ts';
+import type { Receiver } from './records.ts';
+import { Refusal } from './refusal.ts';
+
+export async function sendEmail({ url, from, to }: Extract<Receiver, { kind: 'email' }>, message: Message, stopping: AbortSignal): Promise<void> {
+  const server = new URL(url);
+  const [host, secure, user] = [hostOf(server), server.protocol === 'smtps:', decodeURIComponent(server.username)];
+  const port = Number(server.port || (secure ? 465 : user === '' ? 25 : 587));
+  const timeout = AbortSignal.timeout(LIMITS.deliveryTimeoutMs);
+  const tls = { secureContext: await systemTrust() };
+  try {
+    const connection = await connectOutgoing(host, port, AbortSignal.any([stopping, timeout]));
+    const transport = createTransport({
+      host,
+      port,
+      secure,
+      connection,
+      tls,
+      // A password never crosses a network in the clear. A mail server on this machine usually has a self-signed certificate.
+      ...(isLoopback(host) ? { ignoreTLS: true } : { requireTLS: user !== '' }),
+      ...(user !== '' && { auth: { user, pass: message.token ?? '' } }),
+    });
+    const { rejected } = await transport
+      .sendMail({
+        from,
+        to: [...to],
+        subject: titleOf(message),
+        text: `${message.alert.summary}\n`,
+        messageId: `<${deliveryIdOf(message.alert)}@${from.split('@').at(-1) ?? ''}>`,
+        headers: { 'Auto-Submitted': 'auto-generated' },
+      })
+      .finally(() => connection.destroySoon());
+    if (rejected.length > 0) throw new Refusal(`the server rejected ${rejected.join(', ')}`);
+  } catch (error) {
+    if (timeout.aborted) throw new Error('no answer in time', { cause: error });
+    throw error instanceof Error && 'responseCode' in error ? new Refusal(error.message) : error;
+  }
+}

@@ -1,0 +1,42 @@
+/** Sends an alert from this node and, if this node cannot, from another: its clock, network or disk may be what the alert is about. */
+import type { OutputOf, Rpc } from '#agent/platform/contract.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { hasFailedFeature } from '#agent/platform/health.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { SECOND } from '#core/time/time.ts';
+import type { AlertView } from './contract.ts';
+import { receiverKey } from './engine.ts';
+import { ALERT_LIMITS as LIMITS } from './limits.ts';
+import type { ProblemWatch } from './problem-watch.ts';
+import type { Receiver } from './records.ts';
+import { Refusal } from './refusal.ts';
+
+/** Null if the receiver accepted the alert. */
+export type Failure = OutputOf<Rpc['alerts.relay']>;
+
+export async function sendHere(platform: Platform, receiver: Receiver, alert: AlertView): Promise<Failure> {
+  try {
+    await (await import('./deliver.ts')).deliver(platform, receiver, alert);
+    return null;
+  } catch (error) {
+    const reason = platform.redactor.mask(messageOf(error)).slice(0, 200);
+    return { reason, isRefusal: error instanceof Refusal, retryAfterMs: error instanceof Refusal ? error.retryAfterMs : 0 };
+  }
+}
+
+/** Successive attempts use different members. */
+export async function send(platform: Platform, { checks }: ProblemWatch, receiver: Receiver, alert: AlertView, attempt: number): Promise<Failure> {
+  const failure = await sendHere(platform, receiver, alert);
+  if (failure === null || failure.isRefusal) return failure;
+  // A member that reports its health also knows this call. Voters come first, because they may read the receivers' secrets.
+  const others = platform.members
+    .online()
+    .filter((node) => !node.self && node.access?.rights.work === true && 'report' in (checks.get(node.aid) ?? {}) && !hasFailedFeature(node, 'alerts'))
+    .sort((a, b) => Number(b.voter) - Number(a.voter))
+    .slice(0, LIMITS.relaysMax);
+  const other = others[attempt % others.length];
+  if (other === undefined) return failure;
+  const options = { timeoutMs: LIMITS.deliveryTimeoutMs + SECOND, signal: platform.signal };
+  const relayed = await platform.rpc.call(other.aid, 'alerts.relay', { receiver: receiverKey(receiver), alert }, options).catch(() => failure);
+  return relayed === null || relayed.isRefusal ? relayed : failure;
+}

@@ -1,0 +1,72 @@
+import { execFile, execFileSync } from 'node:child_process';
+import { EventEmitter, once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
+import { connectFirst, sendOutgoing } from './outgoing.ts';
+
+afterEach(() => void vi.useRealTimers().unstubAllEnvs());
+
+/** Each address connects, or fails with a code, after its delay. */
+function race(outcomes) {
+  vi.useFakeTimers();
+  const destroyed = [];
+  const open = (address) => {
+    const socket = Object.assign(new EventEmitter(), { address, destroy: () => destroyed.push(address) });
+    const [delayMs, code] = outcomes[address];
+    setTimeout(() => (code === undefined ? socket.emit('connect') : socket.emit('error', Object.assign(new Error(code), { code }))), delayMs);
+    return socket;
+  };
+  const result = connectFirst(Object.keys(outcomes), open).then(
+    ({ address }) => ({ address, destroyed }),
+    ({ code }) => code,
+  );
+  return vi.runAllTimersAsync().then(() => result);
+}
+
+async function listening(server) {
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  return server.address().port;
+}
+
+const get = (url) => sendOutgoing(new URL(url), { method: 'GET', signal: AbortSignal.timeout(20_000) }).then(text);
+
+test('a slow address is not given up for one that fails', async () => {
+  expect(await race({ four: [3000], six: [0, 'ENETUNREACH'] })).toMatchObject({ address: 'four' });
+});
+
+test('a silent address does not hold up the next, and is closed', async () => {
+  expect(await race({ six: [60_000, 'ETIMEDOUT'], four: [10] })).toEqual({ address: 'four', destroyed: ['six'] });
+});
+
+test('a missing route is not reported as the cause', async () => {
+  expect(await race({ six: [0, 'ENETUNREACH'], four: [400, 'ECONNREFUSED'] })).toBe('ECONNREFUSED');
+});
+
+test('a certificate that the machine trusts is accepted, for its own name only', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'outgoing-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const [key, cert] = [join(folder, 'key'), join(folder, 'cert')];
+  const options = 'req -x509 -newkey ed25519 -nodes -subj /CN=localhost -addext subjectAltName=DNS:localhost'.split(' ');
+  execFileSync('openssl', [...options, '-keyout', key, '-out', cert], { stdio: 'ignore' });
+  const port = await listening(createTlsServer({ key: readFileSync(key), cert: readFileSync(cert) }, ({ headers }, response) => response.end(headers.host)));
+  const script = `import { sendOutgoing } from '${import.meta.dirname}/outgoing.ts';
+    for (const host of ['localhost', '127.0.0.1'])
+      console.log(await sendOutgoing(new URL('https://' + host + ':${port}'), { method: 'GET', signal: AbortSignal.timeout(20000) }).then((r) => r.resume().statusCode, (e) => e.code));`;
+  const child = execFile(process.execPath, ['--input-type=module', '-e', script], { env: { SSL_CERT_FILE: cert } });
+  expect(await text(child.stdout)).toBe('200\nERR_TLS_CERT_ALTNAME_INVALID\n');
+  await expect(get(`https://localhost:${port}`)).rejects.toThrow('self-signed');
+});
+
+test('the proxy variables apply, except to this machine', async () => {
+  const port = await listening(createServer(({ url }, response) => response.end(url)));
+  for (const name of ['no_proxy', 'NO_PROXY']) vi.stubEnv(name, '');
+  vi.stubEnv('http_proxy', `http://127.0.0.1:${port}`);
+  expect(await get('http://receiver.test/hook')).toBe('http://receiver.test/hook');
+  expect(await get(`http://127.0.0.1:${port}/hook`)).toBe('/hook');
+});

@@ -1,0 +1,111 @@
+/** Connections to servers outside the mesh. They follow curl: racing addresses, the system's certificate authorities and the proxy variables. */
+import { lookup } from 'node:dns/promises';
+import { once } from 'node:events';
+import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
+import { connect, isIP, type Socket } from 'node:net';
+import type { SecureContext } from 'node:tls';
+
+/** RFC 8305's delay before the next address is tried as well. */
+const ATTEMPT_DELAY_MS = 250;
+const ATTEMPTS_MAX = 16;
+const PROXY_VARIABLES = ['http_proxy', 'https_proxy', 'HTTPS_PROXY'];
+
+export interface OutgoingRequest {
+  readonly method: string;
+  readonly headers?: OutgoingHttpHeaders | undefined;
+  readonly body?: string | undefined;
+  /** Also ends the response. */
+  readonly signal: AbortSignal;
+  /** Never through a proxy, because the request must stay on the local network. */
+  readonly isDirect?: boolean;
+}
+
+/** Without the brackets of an IPv6 address. */
+export const hostOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, '');
+
+export const isLoopback = (host: string): boolean => host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
+
+/** One request on its own connection. Redirects are returned, not followed. It avoids `fetch`, which would stay in the agent's memory. */
+export async function sendOutgoing(url: URL, { method, headers, body, signal, isDirect = false }: OutgoingRequest): Promise<IncomingMessage> {
+  const [host, isTls] = [hostOf(url), url.protocol === 'https:'];
+  const { request, Agent } = isTls ? await import('node:https') : await import('node:http');
+  const tls = isTls ? { secureContext: await systemTrust() } : {};
+  const usesProxy = !isDirect && !isLoopback(host) && PROXY_VARIABLES.some((name) => process.env[name]);
+  // Node's agent makes the connections that may go through a proxy, and gives each address a time limit.
+  const route = usesProxy
+    ? { agent: new Agent({ proxyEnv: process.env, autoSelectFamilyAttemptTimeout: 3000, ...tls }) }
+    : await directRoute(host, Number(url.port || (isTls ? 443 : 80)), isTls, signal);
+  return new Promise((resolve, reject) => {
+    request(url, { method, headers, signal, ...route }, resolve)
+      .on('error', (error) => reject(causeOf(error)))
+      .end(body);
+  });
+}
+
+async function directRoute(host: string, port: number, isTls: boolean, signal: AbortSignal): Promise<{ defaultPort: number; createConnection(): Socket }> {
+  const tls = isTls ? { ...(await import('node:tls')), secureContext: await systemTrust() } : undefined;
+  const socket = await connectOutgoing(host, port, signal);
+  const secured = tls?.connect({ socket, host, secureContext: tls.secureContext, ...(isIP(host) === 0 && { servername: host }) });
+  return { defaultPort: isTls ? 443 : 80, createConnection: () => secured ?? socket };
+}
+
+/** A TCP connection to the first address of `host` that answers. `signal` also ends the connection. */
+export async function connectOutgoing(host: string, port: number, signal: AbortSignal): Promise<Socket> {
+  signal.throwIfAborted();
+  const settled = new AbortController();
+  const aborted = once(signal, 'abort', { signal: settled.signal }).then(() => Promise.reject(signal.reason as Error));
+  const found = await Promise.race([lookup(host, { all: true }), aborted]).finally(() => settled.abort());
+  const [first = [], second = []] = Map.groupBy(found, ({ family }) => family).values();
+  const alternating = Array.from({ length: ATTEMPTS_MAX / 2 }, (_, index) => [first[index], second[index]]).flat();
+  return connectFirst(
+    alternating.flatMap((entry) => entry?.address ?? []),
+    (address) => connect({ host: address, port, signal }),
+  );
+}
+
+/** Unlike Node's own selection, it does not give up a slow attempt when it starts the next. */
+export function connectFirst(addresses: readonly string[], open: (address: string) => Socket): Promise<Socket> {
+  const sockets: Socket[] = [];
+  const errors: NodeJS.ErrnoException[] = [];
+  let timer: NodeJS.Timeout | undefined;
+  let isConnected = false;
+  return new Promise((resolve, reject) => {
+    const tryNext = (): void => {
+      clearTimeout(timer);
+      const address = addresses[sockets.length];
+      if (address === undefined || isConnected) return;
+      const socket = open(address);
+      sockets.push(socket);
+      timer = setTimeout(tryNext, ATTEMPT_DELAY_MS);
+      socket.once('connect', () => {
+        isConnected = true;
+        clearTimeout(timer);
+        for (const other of sockets) if (other !== socket) other.destroy();
+        resolve(socket);
+      });
+      socket.on('error', (error) => {
+        errors.push(error);
+        tryNext();
+        if (errors.length === addresses.length) reject(mostTelling(errors));
+      });
+    };
+    tryNext();
+  });
+}
+
+/** That a machine has no IPv6 route is rarely why a connection failed. */
+function mostTelling(errors: readonly NodeJS.ErrnoException[]): Error {
+  return errors.find(({ code }) => code !== 'ENETUNREACH' && code !== 'EADDRNOTAVAIL') ?? errors[0] ?? new Error('the name has no address');
+}
+
+function causeOf(error: Error): Error {
+  return error instanceof AggregateError ? mostTelling(error.errors as Error[]) : error;
+}
+
+let trust: SecureContext | undefined;
+
+/** Node's own certificate authorities, and those that the owner has installed on the machine. Read once. */
+export async function systemTrust(): Promise<SecureContext> {
+  const { createSecureContext, getCACertificates } = await import('node:tls');
+  return (trust ??= createSecureContext({ ca: [...new Set([...getCACertificates('default'), ...getCACertificates('system')])] }));
+}
