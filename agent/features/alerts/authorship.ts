@@ -9,7 +9,7 @@ import type { Principal } from '#agent/platform/principal.ts';
 import type { RevertReport } from '#agent/platform/revert.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errors } from './errors.ts';
-import { type AlertSettings, alertSettings, type Receiver } from './records.ts';
+import { type AlertSettings, fromStored, type Receiver, storedSettings, toStored } from './records.ts';
 import { NO_SETTINGS } from './rules.ts';
 
 const SETTINGS = 'trusted/settings/current';
@@ -30,9 +30,14 @@ interface Stored {
 const hasSecret = (receiver: Receiver): boolean => 'secret' in receiver && receiver.secret !== undefined;
 const subjectOf = (settings: object): string => `${NAME} ${createHash('sha256').update(JSON.stringify(settings)).digest('hex')}`;
 
+function settingsIn(raw: unknown): AlertSettings | undefined {
+  const stored = storedSettings.safeParse(raw).data;
+  return stored && fromStored(stored);
+}
+
 function storedIn({ store }: Platform): Stored | undefined {
   const entry = store.local.get(SETTINGS);
-  const settings = alertSettings.safeParse(entry?.value).data;
+  const settings = settingsIn(entry?.value);
   if (entry === undefined || settings === undefined) return undefined;
   const raw = entry.value as Stored['raw'];
   const { author, ...signed } = raw;
@@ -74,7 +79,8 @@ export class Authorship {
   /** Resolves with the request if a receiver needs a secret, and so the voters' approval. */
   async apply(settings: AlertSettings, principal: Principal, dryRun: boolean): Promise<string | null> {
     const { store, authority } = this.#platform;
-    const value = { ...settings, author: authority.sign(authority.forAdminWork(principal), subjectOf(settings)) };
+    const stored = toStored(settings);
+    const value = { ...stored, author: authority.sign(authority.forAdminWork(principal), subjectOf(stored)) };
     const write = { kind: 'put', key: SETTINGS, value } as const;
     const uses = settings.receivers.flatMap((receiver) =>
       'secret' in receiver && receiver.secret !== undefined ? [`${receiver.secret} to ${URL.parse(receiver.url)?.host ?? ''}`] : [],
@@ -89,8 +95,8 @@ export class Authorship {
     await this.#platform.store.get(SETTINGS);
     this.#observe();
     const current = storedIn(this.#platform)?.settings;
-    const previous = this.#history.find(NAME, (raw) => JSON.stringify(alertSettings.safeParse(raw).data ?? current) !== JSON.stringify(current));
-    if (previous !== undefined) return alertSettings.parse(previous);
+    const previous = this.#history.find(NAME, (raw) => JSON.stringify(settingsIn(raw) ?? current) !== JSON.stringify(current));
+    if (previous !== undefined) return fromStored(storedSettings.parse(previous));
     throw new Fault(errors['RN-ALERT-002'], 'this node has no earlier alert rules', {
       next: 'Run the command on a node that was a member when they were applied. An empty file returns to the built-in rules.',
     });

@@ -2,11 +2,14 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { SMTPServer } from 'smtp-server';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { startWebhook } from '#test/kit/webhook.ts';
 import { fromStored, toStored } from './records.ts';
 import { readRulesFile } from './rules-file.ts';
 import { send, sendHere } from './sender.ts';
+
+// Authors and the approval of secrets have their own tests.
+vi.mock('./authorship.ts', () => ({ actingFor: (platform) => platform }));
 
 let hook;
 beforeAll(async () => void (hook = await startWebhook()));

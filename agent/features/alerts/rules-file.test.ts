@@ -10,7 +10,16 @@ const read = (text) => ({ settings: NO_SETTINGS, problems: [], ...readRulesFile(
 test('the example in the help is valid', () => {
   const { description } = commands[0]!.commands[0]!.verbs!.find(({ name }) => name === 'apply')!;
   const { settings } = read(description!.split('\n\n')[1]);
-  expect(alertSettings.parse(settings).receivers.map(({ kind }) => kind)).toEqual(['ntfy', 'webhook', 'command']);
+  expect(alertSettings.parse(settings).receivers.map(({ kind }) => kind)).toEqual([
+    'ntfy',
+    'webhook',
+    'command',
+    'discord',
+    'slack',
+    'gotify',
+    'telegram',
+    'email',
+  ]);
   expect(rulesOf(settings).at(-1)).toMatchObject({ when: { metric: 'cpu', threshold: 90 }, forMs: 600_000, on: ['rn1attic'] });
   expect(rulesOf(settings).map(({ name }) => name)).not.toContain('heat');
 });

@@ -7,7 +7,7 @@ import { fixedName, type Principal } from '#agent/platform/principal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import { AlertStore } from './alert-store.ts';
-import { Authorship } from './authorship.ts';
+import { actingFor, Authorship } from './authorship.ts';
 import type { SilenceView } from './contract.ts';
 import { Coordinator } from './coordinator.ts';
 import { canAcknowledge, receiverKey, receiverName, viewOf } from './engine.ts';
@@ -15,7 +15,7 @@ import { errors } from './errors.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
 import { MeshWatch } from './mesh-watch.ts';
 import { ProblemWatch } from './problem-watch.ts';
-import { type Alert, type AlertSettings, type Silence, toStored } from './records.ts';
+import { type Alert, type AlertSettings, type Silence } from './records.ts';
 import { Reporter } from './reporter.ts';
 import { CRITICAL_PROBLEM, rulesOf } from './rules.ts';
 import { sendHere } from './sender.ts';
@@ -41,6 +41,8 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
   const sendHeartbeat = async (): Promise<void> => {
     const { heartbeat } = store.settings;
     if (heartbeat === undefined || !coordinator.isCoordinating) return;
+    // Throws once the author's rights have ended.
+    actingFor(platform, { kind: 'webhook', url: heartbeat, severity: 'notice' });
     await (await import('./send-http.ts')).sendHttp(new URL(heartbeat), { method: 'GET', headers: { 'User-Agent': 'robonet' }, signal: platform.signal });
   };
   const heartbeatOptions = { graceMs: 2.5 * LIMITS.heartbeatMs, next: 'Check the address, or change it with `robonet alerts apply`.' };
@@ -136,7 +138,7 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
       'alerts.relay': ({ receiver: key, alert }) => {
         const receiver = store.settings.receivers.find((each) => receiverKey(each) === key);
         if (receiver === undefined) throw new Fault(errors['RN-ALERT-002'], 'this node does not know that receiver yet');
-        return sendHere(platform, receiver, alert);
+        return sendHere(platform, receiver, { ...alert, nodes: [...alert.nodes] });
       },
       'alerts.unsaved': () => store.unsaved,
       'alerts.mark': ({ id, by }) => coordinator.acknowledge(id, by),

@@ -8,6 +8,7 @@ export const hardware: Feature = {
     'facts/background-report.ts',
     'facts/facts-root.ts',
     'facts/facts.ts',
+    'facts/filesystems.ts',
     'facts/network.ts',
     'facts/sensors.ts',
     'facts/storage.ts',

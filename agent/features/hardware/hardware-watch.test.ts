@@ -33,6 +33,7 @@ function open(): Promise<HardwareWatch> {
     onChange: (_capabilities, conditions) => void announced.push(conditions),
     onEvent: (event) => void events.push(event),
     log: () => undefined,
+    loop: () => ({ run: async (round) => round() }),
   });
 }
 

@@ -10,6 +10,7 @@ import { readCapabilities, readConditions, readHardware } from '#agent/features/
 import { compareHardware, type HardwareDifference, hardwareChangedCondition } from '#agent/features/hardware/judge/compare-hardware.ts';
 import { conditionChanges } from '#agent/features/hardware/judge/conditions.ts';
 import { identifyProfile } from '#agent/features/hardware/profiles/identify-profile.ts';
+import type { Loop } from '#agent/platform/health.ts';
 import type { Log } from '#core/log/log.ts';
 import type { FeatureState } from '#agent/platform/state/state.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -41,6 +42,7 @@ export interface HardwareWatchOptions {
   /** With every look at the conditions: for who would otherwise wake the agent by a timer of its own. */
   readonly onLook?: () => void;
   readonly log: Log;
+  readonly loop: (activity: string) => Pick<Loop, 'run'>;
 }
 
 export class HardwareWatch {
@@ -85,28 +87,16 @@ export class HardwareWatch {
   }
 
   start(): void {
-    const guarded = (work: () => Promise<void> | void) => (): void => {
-      Promise.resolve()
-        .then(work)
-        .catch((error: unknown) => {
-          this.#options.log('warning', `hardware could not be read: ${messageOf(error)}`);
-        });
+    const { loop, onLook } = this.#options;
+    const repeat = (activity: string, intervalMs: Millis, work: () => Promise<void> | void): void => {
+      const reporting = loop(activity);
+      this.#timers.push(setInterval(() => void reporting.run(work), intervalMs).unref());
     };
-    this.#timers.push(
-      setInterval(
-        guarded(() => {
-          this.#options.onLook?.();
-          this.#poll();
-        }),
-        CONDITIONS_MS,
-      ).unref(),
-    );
-    this.#timers.push(
-      setInterval(
-        guarded(() => this.#readCapabilities()),
-        CAPABILITIES_MS,
-      ).unref(),
-    );
+    repeat('reading the sensors', CONDITIONS_MS, () => {
+      this.#poll();
+      onLook?.();
+    });
+    repeat('reading the hardware', CAPABILITIES_MS, () => this.#readCapabilities());
   }
 
   stop(): void {

@@ -3,8 +3,9 @@ import { openFacts } from '#agent/features/hardware/facts/facts-root.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { HardwareWatch } from './hardware-watch.ts';
+import { diskProblems } from './judge/disk-problems.ts';
 
-export async function start({ node, settings, stateDirectory, state, announce, log }: Platform): Promise<Service<'hardware'>> {
+export async function start({ node, settings, stateDirectory, state, announce, log, health }: Platform): Promise<Service<'hardware'>> {
   const facts = openFacts(settings.facts ?? null);
   const listeners: (() => void)[] = [];
   const watch = await HardwareWatch.open({
@@ -18,6 +19,7 @@ export async function start({ node, settings, stateDirectory, state, announce, l
       for (const listener of listeners) listener();
     },
     log,
+    loop: (activity) => health.loop(activity),
   });
   watch.start();
   const unsubscribe = node.onEvent(({ code }) => {
@@ -25,6 +27,7 @@ export async function start({ node, settings, stateDirectory, state, announce, l
   });
   return {
     provides: { facts, watch, onPoll: (listener) => void listeners.push(listener) },
+    problems: () => facts.filesystems().flatMap(diskProblems),
     stop: () => {
       unsubscribe();
       watch.stop();

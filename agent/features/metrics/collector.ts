@@ -1,6 +1,7 @@
 /** Takes snapshots of the machine and the agent, and turns two of them into values. */
 import { readFileSync } from 'node:fs';
 import type { HardwareInterface } from '#agent/features/hardware/contract.ts';
+import { percentUsed } from '#agent/features/hardware/facts/filesystems.ts';
 import type { Platform, Sample } from '#agent/platform/feature.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { ConditionKind } from '#mesh/node/state/views.ts';
@@ -56,7 +57,8 @@ function writtenBytes(): number | null {
   }
 }
 
-const usedPercent = ({ usedBytes, freeBytes }: Filesystem): number => (100 * usedBytes) / (usedBytes + freeBytes);
+/** Of space or inodes, whichever runs out first. */
+const usedPercent = (filesystem: Filesystem): number => Math.max(...Object.values(percentUsed(filesystem)));
 const fullestOf = ({ filesystems }: Snapshot): Filesystem | undefined => filesystems.toSorted((a, b) => usedPercent(b) - usedPercent(a))[0];
 
 function failedServices({ failedUnits, samples }: Snapshot): readonly string[] {

@@ -1,11 +1,11 @@
 /** Reads the machine's counters from /proc and /sys. */
-import { statfsSync } from 'node:fs';
 import { BackgroundReport } from '#agent/features/hardware/facts/background-report.ts';
 import type { FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
 import type { LiveFacts } from '#agent/features/hardware/facts/facts.ts';
+import type { Usage } from '#agent/features/hardware/facts/filesystems.ts';
 import { readInterfaces } from '#agent/features/hardware/facts/network.ts';
 import { Sensors } from '#agent/features/hardware/facts/sensors.ts';
-import { isFileMount, readDisks, readMounts } from '#agent/features/hardware/facts/storage.ts';
+import { readDisks } from '#agent/features/hardware/facts/storage.ts';
 import { MINUTE } from '#core/time/time.ts';
 
 const SECTOR_BYTES = 512;
@@ -14,10 +14,8 @@ const TICKS_PER_SECOND = 100;
 const DISCOVERY_MS = 5 * MINUTE;
 const LIST_FAILED_UNITS = ['/usr/bin/systemctl', 'list-units', '--state=failed', '--type=service', '--plain', '--no-legend', '--full'];
 
-export interface Filesystem {
+export interface Filesystem extends Usage {
   readonly mount: string;
-  readonly usedBytes: number;
-  readonly freeBytes: number;
 }
 
 /** Bytes since boot. */
@@ -42,7 +40,6 @@ export interface MachineSnapshot {
 interface Layout {
   readonly at: number;
   readonly sensors: Sensors;
-  readonly mounts: readonly string[];
   readonly disks: readonly string[];
   readonly interfaces: readonly string[];
   readonly powerMeter: string | undefined;
@@ -61,14 +58,14 @@ export class Machine {
   read(): MachineSnapshot {
     const facts = this.#facts;
     if (this.#layout === undefined || facts.staged || performance.now() - this.#layout.at > DISCOVERY_MS) this.#layout = discover(facts);
-    const { sensors, mounts, disks, interfaces, powerMeter } = this.#layout;
+    const { sensors, disks, interfaces, powerMeter } = this.#layout;
     const [microwatts] = powerMeter === undefined ? [] : numbersIn(facts.text(powerMeter));
     const traffic = (facts.text('/proc/net/dev') ?? '').split('\n').map((line) => line.trim().split(':'));
     return {
       sensors: sensors.read(),
       cpuSeconds: cpuSeconds(facts.text('/proc/stat')),
       load: numbersIn(facts.text('/proc/loadavg'))[0] ?? null,
-      filesystems: mounts.flatMap((mount) => filesystemAt(facts, mount) ?? []),
+      filesystems: facts.filesystems().flatMap(({ mount, usage }) => (typeof usage === 'string' ? [] : [{ mount, ...usage }])),
       disks: disks.flatMap((device) => counters(device, numbersIn(facts.text(`/sys/block/${device}/stat`)), 2, 6, SECTOR_BYTES)),
       interfaces: traffic.flatMap(([device = '', text = '']) => (interfaces.includes(device) ? counters(device, numbersIn(text), 0, 8, 1) : [])),
       watts: microwatts === undefined ? null : Math.abs(microwatts) / 1e6,
@@ -78,32 +75,14 @@ export class Machine {
 }
 
 function discover(facts: FactsRoot): Layout {
-  // A hardened unit sees one file system at many places; the first is its real mount point.
-  const writable = readMounts(facts).filter((mount) => /^\/dev\/(?!loop|zram)/.test(mount.source) && !mount.readOnly && !isFileMount(facts, mount));
-  const mounts = [...Map.groupBy(writable, ({ source }) => source).values()].map((places) => places[0]?.at.replaceAll('\\040', ' ') ?? '/');
   const meters = (folder: string, file: string): readonly string[] => facts.list(folder).map((name) => `${folder}/${name}/${file}`);
   return {
     at: performance.now(),
     sensors: new Sensors(facts),
-    mounts: [...new Set(['/', ...mounts])],
     disks: readDisks(facts).map(({ name }) => name),
     interfaces: readInterfaces(facts).map(({ name }) => name),
     powerMeter: [...meters('/sys/class/power_supply', 'power_now'), ...meters('/sys/class/hwmon', 'power1_input')].find((path) => facts.exists(path)),
   };
-}
-
-function filesystemAt(facts: FactsRoot, mount: string): Filesystem | undefined {
-  if (facts.staged) {
-    const space = facts.space(mount);
-    return space === null ? undefined : { mount, usedBytes: space.bytes - space.freeBytes, freeBytes: space.freeBytes };
-  }
-  try {
-    const { blocks, bfree, bavail, bsize } = statfsSync(mount);
-    return blocks === 0 ? undefined : { mount, usedBytes: (blocks - bfree) * bsize, freeBytes: bavail * bsize };
-  } catch {
-    // Unmounted since the last discovery, or closed to the agent.
-    return undefined;
-  }
 }
 
 function numbersIn(text: string | null): readonly number[] {

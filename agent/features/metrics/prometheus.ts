@@ -27,9 +27,11 @@ function machineSamples({ sensors, cpuSeconds, load, filesystems, disks, interfa
     sample('power_watts', 'Power draw.', watts),
     sample('uptime_seconds', 'Time since boot.', sensors.uptimeSeconds),
     sample('failed_units', 'Failed systemd services.', failedUnits.length),
-    ...filesystems.flatMap(({ mount: mountpoint, usedBytes, freeBytes }) => [
+    ...filesystems.flatMap(({ mount: mountpoint, usedBytes, freeBytes, inodes, freeInodes }) => [
       sample('filesystem_used_bytes', 'Used space.', usedBytes, { mountpoint }),
       sample('filesystem_available_bytes', 'Space available to users.', freeBytes, { mountpoint }),
+      sample('filesystem_files', 'Inodes; 0 if their number is not fixed.', inodes, { mountpoint }),
+      sample('filesystem_files_free', 'Free inodes.', freeInodes, { mountpoint }),
     ]),
     ...disks.flatMap(({ device, input, output }) => [
       sample('disk_read_bytes_total', 'Bytes read from the disk.', input, { device }),

@@ -8,6 +8,7 @@ import { closeSync, existsSync, openSync, readdirSync, readSync, realpathSync, s
 import { join } from 'node:path';
 import { limits } from '#agent/features/hardware/facts/limits.ts';
 import { BackgroundReport } from './background-report.ts';
+import { type Filesystem, Filesystems, type Measure, measureMachine } from './filesystems.ts';
 
 /** Size and free space of a file system. */
 export interface Space {
@@ -31,6 +32,8 @@ export interface FactsRoot {
   target(path: string): string | null;
   /** Space of the file system that holds `path`; staged in `robonet-facts/space` as "BYTES FREE". */
   space(path: string): Space | null;
+  /** Every file system that holds data. Staged, all have the same space. */
+  filesystems(): readonly Filesystem[];
   /** Output of `vcgencmd get_throttled` (`throttled=0x…`), at most a few seconds old; staged in `robonet-facts/get_throttled`. */
   throttledReport(): string | null;
   /** `yes` or `no`: whether the kernel's clock is disciplined by a time service, at most some minutes old; staged in `robonet-facts/clock`. */
@@ -115,15 +118,22 @@ function filesUnder(prefix: string): Pick<FactsRoot, 'text' | 'bytes' | 'list' |
 
 function stagedFacts(directory: string, statePath: string): FactsRoot {
   const files = filesUnder(directory);
+  const space = (): Space | null => {
+    const [bytes, freeBytes] = (files.text('/robonet-facts/space') ?? '').split(/\s+/).map(Number);
+    if (bytes === undefined || freeBytes === undefined || !Number.isFinite(bytes) || !Number.isFinite(freeBytes)) return null;
+    return { bytes, freeBytes };
+  };
+  const measure: Measure = () => {
+    const { bytes, freeBytes } = space() ?? { bytes: 0, freeBytes: 0 };
+    return { bytes, usedBytes: bytes - freeBytes, freeBytes, inodes: 0, freeInodes: 0 };
+  };
+  const filesystems = new Filesystems({ ...files, statePath }, measure, 0);
   return {
     staged: true,
     statePath,
     ...files,
-    space() {
-      const [bytes, freeBytes] = (files.text('/robonet-facts/space') ?? '').split(/\s+/).map(Number);
-      if (bytes === undefined || freeBytes === undefined || !Number.isFinite(bytes) || !Number.isFinite(freeBytes)) return null;
-      return { bytes, freeBytes };
-    },
+    space,
+    filesystems: () => filesystems.read(),
     throttledReport() {
       return files.text('/robonet-facts/get_throttled');
     },
@@ -140,10 +150,12 @@ function machineFacts(statePath: string): FactsRoot {
   const vcgencmd = existsSync('/dev/vcio') ? VCGENCMD_PATHS.find((path) => existsSync(path)) : undefined;
   const firmware = new BackgroundReport(vcgencmd === undefined ? null : [vcgencmd, 'get_throttled'], limits.firmwareReportMs);
   const clock = new BackgroundReport(clockQuestion(), limits.clockReportMs);
+  const filesystems = new Filesystems({ ...files, statePath }, measureMachine());
   return {
     staged: false,
     statePath,
     ...files,
+    filesystems: () => filesystems.read(),
     space(path) {
       try {
         const answer = statfsSync(path);

@@ -9,7 +9,7 @@ import { limits } from '#agent/features/hardware/facts/limits.ts';
 import { identifyProfile } from '#agent/features/hardware/profiles/identify-profile.ts';
 import { fixturesDirectory, stageFacts, type FactChanges } from '#test/kit/stage-facts.ts';
 import { openFacts } from './facts-root.ts';
-import { isFileMount, mountOf, readMounts } from './storage.ts';
+import { isFileMount, mountOf, readMounts } from './mounts.ts';
 import { Sensors, throttledFlags } from './sensors.ts';
 
 let directory: string;

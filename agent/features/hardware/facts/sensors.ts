@@ -6,7 +6,7 @@ import type { FactsRoot } from './facts-root.ts';
 import type { LiveFacts } from './facts.ts';
 import { allowedMemoryLeft, readAllowance } from './allowance.ts';
 import { kibibytes, readVirtualisation } from './machine.ts';
-import { mountOf, readMounts } from './storage.ts';
+import { mountOf, readMounts } from './mounts.ts';
 
 /** Places found once; `read` opens them again. Holds no facts itself. */
 export class Sensors {

@@ -1,7 +1,8 @@
-/** Reads disks, cards and mounts: what they are, how big, which one carries the root file system. */
+/** Reads disks and cards: what they are, how big, which one carries the root file system. */
 import type { FactsRoot } from './facts-root.ts';
 import type { Disk, StorageKind } from './facts.ts';
 import { limits } from '#agent/features/hardware/facts/limits.ts';
+import { readMounts } from './mounts.ts';
 import { cleanName } from './names.ts';
 
 const SECTOR_BYTES = 512;
@@ -57,50 +58,4 @@ function isRoot(mounted: string | null, disk: string): boolean {
   if (mounted === null) return false;
   const rest = mounted.startsWith(disk) ? mounted.slice(disk.length) : null;
   return rest !== null && (/\d$/.test(disk) ? /^(p\d+)?$/ : /^\d*$/).test(rest);
-}
-
-/** One mounted file system. */
-export interface Mount {
-  readonly at: string;
-  readonly source: string;
-  /** The file system itself is read-only, not merely this view of it. */
-  readonly readOnly: boolean;
-}
-
-/**
- * Mounted file systems in mount order. `mountinfo` tells a read-only file system (an error did that) from a read-only view of a
- * writable one (a hardened service sees all of `/` so); `/proc/mounts`, simpler to stage, is used where `mountinfo` is absent.
- */
-export function readMounts(root: FactsRoot): readonly Mount[] {
-  const detailed = root.text('/proc/self/mountinfo');
-  const mounts: Mount[] = [];
-  if (detailed !== null) {
-    for (const line of detailed.split('\n')) {
-      const [left, right] = line.split(' - ');
-      const at = left?.split(' ')[4];
-      const [, source, options] = right?.split(' ') ?? [];
-      if (at !== undefined && source !== undefined && options !== undefined) mounts.push({ at, source, readOnly: options.split(',').includes('ro') });
-    }
-    return mounts;
-  }
-  for (const line of (root.text('/proc/mounts') ?? '').split('\n')) {
-    const [source, at, , options] = line.split(' ');
-    if (source !== undefined && at !== undefined && options !== undefined) mounts.push({ at, source, readOnly: options.split(',').includes('ro') });
-  }
-  return mounts;
-}
-
-/** A single file that a container has from its host, such as /etc/hosts. The disk behind it is not the node's. */
-export function isFileMount(root: FactsRoot, { at }: Mount): boolean {
-  return root.exists(at) && !root.exists(`${at}/`);
-}
-
-/** The mount that holds a path. */
-export function mountOf(mounts: readonly Mount[], path: string): Mount | undefined {
-  let best: Mount | undefined;
-  for (const mount of mounts) {
-    const inside = mount.at === '/' || path === mount.at || path.startsWith(`${mount.at}/`);
-    if (inside && mount.at.length >= (best?.at.length ?? 0)) best = mount;
-  }
-  return best;
 }

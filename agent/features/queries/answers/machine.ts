@@ -4,8 +4,6 @@ import { setTimeout } from 'node:timers/promises';
 import type { FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
 import { QUESTION_LIMITS as LIMITS } from '#agent/features/queries/declarations/limits.ts';
 import { Sensors } from '#agent/features/hardware/facts/sensors.ts';
-import { isFileMount, mountOf, readMounts } from '#agent/features/hardware/facts/storage.ts';
-import type { Row } from '#agent/features/queries/declarations/question.ts';
 import type { Answerer } from './answer.ts';
 
 export const inventory: Answerer = ({ mesh }) => {
@@ -49,22 +47,11 @@ export function cpuUseBetween(before: string, after: string): number | null {
   return total > 0 ? Math.round((100 * (total - (ticks[3] ?? 0) - (ticks[4] ?? 0))) / total) : null;
 }
 
-/** File systems of real disks, each once, and the one under the agent's state whatever it is. */
-export const disk: Answerer = ({ facts }) => {
-  const mounts = readMounts(facts);
-  const state = mountOf(mounts, facts.statePath);
-  const seen = new Set<string>();
-  const rows: Row[] = [];
-  for (const mount of mounts) {
-    const isDisk = mount.source.startsWith('/dev/') && !mount.source.startsWith('/dev/loop') && !isFileMount(facts, mount);
-    if ((!isDisk && mount !== state) || seen.has(mount.source)) continue;
-    const found = facts.space(mount.at);
-    if (found === null || found.bytes === 0) continue;
-    seen.add(mount.source);
-    rows.push({ mount: mount.at, ...space(found.bytes, found.freeBytes) });
-  }
-  return rows;
-};
+/** A file system that cannot be measured has a row without values. */
+export const disk: Answerer = ({ facts }) =>
+  facts
+    .filesystems()
+    .map(({ mount, usage }) => ({ mount, ...(typeof usage === 'string' ? { size: null, free: null, used: null } : space(usage.bytes, usage.freeBytes)) }));
 
 function space(size: number, free: number): { readonly size: number; readonly free: number; readonly used: number } {
   return { size, free, used: Math.round((100 * (size - free)) / size) };
