@@ -2,13 +2,12 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { assert } from '#core/errors/assert.ts';
-import type { Log } from '#core/log/log.ts';
-import { messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { Lease, Store } from '#mesh/driver/store/store.ts';
 import type { Check } from '#mesh/store/types.ts';
 import { validateMutation } from '#mesh/store/validate.ts';
+import type { Health } from './health.ts';
 
 /** Outlasts an election of the log's leader on SD cards. */
 const DEFAULT_TTL_MS = 15_000;
@@ -42,7 +41,7 @@ export interface Leader {
 
 interface Candidate {
   readonly store: Store<unknown>;
-  readonly log: Log;
+  readonly health: Health;
   /** Aborted when the agent stops. */
   readonly signal: AbortSignal;
   /** The stop functions of running campaigns, for the agent to await. */
@@ -81,7 +80,10 @@ export function createLeader(candidate: Candidate): Leader {
 }
 
 async function runCampaign(campaign: Campaign): Promise<void> {
-  const { store, key, signal, log } = campaign;
+  const { store, key, signal, health } = campaign;
+  const loop = health.loop(`leading ${key.slice(leaderKey('').length)}`, { graceMs: 6 * RETRY_MS_MAX });
+  // A campaign that works does not return, so it counts as working once it has stopped failing.
+  const recovery = setTimeout(() => loop.succeeded(), 4 * RETRY_MS_MAX).unref();
   let retryMs = RETRY_MS_MIN;
   while (!signal.aborted) {
     try {
@@ -97,7 +99,8 @@ async function runCampaign(campaign: Campaign): Promise<void> {
         retryMs = RETRY_MS_MIN;
       }
     } catch (error) {
-      if (!signal.aborted && retryMs < RETRY_MS_MAX) log('warning', `${key} failed on this node and will be retried: ${messageOf(error)}`);
+      if (!signal.aborted) loop.failed(error);
+      recovery.refresh();
     }
     await sleep(retryMs, undefined, { signal }).catch(() => undefined); // aborted
     retryMs = Math.min(RETRY_MS_MAX, 2 * retryMs);

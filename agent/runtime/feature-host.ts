@@ -110,7 +110,7 @@ export class FeatureHost {
       authority: this.authority,
       as: (principal) => ({ ...platform, ...this.#clients(() => principal) }),
       store,
-      leader: createLeader({ node, store, log, signal, campaigns: this.#campaigns }),
+      leader: createLeader({ node, store, health: this.#environment.healthRegistry.for(feature.name, signal), signal, campaigns: this.#campaigns }),
       directory,
       config: this.#environment.liveSettings.forFeature(feature.name),
       members: this.#members,

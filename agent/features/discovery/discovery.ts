@@ -2,6 +2,7 @@
  * Finds and is found on the LAN: advertises this node on every usable interface, browses for others, follows interfaces
  * as they come and go, and hands every sighting on as a hint. Nothing it hears is believed beyond that.
  */
+import type { Loop } from '#agent/platform/health.ts';
 import type { Log } from '#core/log/log.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { AddressHint } from '#mesh/driver/mesh-node.ts';
@@ -26,6 +27,8 @@ export interface DiscoveryOptions {
   /** Usable interfaces or their addresses have changed. */
   readonly onInterfaces: (verdicts: readonly InterfaceVerdict[]) => void;
   readonly log: Log;
+  /** Where a running agent reports failures; without it they are logged. */
+  readonly loop?: Loop;
 }
 
 /** Another agent as its advertisement describes it. */
@@ -86,9 +89,9 @@ export class Discovery {
   async start(): Promise<void> {
     await this.#watch();
     this.#timer = setInterval(() => {
-      this.#watch().catch((error: unknown) => {
-        this.#options.log('warning', `interfaces could not be read: ${String(error)}`);
-      });
+      const { loop, log } = this.#options;
+      if (loop !== undefined) void loop.run(() => this.#watch());
+      else this.#watch().catch((error: unknown) => log('warning', `interfaces could not be read: ${String(error)}`));
     }, INTERFACE_WATCH_MS).unref();
   }
 

@@ -5,6 +5,7 @@
 import type { EffectiveSettings } from '#agent/platform/config/load-config.ts';
 import { Discovery } from '#agent/features/discovery/discovery.ts';
 import type { OwnEvent } from '#agent/features/hardware/hardware-watch.ts';
+import type { Health } from '#agent/platform/health.ts';
 import type { Log } from '#core/log/log.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { parseHostPort } from '#core/terminal/address.ts';
@@ -29,6 +30,7 @@ export interface PresenceOptions {
   /** Addresses or the mesh's state may have changed. */
   readonly onChange: () => void;
   readonly log: Log;
+  readonly health: Health;
 }
 
 export class Presence {
@@ -54,6 +56,7 @@ export class Presence {
         this.#onInterfaces(verdicts);
       },
       log,
+      loop: options.health.loop('watching the network interfaces'),
     });
   }
 
@@ -69,9 +72,8 @@ export class Presence {
         this.refreshAdvertisement();
       });
     });
-    this.#timer = setInterval(() => {
-      this.#seek();
-    }, SEEK_MS).unref();
+    const seeking = this.#options.health.loop('looking for members');
+    this.#timer = setInterval(() => void seeking.run(() => this.#seek()), SEEK_MS).unref();
   }
 
   async stop(): Promise<void> {

@@ -4,13 +4,14 @@ import type { PendingProperties } from '#provisioner/discover/mdns/txt.ts';
 import { boardsThatWait } from './pending-boards.ts';
 import { Presence } from './presence.ts';
 
-export async function start({ node, settings, liveSettings, log }: Platform): Promise<Service<'discovery'>> {
+export async function start({ node, settings, liveSettings, log, health }: Platform): Promise<Service<'discovery'>> {
   const listeners: (() => void)[] = [];
   let describe = (): PendingProperties | null => null;
   const presence = new Presence({
     node,
     settings,
     log,
+    health,
     onEvent: (event) => node.record(event),
     pending: () => describe(),
     onChange: () => {
@@ -19,9 +20,8 @@ export async function start({ node, settings, liveSettings, log }: Platform): Pr
   });
   await presence.start();
   liveSettings.onChange(/^(?:name|port|interfaces|discovery|peers)$/, () => {
-    presence.discovery
-      .reconfigure({ chosen: settings.interfaces, multicast: settings.discovery })
-      .catch((error: unknown) => log('warning', `discovery could not apply the new settings: ${String(error)}`));
+    const applying = health.loop('applying the discovery settings', { graceMs: 0 });
+    void applying.run(() => presence.discovery.reconfigure({ chosen: settings.interfaces, multicast: settings.discovery }));
   });
   return {
     provides: {

@@ -3,7 +3,6 @@ import type { DatabaseSync } from 'node:sqlite';
 import type { Platform } from '#agent/platform/feature.ts';
 import { DATABASE_NAME } from '#agent/platform/state/state.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import { messageOf } from '#core/node/command-line/report.ts';
 import { DAY } from '#core/time/time.ts';
 import { contract, type UsageReport, type UsageRow } from './contract.ts';
 import { errors } from './errors.ts';
@@ -34,15 +33,13 @@ export class Usage {
     clearTimeout(this.#timer);
     this.#timer = undefined;
     if (this.#pending.length === 0) return;
-    try {
+    await this.#platform.health.loop('recording model usage').run(async () => {
       const database = await this.#open();
       const sums = FIGURES.map((figure) => `${figure} = ${figure} + excluded.${figure}`).join(', ');
       const add = database.prepare(`INSERT INTO usage VALUES (:day, :user, :node, :${FIGURES.join(', :')}) ON CONFLICT DO UPDATE SET ${sums}`);
       for (const row of sum(this.#pending.splice(0))) add.run({ ...row, day: this.#today() });
       database.prepare('DELETE FROM usage WHERE day < ?').run(Math.floor(this.#platform.state.retention.cutoff(LIMITS.usageMsMax) / DAY));
-    } catch (error) {
-      this.#platform.log('warning', `usage was not recorded: ${messageOf(error)}`);
-    }
+    });
   }
 
   async local(days: number): Promise<UsageRow[]> {

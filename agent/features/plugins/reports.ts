@@ -78,7 +78,7 @@ export class Reports {
         `Check that node's disk. Then \`robonet plugin resume ${/ of (\S+) \S+, installed at/.exec(text)?.[1] ?? 'NAME'}\` fetches a new copy.`,
       ),
     );
-    return [...disabled, ...suspended, ...local];
+    return [...[...disabled, ...suspended].map((problem): Problem => ({ ...problem, scope: 'mesh' })), ...local];
   }
 
   recordSuspensions(): void {

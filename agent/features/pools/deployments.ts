@@ -6,7 +6,7 @@ import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
 import { PATH } from '#agent/platform/sandbox/sandbox.ts';
 import { eligibility } from '#agent/platform/workloads/eligibility.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -46,11 +46,8 @@ export class Deployments {
     this.#platform = platform;
     this.#connect = connect;
     const unsubscribe = deploymentsIn(platform.store).onChange('', () => this.#reconcile());
-    const timer = setInterval(() => this.#reconcile(), CHECK_MS).unref();
-    platform.signal.addEventListener('abort', () => {
-      unsubscribe();
-      clearInterval(timer);
-    });
+    platform.health.every('starting the workers of pools', CHECK_MS, () => this.#reconcile());
+    platform.signal.addEventListener('abort', unsubscribe);
     this.#reconcile();
   }
 
@@ -89,12 +86,12 @@ export class Deployments {
         const next = `Start them again with \`robonet worker start ${pool}\`, or run \`robonet worker stop ${pool}\`.`;
         return ended === null
           ? []
-          : [{ code: 'POOL_WORKERS_SUSPENDED', severity: 'warning', subject: pool, text: `the workers of pool ${pool} do not run: ${ended}`, next }];
+          : [{ code: 'POOL_WORKERS_SUSPENDED', severity: 'warning', scope: 'mesh', subject: pool, text: `the workers of pool ${pool} do not run: ${ended}`, next }];
       });
   }
 
   #reconcile(): void {
-    const { store, members, authority, log } = this.#platform;
+    const { store, members, authority, health } = this.#platform;
     const wanted = deploymentsIn(store)
       .local.list('')
       .entries.filter(({ key, value }) => authority.rightsOf(value.author, subjectOf(key, value)).role !== null)
@@ -102,14 +99,19 @@ export class Deployments {
     for (const [pool, { revision, draining, stopping }] of this.#deployed) {
       if (wanted.some((entry) => entry.key === pool && entry.revision === revision)) continue;
       this.#deployed.delete(pool);
+      health.clear(`worker ${pool}`);
       (isTemporary(pool) && deploymentsIn(store).local.get(pool) === undefined ? stopping : draining).abort();
     }
     for (const { key: pool, value, revision } of wanted.filter(({ key }) => !this.#deployed.has(key))) {
       const deployed = { revision, draining: new AbortController(), stopping: new AbortController() };
       this.#deployed.set(pool, deployed);
-      this.#run(pool, value, deployed).catch((error: unknown) =>
-        log(isFault(error) ? 'warning' : 'error', `the worker of pool ${pool} stopped: ${messageOf(error)}`),
-      );
+      this.#run(pool, value, deployed).catch((error: unknown) => {
+        const [text, next] = [
+          `the worker of pool ${pool} stopped: ${messageOf(error)}`,
+          `Remove the cause, then deploy it again with \`robonet worker start ${pool}\`.`,
+        ];
+        if (this.#deployed.get(pool) === deployed) health.raise(`worker ${pool}`, { code: 'BACKGROUND_FAILING', severity: 'warning', text, next });
+      });
     }
   }
 

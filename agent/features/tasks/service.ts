@@ -3,7 +3,6 @@ import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { isStoreInUse } from '#agent/features/objects/usage.ts';
 import { type Platform, type Service, wireHandlers } from '#agent/platform/feature.ts';
-import { messageOf } from '#core/node/command-line/report.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { Drains } from './drains.ts';
 import { type SkillProvider, usesStore } from './execution.ts';
@@ -69,9 +68,8 @@ export function start(platform: Platform): Service<'tasks'> {
   const hasQueue = (statSync(`${folder}.queue`, { throwIfNoEntry: false })?.size ?? 0) > 0;
   const recover = (): void => {
     if (!platform.state.file({ name: 'results', path: folder }).isInUse) return;
-    load()
-      .then((tasks) => tasks.tidyUp())
-      .catch((error: unknown) => log('warning', `earlier tasks cannot be recovered: ${messageOf(error)}`));
+    const next = 'Remove the cause, then restart the agent.';
+    void platform.health.loop('recovering earlier tasks', { graceMs: 0, next }).run(async () => (await load()).tidyUp());
   };
   const recovery = setTimeout(recover, hasQueue ? SECOND : MINUTE).unref();
   return {

@@ -5,8 +5,7 @@ import type { Row } from '#agent/features/queries/declarations/question.ts';
 import type { Execution } from '#agent/platform/sandbox/execution.ts';
 import type { TaskOrder } from '#agent/features/tasks/task.ts';
 import { refusalOf } from '#agent/platform/sandbox/group-places.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
-import { messageOf } from '#core/node/command-line/report.ts';
+import { Fault } from '#core/errors/fault.ts';
 import { errors } from '../model/errors.ts';
 import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
 import { SCRIPT_SKILL } from '../model/tiers.ts';
@@ -37,7 +36,7 @@ export class LocalPlugins {
     return [...this.supervisors.values()].find(({ tampering }) => tampering !== undefined)?.tampering;
   }
 
-  readonly sync = (): void => void this.#sync().catch(this.#logFailure);
+  readonly sync = (): void => void this.#parts.platform.health.loop('updating the plugins').run(() => this.#sync());
 
   startSkill({ command: [name = '', ...args], environment, files = [], outputs, input }: TaskOrder): Execution | undefined {
     if (name === SCRIPT_SKILL) return this.scripts.start(args[0] ?? '');
@@ -139,8 +138,6 @@ export class LocalPlugins {
           rmSync(join(this.#dataFolder, id), { recursive: true, force: true });
         });
   }
-
-  readonly #logFailure = (error: unknown): void => this.#parts.platform.log(isFault(error) ? 'debug' : 'error', `plugins: ${messageOf(error)}`);
 }
 
 function unavailable({ entry, state, detail }: Supervisor): never {
