@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
+import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { revertNodeMethod } from '#agent/platform/revert.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
 import { parseBytes } from '#core/terminal/size.ts';
@@ -249,6 +250,7 @@ export const contract = {
       output: z.strictObject({ request: z.string() }),
     },
     'objects.revert-node': revertNodeMethod,
+    'objects.dependants': dependantsMethod,
     'objects.disk': {
       summary: "The disk that holds this node's part of the store.",
       role: 'viewer',

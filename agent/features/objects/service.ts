@@ -168,6 +168,10 @@ export function start(platform: Platform): Service<'objects'> {
           .map(({ name, restore }) => ({ name, action: restore === undefined ? 'delete it' : 'restore the earlier version' }));
         return { what: 'objects', reverted: reversals.length, skipped: skips.length, changes, skips: skips.slice(0, REVERT_LISTED_MAX) };
       },
+      'objects.dependants': ({ node }) => {
+        const next = 'It can still read the data stored so far, if it gets a copy. New data gets a new key: save the output of `robonet store key` again.';
+        return lifecycle.engine?.node.keyHolders().has(node ?? '') === true ? [{ what: "its copy of the store's key", ends: false, next }] : [];
+      },
       'objects.disk': () => {
         const status = dataDisk.status();
         const path = 'path' in status ? status.path : null;
