@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
+import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { nodeReference } from '#agent/platform/inputs.ts';
 import { errors } from './errors.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
@@ -35,7 +36,13 @@ export const destination = z.strictObject({
   host: z.string().describe('the node or computer that has the disk'),
   path: z.string(),
   schedule: z
-    .strictObject({ everyMs: count, keep: count, author: z.string(), since: time, ended: z.string().nullable().describe('why its author may no longer run it') })
+    .strictObject({
+      everyMs: count,
+      keep: count,
+      author: z.string(),
+      since: time,
+      ended: z.string().nullable().describe('why its author may no longer run it'),
+    })
     .nullable(),
   lastGood: good.extend({ at: time }).nullable(),
   lastFailure: failure.extend({ at: time }).nullable().describe('null if the last run was good'),
@@ -55,7 +62,14 @@ export const contract = {
     'backups.run-here': { summary: 'Start a scheduled backup of this node now.', access: 'work', input: z.object({ path, dryRun }), output: z.null() },
   },
   api: {
-    'backups.list': { summary: 'The known backups, with their schedules and last runs.', role: 'viewer', risk: 'read', input: z.strictObject({}), output: z.array(destination) },
+    'backups.dependants': dependantsMethod,
+    'backups.list': {
+      summary: 'The known backups, with their schedules and last runs.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({}),
+      output: z.array(destination),
+    },
     'backups.find': { summary: "The backup in a folder of the client's computer.", role: 'viewer', risk: 'read', input: place, output: destination.nullable() },
     'backups.record': { summary: 'Record how a run has ended.', role: 'admin', risk: 'write', input: place.extend({ outcome }), output: z.null() },
     'backups.unknown-versions': {
@@ -72,7 +86,13 @@ export const contract = {
       input: z.strictObject({ node: nodeReference, ...scheduleSettings.shape, dryRun }),
       output: requested,
     },
-    'backups.run': { summary: 'Start a scheduled backup now.', role: 'admin', risk: 'write', input: z.strictObject({ node: nodeReference, path, dryRun }), output: z.null() },
+    'backups.run': {
+      summary: 'Start a scheduled backup now.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ node: nodeReference, path, dryRun }),
+      output: z.null(),
+    },
     'backups.forget': {
       summary: 'End the schedule of a backup and stop reporting on it. Its files stay.',
       role: 'admin',

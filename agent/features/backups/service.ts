@@ -1,3 +1,4 @@
+import { dependsOn } from '#agent/platform/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -26,6 +27,15 @@ export function start(platform: Platform): Service<'backups'> {
       check();
     },
     api: {
+      'backups.dependants': (holder) =>
+        registry
+          .schedules()
+          .filter(({ author, host }) => dependsOn(author, holder) || host === holder.node)
+          .map(({ path, hostName }) => ({
+            what: `the backup to ${path} on ${hostName}`,
+            ends: true,
+            next: 'Schedule it again with `robonet store backup FOLDER --on NODE --every 1d`.',
+          })),
       'backups.list': () => registry.list(),
       'backups.find': (place) => registry.find(locationOf(place)) ?? null,
       'backups.record': async ({ outcome, ...place }) => {
@@ -40,7 +50,9 @@ export function start(platform: Platform): Service<'backups'> {
       'backups.schedule': async ({ node, dryRun, ...settings }, { principal }) => {
         const { aid: host, name: hostName, access } = members.find(node);
         if (access?.rights.work === false)
-          throw new Fault('RN-MESH-131', `${hostName} does not get the store's key, so it cannot make a backup`, { next: `Run \`robonet node verify ${hostName}\`.` });
+          throw new Fault('RN-MESH-131', `${hostName} does not get the store's key, so it cannot make a backup`, {
+            next: `Run \`robonet node verify ${hostName}\`.`,
+          });
         return { request: await registry.requestSchedule({ host, hostName, ...settings }, principal, dryRun) };
       },
       'backups.run': ({ node, ...input }, { principal, signal }) => platform.as(principal).rpc.call(node, 'backups.run-here', input, { signal }),

@@ -26,7 +26,9 @@ class Listing {
     const maxKeys = request.count('max-keys', OBJECT_LIMITS.pageEntriesMax);
     this.#root = `${bucket}/`;
     this.encode = keyEncoder(request);
-    this.page = read({ prefix: this.#root + prefix, after: marker && this.#root + marker, delimiter, limit: Math.min(maxKeys, OBJECT_LIMITS.pageEntriesMax) });
+    // The marker that `store put` may write for the bucket's own folder has no key.
+    const after = marker === '' && prefix !== '' ? '' : this.#root + marker;
+    this.page = read({ prefix: this.#root + prefix, after, delimiter, limit: Math.min(maxKeys, OBJECT_LIMITS.pageEntriesMax) });
     this.fields = {
       Name: bucket,
       Prefix: this.encode(prefix),
