@@ -50,6 +50,7 @@ test("one node's changes are previewed and reverted", async () => {
   const revert = (dryRun) => a.client.call('services.revert-node', { node: b.node.status().self.aid, since, dryRun });
   const names = async () => (await a.client.call('services.list', {})).map(({ name }) => name);
   const preview = await revert(true);
+  expect(await a.client.call('services.dependants', { node: b.node.status().self.aid })).toMatchObject([{ what: 'service miner', ends: true }]);
   expect([preview.reverted, await names()]).toEqual([2, ['cam', 'miner']]);
   expect(await revert(false)).toEqual(preview);
   expect([await names(), (await viewOf('web')).spec.generation]).toEqual([['cam', 'web'], undefined]);

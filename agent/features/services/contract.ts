@@ -1,6 +1,7 @@
 /** What the services feature offers to clients and other features. */
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
+import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { approvalReason, nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { revertNodeMethod } from '#agent/platform/revert.ts';
 import { grantSchema } from '#agent/platform/sandbox/grant.ts';
@@ -159,6 +160,7 @@ export const contract = {
       input: named.extend({ node: nodeReference, dryRun: z.boolean().default(false) }),
       output: z.object({ path: z.string() }),
     },
+    'services.dependants': dependantsMethod,
     'services.revert-node': revertNodeMethod,
     'services.list': {
       summary: 'All services, or one, with the state of each replica. Needs no quorum.',

@@ -1,6 +1,7 @@
 /** Whether a version may run: its author's current rights, and the approval of its grant and secrets. */
 import * as z from 'zod';
 import { type Author, authorSchema } from '#agent/platform/author.ts';
+import { type Dependant, dependsOn, type Holder } from '#agent/platform/dependants.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store.ts';
 import type { Write } from '#mesh/store/types.ts';
@@ -38,6 +39,14 @@ export class Permissions {
   /** Why no replica may start, or null. */
   refusal(name: string, spec: ServiceSpec, author: Author | undefined, replicas: number): string | null {
     return this.revocation(name, spec, author) ?? (this.#isApproved(name, spec, replicas) ? null : 'its grant or secrets are not approved');
+  }
+
+  /** The services that stop when the holder's rights end. */
+  dependants(holder: Holder): Dependant[] {
+    return this.#records
+      .all()
+      .filter(({ key: name, value: { spec, author } }) => [author, this.#scopeOf(name, spec)?.value.author].some((each) => dependsOn(each, holder)))
+      .map(({ key: name }) => ({ what: `service ${name}`, ends: true, next: `robonet service update ${name} --adopt` }));
   }
 
   /** Before `spec` becomes the definition. */

@@ -2,7 +2,7 @@
 import type { ReplicaStatus } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 
-export interface PlannedReplica {
+interface PlannedReplica {
   readonly node: string;
   readonly version: string;
   /** The nodes that it left because it failed there, starting with its original one. */

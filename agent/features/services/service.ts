@@ -61,6 +61,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       'services.stop': async ({ name }, { principal, signal }) => ({ unconfirmed: await registry.stop(name, principal, signal) }),
       'services.dismiss': async ({ name, node, dryRun }) => ({ path: await dismiss(parts, name, node, dryRun) }),
       'services.revert-node': (input, { principal }) => revertNode(parts, registry, input, principal),
+      'services.dependants': (holder) => parts.permissions.dependants(holder),
       'services.list': ({ name }) => listServices(parts, name),
       'services.history': ({ name }) => listHistory(parts, name),
       async *'services.logs'(query, { principal, signal }) {
