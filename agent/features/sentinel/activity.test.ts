@@ -28,4 +28,11 @@ test('a first task without a key raises a notice, and explain lists it', async (
   for (const node of ['laptop', 'attic']) expect(await withoutKey(shed, `run --no-input --on ${node} -- true`)).toMatchObject({ code: 0 });
   expect(await robonet(laptop, 'sentinel explain shed')).toMatch(/tasks started: 1 \(seen by attic, laptop\)/);
   await eventually(() => expect(problems(laptop)).toEqual(['shed started tasks on 2 nodes; it never has before']));
+  expect((await laptop.robonet(['status'])).out).toContain('shed started tasks on 2 nodes; it never has before');
+});
+
+test("a task with an operator's key is accounted to the operator", async () => {
+  await robonet(attic, 'run --no-input --on shed -- true');
+  expect(await robonet(laptop, 'sentinel explain attic')).toMatch(/tasks started: 1, for operator \S+ \(seen by shed\)/);
+  expect(problems(shed).join()).not.toContain('attic started');
 });

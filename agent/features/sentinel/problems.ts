@@ -12,18 +12,17 @@ export function problemsOf(observer: Observer): readonly Problem[] {
     .map((peer): Problem => ({
       code: peer.withheld === null ? 'SENTINEL_ALERT' : 'SENTINEL_WITHHELD',
       severity: 'warning',
-      scope: 'mesh',
       subject: peer.sample.name,
       text: `${describeState(peer)}; ${describeNext(peer, doubt)}`,
       next: `Run \`robonet sentinel explain ${peer.sample.name}\`.`,
     }));
-  const notices = sharedNotices(peers, mesh.self.name).map(({ target: { sample }, observers, ...notice }): Problem => ({
+  const notices = sharedNotices(peers, mesh.self).map(({ target, observers, ...notice }): Problem => ({
     code: 'SENTINEL_NOTICE',
     severity: 'notice',
     scope: 'mesh',
-    subject: `${sample.name} ${notice.kind}`,
-    text: describeNotice(sample.name, notice, observers),
-    next: `If that was not you, run \`robonet sentinel explain ${sample.name}\`. This notice ends within a day.`,
+    subject: `${target} ${notice.kind}`,
+    text: describeNotice(target, notice, observers),
+    next: `If that was not you, run \`robonet sentinel explain ${target}\`. This notice ends within a day.`,
   }));
   return [...alerts, ...notices, ...ownRestriction(observer, mesh.self)];
 }

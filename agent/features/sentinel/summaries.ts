@@ -1,10 +1,12 @@
 /** The latest summary from each other observer. Pure. */
+import type { MemberSample } from '#mesh/node/links/peer-monitor.ts';
 import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
 import type { Notice, Summary } from './model.ts';
 import type { PeerState } from './peer-state.ts';
 
 export interface SharedNotice extends Notice {
-  readonly target: PeerState;
+  /** The name of the node that it is about. */
+  readonly target: string;
   /** Names of the nodes that saw it, sorted. */
   readonly observers: readonly string[];
 }
@@ -34,17 +36,17 @@ export function isRefusedElsewhere(target: PeerState, peers: readonly PeerState[
   return peers.some((peer) => peer !== target && !peer.isRestricted && peer.sample.linkAgeMs !== null && peer.summary?.refused.includes(target.sample.aid));
 }
 
-/** The open notices of all observers, one for each peer, kind and cause. Those about this node itself are left to the others. */
-export function sharedNotices(peers: readonly PeerState[], ownName: string): readonly SharedNotice[] {
+/** The open notices of all observers, one for each peer, kind and cause. */
+export function sharedNotices(peers: readonly PeerState[], self: MemberSample): readonly SharedNotice[] {
   const seen = [
-    ...summaryOf(peers).notices.map((notice) => ({ ...notice, observer: ownName })),
+    ...summaryOf(peers).notices.map((notice) => ({ ...notice, observer: self.name })),
     ...peers.flatMap(({ summary, sample, isRestricted }) =>
       (isRestricted ? [] : (summary?.notices ?? [])).map((notice) => ({ ...notice, observer: sample.name })),
     ),
   ];
   return [...Map.groupBy(seen, ({ target, kind, cause }) => `${target} ${kind} ${cause}`).values()].flatMap((group) => {
     const [first] = group;
-    const target = peers.find(({ sample }) => sample.aid === first?.target);
+    const target = [self, ...peers.map(({ sample }) => sample)].find(({ aid }) => aid === first?.target)?.name;
     if (first === undefined || target === undefined) return [];
     return { target, kind: first.kind, cause: first.cause, observers: [...new Set(group.map(({ observer }) => observer))].sort() };
   });

@@ -43,8 +43,8 @@ export function peerView(observer: Observer, peer: PeerState): PeerView {
     next: describeNext(peer, doubt),
     undo: stage === 'normal' ? null : undoCommand(peer),
     history,
-    notices: sharedNotices(observer.peers, mesh?.self.name ?? '')
-      .filter(({ target }) => target === peer)
+    notices: (mesh === null ? [] : sharedNotices(observer.peers, mesh.self))
+      .filter(({ target }) => target === sample.name)
       .map((notice) => describeNotice(sample.name, notice, notice.observers)),
     activity: record.activity.hours.map((entry) => ({ ...entry, on: [mesh?.self.name ?? ''] })),
   };

@@ -19,7 +19,7 @@ import { fitting } from './placement.ts';
 import { type Asked, QueueFile } from './queue-file.ts';
 import type { ResultStore } from './result-store.ts';
 import type { TaskStorage } from './storage.ts';
-import { interrupted, isOver, newTask, type Party, type Task } from './task.ts';
+import { interrupted, isOver, newTask, type Party, type Task, withoutProof } from './task.ts';
 
 interface Parts {
   readonly peers: Peers;
@@ -162,7 +162,7 @@ export class Dispatcher {
     this.#file.write(
       output.keep.flatMap((entry) => {
         const asked = this.#asked.get(entry.job.id);
-        return asked === undefined ? [] : [{ entry, order: asked.order, wish: asked.wish }];
+        return asked === undefined ? [] : [{ entry, order: withoutProof(asked.order), wish: asked.wish }];
       }),
       output.drop,
     );

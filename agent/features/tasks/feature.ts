@@ -12,7 +12,7 @@ export const tasks: Feature = {
   vocabulary: () => import('./vocabulary.ts'),
   service: () => import('./service.ts'),
   background: true,
-  wireActivities: { 'task.start': 'tasks' },
+  wireActivities: { 'task.start': 'by-handler' },
   wire: {
     'task.busy?': 'read',
     'task.start': 'work',

@@ -1,6 +1,7 @@
 /** The approved grants on this node: for a skill until revoked, or for one run. */
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
+import { accountedTo } from '#agent/platform/activity.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { findAccount, unwritableFolder } from '#agent/platform/sandbox/accounts.ts';
@@ -95,6 +96,8 @@ export class Grants {
     if (privileges === undefined) return {};
     // Resolved now, so that a change of settings cannot replace the command that was checked.
     const command = commandFor(order, this.#platform.settings.skills);
+    const { activity, authority } = this.#platform;
+    activity.record(from, 'secrets', { ...accountedTo(authority.ofPeer(from, order.proof)), count: Object.keys(privileges.secrets).length });
     const secrets: Record<string, string> = {};
     for (const [variable, name] of Object.entries(privileges.secrets))
       secrets[variable] = await (await this.#platform.use('secrets')).read(name, order.isSkill === true ? `skill ${order.command[0] ?? ''}` : 'task');

@@ -4,11 +4,12 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Choice } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
+import type { ResponseOf } from './messages.ts';
 import type { TaskServer } from './task-server.ts';
 import { isUnanswered, mostTrusted, notAnswered, type Peers } from './peers.ts';
 import { type AskBusy, place, placeSet, type SetConstraints, type PlacementConstraints } from './placement.ts';
 import type { Runner } from './runner.ts';
-import type { Party, Task, TaskOrder } from './task.ts';
+import { type Party, type Task, type TaskOrder, withoutProof } from './task.ts';
 
 interface Parts {
   readonly peers: Peers;
@@ -78,7 +79,7 @@ export class Launcher {
   async #startAt(aid: string, order: TaskOrder): Promise<boolean> {
     const end = this.#spans?.begin(order.id, 'send', aid);
     try {
-      const { task } = await this.#peers.ask(aid, 'task.start', order);
+      const { task } = await this.#send(aid, order);
       end?.(task === null ? 'busy' : 'accepted');
       return task !== null;
     } catch (error) {
@@ -87,6 +88,16 @@ export class Launcher {
       // No answer: the order may have arrived all the same.
       if ((await this.#isKnownAt(aid, order.id)) === false) throw error;
       return true;
+    }
+  }
+
+  async #send(aid: string, order: TaskOrder): Promise<ResponseOf<'task.start'>> {
+    try {
+      return await this.#peers.ask(aid, 'task.start', order.proof === undefined ? withoutProof(order) : order);
+    } catch (error) {
+      // An earlier release refuses the unknown field.
+      if (order.proof === undefined || !isFault(error) || !error.message.includes('a message that this one cannot read')) throw error;
+      return this.#peers.ask(aid, 'task.start', withoutProof(order));
     }
   }
 

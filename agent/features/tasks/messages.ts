@@ -32,7 +32,10 @@ export const MESSAGES = {
   /** How busy are you? */
   'task.busy?': { request: z.strictObject({}), response: z.strictObject({ percent: count }) },
   /** Run this. Null: there is no room for it now. */
-  'task.start': { request: z.strictObject({ id, attempt, ...orderFields }), response: z.strictObject({ task: taskSchema.nullable() }) },
+  'task.start': {
+    request: z.strictObject({ id, attempt, ...orderFields, proof: z.string().optional() }),
+    response: z.strictObject({ task: taskSchema.nullable() }),
+  },
   /** Output from `offset` on, waited for so long; the task as it is then. */
   'task.read?': {
     request: z.strictObject({ id, offset: count, bytesMax: count, waitMs: z.int().min(0).max(LIMITS.waitMsMax) }),

@@ -2,6 +2,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { isStoreInUse } from '#agent/features/objects/usage.ts';
+import { accountedTo } from '#agent/platform/activity.ts';
 import { type Platform, type Service, wireHandlers } from '#agent/platform/feature.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { Drains } from './drains.ts';
@@ -29,6 +30,7 @@ export function start(platform: Platform): Service<'tasks'> {
       folder,
       storage: platform,
       launcher: () => platform.workloads.launcher(),
+      onOrder: ({ proof }, from) => platform.activity.record(from, 'tasks', accountedTo(platform.authority.ofPeer(from, proof))),
       accessFor: async (order, from) => (await loadGrants()).accessFor(order, from),
       skills: settings.skills,
       providedSkills: (order) => providedSkills?.(order),
@@ -98,8 +100,9 @@ export function start(platform: Platform): Service<'tasks'> {
       },
       'tasks.input': async ({ task }, { body, signal }) => (await load()).input(task, body, signal).then(() => null),
       ...drains.handlers,
-      run: async (request) => (await load()).run({ ...request, ...(usesStore(request) && (await locateInputs(request))) }),
-      'run-all': async (request) => (await load()).runAll({ ...request, ...(usesStore(request) && { fromStore: (await locateInputs(request)).fromStore }) }),
+      run: async (request, { principal: { proof } }) => (await load()).run({ ...request, proof, ...(usesStore(request) && (await locateInputs(request))) }),
+      'run-all': async (request, { principal: { proof } }) =>
+        (await load()).runAll({ ...request, proof, ...(usesStore(request) && { fromStore: (await locateInputs(request)).fromStore }) }),
       'place-set': async (constraints) => (await load()).placeSet(constraints),
       'task-read': async ({ task, offset, waitMs }) => (await load()).read(task, offset, waitMs),
       'task-write': async ({ task, offset, data }) => ({

@@ -20,6 +20,8 @@ interface Parts {
   readonly withdraw: (id: string, reason: string) => boolean;
   /** It was asked for here and runs elsewhere: it is ended there. Who cannot be told. */
   readonly recall: (task: Task, reason: string) => Promise<readonly Party[]>;
+  /** Called with each order from another node. */
+  readonly onOrder?: ((order: TaskOrder, from: string) => void) | undefined;
   /** What a task is granted. Throws if it claims a grant that it does not have. */
   readonly accessFor?: ((order: TaskOrder, from: string) => Promise<Access>) | undefined;
   /** The owner lets others run commands here. */
@@ -47,6 +49,7 @@ export class TaskServer {
         return { percent: runner.busyPercent };
       },
       'task.start': async (order, from) => {
+        parts.onOrder?.(order, from);
         this.#refuseWhereClosed();
         const starting = this.start(order, this.#party(from));
         this.#starting.set(order.id, starting);

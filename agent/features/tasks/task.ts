@@ -32,6 +32,8 @@ export interface TaskOrder {
   readonly toStore?: string | undefined;
   /** Claims a grant that was approved for this run. */
   readonly grantToken?: string | undefined;
+  /** Shows the node that runs it which operator asked for it. It is not written to the queue file. */
+  readonly proof?: string | undefined;
   /** From 1 on; more where the node before was lost. */
   readonly attempt: number;
 }
@@ -190,4 +192,10 @@ export class Task {
 export function newTask({ id, command, attempt }: TaskOrder, by: Party): Task {
   const ending = { exitCode: null, reason: null, tookMs: null };
   return new Task({ id, command, state: 'waiting', node: by, by, ...ending, startedAt: Date.now(), attempt, position: null });
+}
+
+export function withoutProof(order: TaskOrder): TaskOrder {
+  const copy = { ...order };
+  delete copy.proof;
+  return copy;
 }

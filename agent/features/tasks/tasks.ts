@@ -41,6 +41,8 @@ export interface TasksOptions {
   readonly skills?: Skills;
   readonly providedSkills?: SkillProvider;
   readonly attachStore?: StoreAttacher;
+  /** Called with each order from another node. */
+  readonly onOrder?: (order: TaskOrder, from: string) => void;
   /** What a task is granted. Throws if it claims a grant that it does not have. */
   readonly accessFor?: ((order: TaskOrder, from: string) => Promise<Access>) | undefined;
   /** The owner lets others run commands here. */
@@ -115,6 +117,7 @@ export class Tasks {
       },
       isDraining,
       accessFor,
+      onOrder: options.onOrder,
       withdraw: (id, reason) => this.#dispatcher.withdraw(id, reason),
       recall: (task, reason) => this.#dispatcher.recall(task, reason),
     });
