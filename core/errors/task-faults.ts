@@ -31,7 +31,7 @@ export const taskFaults = {
     title: 'this node cannot sandbox commands',
     why: 'Tasks run unprivileged and with resource limits. That needs systemd with D-Bus, or a root agent with util-linux.',
     effect: 'Nothing was run.',
-    next: 'Install dbus (with systemd) or util-linux (without) on that node, or use another node.',
+    next: 'On that node, run `apt install dbus` (with systemd) or `apt install util-linux` (without). Or use another node.',
     retry: 'never',
     exit: EXIT.unavailable,
   },
