@@ -80,11 +80,15 @@ describe('authority', { timeout: 120_000 }, () => {
     const { urls, token } = await api.call('metrics.serve', { listen: { host: '127.0.0.1', port: 0, tls: 'off', allowedHosts: [] } });
     const scrape = async (bearer: string) => (await fetch(new URL('/metrics', urls[0]), { headers: { authorization: `Bearer ${bearer}` } })).status;
     expect(await scrape(token)).toBe(200);
+    const s3 = await api.call('s3.enable', { listen: { host: '127.0.0.1', port: 0, tls: 'off', allowedHosts: [] } });
 
     const { err } = await mesh.agents[0].robonet(['operator', 'revoke', 'kim']);
-    for (const what of ['workflow cards', 'the delivery of alerts', 'endpoint']) expect(err).toContain(what);
+    for (const what of ['workflow cards', 'the delivery of alerts', 'endpoint', 'S3 credentials']) expect(err).toContain(what);
     expect(codes()).toEqual(expect.arrayContaining(['WORKFLOW_SUSPENDED', 'ALERT_RECEIVERS_SUSPENDED']));
     expect(await scrape(token)).toBe(401);
+    expect(await (await fetch(s3.urls[0])).text()).toContain('The credentials have ended');
+    expect((await keyless(0).call('s3.enable', {})).secretAccessKey).not.toBe(s3.secretAccessKey);
+    expect(codes()).not.toContain('S3_CREDENTIALS_ENDED');
     expect(await scrape((await keyless(0).call('metrics.endpoint', {})).token)).toBe(200);
 
     const cursor = () => attic().store.local.list('trusted/cursors/cards/').entries[0].value.seen;

@@ -3,7 +3,9 @@ import type { Objects } from '#agent/features/objects/service.ts';
 import type { Platform, Problem, Service } from '#agent/platform/feature.ts';
 import { HttpEndpoint } from '#agent/platform/http/endpoint.ts';
 import { LOOPBACK } from '#agent/platform/http/options.ts';
+import { CredentialHolders } from './holders.ts';
 import { S3_PORT } from './limits.ts';
+import { S3Error } from './s3-error.ts';
 import type { Credentials } from './signature.ts';
 
 /** Requests may be signed for any region. This is the one that clients assume. */
@@ -34,24 +36,34 @@ export async function start(platform: Platform): Promise<Service<'s3'>> {
   };
   const forget = (): void => (cached = undefined);
   const unsubscribe = [generation.onChange('', forget), sourceKey.onChange('', forget), platform.members.onChange(forget)];
+  const holders = new CredentialHolders(platform);
+  const accepted = (): Promise<Credentials> =>
+    holders.ended === null ? credentials() : Promise.reject(new S3Error('AccessDenied', 'The credentials have ended. See `robonet status`.'));
   const endpoint = new HttpEndpoint(platform, 's3', async () =>
-    (await import('./application.ts')).application(() => objects.open({ name: 'S3', via: 's3' }), credentials),
+    (await import('./application.ts')).application(() => objects.open({ name: 'S3', via: 's3' }), accepted),
   );
   await endpoint.restore();
   return {
     api: {
       's3.status': () => endpoint.status(),
-      's3.enable': async ({ listen, rotate }) => {
+      's3.enable': async ({ listen, rotate: isAsked }, { principal }) => {
         await objects.open();
+        const rotate = isAsked || holders.ended !== null;
         const isKept = listen === undefined && endpoint.status().urls.length > 0;
         const status = isKept ? endpoint.status() : await endpoint.enable(listen ?? { host: LOOPBACK, port: S3_PORT, tls: 'off', allowedHosts: [] });
         if (rotate) await sourceKey.put('', await objects.activeKey());
         if (rotate) await generation.put('', ((await generation.get(''))?.value ?? 0) + 1).then(forget);
+        await holders.add(principal, rotate);
         return { ...status, region: REGION, ...(await credentials()) };
       },
+      's3.dependants': (holder) => holders.dependants(holder),
       's3.disable': () => endpoint.disable(),
     },
-    problems: () => [...endpoint.problems(), ...(endpoint.status().urls.length > 0 && objects.isExposed(keyNow()) ? [EXPOSED] : [])],
+    problems: () => [
+      ...endpoint.problems(),
+      ...(endpoint.status().enabled ? holders.problems() : []),
+      ...(endpoint.status().urls.length > 0 && objects.isExposed(keyNow()) ? [EXPOSED] : []),
+    ],
     stop: () => {
       for (const stop of unsubscribe) stop();
       return endpoint.stop();

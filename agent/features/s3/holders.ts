@@ -1,0 +1,51 @@
+/** Who was shown the mesh's S3 credentials. They are refused once any of these has lost their rights, until they are rotated. */
+import * as z from 'zod';
+import { type Author, authorSchema } from '#agent/platform/author.ts';
+import { type Dependant, dependsOn, type Holder } from '#agent/platform/dependants.ts';
+import type { Platform, Problem } from '#agent/platform/feature.ts';
+import { endOfHolders, withHolder } from '#agent/platform/key-holders.ts';
+import type { Principal } from '#agent/platform/principal.ts';
+import type { FeatureStore } from '#agent/platform/store.ts';
+
+const SUBJECT = 'S3 credentials';
+const NEXT = 'robonet store s3 --rotate';
+
+export class CredentialHolders {
+  readonly #platform: Platform;
+  readonly #record: FeatureStore<readonly Author[]>;
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+    this.#record = platform.store.at<readonly Author[]>('trusted/holders', z.array(authorSchema));
+  }
+
+  /** Why the credentials are refused, or null. */
+  get ended(): string | null {
+    return endOfHolders(this.#platform.authority, this.#list, SUBJECT);
+  }
+
+  async add(principal: Principal, areNew: boolean): Promise<void> {
+    const { authority } = this.#platform;
+    for (;;) {
+      const entry = this.#record.local.get('');
+      const before = areNew ? [] : (entry?.value ?? []);
+      const holders = withHolder(authority, before, authority.forAdminWork(principal), SUBJECT);
+      if (holders === before || (await this.#record.put('', holders, { ifRevision: entry?.revision ?? 0 })).succeeded) return;
+      await this.#record.get('');
+    }
+  }
+
+  dependants(holder: Holder): Dependant[] {
+    return this.#list.some((author) => dependsOn(author, holder)) ? [{ what: `the ${SUBJECT}`, ends: true, next: NEXT }] : [];
+  }
+
+  problems(): readonly Problem[] {
+    const { ended } = this;
+    const next = `Run \`${NEXT}\`, and give your S3 clients the new credentials.`;
+    return ended === null ? [] : [{ code: 'S3_CREDENTIALS_ENDED', severity: 'warning', scope: 'mesh', text: `the ${SUBJECT} are refused: ${ended}`, next }];
+  }
+
+  get #list(): readonly Author[] {
+    return this.#record.local.get('')?.value ?? [];
+  }
+}
