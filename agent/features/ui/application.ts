@@ -63,9 +63,11 @@ export async function createApplication(session: Session, features: readonly Fea
     });
   };
   post('/api/page', route, (input, signal) => pages.render(input, signal));
-  post('/api/action', click, async (input, signal) => perform(session, await pages.findAction(input.route, input.id, signal), input.values));
-  post('/api/plan', z.object({ sentence: text }), ({ sentence }) => planSentence(session, sentence));
-  post('/api/run', z.object({ sentence: text, plan: text }), ({ sentence, plan }) => runSentence(session, sentence, plan));
+  post('/api/action', click, (input, signal) =>
+    session.protect(pages.findAction(input.route, input.id, signal).then((action) => perform(session, action, input.values))),
+  );
+  post('/api/plan', z.object({ sentence: text }), ({ sentence }) => session.protect(planSentence(session, sentence)));
+  post('/api/run', z.object({ sentence: text, plan: text }), ({ sentence, plan }) => session.protect(runSentence(session, sentence, plan)));
   app.onError((error, c) => sendJson(c, isFault(error) ? 422 : 500, { error: errorReport(error) }));
 
   return {

@@ -23,6 +23,7 @@ export class Session {
   #client: AgentClient;
   #status: Promise<StatusAnswer> | undefined;
   #members = '';
+  readonly #clicks = new Set<Promise<unknown>>();
 
   private constructor(context: VerbContext, client: AgentClient, target: Readonly<Record<string, string | undefined>>, operator?: Caller) {
     this.context = context;
@@ -56,12 +57,18 @@ export class Session {
     this.#status ??= readStatus(this.#client)
       .then((status) => this.#rememberMembers(status))
       .catch((error: unknown) => {
-        void disconnect(this.#client);
+        this.#retire(this.#client);
         this.#client = this.#newClient();
         throw error;
       })
       .finally(() => (this.#status = undefined));
     return this.#status;
+  }
+
+  /** Runs what the user clicked. A refresh that fails meanwhile leaves its connection open. */
+  async protect<Value>(click: Promise<Value>): Promise<Value> {
+    this.#clicks.add(click);
+    return click.finally(() => this.#clicks.delete(click));
   }
 
   /** Waits for slow work, but fails as soon as the member stops answering. */
@@ -83,6 +90,11 @@ export class Session {
 
   close(): Promise<void> {
     return disconnect(this.#client);
+  }
+
+  /** A member that is really gone ends the clicks itself, when its heartbeats stop. */
+  #retire(client: AgentClient): void {
+    void Promise.allSettled(this.#clicks).then(() => disconnect(client));
   }
 
   #newClient(): AgentClient {

@@ -1,6 +1,6 @@
 /** Buttons, their confirmation dialog and the message with their result. */
 import { type ComponentChildren, createContext, type JSX } from 'preact';
-import { useContext, useEffect, useRef, useState } from 'preact/hooks';
+import { useContext, useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Button, Notice, Outcome, Route } from '../panels/protocol.ts';
 import { post, type RequestError } from './api.ts';
 import { NoticeView } from './notice.tsx';
@@ -35,7 +35,8 @@ export function Actions({ route, onDone, onFocusLost, children }: Props): JSX.El
   const [asking, setAsking] = useState<Button>();
   const [message, setMessage] = useState<Notice>();
   const running = useRef(new Set<string>());
-  useEffect(() => setAsking(undefined), [route]);
+  // A deferred effect could run after the first click on the new page, and close its dialog.
+  useLayoutEffect(() => setAsking(undefined), [route]);
   useEffect(() => {
     if (message !== undefined && document.activeElement === document.body) onFocusLost();
   });

@@ -1,0 +1,31 @@
+import { setImmediate } from 'node:timers/promises';
+import { expect, test, vi } from 'vitest';
+import { Session } from './session.ts';
+
+const { clients } = vi.hoisted(() => ({ clients: [] }));
+vi.mock('#agent/cli/connection.ts', () => ({
+  clientFor: () => {
+    const client = { path: '', call: vi.fn(async () => ({ nodes: [] })), remote: vi.fn(async () => undefined) };
+    clients.push(client);
+    return client;
+  },
+}));
+
+test('a refresh that fails does not cut off a click that is under way', async () => {
+  const session = await Session.open({}, { env: {} });
+  const [first] = clients;
+  const destroy = vi.fn();
+  first.remote.mockResolvedValue({ member: 'attic', agent: { destroy } });
+  const answer = Promise.withResolvers();
+  const click = session.protect(answer.promise);
+
+  first.call.mockRejectedValue(new Error('too slow'));
+  await expect(session.status()).rejects.toThrow('too slow');
+  await setImmediate();
+  expect([session.client === first, destroy.mock.calls.length]).toEqual([false, 0]);
+
+  answer.reject(new Error('guest is a viewer'));
+  await expect(click).rejects.toThrow('guest is a viewer');
+  await setImmediate();
+  expect(destroy).toHaveBeenCalledOnce();
+});
