@@ -83,7 +83,7 @@ test('the overview and the charts show real metrics', async () => {
 
 test('a viewer on a phone, over HTTPS, sees a request and cannot answer it; the admin signs it', async () => {
   const laptop = lan.host('laptop');
-  const command = await laptop.start(['robonet', 'ui', '--listen', ':7481']);
+  const command = await laptop.start(['robonet', 'ui', '--listen', ':7481'], { timeoutMs: 2 ** 31 - 1 });
   await eventually('the fingerprint is printed', () => /SHA-256\): ([\dA-F]{2}:){31}/.test(command.stderr()));
   expect(command.stdout()).toContain(`https://${laptop.address}:7481/#token=`);
   const socket = newSocket();
