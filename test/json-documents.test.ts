@@ -3,7 +3,7 @@
  * complete, and hold no secret.
  */
 import { describe, expect, test } from 'vitest';
-import { problemsOf } from '#agent/features/status/problems.ts';
+import { problemsOf } from '#agent/features/status/health/problems.ts';
 import { raftOf, SANDBOX } from '#agent/features/status/self-report.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import type { Invitation, InvitationShown, NodeView, Ordered } from '#mesh/node/state/views.ts';

@@ -1,5 +1,5 @@
 /** Recognises, after the nodes are back, that the whole mesh was down. Pure. */
-import type { Check } from '#agent/features/status/verdict.ts';
+import type { Check } from '#agent/features/status/health/verdict.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';

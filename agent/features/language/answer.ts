@@ -6,7 +6,7 @@ import { named, type Verbs } from '#agent/features/plans/verbs.ts';
 import { COMPARED_MIN } from '#agent/features/queries/compare.ts';
 import type { Question, Row } from '#agent/features/queries/declarations/question.ts';
 import { cell } from '#agent/features/queries/values.ts';
-import type { ListedProblem } from '#agent/features/status/verdict.ts';
+import type { ListedProblem } from '#agent/features/status/health/verdict.ts';
 import { describeNodes } from './describe.ts';
 import { counted, filterWords, listOf, measureWords, predicateOf, valueWords } from './wording.ts';
 

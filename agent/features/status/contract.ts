@@ -9,9 +9,9 @@ import { address, nothing } from '#agent/platform/inputs.ts';
 import type { HealReport } from '#mesh/node/log/heal-report.ts';
 import type { EventRecord, StatusView } from '#mesh/node/state/views.ts';
 import type { MaxAge } from './health-checks.ts';
-import { type HealthReport, healthReport } from './report.ts';
+import { type HealthReport, healthReport } from './health/report.ts';
 import type { RaftView, SandboxView } from './self-report.ts';
-import type { Check, Located, Verdict } from './verdict.ts';
+import type { Check, Located, Verdict } from './health/verdict.ts';
 
 /** What is true of the agent process itself. */
 export interface AgentView {

@@ -1,7 +1,7 @@
 /** The quorum in one phrase. */
 import { printable } from '#core/terminal/table.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
-import { quorumMargin } from './problems.ts';
+import { quorumMargin } from './health/problems.ts';
 
 /** How many voters there are and how many more may be lost now: "5 voters, can lose 2 more"; empty outside a mesh. */
 export function quorumWords(status: StatusView): string {

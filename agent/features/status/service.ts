@@ -5,11 +5,11 @@ import { buildIdentity } from '#core/node/build-identity.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { StatusAnswer } from './contract.ts';
 import { HealthChecks } from './health-checks.ts';
-import { ownProblems } from './problems.ts';
-import { fitted, type HealthReport } from './report.ts';
+import { ownProblems } from './health/problems.ts';
+import { fitted, type HealthReport } from './health/report.ts';
 import { recordRun } from './run-record.ts';
 import { raftOf, SANDBOX } from './self-report.ts';
-import { locateProblems, verdictOf } from './verdict.ts';
+import { locateProblems, verdictOf } from './health/verdict.ts';
 
 /** Answers this recent serve several views at once. */
 const FRESH_MS = SECOND;

@@ -10,7 +10,7 @@ import { printable, renderTable } from '#core/terminal/table.ts';
 import type { StatusAnswer } from './contract.ts';
 import { quorumWords } from './quorum-text.ts';
 import { readCheckedStatus } from './read-status.ts';
-import { uncheckedText } from './verdict.ts';
+import { uncheckedText } from './health/verdict.ts';
 
 /** `robonet status`. */
 export async function showStatus(invocation: Invocation, { output, signal }: VerbContext): Promise<ExitCode> {

@@ -3,7 +3,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { approved, dryRun } from '#agent/features/approvals/approval.ts';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
-import { quorumMargin } from '#agent/features/status/problems.ts';
+import { quorumMargin } from '#agent/features/status/health/problems.ts';
 import { quorumWords } from '#agent/features/status/quorum-text.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

@@ -1,7 +1,7 @@
 /** The first page: problems, the map and all nodes. */
 import type { NodeMetrics } from '#agent/features/metrics/contract.ts';
 import { quorumWords } from '#agent/features/status/quorum-text.ts';
-import { uncheckedText } from '#agent/features/status/verdict.ts';
+import { uncheckedText } from '#agent/features/status/health/verdict.ts';
 import type { Cell, Figures, Unit } from '#agent/platform/panel.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { waitingCount } from './approvals.ts';

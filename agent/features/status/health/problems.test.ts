@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { ownProblems, quorumMargin } from '#agent/features/status/problems.ts';
-import { fitted } from '#agent/features/status/report.ts';
-import { verdictOf } from '#agent/features/status/verdict.ts';
+import { ownProblems, quorumMargin } from '#agent/features/status/health/problems.ts';
+import { fitted } from '#agent/features/status/health/report.ts';
+import { verdictOf } from '#agent/features/status/health/verdict.ts';
 import { DAY } from '#core/time/time.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { SOME_CAPABILITIES } from '#test/kit/small-world.ts';
