@@ -4,12 +4,9 @@ import type { FaultEntry } from '#core/errors/fault-entry.ts';
 import type { Risk as RiskClass } from '#mesh/approvals/catalogue.ts';
 import type { Access } from '#mesh/trust/rights.ts';
 import type { ActivityKind } from './activity.ts';
-import type { Principal } from './principal.ts';
+import type { Principal, Role } from './principal.ts';
 
-export type { Access };
-
-/** The lowest operator role that may call a method. `local` methods are served only on the node's own socket. */
-export type Role = 'viewer' | 'user' | 'admin' | 'local';
+export type { Access, Role };
 
 /** `read` changes nothing, `write` is an ordinary change, `high` needs the voters' approval. */
 export type Risk = 'read' | 'write' | 'high';

@@ -1,5 +1,7 @@
 /** Who makes a request (docs/internals/authority.md). */
-import type { Role } from './contract.ts';
+
+/** The lowest operator role that may call a method. `local` methods are served only on the node's own socket. */
+export type Role = 'viewer' | 'user' | 'admin' | 'local';
 
 export interface Principal {
   /** `node` is whoever can use a node's own socket, `key` the holder of an API key, and `agent` a feature doing its own work. */

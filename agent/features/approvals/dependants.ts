@@ -5,9 +5,12 @@ import { isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 
+/** The agent may have to start several features first. */
+const LIST_MS_MAX = 60_000;
+
 /** Ask before the right ends. A failure is listed, because it must not keep the owner from ending the right. */
 export async function dependantsOf(client: AgentClient, holder: Partial<Holder>, { signal }: VerbContext): Promise<readonly Dependant[]> {
-  return client.call('approvals.all-dependants', holder, { signal }).catch((error: unknown) => {
+  return client.call('approvals.all-dependants', holder, { signal, timeoutMs: LIST_MS_MAX }).catch((error: unknown) => {
     if (!isFault(error) || signal.aborted) throw error;
     return [{ what: `what depends on it is unknown (${error.message})`, ends: false, next: 'robonet status' }];
   });

@@ -63,7 +63,7 @@ test('an endpoint is off until enabled, returns after a restart with its token, 
   expect([first.status().enabled, load.mock.calls.length]).toEqual([false, 0]);
   expect((await first.disable()).enabled).toBe(false);
   const status = await first.enable(anyPort);
-  const { token } = first;
+  const token = first.tokenOf();
   expect(statSync(endpointFile(directory, 'test')).mode & 0o777).toBe(0o600);
   await first.stop();
   const second = endpoint();
