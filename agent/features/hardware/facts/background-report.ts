@@ -3,7 +3,7 @@
  * with the last report and starts the next when that is older than the interval. Fixed paths and fixed arguments only.
  * Invariant: at most one process runs at a time.
  */
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { limits } from '#agent/features/hardware/facts/limits.ts';
 
 export class BackgroundReport {
@@ -43,4 +43,14 @@ export class BackgroundReport {
       this.#report = code === 0 ? output.trim() : null;
     });
   }
+}
+
+/** Runs a short system program once, with English messages, and kills it after `timeoutMs`. */
+export function runProbe(
+  program: string,
+  words: readonly string[],
+  timeoutMs: number,
+  done: (error: { readonly killed?: boolean | undefined } | null, stdout: string, stderr: string) => void,
+): void {
+  execFile(program, words, { timeout: timeoutMs, killSignal: 'SIGKILL', env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } }, done).unref();
 }

@@ -1,7 +1,7 @@
 /** The file systems that hold data, with their space and inodes. Reading never waits for a network or FUSE mount. */
-import { execFile } from 'node:child_process';
 import { statfsSync } from 'node:fs';
 import { MINUTE, SECOND } from '#core/time/time.ts';
+import { runProbe } from './background-report.ts';
 import { isFileMount, type Mount, mountOf, type MountSource, readMounts } from './mounts.ts';
 
 const CACHE_MS = 2 * SECOND;
@@ -106,12 +106,11 @@ export function measureMachine(): Measure {
     if (entry.isRunning) return now - entry.askedAt > REMOTE_TIMEOUT_MS ? 'hung' : entry.last;
     if (now - entry.askedAt < REMOTE_EVERY_MS) return entry.last;
     Object.assign(entry, { askedAt: now, isRunning: true });
-    const options = { timeout: REMOTE_TIMEOUT_MS, killSignal: 'SIGKILL', env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } } as const;
-    execFile('stat', ['-f', '-c', '%S %b %f %a %c %d', path], options, (error, stdout, stderr) => {
+    runProbe('stat', ['-f', '-c', '%S %b %f %a %c %d', path], REMOTE_TIMEOUT_MS, (error, stdout, stderr) => {
       const [bsize = 0, blocks = 0, bfree = 0, bavail = 0, files = 0, ffree = 0] = stdout.split(' ').map(Number);
       const failure = error?.killed === true ? 'hung' : stderr.includes('Permission denied') ? 'denied' : 'failed';
       Object.assign(entry, { isRunning: false, last: error === null ? usageOf({ bsize, blocks, bfree, bavail, files, ffree }) : failure });
-    }).unref();
+    });
     return entry.last;
   };
 }
