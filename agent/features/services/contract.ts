@@ -5,6 +5,7 @@ import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { approvalReason, nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { revertNodeMethod } from '#agent/platform/revert.ts';
 import { grantSchema } from '#agent/platform/sandbox/grant.ts';
+import { containersSchema } from '#agent/platform/workloads/container-spec.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
 import { errors } from './errors.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
@@ -15,7 +16,8 @@ const text = z.string().refine((value) => !value.includes('\0'), { error: 'conta
 
 /** A service without its name. A new field must be optional and have no default, or the versions of stored services would change. */
 export const serviceSpec = z.strictObject({
-  command: z.array(text).min(1).readonly().describe('the program and its arguments'),
+  command: z.array(text).readonly().default([]).describe('the program and its arguments; empty with `containers`'),
+  containers: containersSchema.optional().describe('by name; they run together on one node and one private network'),
   replicas: z.int().min(0).max(LIMITS.replicasMax).default(1).describe('at most one runs on each node'),
   needs: z.string().max(1_000).default('').describe('what a node must have, as for `robonet run --needs`'),
   on: z.array(nodeReference).readonly().default([]).describe('only these nodes'),

@@ -144,6 +144,7 @@ export class Registry {
   }
 
   #check(name: string, spec: ServiceSpec): void {
+    if (spec.command.length === 0) throw refused('a service needs a command', 'Give one after --.');
     if (spec.health !== undefined && spec.port === undefined)
       throw refused('a health path needs a port', 'Add --port with the port that the service listens on.');
     if (Buffer.byteLength(JSON.stringify(spec)) > LIMITS.specBytesMax)

@@ -1,0 +1,174 @@
+/** The containers of a service. Every value ends up in an argument of Podman, which runs as root, so each pattern excludes its separators. */
+import { isIP } from 'node:net';
+import * as z from 'zod';
+
+const CONTAINERS_MAX = 32;
+
+const text = z.string().refine((value) => !value.includes('\0'), { error: 'contains a zero byte' });
+const list = <Item extends z.ZodType>(item: Item): z.ZodOptional<z.ZodReadonly<z.ZodArray<Item>>> => z.array(item).readonly().optional();
+const milliseconds = z.int().min(0);
+const port = z.int().min(1).max(65_535);
+const address = z.string().refine((value) => isIP(value) !== 0, { error: 'expected an IP address' });
+const hostName = z.string().regex(/^\w[\w.-]{0,252}$/, { error: 'expected a host name' });
+const account = z.string().regex(/^\w[\w.-]{0,63}$/, { error: 'expected a name or a number' });
+const capability = z.string().regex(/^[A-Za-z_]{1,40}$/, { error: 'expected a capability such as NET_ADMIN' });
+const path = z
+  .string()
+  .max(500)
+  .overwrite((given) => given.replace(/\/+/g, '/').replace(/(?<=.)\/$/, ''))
+  .regex(/^(?:\/|(?:\/(?!\.{1,2}(?:\/|$))[^/:,\p{Cc}]+)+)$/u, { error: 'expected an absolute path without "..", ":" or ","' });
+
+export const containerName = z.string().regex(/^[A-Za-z0-9][\w.-]{0,62}$/, { error: 'expected at most 63 letters, digits, dots, dashes and underscores' });
+export const digestSchema = z.string().regex(/^sha256:[0-9a-f]{64}$/, { error: 'expected sha256: and 64 hexadecimal digits' });
+export const imageReference = z.string().regex(/^[\w[][\w.:/@[\]-]{0,299}$/, { error: 'expected an image such as nginx:1.27 or ghcr.io/owner/app:2' });
+
+/** `secret` is a variable of the service's `secrets`. With `key`, that secret is a JSON object of strings. */
+const value = z.union([text, z.strictObject({ secret: z.string().max(64), key: z.string().max(300).optional() })]);
+export type ContainerValue = z.infer<typeof value>;
+
+const readOnly = z.boolean().optional();
+const mount = z.discriminatedUnion('type', [
+  z.strictObject({
+    type: z.literal('volume'),
+    source: containerName,
+    target: path,
+    readOnly,
+    noCopy: z.boolean().optional().describe("do not fill an empty volume with the image's files"),
+    files: digestSchema.optional().describe('from `images.put-files`; fills an empty volume'),
+  }),
+  z.strictObject({
+    type: z.literal('host'),
+    source: path,
+    target: path,
+    readOnly,
+    propagation: z.enum(['private', 'rprivate', 'shared', 'rshared', 'slave', 'rslave']).optional(),
+  }),
+  z.strictObject({ type: z.literal('tmpfs'), target: path, sizeBytes: z.int().min(1).optional(), mode: z.int().min(0).max(0o1777).optional() }),
+  z.strictObject({ type: z.literal('files'), source: digestSchema.describe('from `images.put-files`'), target: path, readOnly }),
+  z.strictObject({ type: z.literal('text'), content: value, target: path, mode: z.int().min(0).max(0o777).optional() }),
+]);
+export type ContainerMount = z.infer<typeof mount>;
+
+export const imagePin = z.strictObject({ digest: digestSchema, architectures: z.array(z.string().max(20)).max(20).readonly() });
+export type ImagePin = z.infer<typeof imagePin>;
+
+const healthCheck = z.strictObject({
+  command: list(value).describe("absent: the image's; empty: no check"),
+  intervalMs: milliseconds.optional(),
+  timeoutMs: milliseconds.optional(),
+  startPeriodMs: milliseconds.optional(),
+  retries: z.int().min(0).optional(),
+});
+
+export const containerSpec = z.strictObject({
+  image: imageReference,
+  pin: imagePin.optional().describe('what `image` stood for; filled in when the service is applied'),
+  entrypoint: list(value),
+  command: list(value),
+  environment: z.record(z.string().regex(/^[^\s=,#*\0][^\s=,\0]{0,199}$/, { error: 'expected the name of an environment variable' }), value).optional(),
+  user: z
+    .string()
+    .regex(/^\w[\w.-]{0,63}(?::\w[\w.-]{0,63})?$/, { error: 'expected USER or USER:GROUP' })
+    .optional(),
+  groups: list(account),
+  workdir: path.optional(),
+  hostname: hostName.optional(),
+  ports: list(
+    z.strictObject({
+      host: port.optional().describe('absent: any free port'),
+      container: port,
+      count: port.optional().describe('the length of a range'),
+      protocol: z.enum(['tcp', 'udp']).optional(),
+      address: address.optional(),
+    }),
+  ),
+  mounts: list(mount),
+  dependsOn: z.record(containerName, z.enum(['started', 'healthy', 'completed'])).optional(),
+  healthCheck: healthCheck.optional(),
+  restart: z.enum(['always', 'on-failure', 'no']).optional().describe('default: always'),
+  restartsMax: z.int().min(1).optional(),
+  network: z
+    .union([z.enum(['host', 'none']), z.strictObject({ container: containerName })])
+    .optional()
+    .describe("default: the service's private network"),
+  aliases: list(hostName),
+  dns: list(address),
+  dnsSearch: list(hostName),
+  extraHosts: z.record(hostName, z.union([address, z.literal('host-gateway')])).optional(),
+  devices: list(
+    z.strictObject({
+      source: path,
+      target: path.optional(),
+      permissions: z
+        .string()
+        .regex(/^[rwm]{1,3}$/)
+        .optional(),
+    }),
+  ),
+  addCapabilities: list(capability),
+  dropCapabilities: list(capability),
+  privileged: z.boolean().optional(),
+  hostNamespaces: list(z.enum(['pid', 'ipc', 'uts', 'cgroupns'])),
+  unconfined: list(z.enum(['seccomp', 'apparmor'])),
+  noNewPrivileges: z.boolean().optional(),
+  readOnly,
+  init: z.boolean().optional(),
+  tty: z.boolean().optional(),
+  stdinOpen: z.boolean().optional(),
+  sysctls: z.record(z.string().regex(/^[a-z][\w./-]{0,99}$/), z.string().regex(/^[\w .-]{0,100}$/)).optional(),
+  ulimits: z.record(z.string().regex(/^[a-z]{1,20}$/), z.strictObject({ soft: z.int().min(-1), hard: z.int().min(-1) })).optional(),
+  memoryBytes: z
+    .int()
+    .min(6 * 1024 * 1024)
+    .optional(),
+  memoryReservationBytes: z.int().min(1).optional(),
+  shmBytes: z.int().min(1).optional(),
+  cpus: z.number().min(0.01).max(1_024).optional(),
+  cpuShares: z.int().min(2).max(262_144).optional(),
+  processesMax: z.int().min(1).optional(),
+  stopSignal: z
+    .string()
+    .regex(/^[A-Z0-9][A-Z0-9+-]{0,15}$/)
+    .optional(),
+  stopTimeoutMs: milliseconds.max(600_000).optional(),
+});
+export type ContainerSpec = Readonly<z.infer<typeof containerSpec>>;
+
+export const containersSchema = z
+  .record(containerName, containerSpec)
+  .refine((all) => Object.keys(all).length > 0 && Object.keys(all).length <= CONTAINERS_MAX, { error: `expected 1 to ${String(CONTAINERS_MAX)} containers` });
+export type Containers = Readonly<Record<string, ContainerSpec>>;
+
+/** What needs approval, such as "host path /srv/media (read-only)". */
+export function containerGrants(containers: Containers = {}): readonly string[] {
+  const grants = Object.values(containers).flatMap((each) => [
+    ...(each.mounts ?? []).flatMap((one) => (one.type === 'host' ? [`host path ${one.source}${one.readOnly === true ? ' (read-only)' : ''}`] : [])),
+    ...(each.devices ?? []).map(({ source }) => `device ${source}`),
+    ...(each.network === 'host' ? ["the host's network"] : []),
+    ...(each.addCapabilities ?? []).map((name) => `capability ${name}`),
+    ...(each.hostNamespaces ?? []).map((name) => `the host's ${name} namespace`),
+    ...(each.unconfined ?? []).map((name) => `no ${name} profile`),
+    ...(each.privileged === true ? ['privileged mode'] : []),
+  ]);
+  return [...new Set(grants)];
+}
+
+/** Whether the containers use files or devices of one node. Every node has a time zone. */
+export function isBoundToNode(containers: Containers = {}): boolean {
+  const isOwn = (one: ContainerMount): boolean => one.type === 'host' && !['/etc/localtime', '/etc/timezone'].includes(one.source);
+  return Object.values(containers).some(({ mounts = [], devices = [] }) => devices.length > 0 || mounts.some(isOwn));
+}
+
+export interface PublishedPort {
+  readonly port: number;
+  readonly protocol: 'tcp' | 'udp';
+  readonly address: string | undefined;
+}
+
+export function publishedPorts(containers: Containers = {}): readonly PublishedPort[] {
+  return Object.values(containers)
+    .flatMap(({ ports = [] }) => ports)
+    .flatMap(({ host, count = 1, protocol = 'tcp', address: on }) =>
+      host === undefined ? [] : Array.from({ length: count }, (_, offset) => ({ port: host + offset, protocol, address: on })),
+    );
+}
