@@ -29,6 +29,14 @@ export interface ServiceWorkload extends Omit<WorkloadIdentity, 'kind'>, Pick<Sa
   readonly restartMs: number;
   /** Processes and threads. */
   readonly processesMax: number;
+  readonly volumes?: AttachedVolumes | undefined;
+}
+
+export interface AttachedVolumes {
+  /** The folder on this machine, by the volume's name. A new one is empty and belongs to root. */
+  readonly paths: Readonly<Record<string, string>>;
+  /** Every unit that can write them needs `BindsTo=` and `After=` on this unit, which kills those units when the node's lease ends. */
+  readonly fence?: string | undefined;
 }
 
 export interface ProcessState {

@@ -9,6 +9,7 @@ import { containersSchema } from '#agent/platform/workloads/container-spec.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
 import { errors } from './errors.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
+import { volumesSpec } from './volume-spec.ts';
 
 export const serviceName = z.string().regex(/^[a-z0-9][a-z0-9-]{0,39}$/, { error: 'expected at most 40 lowercase letters, digits and dashes' });
 const variable = z.string().regex(/^[A-Za-z_]\w{0,63}$/, { error: 'expected the name of an environment variable' });
@@ -47,6 +48,7 @@ export const serviceSpec = z.strictObject({
     .min(4 * 1024 * 1024, { error: 'expected at least 4M' })
     .optional(),
   grant: grantSchema.optional(),
+  volumes: volumesSpec.optional(),
   generation: z.int().min(0).optional().describe('change it to restart the replicas'),
 });
 export type ServiceSpec = Readonly<z.infer<typeof serviceSpec>>;
