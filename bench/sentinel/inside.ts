@@ -1,5 +1,5 @@
 /** Four real agents in a network namespace, driven only by the real command line, restic and rclone: `inside.ts ROBONET DIVISOR`. */
-import { execFile, spawn } from 'node:child_process';
+import { execFile, execFileSync, spawn } from 'node:child_process';
 import { hash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -26,6 +26,12 @@ const NODES = ['laptop', 'attic', 'porch', 'shed'] as const;
 type Node = (typeof NODES)[number];
 const FIRST_PORT = 7_000;
 const S3_PORT = 7_100;
+
+// Members tell each other no loopback address, so without another interface they would link only to the founder.
+const ADDRESS = '10.77.0.1';
+execFileSync('ip', ['-batch', '-'], {
+  input: `link add mesh0 type veth peer name mesh1\naddr add ${ADDRESS}/24 dev mesh0\nlink set mesh0 up\nlink set mesh1 up\n`,
+});
 
 const folder = mkdtempSync(join(tmpdir(), 'sentinel-'));
 const agents = NODES.map((name, index) => {
@@ -59,9 +65,10 @@ async function retry(node: Node, script: string): Promise<void> {
 async function formMesh(): Promise<void> {
   await retry('laptop', 'robonet init bench --no-start');
   for (const name of NODES.slice(1)) {
-    await retry(name, `echo ${await sh('laptop', 'robonet invite --quiet')} | robonet join --no-start --token-file - --peer 127.0.0.1:${FIRST_PORT}`);
+    await retry(name, `echo ${await sh('laptop', 'robonet invite --quiet')} | robonet join --no-start --token-file - --peer ${ADDRESS}:${FIRST_PORT}`);
     await retry('laptop', `robonet node verify ${name}`);
   }
+  await retry('shed', 'robonet node attic --ping 1; robonet node porch --ping 1');
   await retry('laptop', `echo first | robonet store put - first; [ $(robonet store status --json | grep -o '"hasKey":true' | wc -l) = ${NODES.length} ]`);
 }
 
