@@ -12,8 +12,8 @@ function section(page: string, heading: string): string {
   return text.split(`# ${heading}\n`)[1]!.split('\n## ')[0]!;
 }
 
-test('docs/OPERATING.md lists exactly the settings that exist', async () => {
-  const rows = [...section('docs/OPERATING.md', 'Settings').matchAll(/^\| (`[^|]+) \|/gm)];
+test('docs/reference/node.md lists exactly the settings that exist', async () => {
+  const rows = [...section('docs/reference/node.md', 'Settings').matchAll(/^\| (`[^|]+) \|/gm)];
   const listed = rows.flatMap(([, names]) => names!.replaceAll('`', '').split(', '));
   const existing = new Set([...Object.keys(settingsSchema.shape), ...(await loadCatalog(features)).map(({ name }) => name)]);
   expect(listed.sort()).toEqual([...existing].sort());

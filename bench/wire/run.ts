@@ -1,6 +1,6 @@
 /**
  * Wire benchmark: requests per second, CPU per request and latency of a request with its answer between two processes,
- * every system in the same run, interleaved round by round; medians and ratios (docs: performance goals in BENCHMARKS.md).
+ * every system in the same run, interleaved round by round; medians and ratios (docs: performance goals in docs/reference/benchmarks.md).
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';

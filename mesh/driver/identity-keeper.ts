@@ -142,7 +142,7 @@ export class IdentityKeeper {
   }
 }
 
-/** Overwrite the file that nothing names any more. Best effort: a card keeps old cells where it likes (SECURITY.md). */
+/** Overwrite the file that nothing names any more. Best effort: a card keeps old cells where it likes (docs/reference/security.md). */
 function wipe(descriptor: number, bytes: number, calls: DiskCalls): void {
   writeAll(descriptor, new Uint8Array(bytes), calls, 0);
   calls.fsyncSync(descriptor);

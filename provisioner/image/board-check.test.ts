@@ -18,7 +18,7 @@ it('names each missing file, and follows links only inside the image', async () 
 
 it('the support table claims exactly the boards that the build checks', () => {
   const project = resolve(import.meta.dirname, '../..');
-  const rows = readFileSync(join(project, 'docs/HARDWARE.md'), 'utf8').matchAll(/^\| ([^|]+) \| either \|/gm);
+  const rows = readFileSync(join(project, 'docs/reference/hardware.md'), 'utf8').matchAll(/^\| ([^|]+) \| either \|/gm);
   const checked = findRecipes(join(project, 'images')).flatMap(({ boards }) => boards.map(({ name }) => name));
   expect([...rows].flatMap(([, names]) => names!.split(', ')).sort()).toEqual(checked.sort());
 });

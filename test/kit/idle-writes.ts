@@ -22,7 +22,7 @@ export interface IdleWrites {
   readonly confirmations: number;
 }
 
-/** Published in docs/BENCHMARKS.md; with 20 peers 16 MB and 600 confirmations a day, whether or not it leads other voters. */
+/** Published in docs/reference/benchmarks.md; with 20 peers 16 MB and 600 confirmations a day, whether or not it leads other voters. */
 export const IDLE_BUDGET = { bytesPerHour: 6_000, bytesPerHourAndPeer: 33_000, confirmationsPerHour: 25 } as const;
 
 const BLOCK_BYTES = 4_096;

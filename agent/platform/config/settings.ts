@@ -1,6 +1,6 @@
 /**
  * Every setting of the agent with its default: the one description from which the file is checked and the documentation
- * is made. Reading files and command lines is elsewhere. docs/OPERATING.md lists them.
+ * is made. Reading files and command lines is elsewhere. docs/reference/node.md lists them.
  */
 import * as z from 'zod';
 import { parseHostPort } from '#core/terminal/address.ts';

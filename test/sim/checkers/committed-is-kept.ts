@@ -1,6 +1,6 @@
 /**
  * What any machine has held for committed is never lost: nobody commits another entry in its place, and in the end somebody has it.
- * Entries name the one before, so only the place where two histories part is judged. Excused is what LIMITS.md names, and only where
+ * Entries name the one before, so only the place where two histories part is judged. Excused is what docs/reference/known-limits.md names, and only where
  * it was done to a voter of that place:
  * - it was copied, or its memory was;
  * - its card was put back to when it voted alone;

@@ -48,7 +48,7 @@ function within(record: HardwareRecord, { memoryBytes, cores }: Allowance): Hard
   };
 }
 
-/** Named skills, sorted (docs/HARDWARE.md lists each with its condition). */
+/** Named skills, sorted (docs/reference/hardware.md lists each with its condition). */
 export function judgeSkills(record: HardwareRecord): readonly string[] {
   const skills = new Set<string>(['code-execution']);
   if (record.cpu.cores >= DATA_PROCESSING.cores && record.memoryBytes >= DATA_PROCESSING.memoryBytes) skills.add('data-processing');

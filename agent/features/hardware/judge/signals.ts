@@ -1,6 +1,6 @@
 /**
  * One judgement per kind of condition: is it there now, how bad is it, and what should a person do. Pure; the thresholds come from
- * the hardware profile, the fixed ones stand here and in docs/HARDWARE.md.
+ * the hardware profile, the fixed ones stand here and in docs/reference/hardware.md.
  */
 import type { Condition, ConditionKind } from '#mesh/node/state/views.ts';
 import type { LiveFacts } from '#agent/features/hardware/facts/facts.ts';

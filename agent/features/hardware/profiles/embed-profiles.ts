@@ -7,7 +7,7 @@
 export function embeddedModule(names: readonly string[]): string {
   const variable = (name: string): string => name.replaceAll(/-([a-z0-9])/g, (_, letter: string) => letter.toUpperCase());
   return [
-    '/** Every file of hw-profiles/, embedded. Generated (docs/HARDWARE.md, "Adding a board"): do not edit. */',
+    '/** Every file of hw-profiles/, embedded. Generated (docs/reference/hardware.md, "Adding a board"): do not edit. */',
     ...names.map((name) => `import ${variable(name)} from '../../../../hw-profiles/${name}.json' with { type: 'json' };`),
     "import type { HardwareProfile } from './profile.ts';",
     '',

@@ -1,4 +1,4 @@
-/** Every file of hw-profiles/, embedded. Generated (docs/HARDWARE.md, "Adding a board"): do not edit. */
+/** Every file of hw-profiles/, embedded. Generated (docs/reference/hardware.md, "Adding a board"): do not edit. */
 import container from '../../../../hw-profiles/container.json' with { type: 'json' };
 import genericArm64Sbc from '../../../../hw-profiles/generic-arm64-sbc.json' with { type: 'json' };
 import genericX8664MiniPc from '../../../../hw-profiles/generic-x86-64-mini-pc.json' with { type: 'json' };
