@@ -1,7 +1,7 @@
 /**
  * Until when the leader may act alone: from the time at which it *sent* the newest heartbeat that a
- * quorum has answered, on its own monotonic clock. What it may be used for: reads, scheduling, the gateway. Never for
- * membership, approvals, secrets. A clock that jumped, a process that stalled, a transfer of leadership void it.
+ * quorum has answered, on its own monotonic clock. What it may be used for: scheduling, the gateway. Never for
+ * reads, membership, approvals, secrets. A clock that jumped, a process that stalled, a transfer of leadership void it.
  */
 import type { Instant, Millis } from '#core/time/time.ts';
 import { clockJumpMsMax, type Timing } from '../config/timing.ts';

@@ -6,10 +6,10 @@ import type { ConfigChange } from '../config/change.ts';
 import { isVoter, type ServerId } from '../config/configuration.ts';
 import { bodyBytesMaxOf, type Proposal, type ProposalKey } from '../log.ts';
 import type { ProposalClass, Refusal } from './inputs.ts';
-import { beginTransfer, changeNow, isReady, leaseAt, maybeCommit, releaseReads } from './lead.ts';
+import { beginTransfer, changeNow, isReady, maybeCommit, releaseReads } from './lead.ts';
 import type { Leading, RaftNode } from './node.ts';
 import { proposalText } from '#mesh/consensus/proposal-table.ts';
-import { appendOwn, broadcast, spread } from './replicate.ts';
+import { appendOwn, heartbeatVoters, spread } from './replicate.ts';
 
 const no = (node: RaftNode, code: Refusal['code'], why: string): Refusal => ({ code, why, leader: node.leader });
 
@@ -54,18 +54,15 @@ export function onChange(node: RaftNode, key: ProposalKey, change: ConfigChange)
   maybeCommit(node);
 }
 
-/** Under a lease at once; else after a quorum has answered a heartbeat that is sent now (Ongaro §6.4). */
+/** Answers after a quorum has acknowledged a heartbeat that is sent now (Ongaro §6.4). The lease is not enough: all clocks of a paused VM stand still. */
 export function onRead(node: RaftNode, id: number): void {
   const { leading } = node;
   const refuse = (code: Refusal['code'], why: string): void => node.answer({ kind: 'unreadable', id, refusal: no(node, code, why) });
   if (leading === null) return refuse('not-leader', node.leader === null ? 'there is no leader at the moment' : `${node.leader} leads`);
   if (!isReady(node)) return refuse('not-ready', 'the leader has not committed an entry in its term yet');
   if (leading.reads.length >= node.limits.readsMax) return refuse('busy', `${leading.reads.length} reads wait already`);
-  if (leaseAt(node, node.now) !== null) leading.reads.push({ id, round: 0, index: node.commit });
-  else {
-    broadcast(node);
-    leading.reads.push({ id, round: leading.lease.round, index: node.commit });
-  }
+  heartbeatVoters(node, leading);
+  leading.reads.push({ id, round: leading.lease.round, index: node.commit });
   releaseReads(node);
 }
 

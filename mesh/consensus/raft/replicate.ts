@@ -4,8 +4,8 @@
  */
 import { sealEntry } from '../entry-codec.ts';
 import type { ProposalKey, SealedEntry } from '../log.ts';
-import { serversOf, type ServerId } from '../config/configuration.ts';
-import type { RaftNode } from './node.ts';
+import { isVoter, serversOf, type ServerId } from '../config/configuration.ts';
+import type { Leading, RaftNode } from './node.ts';
 import { Progress } from './progress.ts';
 import { NO_BASE } from './raft-log.ts';
 
@@ -46,6 +46,12 @@ export function broadcast(node: RaftNode): void {
     progress.forgive();
     sendTo(node, id, progress, true);
   }
+}
+
+/** An extra heartbeat round for a read. Voters that are catching up acknowledge it with the next regular heartbeat. */
+export function heartbeatVoters(node: RaftNode, leading: Leading): void {
+  leading.lease.begin(node.now);
+  for (const [id, progress] of leading.progress) if (progress.pace === 'stream' && isVoter(node.config, id)) sendTo(node, id, progress, true);
 }
 
 /** New entries, or a new commit index, to everybody who can take them now. */
