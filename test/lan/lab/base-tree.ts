@@ -61,6 +61,11 @@ export function appsTree(): Promise<string> {
   return baseTree(undefined, [...containers, 'btrfs-progs', 'iputils-arping', 'curl', 'sqlite3', 'busybox']);
 }
 
+/** The tree of virtual machines, which need a kernel. Like `cloudInitTree`, it must first be built outside the lab. */
+export function machineTree(): Promise<string> {
+  return baseTree(undefined, [`linux-image-cloud-${process.arch === 'x64' ? 'amd64' : 'arm64'}`, 'udev', 'zstd', 'btrfs-progs', 'sqlite3', 'busybox']);
+}
+
 /** The Debian release that the hosts run: the first of `SUITES`, or `ROBONET_LAB_SUITE`. */
 function labSuite(): string {
   const suite = process.env['ROBONET_LAB_SUITE'] ?? SUITES[0];
@@ -72,7 +77,16 @@ async function bootstrap(suite: string, target: string, packages: readonly strin
   const sources = await debianSources(suite);
   const config = await runChecked(['apt-config', 'dump', '--no-empty', '--format', '%f "%v";%n', 'Acquire']);
   const passedOn = config.stdout.split('\n').filter((line) => /^Acquire::(Check-|https?::|Retries)/.test(line));
-  const argv = ['mmdebstrap', '--mode=root', '--variant=minbase', `--include=${packages.join(',')}`, '--aptopt=APT::Install-Recommends "false"'];
+  // In its own mount namespace, an interrupted run leaves no /proc or /dev mounted in the unfinished tree.
+  const argv = [
+    'unshare',
+    '--mount',
+    'mmdebstrap',
+    '--mode=root',
+    '--variant=minbase',
+    `--include=${packages.join(',')}`,
+    '--aptopt=APT::Install-Recommends "false"',
+  ];
   for (const option of passedOn) argv.push(`--aptopt=${option.replace(/;$/, '')}`);
   for (const unwanted of ['/usr/share/doc/*', '/usr/share/man/*', '/usr/share/locale/*', '/usr/share/info/*']) argv.push(`--dpkgopt=path-exclude=${unwanted}`);
   await runChecked([...argv, suite, target, ...sources], { timeoutMs: 900_000 });
