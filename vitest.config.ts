@@ -18,6 +18,7 @@ export default defineConfig({
           env: { ROBONET_OPERATOR_KEY: 'node_modules/.cache/test-operator.key' },
           include: ['{core,mesh,provisioner,agent,scripts,bench}/**/*.test.ts', 'test/*.test.ts', 'test/sim/**/*.test.ts'],
           testTimeout: 60_000,
+          hookTimeout: 60_000,
           expect: { poll: { timeout: 30_000 } },
           // Every processor: the default leaves one of them free, which on two is half of the machine.
           maxWorkers: '100%',

@@ -3,7 +3,7 @@
  * complete, and hold no secret.
  */
 import { describe, expect, test } from 'vitest';
-import { problemsOf } from '#agent/features/status/health/problems.ts';
+import { verdictOf } from '#agent/features/status/health/verdict.ts';
 import { raftOf, SANDBOX } from '#agent/features/status/self-report.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import type { Invitation, InvitationShown, NodeView, Ordered } from '#mesh/node/state/views.ts';
@@ -39,7 +39,7 @@ function mesh(): { readonly world: World; readonly founder: WorldNode; readonly 
 
 function statusDocument(node: WorldNode): string {
   const status = node.swarm!.status();
-  return JSON.stringify({ v: 1, type: 'status', ...status, raft: raftOf(status), sandbox: SANDBOX, agent, pending: [], problems: problemsOf(status, 1, 0) });
+  return JSON.stringify({ v: 1, type: 'status', ...status, raft: raftOf(status), sandbox: SANDBOX, agent, pending: [], ...verdictOf(status, new Map(), 0) });
 }
 
 describe('the documents of real nodes', () => {

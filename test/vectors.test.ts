@@ -39,6 +39,8 @@ import verdicts from '#test/vectors/admission/verdicts.json' with { type: 'json'
 import approvals from '#test/vectors/approvals/approvals.json' with { type: 'json' };
 import snapshots from '#test/vectors/consensus/snapshots.json' with { type: 'json' };
 import letters from '#test/vectors/federation/letters.json' with { type: 'json' };
+import { verifySession } from '#agent/platform/session.ts';
+import { createCredentials } from '#mesh/driver/credentials.ts';
 import byHand from '#test/vectors/hcth/by-hand.json' with { type: 'json' };
 import linkChain from '#test/vectors/hcth/link-chain.json' with { type: 'json' };
 import proofs from '#test/vectors/hcth/proofs.json' with { type: 'json' };
@@ -103,6 +105,8 @@ const HASHED: Readonly<Record<string, number>> = {
   'HCTH1:args': approvals.hashed.argsDigest.length === 64 ? 1 : 0,
   'HCTH1:targets': approvals.hashed.targetsDigest.length === 64 ? 1 : 0,
   'HCTH1:operator-login': byHand.operatorLogin.sig.length === 128 ? 1 : 0,
+  'HCTH1:operator-session': byHand.operatorSession.token.length > 0 ? 1 : 0,
+  'HCTH1:author': byHand.author.sig.length === 128 ? 1 : 0,
   'HCTH1:let': letters.chain.length === 64 ? 1 : 0,
   'HCTH1:site': byHand.borderAnchor.length > 0 ? 1 : 0,
   'HCTH1:prologue': ownNoise.vectors.length,
@@ -373,6 +377,19 @@ describe('objects written byte by byte from the protocol pages', () => {
     const { handshakeHash, sig } = byHand.operatorLogin;
     expect(crypto.verify(seven.publicKey, bytes(sig), loginMessage(bytes(handshakeHash)))).toBe(true);
     expect(crypto.verify(seven.publicKey, bytes(sig), loginMessage(other))).toBe(false);
+  });
+
+  test("an operator's session token is valid for one node", () => {
+    const { node, token } = byHand.operatorSession;
+    expect(verifySession(token, node)).toEqual({ key: hex(seven.publicKey), expiresAt: 1_800_000_000_000 });
+    expect(verifySession(token, 'other')).toBeNull();
+  });
+
+  test("a definition's author signs the label and the message", () => {
+    const { sign, verify } = createCredentials(crypto, () => ({ self: { signKey: seven }, signKeysOf: () => [seven.publicKey] }));
+    const message = Buffer.from(byHand.author.message);
+    expect(hex(sign(message))).toBe(byHand.author.sig);
+    expect([message, other].map((each) => verify('node', each, bytes(byHand.author.sig)))).toEqual([true, false]);
   });
 
   test('H-64: the next key on paper, and what only looks like it', () => {

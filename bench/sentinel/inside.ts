@@ -122,7 +122,8 @@ async function undoAll(): Promise<AgentFigures['undoAll']> {
 }
 
 async function undoSince(at: number): Promise<void> {
-  await sh('laptop', `robonet sentinel undo shed --since ${Math.ceil((Date.now() - at) / 1_000) + 5}s`);
+  const since = `${Math.ceil((Date.now() - at) / 1_000) + 5}s`;
+  await sh('laptop', `robonet sentinel undo shed --since ${since}`);
 }
 
 /** Downloads all objects on a third node and compares their contents. */

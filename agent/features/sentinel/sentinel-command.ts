@@ -86,7 +86,9 @@ function describeActivity({ kind, count, operator, from, on }: PeerView['activit
 /** The span reaches back to the latest changes, which may not be the first. */
 function revertCommand({ name, activity }: PeerView): readonly string[] {
   const latest = activity.findLast(({ kind, operator }) => operator === null && !PER_NODE.has(kind));
-  return latest === undefined ? [] : [`robonet sentinel undo ${name} --since ${Math.max(0, Math.ceil((Date.now() - latest.from) / MINUTE)) + 1}m --dry-run`];
+  if (latest === undefined) return [];
+  const since = `${Math.max(0, Math.ceil((Date.now() - latest.from) / MINUTE)) + 1}m`;
+  return [`robonet sentinel undo ${name} --since ${since} --dry-run`];
 }
 
 function seen({ finding, messages }: PeerView): string {

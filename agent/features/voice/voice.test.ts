@@ -88,11 +88,18 @@ test('audio goes only to reachable nodes that may receive it, the most trusted f
   const node = (name, score, receivesAudio, liveness = 'up') => ({
     name,
     liveness,
-    trust: { score },
-    capabilities: { skills: ['speech-recognition'] },
+    trust: { score, may: [] },
+    conditions: [],
+    capabilities: { skills: ['speech-recognition'], cpu: { cores: 4 }, storage: { freeBytes: 0 } },
     access: { grants: ['secrets'], rights: { receivesAudio } },
   });
-  const members = [node('new', 0.9, false), node('off', 0.9, true, 'down'), node('a', 0.5, true), node('b', 0.7, true), { name: 'me', self: true }];
+  const members = [
+    node('new', 0.9, false),
+    node('off', 0.9, true, 'down'),
+    node('a', 0.5, true),
+    node('b', 0.7, true),
+    { ...node('me', 0, false), self: true },
+  ];
   expect(nodesFor('speech-recognition', members, []).map(({ name }) => name)).toEqual(['b', 'a']);
   expect(nodesFor('speech-recognition', members, ['speech-recognition'])[0].name).toBe('me');
   expect(noEngine('speech-recognition', members.slice(0, 2)).next).toContain('robonet node allow new secrets,audio');
