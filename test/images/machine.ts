@@ -26,6 +26,10 @@ export interface MachineOptions {
   readonly mac: string;
   /** What the clock says at power-on; boards without a battery are years behind. */
   readonly clock?: string;
+  /** Default 1,024. */
+  readonly memoryMebibytes?: number;
+  /** Starts this kernel directly, for a disk without a boot loader. */
+  readonly linux?: { readonly kernel: string; readonly initrd: string; readonly commandLine: string };
 }
 
 /** Firmware for UEFI, as Debian's ovmf has it. */
@@ -90,13 +94,13 @@ export class Machine {
   }
 
   powerOn(): void {
-    const { kind, mac, clock } = this.#options;
+    const { kind, mac, clock, memoryMebibytes = 1_024 } = this.#options;
     const isArm = kind === 'arm64';
     const speed = hasKvm(kind) ? ['-accel', 'kvm', '-cpu', 'host'] : ['-accel', 'tcg,thread=multi', '-cpu', isArm ? 'cortex-a72' : 'max'];
     const words = [
       ...(isArm ? ['-M', 'virt'] : ['-M', 'q35']),
       ...speed,
-      ...['-smp', '2', '-m', '1024', '-display', 'none', '-monitor', 'none', '-no-reboot'],
+      ...['-smp', '2', '-m', String(memoryMebibytes), '-display', 'none', '-monitor', 'none', '-no-reboot'],
       ...this.#start,
       ...['-drive', `if=none,id=card,format=qcow2,file=${join(this.#folder, 'card.qcow2')}`, '-device', 'virtio-blk-pci,drive=card,bootindex=1'],
       ...['-netdev', `tap,id=lan,ifname=${this.#port},script=no,downscript=no`, '-device', `virtio-net-pci,netdev=lan,mac=${mac},romfile=`],
@@ -135,7 +139,8 @@ export class Machine {
   }
 
   async #firmware(): Promise<readonly string[]> {
-    const { kind, disk } = this.#options;
+    const { kind, disk, linux } = this.#options;
+    if (linux !== undefined) return ['-kernel', linux.kernel, '-initrd', linux.initrd, '-append', linux.commandLine];
     if (kind === 'bios') return [];
     if (kind === 'uefi') return uefiFirmware(this.#folder);
     const partition = fatOf(disk, (await partitionsOf(disk)).fatAt);
