@@ -1,5 +1,5 @@
 /** The `robonet` command line, assembled from the features. */
-import { commandTree } from '#agent/cli/command-tree.ts';
+import { commandTree, helpTopics } from '#agent/cli/command-tree.ts';
 import { contextOption, socketOption } from '#agent/cli/connection.ts';
 import { generalCommands } from '#agent/runtime/commands.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
@@ -10,7 +10,7 @@ import { features } from './features.ts';
 export const robonetProgram: ProgramSpec = {
   name: 'robonet',
   version: buildIdentity.version,
-  summary: 'Small computers on a LAN become one mesh, without a server, an account or the internet.',
+  summary: 'Small computers on a LAN become one mesh, with no server, account or internet.',
   options: [socketOption, contextOption],
   everyday: [
     ['robonet status', 'show the nodes and any problems'],
@@ -22,8 +22,9 @@ export const robonetProgram: ProgramSpec = {
     ['robonet store put photos', 'store files on several nodes'],
     ['robonet logs --since 1h', 'read the logs of all nodes'],
     ['robonet reboot --on pi-attic', 'reboot a node safely'],
-    ['robonet doctor', 'diagnose network, discovery and disk problems'],
+    ['robonet doctor', 'diagnose network and disk problems'],
   ],
+  topics: helpTopics,
   examples: [
     ['robonet init home', 'create a mesh'],
     ['robonet join', 'join the mesh on this LAN'],

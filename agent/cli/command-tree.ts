@@ -1,10 +1,12 @@
 /** Builds the command tree from the groups that features declare. */
 import { type CommandGroup, HELP_TOPICS } from '#agent/platform/feature.ts';
 import { assert } from '#core/errors/assert.ts';
-import type { VerbSpec } from '#core/node/command-line/verb.ts';
+import type { HelpTopic, VerbSpec } from '#core/node/command-line/verb.ts';
+
+export const helpTopics: readonly HelpTopic[] = Object.entries(HELP_TOPICS).map(([heading, name]) => ({ name, heading }));
 
 export function commandTree(groups: readonly CommandGroup[]): readonly VerbSpec[] {
-  const commands = HELP_TOPICS.flatMap((topic) =>
+  const commands = helpTopics.flatMap(({ heading: topic }) =>
     groups.flatMap((group) => ('topic' in group && group.topic === topic ? group.commands.map((command) => ({ ...command, topic })) : [])),
   );
   for (const group of groups) {
@@ -13,5 +15,20 @@ export function commandTree(groups: readonly CommandGroup[]): readonly VerbSpec[
     assert(parent !== undefined, `the command ${group.parent} exists`);
     parent.verbs = [...(parent.verbs ?? []), ...group.commands];
   }
-  return commands;
+  return commands.map(acceptingYes);
+}
+
+/**
+ * Every command that changes something accepts `--yes`, so that scripts need not know which ones prompt. The exceptions are commands that
+ * need a plan ID instead, and those that run another program, whose own `--yes` would be swallowed.
+ */
+function acceptingYes(verb: VerbSpec): VerbSpec {
+  const { options = [], verbs } = verb;
+  const has = (flag: string): boolean => options.some(({ flags }) => flags.includes(flag));
+  const isAdded = has('--dry-run') && !has('--yes') && !has('--confirm') && verb.arguments?.some(({ isForeign }) => isForeign === true) !== true;
+  return {
+    ...verb,
+    ...(isAdded && { options: [...options, { flags: '--yes', text: 'has no effect: this command never asks for confirmation', hidden: true }] }),
+    ...(verbs !== undefined && { verbs: verbs.map(acceptingYes) }),
+  };
 }

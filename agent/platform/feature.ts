@@ -41,19 +41,19 @@ import type { Holding, Workloads } from './workloads.ts';
 import type * as z from 'zod';
 import type { FeatureStore } from './store.ts';
 
-/** The headings of `robonet --help`, in order. */
-export const HELP_TOPICS = [
-  'Inspect the mesh',
-  'Members',
-  'Run work',
-  'Data and configuration',
-  'Manage machines',
-  'Approvals and security',
-  'This node',
-] as const;
+/** The help topics in order: each heading, and its word in `robonet help TOPIC`. */
+export const HELP_TOPICS = {
+  'Inspect the mesh': 'inspect',
+  Members: 'members',
+  'Run work': 'work',
+  'Data and configuration': 'data',
+  'Manage machines': 'machines',
+  'Approvals and security': 'security',
+  'This node': 'local',
+} as const;
 
 /** Top-level commands under a help topic, or subcommands of another feature's command. */
-export type CommandGroup = { readonly commands: readonly VerbSpec[] } & ({ readonly topic: (typeof HELP_TOPICS)[number] } | { readonly parent: string });
+export type CommandGroup = { readonly commands: readonly VerbSpec[] } & ({ readonly topic: keyof typeof HELP_TOPICS } | { readonly parent: string });
 
 /** Loaded by every run of the command line, so everything heavy is behind `import()`. */
 export interface Feature {

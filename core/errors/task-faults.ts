@@ -63,7 +63,7 @@ export const taskFaults = {
     title: 'a sentence cannot make this change',
     why: 'Sentences can ask questions and run the actions in `robonet do --help`, with the action first. This one asks for another change to nodes, files or the mesh.',
     effect: 'No part of the sentence was run.',
-    next: 'Use the matching command from `robonet --help`. Add --dry-run to preview it.',
+    next: 'Use the matching command from `robonet help all`. Add --dry-run to preview it.',
     retry: 'never',
     exit: EXIT.notPermitted,
   },

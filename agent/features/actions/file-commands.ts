@@ -11,11 +11,7 @@ export const putVerb: VerbSpec = {
     { form: '<from>', text: 'a local file or folder' },
     { form: '<node:path...>', text: 'further sources, then the absolute target path; omit NODE: with --on, --needs or --all' },
   ],
-  options: [
-    { flags: '-r, --recursive', text: 'copy folders' },
-    ...machineOptions,
-    { flags: '--yes', text: 'has no effect: this command never asks for confirmation' },
-  ],
+  options: [{ flags: '-r, --recursive', text: 'copy folders' }, ...machineOptions],
   examples: [
     ['robonet file put nginx.conf attic-pi:/etc/nginx/nginx.conf', 'then `robonet restart-service nginx --on attic-pi`'],
     ['robonet file put -r site attic-pi:/srv', 'creates or updates /srv/site'],

@@ -17,6 +17,7 @@ export const commands = (features: readonly Feature[]): readonly CommandGroup[] 
         options: [
           { flags: '--plan', text: 'only show the plan; no node is contacted' },
           { flags: '--confirm <plan>', text: 'the plan ID; lets a script confirm a change or a schedule' },
+          { flags: '--yes', text: 'confirm the plan without seeing it first' },
           { flags: '--save <file>', text: 'write the plan as a workflow file, and run nothing' },
           {
             flags: '--model <url>',

@@ -4,6 +4,7 @@
  */
 import { Argument, Command, type CommanderError, Help, InvalidArgumentError, Option } from 'commander';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import { helpRows, overview } from '#core/node/command-line/help-topics.ts';
 import { Invocation } from '#core/node/command-line/invocation.ts';
 import type { OptionSpec, ProgramSpec, VerbSpec } from '#core/node/command-line/verb.ts';
 
@@ -60,7 +61,9 @@ export function buildCommand(spec: ProgramSpec, choose: (chosen: Chosen) => void
   });
   root.helpOption('-h, --help', 'show this help');
   fill(root, spec, choose);
-  root.addHelpText('before', () => (spec.everyday === undefined ? '' : ['Everyday commands:', ...exampleLines(spec.everyday), ''].join('\n')));
+  const { topics } = spec;
+  if (topics === undefined) root.addHelpText('after', () => helpTail(spec));
+  else root.helpInformation = () => overview(spec, topics);
   for (const option of globalOptions) addOption(root, option);
   root.helpCommand('help [command]', 'show help for a command');
   root.version(spec.version, '-V, --version', 'print the version');
@@ -78,10 +81,10 @@ function fill(command: Command, spec: VerbSpec, choose: (chosen: Chosen) => void
     command.addArgument(argument);
   }
   for (const option of spec.options ?? []) addOption(command, option);
-  command.addHelpText('after', () => helpTail(spec));
   for (const verb of spec.verbs ?? []) {
     if (verb.topic !== undefined) command.commandsGroup(`${verb.topic}:`);
-    fill(command.command(verb.name, { hidden: verb.hidden === true }), verb, choose);
+    const subcommand = command.command(verb.name, { hidden: verb.hidden === true }).addHelpText('after', () => helpTail(verb));
+    fill(subcommand, verb, choose);
   }
   if (spec.run !== undefined) {
     command.allowExcessArguments(false);
@@ -112,16 +115,11 @@ function read(parse: NonNullable<OptionSpec['parse']>, text: string): unknown {
   return outcome.value;
 }
 
-function exampleLines(examples: NonNullable<VerbSpec['examples']>): readonly string[] {
-  const width = Math.max(0, ...examples.map(([command]) => command.length));
-  return examples.map(([command, effect]) => `  ${command.padEnd(width)}  ${effect}`);
-}
-
 function helpTail(spec: VerbSpec): string {
   const examples = spec.examples ?? [];
   const exits = new Map<ExitCode, string>([[EXIT.ok, 'done'], ...(spec.exits ?? []), [EXIT.usage, 'invalid command line']]);
   const lines: string[] = [];
-  if (examples.length > 0) lines.push('', 'Examples:', ...exampleLines(examples));
+  if (examples.length > 0) lines.push('', 'Examples:', ...helpRows(examples));
   if (spec.run !== undefined || spec.verbs === undefined) {
     lines.push(
       '',

@@ -5,6 +5,7 @@
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { buildCommand, type Chosen, ParseStop } from '#core/node/command-line/build.ts';
+import { ALL_TOPICS, topicPage } from '#core/node/command-line/help-topics.ts';
 import { nameFlag } from '#core/node/command-line/name-flag.ts';
 import { Output } from '#core/node/command-line/output.ts';
 import type { ProgramIo } from '#core/node/command-line/program-io.ts';
@@ -24,6 +25,16 @@ export async function runProgram(spec: ProgramSpec, io: ProgramIo): Promise<numb
       const { runCompletion } = await import('#core/node/command-line/completion.ts');
       return await runCompletion(spec, io);
     }
+    const [first, subject] = io.argv;
+    if (first === 'help' && subject !== undefined && !subject.startsWith('-') && spec.topics !== undefined) {
+      if (subject === ALL_TOPICS) return await runProgram({ ...spec, topics: undefined }, { ...io, argv: ['--help'] });
+      if (spec.verbs?.some(({ name }) => name === subject) === true) {
+        const path = io.argv.slice(1).filter((word) => !word.startsWith('-'));
+        return await runProgram(spec, { ...io, argv: [...path, '--help'] });
+      }
+      io.stdout.write(topicPage(spec, spec.topics, subject));
+      return EXIT.ok;
+    }
     // Building the other verbs would add milliseconds to every command.
     const named = spec.verbs?.find(({ name }) => name === io.argv[0]);
     const command = buildCommand(
@@ -36,7 +47,7 @@ export async function runProgram(spec: ProgramSpec, io: ProgramIo): Promise<numb
     } catch (error) {
       const fault = usageFault(error, spec, io.argv);
       if (fault !== undefined) throw fault;
-      if (error instanceof ParseStop && error.stop.code === 'commander.help') {
+      if (error instanceof ParseStop && error.stop.code === 'commander.help' && error.stop.exitCode !== 0) {
         // A group of verbs was called without one of them.
         return withoutVerb(spec, help === '' ? command.helpInformation() : help, output, io);
       }

@@ -74,8 +74,17 @@ export interface VerbContext {
 
 export interface ProgramSpec extends VerbSpec {
   readonly version: string;
-  /** Commands and their effects that `--help` shows first. */
+  /** Commands and their effects that the overview shows. */
   readonly everyday?: VerbSpec['examples'];
+  /** If set, `--help` is a one-screen overview, and `help TOPIC` lists the commands. */
+  readonly topics?: readonly HelpTopic[] | undefined;
+}
+
+export interface HelpTopic {
+  /** The word after `help`. It must not be the name of a command. */
+  readonly name: string;
+  /** The `topic` of its commands. */
+  readonly heading: string;
 }
 
 /** `--dry-run`, the same words everywhere. */

@@ -1,0 +1,69 @@
+import { expect, test } from 'vitest';
+import { helpTopics } from '#agent/cli/command-tree.ts';
+import { confirmed } from '#agent/cli/confirm.ts';
+import { robonetProgram } from '#agent/program.ts';
+import { buildCommand } from '#core/node/command-line/build.ts';
+import { runProgram } from '#core/node/command-line/run.ts';
+
+const { signal } = new AbortController();
+const commands = robonetProgram.verbs.filter(({ hidden }) => hidden !== true);
+
+async function robonet(...argv) {
+  const printed = { out: '', err: '' };
+  const sink = (name) => ({ write: (text) => (printed[name] += text) });
+  const code = await runProgram(robonetProgram, { argv, env: {}, stdout: sink('out'), stderr: sink('err'), signal });
+  return { code, ...printed };
+}
+
+function parse(line) {
+  const chosen = [];
+  buildCommand(robonetProgram, (choice) => chosen.push(choice), () => undefined).parse(line.split(' '), { from: 'user' }); // prettier-ignore
+  return chosen[0].invocation;
+}
+
+test('--help fits a terminal of 80 by 24, and names every topic', async () => {
+  const { code, out } = await robonet('--help');
+  const lines = out.trimEnd().split('\n');
+  expect(code).toBe(0);
+  expect(lines.length).toBeLessThanOrEqual(24);
+  expect(lines.filter((line) => line.length > 80)).toEqual([]);
+  for (const { name } of helpTopics) expect(out).toContain(`\n  ${name} `);
+  expect((await robonet('help')).out).toBe(out);
+  expect(await robonet()).toEqual({ code: 64, out: '', err: out });
+});
+
+test('every command is listed under exactly one topic, and under all', async () => {
+  const pages = await Promise.all(helpTopics.map(async ({ name }) => (await robonet('help', name)).out));
+  const { out: all } = await robonet('help', 'all');
+  for (const { name } of commands) {
+    expect(pages.filter((page) => page.includes(`\n  ${name} `)).length, name).toBe(1);
+    expect(all).toContain(`\n  ${name} `);
+  }
+  expect(all).toMatch(/--socket[^]*130 {2}interrupted/);
+});
+
+test('no command hides a topic', () => {
+  expect(commands.map(({ name }) => name).filter((name) => name === 'all' || helpTopics.some((topic) => topic.name === name))).toEqual([]);
+});
+
+test('help takes a command or a subcommand, and corrects a misspelling', async () => {
+  expect(await robonet('help', 'node', 'forget')).toEqual(await robonet('node', 'forget', '--help'));
+  expect((await robonet('help', 'status')).out).toMatch(/^Usage: robonet status[^]*Exit codes:/);
+  expect(await robonet('help', 'securty')).toMatchObject({ code: 64, err: expect.stringContaining('did you mean security?') });
+});
+
+test.each(['approve 1234', 'node forget attic', 'store disk /mnt', 'reboot --all', 'file put a /b --all', 'drill kill-leader', 'do reboot'])(
+  '%s accepts --yes',
+  (line) => {
+    expect(parse(`${line} --yes`).flag('yes')).toBe(true);
+  },
+);
+
+test.each(['voters repair', 'voters follow attic', 'map apt install'])('%s refuses --yes', (line) => {
+  expect(() => parse(`${line} --yes`)).toThrow("unknown option '--yes'");
+});
+
+test('--yes confirms a sentence, but does not override a wrong plan ID', async () => {
+  await expect(confirmed('reboot', '0a0b', parse('do reboot --yes'), { signal })).resolves.toBeUndefined();
+  await expect(confirmed('reboot', '0a0b', parse('do reboot --yes --confirm ffff'), { signal })).rejects.toThrow('the plan ID is 0a0b');
+});

@@ -1,0 +1,70 @@
+/** The help of a program with many commands: a one-screen overview, and one page for each topic. */
+import { Fault } from '#core/errors/fault.ts';
+import type { HelpTopic, ProgramSpec, VerbSpec } from '#core/node/command-line/verb.ts';
+import { nearest } from '#core/terminal/suggest.ts';
+
+const COLUMNS = 80;
+
+/** The topic that lists every command, the global options and the exit codes. */
+export const ALL_TOPICS = 'all';
+
+/** Two aligned columns. */
+export function helpRows(rows: readonly (readonly [string, string])[]): readonly string[] {
+  const width = Math.max(0, ...rows.map(([left]) => left.length));
+  return rows.map(([left, right]) => `  ${left.padEnd(width)}  ${right}`);
+}
+
+/** What `--help` prints. Its size does not depend on the number of commands. */
+export function overview(spec: ProgramSpec, topics: readonly HelpTopic[]): string {
+  const room = COLUMNS - Math.max(...topics.map(({ name }) => name.length)) - '    '.length;
+  return page([
+    spec.summary,
+    `Usage: ${spec.name} COMMAND [options]; add --help for its options and examples`,
+    '',
+    'Everyday commands:',
+    ...helpRows(spec.everyday ?? []),
+    '',
+    `More commands (${spec.name} help TOPIC):`,
+    ...helpRows([
+      ...topics.map((topic) => [topic.name, namesWithin(commandsOf(spec, topic), room)] as const),
+      [ALL_TOPICS, 'every command, the global options and the exit codes'],
+    ]),
+  ]);
+}
+
+/** What `help TOPIC` prints. Throws a usage error if there is no such topic. */
+export function topicPage(spec: ProgramSpec, topics: readonly HelpTopic[], name: string): string {
+  const topic = topics.find((each) => each.name === name);
+  if (topic === undefined) {
+    const names = [...topics.map((each) => each.name), ALL_TOPICS];
+    const meant = nearest(name, [...names, ...visible(spec.verbs).map((verb) => verb.name)]);
+    throw new Fault('RN-CLI-001', `'${name}' is not a command or a help topic${meant === undefined ? '' : ` (did you mean ${meant}?)`}`, {
+      next: `Run \`${spec.name} help TOPIC\` with one of: ${names.join(', ')}.`,
+    });
+  }
+  const rows = commandsOf(spec, topic).flatMap((verb) => {
+    const subcommands = visible(verb.verbs).map((each) => each.name);
+    return [[verb.name, verb.summary] as const, ...(subcommands.length === 0 ? [] : [['', `  subcommands: ${subcommands.join(', ')}`] as const])];
+  });
+  return page([`${topic.heading}:`, ...helpRows(rows), '', `Run \`${spec.name} COMMAND --help\` for options and examples.`]);
+}
+
+function commandsOf(spec: ProgramSpec, { heading }: HelpTopic): readonly VerbSpec[] {
+  return visible(spec.verbs).filter(({ topic }) => topic === heading);
+}
+
+function visible(verbs: readonly VerbSpec[] = []): readonly VerbSpec[] {
+  return verbs.filter(({ hidden }) => hidden !== true);
+}
+
+/** As many names as fit in `columns`, followed by "..." if some are left out. */
+function namesWithin(verbs: readonly VerbSpec[], columns: number): string {
+  const names = verbs.map(({ name }) => name);
+  let text = names.join(', ');
+  for (let count = names.length - 1; text.length > columns && count > 0; count -= 1) text = `${names.slice(0, count).join(', ')}, ...`;
+  return text;
+}
+
+function page(lines: readonly string[]): string {
+  return `${lines.join('\n')}\n`;
+}
