@@ -10,16 +10,32 @@ import { collectNextKey } from '#provisioner/escrow/collect.ts';
 import { escrowFolder, EscrowStore } from '#provisioner/escrow/escrow-store.ts';
 import { inParallel } from '#provisioner/fleet/fleet.ts';
 import { findRootAccess } from '#provisioner/inspect/inspect.ts';
+import { nodesSchema, readReply } from '#provisioner/sponsor/agent-replies.ts';
 import { asRoot } from '#provisioner/ssh/as-root.ts';
+import { sessionHere } from '#provisioner/ssh/here.ts';
 import type { SshSession } from '#provisioner/ssh/session.ts';
 import { hostOf, hostsOf } from './targets.ts';
 import { makeWorkbench } from './workbench.ts';
 
 const pullParallel = 10;
 
+/** Takes the present names from the local agent or the current context. Without either, the stored names apply. */
+async function openStore({ env, output, signal }: VerbContext): Promise<EscrowStore> {
+  const result = await sessionHere()
+    .run({ argv: ['robonet', 'nodes', '--json'], timeoutMs: 10_000, signal })
+    .catch((error: unknown) => {
+      if (!isFault(error) || signal.aborted) throw error;
+      return undefined;
+    });
+  const reply = result === undefined ? undefined : readReply(result, nodesSchema);
+  if (reply?.kind !== 'reply') output.detail(`using the names stored in escrow: ${reply?.message ?? '`robonet nodes` did not finish'}`);
+  return new EscrowStore(escrowFolder(env), new Map(reply?.kind === 'reply' ? reply.value.nodes.map(({ aid, name }) => [aid, name]) : []));
+}
+
 /** `provision escrow list`. */
-export function listEscrow(_invocation: Invocation, { output, env }: VerbContext): ExitCode {
-  const store = new EscrowStore(escrowFolder(env));
+export async function listEscrow(_invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+  const { output } = context;
+  const store = await openStore(context);
   const entries = store.list();
   const rows = entries.map((entry) =>
     entry.kind === 'damaged'
@@ -62,8 +78,9 @@ export function listEscrow(_invocation: Invocation, { output, env }: VerbContext
 }
 
 /** `provision escrow show NAME`. */
-export function showEscrow(invocation: Invocation, { output, env }: VerbContext): undefined {
-  const { path, ...file } = new EscrowStore(escrowFolder(env)).find(invocation.argument(0) ?? '');
+export async function showEscrow(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output } = context;
+  const { path, ...file } = (await openStore(context)).find(invocation.argument(0) ?? '');
   output.document('escrow-key', { ...file, path });
   output.line(file.nextKey);
   output.note(
@@ -76,7 +93,7 @@ export function showEscrow(invocation: Invocation, { output, env }: VerbContext)
 /** `provision escrow pull HOST…`. */
 export async function pullEscrow(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const { output, signal } = context;
-  const store = new EscrowStore(escrowFolder(context.env));
+  const store = await openStore(context);
   const hosts = hostsOf(invocation);
   if (invocation.flag('dryRun')) {
     sayWould(context, ...hosts.map(({ label }) => `move the next key of ${label} to ${store.folder} and delete it from the device`));

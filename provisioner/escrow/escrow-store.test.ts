@@ -41,6 +41,18 @@ function codeOf(act: () => unknown): string {
 }
 
 describe('keys in escrow', () => {
+  it('are found by the present name of their node, also when names have been swapped', () => {
+    const [first, second] = [documentOf(identityOf('attic'), 'attic'), documentOf(identityOf('shed'), 'shed')];
+    for (const document of [first, second]) store.keep(store.judge(document).document, document.name, 1_000);
+    const present = new Map([[first.aid, 'cellar'], [second.aid, 'attic'], ['rn1other', 'shed']]); // prettier-ignore
+    const renamed = new EscrowStore(store.folder, present);
+    expect(renamed.find('Cellar')).toMatchObject({ aid: first.aid, name: 'cellar' });
+    expect(renamed.find('attic').aid).toBe(second.aid);
+    expect(codeOf(() => renamed.find('shed'))).toBe('RN-PROV-061');
+    expect(renamed.lastReached('cellar')).toEqual({ destination: 'attic.local', fingerprint: first.fingerprint });
+    expect(renamed.list().map(({ file }) => file.name)).toEqual(['attic', 'cellar']);
+  });
+
   it('are one file per identity, for its user alone, found by name, host, fingerprint or identity', () => {
     const device = identityOf('attic');
     const { document, digest } = store.judge(documentOf(device));

@@ -42,36 +42,45 @@ export function escrowFolder(env: Readonly<Record<string, string | undefined>>):
   return join(base, 'robonet', 'escrow');
 }
 
+/** The names that members have now, by identity. */
+export type PresentNames = ReadonlyMap<string, string>;
+
 export class EscrowStore {
   readonly folder: string;
+  readonly #present: PresentNames;
   readonly #crypto = createNodeCrypto();
 
-  constructor(folder: string) {
+  /** A file holds the name that its node had when the key was collected. `present` overrides it. */
+  constructor(folder: string, present: PresentNames = new Map()) {
     this.folder = folder;
+    this.#present = present;
   }
 
   /** All files, by name of the machine. */
   list(): readonly EscrowEntry[] {
-    const names = this.#names().map((name) => this.#read(join(this.folder, name)));
-    return names.sort((a, b) => (labelOf(a) < labelOf(b) ? -1 : 1));
+    return this.#entries()
+      .map((entry) => (entry.kind === 'escrow' ? { ...entry, file: this.#renamed(entry.file) } : entry))
+      .sort((a, b) => (labelOf(a) < labelOf(b) ? -1 : 1));
   }
 
   /** The file that a person means by name, host, fingerprint or identity. */
   find(typed: string): EscrowFile & { readonly path: string } {
-    const entries = this.list();
-    const wanted = typed.toLowerCase();
-    const found = entries.filter((entry) => entry.kind === 'escrow' && handles(entry.file).includes(wanted));
+    const found = this.#matching(typed);
     const [entry, second] = found;
-    if (entry?.kind === 'escrow' && second === undefined) return { ...entry.file, path: entry.path };
+    if (entry !== undefined && second === undefined) return { ...this.#renamed(entry.file), path: entry.path };
     if (second !== undefined) throw new Fault('RN-PROV-061', `${String(found.length)} identities have the name '${typed}'; use a fingerprint`);
-    const known = entries.flatMap((each) => (each.kind === 'escrow' ? [each.file.name] : []));
+    const known = this.list().flatMap((each) => (each.kind === 'escrow' ? [each.file.name] : []));
     const suggestion = nearest(typed, known);
-    throw new Fault('RN-PROV-061', `no next key of '${typed}' is in escrow here${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`);
+    throw new Fault('RN-PROV-061', `no next key of '${typed}' is in escrow here${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`, {
+      ...(this.#present.size === 0 && {
+        next: 'No mesh answered, so renamed nodes have their old names here. Give a name or fingerprint from `provision escrow list`, or run `provision escrow pull HOST`.',
+      }),
+    });
   }
 
   /** Where the one identity with this name was last reached over SSH. */
   lastReached(typed: string): { readonly destination: string; readonly fingerprint: string } | undefined {
-    const [file, second] = this.list().flatMap((entry) => (entry.kind === 'escrow' && handles(entry.file).includes(typed.toLowerCase()) ? [entry.file] : []));
+    const [file, second] = this.#matching(typed).map((entry) => entry.file);
     if (file === undefined || second !== undefined) return undefined;
     // A scan recorded only the machine's mDNS name as the host.
     const destination = typeof file.destination === 'string' ? file.destination : file.host === file.name ? `${file.name}.local` : file.host;
@@ -107,6 +116,22 @@ export class EscrowStore {
         effect: 'Nothing was deleted on the device.',
       });
     return path;
+  }
+
+  /** A member's present name takes precedence, so a name that has moved to another node never yields the old node's key. */
+  #matching(typed: string): readonly { readonly path: string; readonly file: EscrowFile }[] {
+    const wanted = typed.toLowerCase();
+    const members = [...this.#present].flatMap(([aid, name]) => (name.toLowerCase() === wanted ? [aid] : []));
+    const matches = (file: EscrowFile): boolean => (members.length > 0 ? members.includes(file.aid) : handles(file).includes(wanted));
+    return this.#entries().flatMap((entry) => (entry.kind === 'escrow' && matches(entry.file) ? [entry] : []));
+  }
+
+  #renamed(file: EscrowFile): EscrowFile {
+    return { ...file, name: this.#present.get(file.aid) ?? file.name };
+  }
+
+  #entries(): readonly EscrowEntry[] {
+    return this.#names().map((name) => this.#read(join(this.folder, name)));
   }
 
   #names(): readonly string[] {
