@@ -1,14 +1,23 @@
 /** The linter and the pure type check, with the project's configuration, must report a small broken tree. */
 import { execFile } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { isPure } from '#scripts/tidy/words.ts';
 
 const root = join(import.meta.dirname, '..', '..');
 let folder = '';
 
+/** One impure file in every folder of `core` and `mesh`, and in one that does not exist yet. */
+const probes = ['core', 'mesh'].flatMap((top) => {
+  const folders = readdirSync(join(root, top), { withFileTypes: true }).filter((entry) => entry.isDirectory());
+  return [...folders.map(({ name }) => name), 'new'].map((name) => `${top}/${name}/probe.ts`);
+});
+const PROBE = "import { statSync } from 'node:fs';\n\nexport const probe = [statSync, Date.now(), setTimeout];\n";
+
 const broken: Readonly<Record<string, string>> = {
+  ...Object.fromEntries(probes.map((path) => [path, PROBE])),
   'mesh/trust/clock.ts': 'export const now = (): number => Date.now();\n',
   'mesh/trust/timer.ts': 'export const later = (): unknown => setTimeout(() => undefined, 1);\n',
   'mesh/trust/disk.ts': "import { readFileSync } from 'node:fs';\n\nexport const read = readFileSync;\n",
@@ -62,6 +71,11 @@ describe('the linter', () => {
   ])('reports %s', (_, path, message) => {
     expect(reported(path)).toContain(message);
   });
+
+  test.each(['no-restricted-properties', 'no-restricted-globals', 'no-restricted-imports'])('applies %s in exactly the pure folders', (rule) => {
+    expect(probes.filter((path) => reported(path).includes(rule))).toEqual(probes.filter(isPure));
+    expect(probes.filter(isPure)).toContain('mesh/store/probe.ts');
+  });
 });
 
 test('the linter says what to do instead', async () => {
@@ -75,5 +89,6 @@ describe('the pure compiler', () => {
     const output = await outputOf('typescript/bin/tsc', ['-p', 'tsconfig.pure.json']);
     expect(output).toContain("mesh/trust/timer.ts(1,37): error TS2304: Cannot find name 'setTimeout'");
     expect(output).toMatch(/mesh\/trust\/disk\.ts\(1,30\): error TS2\d+: Cannot find (module|name) 'node:fs'/);
+    expect(probes.filter((path) => output.includes(path))).toEqual(probes.filter(isPure));
   });
 });

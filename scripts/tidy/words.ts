@@ -9,9 +9,12 @@ export interface BannedWord {
   readonly instead: string;
 }
 
-/** Folders whose code decides and does nothing else. */
-export const pureFolder =
-  /^(core\/(?!node\/)|mesh\/(wire|channel|hcth|trust|admission|approvals|consensus|membership|federation|streams|pubsub|ledger|session|swarm|border)\/)/;
+/** All of `core` and `mesh` is pure except these adapters. scripts/quality/checks.test.ts holds the linter and the compiler to this list. */
+const ADAPTERS = ['core/node/', 'mesh/driver/', 'mesh/transport/'];
+
+export function isPure(path: string): boolean {
+  return /^(core|mesh)\//.test(path) && !ADAPTERS.some((folder) => path.startsWith(folder));
+}
 
 /** What deciding code must not contain. */
 export const impureWords: readonly BannedWord[] = [
@@ -27,7 +30,7 @@ export const bannedWords: readonly BannedWord[] = [
 
 /** Every impure word in deciding code. */
 export function checkPurity(tree: SourceTree): Finding {
-  const pure = new Map([...typescriptOf(tree)].filter(([path]) => pureFolder.test(path) && !isTest(path)));
+  const pure = new Map([...typescriptOf(tree)].filter(([path]) => isPure(path) && !isTest(path)));
   return look(pure, (path, text) => occurrences(path, text, impureWords));
 }
 
