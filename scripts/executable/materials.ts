@@ -1,29 +1,27 @@
-/**
- * What went into the executables: a bill of materials (CycloneDX, made by npm itself) and the licence texts that their licences ask us to hand on.
- */
-import { execFile } from 'node:child_process';
+/** What went into the executables: a bill of materials, and the licence texts that must accompany them. */
 import { readFile, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { billOfMaterials } from '#scripts/executable/bill-of-materials.ts';
 import { bundle } from '#scripts/executable/bundle.ts';
 import type { ReleaseOptions } from '#scripts/executable/release.ts';
-
-const run = promisify(execFile);
 
 type MaterialsOptions = Pick<ReleaseOptions, 'root' | 'output' | 'agentEntry' | 'provisionEntry'>;
 
 /** Write `sbom.cdx.json` and `THIRD-PARTY-NOTICES.txt` beside the executables. */
 export async function writeMaterials(options: MaterialsOptions): Promise<void> {
-  await writeNotices(options);
-  await writeFile(join(options.output, 'sbom.cdx.json'), await billOfMaterials(options.root));
+  const bundled = await writeNotices(options);
+  const bill = billOfMaterials(await readFile(join(options.root, 'package-lock.json'), 'utf8'), bundled);
+  await writeFile(join(options.output, 'sbom.cdx.json'), `${JSON.stringify(bill, undefined, 2)}\n`);
 }
 
-export async function writeNotices(options: MaterialsOptions): Promise<void> {
+/** Returns the package folders that the notices cover. */
+export async function writeNotices(options: MaterialsOptions): Promise<readonly string[]> {
   const { root, output } = options;
   const bundles = await Promise.all([bundle(root, options.agentEntry), bundle(root, options.provisionEntry)]);
   const folders = [...new Set([`node_modules/node-linux-${process.arch}`, ...bundles.flatMap((item) => item.packages)])].sort();
   const notices = await Promise.all(folders.map((folder) => notice(root, folder)));
   await writeFile(join(output, 'THIRD-PARTY-NOTICES.txt'), notices.join(`\n${'-'.repeat(80)}\n\n`));
+  return folders;
 }
 
 async function notice(root: string, folder: string): Promise<string> {
@@ -33,15 +31,4 @@ async function notice(root: string, folder: string): Promise<string> {
   const texts = await Promise.all(names.map(async (name) => await readFile(join(root, folder, name), 'utf8')));
   const title = `${String(fields.get('name'))} ${String(fields.get('version'))} (${String(fields.get('license'))})`;
   return `${title}\n\n${texts.length > 0 ? texts.join('\n\n') : 'The package carries no licence file.'}\n`;
-}
-
-// The serial number and the time differ at each call; without them the document depends on the lockfile alone.
-async function billOfMaterials(root: string): Promise<string> {
-  const words = ['sbom', '--sbom-format', 'cyclonedx', '--omit', 'dev', '--package-lock-only', '--silent'];
-  const { stdout } = await run('npm', words, { cwd: root, maxBuffer: 64 * 1024 * 1024 });
-  const document: unknown = JSON.parse(stdout);
-  const fields = new Map<string, unknown>(typeof document === 'object' && document !== null ? Object.entries(document) : []);
-  fields.delete('serialNumber');
-  fields.delete('metadata');
-  return `${JSON.stringify(Object.fromEntries(fields), undefined, 2)}\n`;
 }
