@@ -137,21 +137,32 @@ test('CONF-08 one node has the others follow when a person at another voter agre
   expect(await robonetOk(server, update('last.gz'), { timeoutMs: 60_000 })).toMatchObject({ changed: true, to: { build: LAST } });
   expect((await robonetRefused(server, update('next.gz'))).code).toBe('RN-AGENT-029');
   await expectHealthy([laptop, server]);
-  const everywhere = robonet(server, ['update', '--everywhere'], { timeoutMs: 120_000 });
-  const { value: request } = await waitFor('the laptop sees what is asked', { withinMs: 20_000, evidence: lan.evidence }, async () => {
-    const [found] = (await statusOf(laptop)).approvals;
-    if (found === undefined) throw new Error('nothing waits');
-    return found;
-  });
-  expect(request.what).toContain(LAST);
-  await robonetOk(laptop, ['approve', request.id.slice(0, 8)]);
-  const { document, result } = await everywhere;
-  expect(result.code, result.stderr).toBe(0);
-  expect(document).toMatchObject({ nodes: ['laptop'], release: { build: LAST } });
-  expect(await buildOf(laptop)).toBe(LAST);
+  const spreadTo = async (name: string): Promise<void> => {
+    const everywhere = robonet(server, ['update', '--everywhere'], { timeoutMs: 120_000 });
+    const { value: request } = await waitFor('the laptop sees what is asked', { withinMs: 20_000, evidence: lan.evidence }, async () => {
+      const [found] = (await statusOf(laptop)).approvals;
+      if (found === undefined) throw new Error('nothing waits');
+      return found;
+    });
+    expect(request.what).toContain(LAST);
+    await robonetOk(laptop, ['approve', request.id.slice(0, 8), '--yes']);
+    const { document, result } = await everywhere;
+    expect(result.code, result.stderr).toBe(0);
+    expect(document).toMatchObject({ nodes: [name], release: { build: LAST } });
+    expect(await buildOf(lan.host(name))).toBe(LAST);
+  };
+  const rollBack = async (): Promise<void> => {
+    expect(await robonetOk(server, ['update', '--rollback'], { timeoutMs: 60_000 })).toMatchObject({ changed: true, to: { build: NEXT } });
+    await expectHealthy([laptop, server]);
+  };
+  await spreadTo('laptop');
   for (const host of [laptop, server]) expect(await host.check(['stat', '-c', '%a', '/usr/local/bin/robonet'])).toBe('755\n');
-  expect(await robonetOk(server, ['update', '--rollback'], { timeoutMs: 60_000 })).toMatchObject({ changed: true, to: { build: NEXT } });
-  await expectHealthy([laptop, server]);
+  expect(await robonetOk(server, ['update', '--everywhere'])).toMatchObject({ nodes: [], skipped: [] });
+  await rollBack();
+  // The node that runs the command is now the outdated one.
+  expect(await robonetOk(laptop, ['update', '--everywhere', '--dry-run'])).toMatchObject({ would: [expect.stringContaining('update server to')] });
+  await spreadTo('server');
+  await rollBack();
 });
 
 test('CONF-08 a release that does not find its mesh again is taken back by itself, and that is reported', async () => {

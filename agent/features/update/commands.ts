@@ -19,7 +19,7 @@ export const commands: readonly CommandGroup[] = [
           { flags: '--downgrade', text: 'with --file: allow a release older than the current one' },
           { flags: '--self', text: 'install the executable that runs this command; needs no signature', conflicts: ['file', 'rollback', 'everywhere'] },
           { flags: '--rollback', text: 'roll back to the previous release' },
-          { flags: '--everywhere', text: "update all other nodes to this node's release, one at a time; stops at the first failure" },
+          { flags: '--everywhere', text: 'update all nodes to the newest signed release that any of them runs, one at a time; stops at the first failure' },
           { flags: '--finalize', text: 'once all nodes are updated: enable new features now instead of after 24 hours; no rollback afterwards' },
           dryRunOption,
         ],

@@ -44,6 +44,11 @@ export function keepRelease(stateDirectory: string, offer: Offer): void {
   replaceFile(join(folder, DESCRIPTION), utf8(`${JSON.stringify(offer)}\n`));
 }
 
+/** Stops offering the kept release. */
+export function dropRelease(stateDirectory: string): void {
+  for (const name of [DESCRIPTION, FILE]) removeFile(join(stateDirectory, FOLDER, name));
+}
+
 export function keptRelease(stateDirectory: string): Offer | undefined {
   const folder = join(stateDirectory, FOLDER);
   const bytes = readWholeFile(join(folder, DESCRIPTION), 2 * SIGNATURE_BYTES_MAX);

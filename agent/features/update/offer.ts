@@ -73,7 +73,8 @@ export function refuseOlder(release: Dated, inUse: Dated): void {
   throw new Fault('RN-AGENT-029', `release ${release.version} (${release.build}) is older than ${inUse.version} (${inUse.build}), which is in use: ${how}`);
 }
 
-function compareReleases(a: Pick<Dated, 'version' | 'signedAt'>, b: Pick<Dated, 'version' | 'signedAt'>): number {
+/** Orders by version, then by the time of signing. Positive if `a` is newer. */
+export function compareReleases(a: Pick<Dated, 'version' | 'signedAt'>, b: Pick<Dated, 'version' | 'signedAt'>): number {
   const [left, right] = [a, b].map(({ version }) => version.split(/[.-]/).slice(0, 3).map(Number)) as [number[], number[]];
   for (let at = 0; at < 3; at += 1) {
     const difference = (left[at] || 0) - (right[at] || 0);

@@ -8,7 +8,7 @@ import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { moveAside, readWholeFile, removeFile, replaceFile } from '#core/node/disk.ts';
 import { PUSH_NAME } from '#provisioner/plan/gate.ts';
-import { incomingPath, keepRelease } from './kept.ts';
+import { dropRelease, incomingPath, keepRelease, keptRelease } from './kept.ts';
 import { SIGNATURE_BYTES_MAX } from './limits.ts';
 import { type Offer, offerSchema } from './offer.ts';
 import type { Expected } from './trial-file.ts';
@@ -36,11 +36,12 @@ export function notePlaced(stateDirectory: string, offer: Offer, expected: Expec
   replaceFile(join(stateDirectory, PLACED_NAME), utf8(JSON.stringify({ offer, expected })));
 }
 
-/** The agent that runs has proved itself: if this is the release that was put in place, others can have it. */
+/** The running agent has passed its health check. Offers it to peers if it is signed, and withdraws the offer of any other release. */
 export function keepPlaced(stateDirectory: string): void {
   const offer = readPlaced(stateDirectory)?.offer;
   removeFile(join(stateDirectory, PLACED_NAME));
   if (offer?.build === buildIdentity.build) keepRelease(stateDirectory, offer);
+  else if (keptRelease(stateDirectory)?.build !== buildIdentity.build) dropRelease(stateDirectory);
 }
 
 /** It did not prove itself: nobody wants it. */

@@ -1,0 +1,47 @@
+/** Chooses the release that `update --everywhere` installs, and the nodes that need it. */
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { compareReleases, type Dated, type OfferBy, signedAt } from './offer.ts';
+import type { Release } from './release.ts';
+
+export interface RolloutPlan {
+  readonly release: Release;
+  /** In rollout order. The local node is last, because the command is connected to it. */
+  readonly targets: readonly NodeView[];
+  /** `isCurrent`: the node is offline with the right version, so only its build is unknown. */
+  readonly skipped: readonly { readonly node: NodeView; readonly why: string; readonly isCurrent: boolean }[];
+}
+
+/** `own` is the release that the local agent runs. */
+export function planRollout(own: Release, nodes: readonly NodeView[], offers: readonly OfferBy[]): RolloutPlan {
+  // An older agent still offers a release after it was rolled back.
+  const running = offers.filter(({ node: { aid }, offer }) =>
+    nodes.some((node) => node.aid === aid && (node.self ? own.build === offer.build : node.capabilities?.agentVersion === offer.version)),
+  );
+  const newest = running
+    .map(({ offer }): Dated => ({ ...offer, signedAt: signedAt(offer.signature) }))
+    .reduce((best, next) => (compareReleases(next, best) > 0 ? next : best), { ...own, signedAt: 0 });
+  const release = { version: newest.version, build: newest.build };
+  const copies = running.filter(({ offer }) => offer.build === release.build);
+
+  const targets: NodeView[] = [];
+  const skipped: RolloutPlan['skipped'][number][] = [];
+  for (const node of nodes.toSorted((a, b) => Number(a.self) - Number(b.self))) {
+    const version = node.self ? own.version : node.capabilities?.agentVersion;
+    const hasVersion = version === release.version;
+    const isSigned = copies.some(({ offer }) => offer.arch === archOf(node));
+    // Members announce their version but not their build, which only their offer shows.
+    const hasBuild = node.self ? own.build === release.build : copies.some((copy) => copy.node.aid === node.aid);
+    const skip = (why: string, isCurrent = false): void => void skipped.push({ node, why, isCurrent });
+    if (hasBuild || (hasVersion && !isSigned && !node.self)) continue;
+    if (!node.self && node.liveness !== 'up') skip('it cannot be reached', hasVersion);
+    else if (version !== undefined && compareReleases({ version, signedAt: 0 }, { ...release, signedAt: 0 }) > 0)
+      skip(`it runs the newer version ${version}, of which no node has a signed copy`);
+    else if (isSigned) targets.push(node);
+    else skip(`no node has a signed copy of release ${release.version} (${release.build}) for ${archOf(node)}`);
+  }
+  return { release, targets, skipped };
+}
+
+export function archOf({ capabilities }: NodeView): string {
+  return capabilities?.arch ?? 'unknown';
+}
