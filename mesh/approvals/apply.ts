@@ -1,6 +1,6 @@
 /**
- * One committed entry folded into the state of all requests. An entry that breaks a rule changes nothing and says which
- * (`void`). Every entry of the log passes here, because requests expire by the log's own index and clock. Reads no clock.
+ * Applies a committed log entry to the approval state. An invalid entry changes nothing and yields a `void` effect with the reason. Every log entry passes
+ * through here, because requests expire by log index and log time. Reads no clock.
  */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -28,7 +28,6 @@ export const APPROVAL_ENTRIES = {
   endorsement: 'approval-endorsement',
 } as const;
 
-/** What of a committed entry matters here. */
 export interface CommittedApproval {
   readonly index: number;
   readonly term: number;
@@ -38,19 +37,18 @@ export interface CommittedApproval {
   readonly at: Millis;
 }
 
-/** What an entry did; what came of time passing stands before what it says itself. */
+/** An effect of an entry. Expirations come before the entry's own effect. */
 export type ApprovalEffect =
   | { readonly kind: 'requested' | 'confirmed' | 'certified' | 'vetoed' | 'expired' | 'done' | 'stopped'; readonly state: RequestState }
   | { readonly kind: 'outcome'; readonly state: RequestState; readonly outcome: Outcome }
   | { readonly kind: 'void'; readonly entry: string; readonly why: string };
 
-/** The state after an entry, and what changed. */
 export interface AppliedApproval {
   readonly approvals: Approvals;
   readonly effects: readonly ApprovalEffect[];
 }
 
-/** Fold one more committed entry, of whatever kind. One that was folded before changes nothing. */
+/** Applies a committed entry of any kind. Applying one twice has no effect. */
 export function applyApproval(crypto: CryptoPort, approvals: Approvals, electorate: Electorate, entry: CommittedApproval): AppliedApproval {
   if (entry.index <= approvals.index) return { approvals, effects: [] };
   const passed = letPass({ ...approvals, index: entry.index }, entry);
@@ -60,7 +58,7 @@ export function applyApproval(crypto: CryptoPort, approvals: Approvals, electora
   return { approvals: applied.approvals, effects: [...passed.effects, ...applied.effects] };
 }
 
-/** Requests whose time is over by this entry (Q-7). */
+/** Expires the requests whose validity has ended at this entry (Q-7). */
 function letPass(approvals: Approvals, { index, at }: CommittedApproval): AppliedApproval {
   let next = approvals;
   const effects: ApprovalEffect[] = [];
@@ -113,7 +111,7 @@ export function validityEntries({ version = 1 }: Electorate): number {
   return version >= 2 ? LIMITS.validityEntriesBusy : LIMITS.validityEntries;
 }
 
-/** What is wrong with a request at this place of the log; also asked before it is proposed. */
+/** Why a request is invalid at this log index. Also checked before it is proposed. */
 export function requestFault(
   crypto: CryptoPort,
   approvals: Approvals,
@@ -183,7 +181,10 @@ function applyRequest(crypto: CryptoPort, approvals: Approvals, electorate: Elec
   return { approvals: forget(withRequest(approvals, state), electorate), effects };
 }
 
-/** M for a request: a change of a command's quorum takes what the command itself takes, before and after; of a class, what its strictest takes (Q-8). */
+/**
+ * The approvals (M) that a request needs. Changing a command's quorum needs that command's quorum, both old and new; for a class, that of its strictest command
+ * (Q-8).
+ */
 export function neededForRequest(approvals: Approvals, order: RequestState['order'], voters: number): number | null {
   const needed = neededFor(approvals, order, voters);
   const setting = order.operation === 'quorum-set' ? readQuorumArgs(order.args) : undefined;
@@ -216,7 +217,7 @@ function applyCommit(crypto: CryptoPort, approvals: Approvals, electorate: Elect
   return { approvals: next, effects: [{ kind: 'certified', state: certified }, ...(byLog ? [{ kind: 'done', state: certified } as const] : [])] };
 }
 
-/** Why these noes end a request: a person's does by itself, and so do as many as leave too few to approve it (Q-10). */
+/** Why a veto is invalid. It needs one manual denial, or so many denials that too few voters remain to approve (Q-10). */
 export function vetoFault(crypto: CryptoPort, approvals: Approvals, electorate: Electorate, state: RequestState, set: DecisionSet): string | undefined {
   const { request, order } = state;
   for (const decision of set.decisions) {
@@ -255,7 +256,7 @@ function applyOutcome(crypto: CryptoPort, approvals: Approvals, electorate: Elec
   if (outcome.term !== state.decided.term || outcome.index !== state.decided.index) return `${who} tells the outcome of another certificate`;
   if (!verifyOutcome(crypto, electorate.keyOf(outcome.executor), outcome)) return `the outcome does not bear the signature of ${who}`;
   const outcomes = new Map(state.outcomes).set(aidText(outcome.executor), outcome);
-  // A turn that failed ends the round: what went wrong once would go wrong everywhere (Q-12).
+  // A failed step stops the rollout, because it would probably fail on the other nodes too (Q-12).
   const phase = outcome.result !== 'done' ? 'stopped' : outcomes.size === targets.length ? 'done' : 'certified';
   const changed: RequestState = { ...state, outcomes, phase };
   const effects: ApprovalEffect[] = [{ kind: 'outcome', state: changed, outcome }];

@@ -1,31 +1,27 @@
-/**
- * The commands that nobody carries out by himself, as data: what each can do, and what it takes. Which
- * of them a release can also carry out is its nodes' business; a command that stands here is governed wherever it is built.
- */
+/** The catalogue of high-risk commands and their approval rules. A release need not implement every command listed here. */
 
 export const RISKS = ['none', 'service', 'membership', 'policy', 'irreversible'] as const;
 
 /**
- * What goes wrong when it was the wrong command: nothing, a service is away, somebody is out, the rules have changed, data or
- * secrets are gone. Also the class of the command: all of one class can be given a quorum together.
+ * The worst result of a mistaken command: none, an outage, a lost member, changed rules, or lost data. It is also the command's class, for which a quorum can
+ * be set.
  */
 export type Risk = (typeof RISKS)[number];
 
-/** One command. */
 export interface Operation {
   readonly name: OperationName;
-  /** For people: "… on kitchen, cellar". */
+  /** The description shown to users, followed by "on kitchen, cellar". */
   readonly what: string;
   readonly risk: Risk;
-  /** At least one of the approvals must be a person's. */
+  /** At least one approval must be manual. */
   readonly person: boolean;
-  /** It names machines. */
+  /** Whether the command has target nodes. */
   readonly targets: 'some' | 'none';
-  /** It takes something away from its targets, which therefore have no say in it. */
+  /** The command acts against its targets, so they cannot vote on it. */
   readonly against: boolean;
-  /** Only its one target can ask for it, and needs nobody's approval. */
+  /** Only its single target may request it, and it needs no approval. */
   readonly own: boolean;
-  /** Targets act one after the other, or the log itself carries it out when it is certified. */
+  /** `in-turn`: targets execute it one at a time. `by-log`: it takes effect when its certificate is applied. */
   readonly runs: 'in-turn' | 'by-log';
   /** The mesh version that introduced it; 1 if absent. */
   readonly since?: number;
@@ -37,7 +33,6 @@ const NAMES = [
   'secret-export', 'federation-create', 'federation-delete', 'disaster-recovery', 'operator-add', 'operator-revoke', 'store-write',
 ] as const; // prettier-ignore
 
-/** The name of a command in requests. */
 export type OperationName = (typeof NAMES)[number] | `feature-${Risk}`;
 
 const onNodes = { targets: 'some', against: false, runs: 'in-turn', person: false, own: false } as const;
@@ -99,7 +94,7 @@ export const OPERATIONS: readonly Operation[] = [
 
 const BY_NAME: ReadonlyMap<string, Operation> = new Map(OPERATIONS.map((operation) => [operation.name, operation]));
 
-/** Not a command: how many voters must have an entry of the log before it counts, and elect who leads. */
+/** The setting for the Raft quorum: how many voters commit an entry or elect a leader. */
 export const LOG_QUORUM = 'decisions';
 
 /** Not a command: how many different admins must sign a command that needs a person. */
@@ -108,25 +103,20 @@ export const ADMIN_QUORUM = 'admins';
 /** What can have a quorum of its own: a command, all of one class, or the log itself. */
 export type CommandName = OperationName | Risk | typeof LOG_QUORUM | typeof ADMIN_QUORUM;
 
-/** The commands that a name means: one, or all of a class; none where it is neither. */
+/** The commands selected by a command name or a class name. Empty for an unknown name. */
 export function operationsOf(name: string): readonly Operation[] {
   return OPERATIONS.filter((operation) => operation.name === name || operation.risk === name);
 }
 
-/** The command or class of this name. */
 export function commandNameOf(name: string): CommandName | undefined {
   return operationOf(name)?.name ?? RISKS.find((risk) => risk === name) ?? (name === LOG_QUORUM || name === ADMIN_QUORUM ? name : undefined);
 }
 
-/**
- * Whether a person has to say yes: always where the command says so, and for whatever machines do where one voter decides
- * (ADR 0020).
- */
+/** Whether a manual approval is needed: if the catalogue says so, and for every command that nodes execute in a single-voter mesh (ADR 0020). */
 export function takesPerson(operation: Operation | undefined, voters: number): boolean {
   return operation?.person === true || (voters === 1 && operation?.runs === 'in-turn');
 }
 
-/** The command of this name. */
 export function operationOf(name: string): Operation | undefined {
   return BY_NAME.get(name);
 }

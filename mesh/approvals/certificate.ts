@@ -1,7 +1,6 @@
 /**
- * Whether a command is approved: the question that every executor answers for itself, and anybody offline and later again,
- * from the evidence alone. The checks are a list, each with the rule it keeps and its reason;
- * the first that fails is the answer.
+ * Verifies that a command is approved, from the evidence alone. Each executor does so itself, and an audit can repeat it offline. The first failing check gives
+ * the reason.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -13,16 +12,16 @@ import { type Electorate, voterOf } from './electorate.ts';
 import { APPROVAL_LIMITS as LIMITS } from './limits.ts';
 import { type ApprovalRequest, isOrderOf, type Order, verifyRequest } from './request.ts';
 
-/** Everything that the answer depends on. */
+/** The inputs of the verification. */
 export interface CertificateEvidence {
   readonly crypto: CryptoPort;
   readonly request: ApprovalRequest;
-  /** What is about to be done, by the reader's own reading. */
+  /** The order that the verifier is about to execute. */
   readonly order: Order;
   readonly certificate: DecisionSet;
   /** As of the certificate's entry. */
   readonly electorate: Electorate;
-  /** M; null where this mesh can approve nothing. */
+  /** The approvals needed (M); null if this mesh cannot approve anything. */
   readonly needed: number | null;
   /** Wall clock of the request's entry. */
   readonly requestedAt: Millis;
@@ -48,18 +47,16 @@ export type CertificateRefusal =
   | 'too-few'
   | 'no-person';
 
-/** The answer. */
 export type CertificateVerdict = { readonly kind: 'approved' } | { readonly kind: 'refused'; readonly code: CertificateRefusal; readonly why: string };
 
-/** One check: why not, or undefined. */
 export interface CertificateCheck {
-  /** Of docs/internals/protocols/approvals.md. */
+  /** The rule's id in docs/internals/protocols/approvals.md. */
   readonly rule: string;
   readonly code: CertificateRefusal;
   readonly fault: (evidence: CertificateEvidence) => string | undefined;
 }
 
-/** What is wrong with one of the approvals, under a name. */
+/** Runs a check on each approval, and names the voter of the one that fails. */
 function each(fault: (decision: Decision, evidence: CertificateEvidence) => string | false | undefined): (evidence: CertificateEvidence) => string | undefined {
   return (evidence) => {
     for (const decision of evidence.certificate.decisions) {
@@ -70,7 +67,7 @@ function each(fault: (decision: Decision, evidence: CertificateEvidence) => stri
   };
 }
 
-/** In the order in which they are asked, the cheap ones first. */
+/** In evaluation order, cheapest first. */
 export const CERTIFICATE_CHECKS: readonly CertificateCheck[] = [
   {
     rule: 'Q-4',
@@ -175,7 +172,7 @@ export function verifyCertificate(evidence: CertificateEvidence): CertificateVer
   return { kind: 'approved' };
 }
 
-/** How many parties speak here: whoever asks and the node at which it is asked are one. */
+/** Counts the distinct parties. The initiator and its host node count as one. */
 export function partiesOf(request: ApprovalRequest, decisions: readonly Decision[]): number {
   const asker = aidText(request.initiator);
   const host = aidText(request.host);
@@ -183,8 +180,8 @@ export function partiesOf(request: ApprovalRequest, decisions: readonly Decision
 }
 
 /**
- * Whether a voter may speak to an order: not where it takes something away from this very voter. Of one or two each may: one
- * alone would otherwise rid itself of the other.
+ * Whether a voter may vote on an order. It may not if the order acts against it, except with one or two voters, where one could otherwise remove the other
+ * alone.
  */
 export function hasSay(order: Order, voter: Aid, { voters }: Pick<Electorate, 'voters'>): boolean {
   return operationOf(order.operation)?.against !== true || voters.length <= 2 || !order.targets.some((target) => bytesEqual(target, voter));

@@ -1,7 +1,6 @@
 /**
- * Decisions as they come in by gossip, in any order and more than once, until there are enough for a certificate or a veto.
- * Every voter collects, so that another can propose where the leader does not; whoever proposes cannot add to it. A voter
- * has one word: the first that is seen here stands, but a person's no takes a yes back.
+ * Collects gossiped decisions, in any order and with duplicates, until they form a certificate or a veto. Every voter collects, so another can propose if the
+ * leader does not. A voter's first decision stands, except that a manual denial replaces an approval.
  */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -14,7 +13,7 @@ import { type Electorate, voterOf } from './electorate.ts';
 import { APPROVAL_LIMITS as LIMITS } from './limits.ts';
 import { type Approvals, openRequests, type RequestState } from './state.ts';
 
-/** What can be proposed. */
+/** A certificate or veto that is ready to be proposed. */
 export interface Ripe {
   readonly kind: 'commit' | 'veto';
   readonly state: RequestState;
@@ -30,7 +29,7 @@ export class DecisionCollector {
     this.#crypto = crypto;
   }
 
-  /** Take one of a voter of now, under its key in force; whether it is news, to be passed on. */
+  /** Adds a decision that a current voter signed with its current key. Returns true if it is new and should be gossiped. */
   add(decision: Decision, electorate: Electorate): boolean {
     const key = hex(decision.digest);
     const voter = aidText(decision.voter);
@@ -38,14 +37,14 @@ export class DecisionCollector {
     if (before !== undefined && bytesEqual(before.object.sig, decision.object.sig)) return false;
     if (!this.#counts(decision, electorate)) return false;
     const isTakenBack = before?.approves === true && !decision.approves && decision.person;
-    // What was signed with a key that has been replaced since is nobody's word any more.
+    // A decision signed with a key that has since been rotated no longer counts.
     if (before !== undefined && !isTakenBack && this.#counts(before, electorate)) return false;
     this.#decisions.set(key, (this.#decisions.get(key) ?? new Map<AidText, Decision>()).set(voter, decision));
     this.#bound(voter);
     return true;
   }
 
-  /** Nobody has a word on more requests than can wait; a voter that signs more loses its own oldest ones, nobody else's. */
+  /** Limits the decisions stored per voter. A voter over the limit loses only its own oldest ones. */
   #bound(voter: AidText): void {
     const spoken = [...this.#decisions].filter(([, decisions]) => decisions.has(voter));
     for (const [key, decisions] of spoken.slice(0, Math.max(0, spoken.length - LIMITS.pendingMax))) {
@@ -59,19 +58,19 @@ export class DecisionCollector {
     return voter !== undefined && verifyDecision(this.#crypto, voter.signKey, decision);
   }
 
-  /** Decisions on a request that count now. */
+  /** The currently valid decisions on a request. */
   of(state: RequestState, electorate: Electorate): readonly Decision[] {
     return [...(this.#decisions.get(hex(state.request.digest))?.values() ?? [])].filter(
       (decision) => hasSay(state.order, decision.voter, electorate) && this.#counts(decision, electorate),
     );
   }
 
-  /** Everything that is waited with: for whoever has just come. */
+  /** All stored decisions, for a peer that has just connected. */
   all(): readonly Decision[] {
     return [...this.#decisions.values()].flatMap((decisions) => [...decisions.values()]);
   }
 
-  /** Everything that can be proposed now; also forgets what is settled. */
+  /** Returns the certificates and vetoes that can be proposed, and drops the decisions of finished requests. */
   ripe(approvals: Approvals, electorate: Electorate): readonly Ripe[] {
     const settled = [...approvals.requests.values()].filter(({ phase }) => phase !== 'open');
     for (const { request } of settled) this.#decisions.delete(hex(request.digest));

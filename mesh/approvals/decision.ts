@@ -1,7 +1,4 @@
-/**
- * What a voter says to a request: yes or no, bound to the digest of exactly that request and signed with the voter's key
- *. A certificate is a set of such yeses; a veto one or more noes.
- */
+/** A voter's signed approval or denial, bound to a request's digest. A certificate is a set of approvals; a veto is one or more denials. */
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
@@ -16,19 +13,18 @@ const VERSION = 1;
 const FIELDS = 7;
 const BODY_BYTES_MAX = 512;
 
-/** What is signed. */
 export interface DecisionTerms {
   readonly id: Uint8Array;
   /** Digest of the request. */
   readonly digest: Uint8Array;
   readonly voter: Aid;
   readonly approves: boolean;
-  /** A person at that voter said so; otherwise the voter's own check did. */
+  /** True if a user decided, false if the voter's automatic check did. */
   readonly person: boolean;
   readonly why: string;
 }
 
-/** A decision with the bytes that prove it. */
+/** A decision with its signed bytes. */
 export interface Decision extends DecisionTerms {
   readonly object: SignedObject;
 }
@@ -39,7 +35,6 @@ export interface DecisionSet {
   readonly decisions: readonly Decision[];
 }
 
-/** Sign a decision. */
 export function makeDecision(crypto: CryptoPort, key: SignKey, terms: DecisionTerms): Decision {
   const writer = new RmpWriter(320);
   const why = cutReason(terms.why);
@@ -54,7 +49,7 @@ export function makeDecision(crypto: CryptoPort, key: SignKey, terms: DecisionTe
   return { ...terms, why, object: signObject(crypto, key, LABELS.decision, writer.copy()) };
 }
 
-/** Decode; the signature is not looked at. `undefined` where it is none. */
+/** Decodes without verifying the signature. Undefined if malformed. */
 export function openDecision(object: SignedObject): Decision | undefined {
   const reader = new RmpReader(object.body);
   if (reader.arrayHead() !== FIELDS || reader.uint(VERSION) !== VERSION) return undefined;
@@ -73,12 +68,11 @@ export function verifyDecision(crypto: CryptoPort, key: Uint8Array, decision: De
   return verifyObject(crypto, key, LABELS.decision, decision.object);
 }
 
-/** One decision as gossip. */
+/** Encodes a decision for gossip. */
 export function packDecision(decision: Decision): Uint8Array {
   return packObject(decision.object);
 }
 
-/** The counterpart of {@link packDecision}. */
 export function unpackDecision(record: Uint8Array): Decision | undefined {
   const object = unpackObject(record, BODY_BYTES_MAX);
   return object === undefined ? undefined : openDecision(object);
@@ -94,7 +88,7 @@ export function encodeDecisions({ digest, decisions }: DecisionSet): Uint8Array 
   return writer.copy();
 }
 
-/** The counterpart of {@link encodeDecisions}; nothing is verified. */
+/** Decodes without verifying signatures. */
 export function decodeDecisions(body: Uint8Array): DecisionSet | undefined {
   const reader = new RmpReader(body);
   if (reader.arrayHead() !== 2) return undefined;

@@ -1,11 +1,10 @@
-/** Who may approve, as the log says at one of its entries: what approvals need of the registry and of the configuration. */
+/** The voters that may approve at a given log entry, derived from the registry and the Raft configuration. */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { Aid } from '#mesh/hcth/identity-text.ts';
 
-/** One voter. */
 export interface VoterStanding {
   readonly aid: Aid;
-  /** The key in force. */
+  /** The current signing key. */
   readonly signKey: Uint8Array;
   /** Mesh score in ten-thousandths as the log has it; null where the log has none. */
   readonly score: number | null;
@@ -19,13 +18,12 @@ export interface Electorate {
   /** Current voters, without those that are barred or removed. Their number is N. */
   readonly voters: readonly VoterStanding[];
   readonly memberCount: number;
-  /** The key in force of a member that is not suspended; undefined for everybody else. */
+  /** A member's current key. Undefined for suspended members and non-members. */
   readonly keyOf: (aid: Aid) => Uint8Array | undefined;
-  /** θ_eff in ten-thousandths: who has a lower score does not approve. */
+  /** θ_eff in ten-thousandths: the lowest score at which a voter may approve. */
   readonly scoreMin: number;
 }
 
-/** The voter of this identity. */
 export function voterOf(electorate: Electorate, aid: Aid): VoterStanding | undefined {
   return electorate.voters.find((voter) => bytesEqual(voter.aid, aid));
 }

@@ -1,7 +1,6 @@
 /**
- * What a voter's own check says to a request before it approves by itself: `approve`, `ask` where only a
- * person can decide, `refuse` where not even that helps. Judged by each voter with its own knowledge; nobody is bound by it
- * but the voter itself.
+ * A voter's automatic check of a request: `approve`, `ask` (needs a manual decision) or `refuse` (cannot be approved even manually). It uses local knowledge
+ * and binds only this voter.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import { HOUR, type Millis } from '#core/time/time.ts';
@@ -15,20 +14,20 @@ import type { RequestEntry } from './request.ts';
 import { stopsMesh } from './rollout.ts';
 import { type Approvals, openRequests, type RequestState } from './state.ts';
 
-/** What a voter knows of its own. */
+/** The voter's local knowledge. */
 export interface VoterKnowledge {
   readonly self: Aid;
-  /** This voter's level of the initiator, 0…4; null where it has none. */
+  /** This voter's trust level (0 to 4) for the initiator; null if unknown. */
   readonly initiatorLevel: number | null;
   /** In quarantine, suspended or contested, as far as known here. */
   readonly initiatorHeld: boolean;
   /** A verdict of the Sentinel against initiator or leader is open. */
   readonly verdictOpen: boolean;
-  /** A person at another voter than the one where it was asked has approved. */
+  /** The request was manually approved on a voter other than its host. */
   readonly personElsewhere: boolean;
-  /** Seen alive from here. */
+  /** Whether the target is online, as seen from this voter. */
   readonly isUp: (target: Aid) => boolean;
-  /** Trusted far enough here to become a voter. */
+  /** Whether this voter trusts the target enough to make it a voter. */
   readonly mayVote: (target: Aid) => boolean;
   /** The evidence that the command names was verified here. */
   readonly isProven: (target: Aid) => boolean;
@@ -38,7 +37,7 @@ export interface VoterKnowledge {
 
 export interface VoterJudgement {
   readonly says: 'approve' | 'ask' | 'refuse';
-  /** Everything that speaks against it, for people. */
+  /** The objections, for display. */
   readonly why: readonly string[];
 }
 
@@ -77,13 +76,13 @@ function isResignation({ order, request }: RequestState): boolean {
   return order.operation === 'voter-remove' && order.targets.every((target) => bytesEqual(target, request.initiator));
 }
 
-/** Who contradicted itself is judged by the proof alone (SECU-10): no person's word is needed, and none takes its place. */
+/** A conviction for equivocation depends on the proof alone (SECU-10). Manual approval is not needed, and cannot replace the proof. */
 function judgeEvidence(electorate: Electorate, { order }: RequestState, knows: VoterKnowledge): VoterJudgement {
   if (!hasSay(order, knows.self, electorate)) return { says: 'refuse', why: ['the command is against this node, which cannot vote on it'] };
   return order.targets.every(knows.isProven) ? { says: 'approve', why: [] } : { says: 'ask', why: ['the proof that it cites is unknown here'] };
 }
 
-/** Everything for which a person has to say yes; one at another party than the one that asks is enough for all voters. */
+/** The reasons why manual approval is needed. One manual approval by a party other than the initiator satisfies all voters. */
 function whyPerson(approvals: Approvals, electorate: Electorate, { order, request }: RequestState, knows: VoterKnowledge): readonly string[] {
   const ask: string[] = [];
   const operation = operationOf(order.operation);
@@ -105,7 +104,7 @@ function whyPerson(approvals: Approvals, electorate: Electorate, { order, reques
   return ask;
 }
 
-/** Voters that the command takes away at one time: what acts in turn takes one, the log takes all of them at once. */
+/** How many voters the command removes at once: one for a rollout, all targets for a command that the log applies. */
 function votersAtOnce(electorate: Electorate, { order }: RequestEntry): number {
   const operation = operationOf(order.operation);
   if (operation?.risk === 'none') return 0;

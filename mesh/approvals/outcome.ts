@@ -1,4 +1,4 @@
-/** What became of a command at one of its targets, signed by that machine: the last piece of "who did what" (SECU-12). */
+/** The result of a command on one target, signed by that target for the audit (SECU-12). */
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
@@ -14,10 +14,9 @@ const FIELDS = 7;
 const BODY_BYTES_MAX = 512;
 const RESULTS = ['done', 'failed', 'refused'] as const;
 
-/** `refused`: the machine did not find the command properly approved, or does not know it. */
+/** `refused`: the target does not know the command, or found its approval invalid. */
 export type OutcomeResult = (typeof RESULTS)[number];
 
-/** What is signed. */
 export interface OutcomeTerms {
   /** Digest of the request. */
   readonly digest: Uint8Array;
@@ -29,12 +28,11 @@ export interface OutcomeTerms {
   readonly index: number;
 }
 
-/** An outcome with the bytes that prove it. */
+/** An outcome with its signed bytes. */
 export interface Outcome extends OutcomeTerms {
   readonly object: SignedObject;
 }
 
-/** Sign an outcome. */
 export function makeOutcome(crypto: CryptoPort, key: SignKey, terms: OutcomeTerms): Outcome {
   const writer = new RmpWriter(320);
   const why = cutReason(terms.why);
@@ -54,7 +52,7 @@ export function packOutcome(outcome: Outcome): Uint8Array {
   return packObject(outcome.object);
 }
 
-/** The counterpart of {@link packOutcome}; the signature is not looked at. */
+/** Decodes without verifying the signature. */
 export function unpackOutcome(record: Uint8Array): Outcome | undefined {
   const object = unpackObject(record, BODY_BYTES_MAX);
   if (object === undefined) return undefined;

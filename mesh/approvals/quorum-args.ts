@@ -4,13 +4,13 @@ import { RmpWriter } from '#core/msgpack/writer.ts';
 import { type CommandName, commandNameOf } from './catalogue.ts';
 import { APPROVAL_LIMITS as LIMITS } from './limits.ts';
 
-/** The quorum of one command, or of all of a class that have none of their own; null goes back to the mesh's own. */
+/** The quorum of a command, or the default of a class. Null restores the mesh's default. */
 export interface QuorumSetting {
   readonly command: CommandName;
   readonly quorum: number | null;
 }
 
-/** RMP array by position: name, number (0 for the mesh's own). */
+/** An RMP array: name, quorum (0 for the default). */
 export function writeQuorumArgs({ command, quorum }: QuorumSetting): Uint8Array {
   const writer = new RmpWriter(48);
   writer.arrayHead(2);
@@ -19,7 +19,7 @@ export function writeQuorumArgs({ command, quorum }: QuorumSetting): Uint8Array 
   return writer.copy();
 }
 
-/** The counterpart of {@link writeQuorumArgs}; `undefined` where it is none, or names no command and no class of the catalogue. */
+/** Undefined if malformed, or if the name is not in the catalogue. */
 export function readQuorumArgs(args: Uint8Array): QuorumSetting | undefined {
   const reader = new RmpReader(args);
   if (reader.arrayHead() !== 2) return undefined;

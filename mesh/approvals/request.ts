@@ -1,7 +1,6 @@
 /**
- * A request: which command, with which arguments, on which machines, asked by whom and why. What is signed names arguments
- * and targets by their digests only, so an approval can never be turned on anything else (26); the
- * order in the clear travels beside it, for those who must understand it.
+ * A request for a high-risk command. The signature covers digests of the arguments and targets, so an approval cannot be reused for others. The plaintext order
+ * travels with it.
  */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
@@ -14,39 +13,37 @@ import { objectDigest, signObject, type SignedObject, verifyObject } from '#mesh
 import { type OperationName, operationOf } from './catalogue.ts';
 import { APPROVAL_LIMITS as LIMITS } from './limits.ts';
 
-/** Bytes of a request's id. */
 export const REQUEST_ID_BYTES = 16;
 const ARGS_LABEL = labelled('HCTH1:args');
 const TARGETS_LABEL = labelled('HCTH1:targets');
 const VERSION = 1;
 const FIELDS = 12;
 
-/** What is to be done, in the clear. */
+/** The command in plaintext. */
 export interface Order {
   readonly operation: OperationName;
   /** RMP, as the command defines it. */
   readonly args: Uint8Array;
-  /** In the order of their turns. */
+  /** In rollout order. */
   readonly targets: readonly Aid[];
 }
 
 /** What the initiator signs besides the order. */
 export interface RequestTerms {
   readonly meshId: Uint8Array;
-  /** Random; a request that was seen is never taken again. */
+  /** Random. A request id is accepted only once. */
   readonly id: Uint8Array;
-  /** Who asks: an operator, or a node for its owner. */
+  /** The requester: an operator, or a node acting for its owner. */
   readonly initiator: Aid;
-  /** The node at which it is asked; the initiator itself where a node asks. The two are one party. */
+  /** The node on which the request was made; equal to the initiator if that is a node. The two count as one party. */
   readonly host: Aid;
   readonly reason: string;
-  /** The certificate stands at this index of the log or before. */
+  /** The last log index at which the certificate is valid. */
   readonly notAfterIndex: number;
-  /** Newest entry that the initiator knew: who votes, by its knowledge. */
+  /** The newest log entry that the initiator knew, which determines the voters it expected. */
   readonly basis: number;
 }
 
-/** A request as read from its bytes. */
 export interface ApprovalRequest extends RequestTerms {
   readonly operation: OperationName;
   readonly argsDigest: Uint8Array;
@@ -67,7 +64,6 @@ export function argsBytesMax(operation: OperationName): number {
   return operationOf(operation)?.since === undefined ? LIMITS.argsBytesMax : LIMITS.featureArgsBytesMax;
 }
 
-/** SHA-256 over the arguments. */
 export function argsDigest(crypto: CryptoPort, args: Uint8Array): Uint8Array {
   return crypto.sha256(ARGS_LABEL, args);
 }
@@ -87,7 +83,6 @@ export function isOrderOf(crypto: CryptoPort, request: ApprovalRequest, order: O
   );
 }
 
-/** Sign a request. */
 export function makeRequest(crypto: CryptoPort, key: SignKey, terms: RequestTerms, order: Order): RequestEntry {
   const writer = new RmpWriter(512);
   writer.arrayHead(FIELDS);
@@ -109,7 +104,7 @@ export function makeRequest(crypto: CryptoPort, key: SignKey, terms: RequestTerm
   return { request, order };
 }
 
-/** Decode; the signature is not looked at. `undefined` where it is no request. */
+/** Decodes without verifying the signature. Undefined if malformed. */
 export function openRequest(crypto: CryptoPort, object: SignedObject): ApprovalRequest | undefined {
   const reader = new RmpReader(object.body);
   if (reader.arrayHead() !== FIELDS || reader.uint(VERSION) !== VERSION) return undefined;
@@ -147,7 +142,7 @@ export function encodeRequestEntry({ request, order }: RequestEntry): Uint8Array
   return writer.copy();
 }
 
-/** The counterpart of {@link encodeRequestEntry}; `undefined` where it is none, or where order and request are not of each other. */
+/** Undefined if malformed, or if the order does not match the request. */
 export function decodeRequestEntry(crypto: CryptoPort, body: Uint8Array): RequestEntry | undefined {
   const reader = new RmpReader(body);
   if (reader.arrayHead() !== 3) return undefined;
@@ -168,12 +163,12 @@ export function decodeRequestEntry(crypto: CryptoPort, body: Uint8Array): Reques
   return reader.atEnd && isOrderOf(crypto, request, order) ? { request, order } : undefined;
 }
 
-/** What people see and type: the first 8 digits of the id in hexadecimal; never as long as a fingerprint. */
+/** The short id that users see and type: 8 hexadecimal digits, so it cannot be mistaken for a fingerprint. */
 export function requestText(id: Uint8Array): string {
   return hex(id.subarray(0, 4));
 }
 
-/** A reason that fits: cut behind a whole character. */
+/** Truncates a reason to the byte limit at a character boundary. */
 export function cutReason(reason: string): string {
   let cut = '';
   let bytes = 0;

@@ -1,7 +1,6 @@
 /**
- * The executor's side: whether this machine's turn has come, and whether it believes it. What the
- * log has certified is verified here once more, with what only this machine knows: its own clock, whom it holds for
- * contested, which effects it has had already.
+ * Decides whether this node should execute an approved command now. It verifies the certificate again with local knowledge: its clock, known identity
+ * conflicts, and the steps it has already run.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -23,12 +22,12 @@ export interface Fence {
   readonly current?: number;
 }
 
-/** What this machine knows of its own. */
+/** The executor's local knowledge. */
 export interface ExecutorKnowledge extends Pick<CertificateEvidence, 'crypto' | 'electorate'> {
   readonly self: Aid;
-  /** Own wall clock; null where the machine has none to rely on. */
+  /** The local wall clock; null if it is unreliable. */
   readonly wall: Millis | null;
-  /** How long ago this life of the machine applied the certificate; null where an earlier life did. */
+  /** The time since this process applied the certificate; null if that was before a restart. */
   readonly sinceCertifiedMs: (index: number) => Millis | null;
   readonly isUp: (aid: Aid) => boolean;
   /** A valid cancellation is on its way into the log. */
@@ -41,9 +40,9 @@ export interface ExecutorKnowledge extends Pick<CertificateEvidence, 'crypto' | 
 /** Whether to act. */
 export type RolloutStep =
   | { readonly kind: 'none' }
-  /** It has, and only its outcome is not in the log yet: tell it again. */
+  /** The step has run, but its outcome is not in the log yet and must be reported again. */
   | { readonly kind: 'acted'; readonly state: RequestState }
-  /** Keep the fence first, durably: a machine that dies over it must not begin again. */
+  /** Persist the fence first, so that a crash does not make the step run twice. */
   | { readonly kind: 'execute'; readonly state: RequestState; readonly fence: Fence }
   | { readonly kind: 'refuse'; readonly state: RequestState; readonly why: string };
 

@@ -1,7 +1,4 @@
-/**
- * Where all requests stand, as the log says: a value, replaced and never changed, the same on every node that has applied
- * the same entries (apply.ts). Here are its shape, its digest and the questions that others ask of it.
- */
+/** The immutable state of all requests, identical on every node that has applied the same entries (apply.ts), with its digest and queries. */
 import { hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
@@ -14,7 +11,7 @@ import { type Outcome, packOutcome } from './outcome.ts';
 import { type ApprovalRequest, encodeRequestEntry, type Order } from './request.ts';
 import { approvalsFor } from './quorum.ts';
 
-/** `open` waits; `certified` may run; the others never will (again). */
+/** `open` awaits approval, `certified` may run, and the other phases are final. */
 export type Phase = 'open' | 'certified' | 'vetoed' | 'expired' | 'done' | 'stopped';
 
 /** Who signed an endorsement (endorsement.ts). */
@@ -25,17 +22,16 @@ export interface Signer {
   readonly signature: Uint8Array;
 }
 
-/** One request. */
 export interface RequestState {
   readonly request: ApprovalRequest;
   readonly order: Order;
-  /** Of its entry. */
+  /** The log index of the request's entry. */
   readonly index: number;
   readonly at: Millis;
   readonly phase: Phase;
-  /** The certificate, or the veto, with the place of its entry. */
+  /** The certificate or veto, with its log position. */
   readonly decided: { readonly set: DecisionSet; readonly term: number; readonly index: number; readonly at: Millis } | null;
-  /** By executor, in the order in which they came. */
+  /** By executor, in order of arrival. */
   readonly outcomes: ReadonlyMap<AidText, Outcome>;
   readonly confirmations: readonly Signer[];
   readonly cancellation: Signer | null;
@@ -44,24 +40,24 @@ export interface RequestState {
 export interface Approvals {
   /** By id in hexadecimal, in the order of their entries. */
   readonly requests: ReadonlyMap<string, RequestState>;
-  /** Commands, and classes of them, that ask for another number of approvals than the mesh's own. */
+  /** Quorum overrides for commands and classes. */
   readonly quorums: ReadonlyMap<CommandName, number>;
   readonly operators: Operators;
   /** The highest `notAfterIndex` of a forgotten request; a request up to it may be a replay. 0 at mesh version 1. */
   readonly replayFloor: number;
-  /** Of the newest entry applied. */
+  /** The index of the last applied entry. */
   readonly index: number;
 }
 
-/** Digits of a number that are enough to name a request. */
+/** The shortest id prefix that selects a request. */
 const REQUEST_TEXT_MIN = 8;
 
-/** A mesh in which nothing was asked yet. */
+/** The initial state. */
 export const NO_APPROVALS: Approvals = { requests: new Map(), quorums: new Map(), operators: new Map(), replayFloor: 0, index: 0 };
 
 /**
- * How many must approve a command among so many voters; null where nothing can be approved. One voter decides alone, but for
- * what machines could not undo (ADR 0020).
+ * The approvals that a command needs with this many voters; null if it cannot be approved. A single voter decides alone, except for irreversible commands that
+ * nodes execute (ADR 0020).
  */
 export function neededFor(approvals: Approvals, order: Pick<Order, 'operation'>, voters: number): number | null {
   const { risk = 'none', runs = 'in-turn' } = operationOf(order.operation) ?? {};
@@ -79,7 +75,6 @@ export function openRequests(approvals: Approvals): readonly RequestState[] {
   return [...approvals.requests.values()].filter(({ phase }) => phase === 'open');
 }
 
-/** The request with these approvals' digest. */
 export function requestByDigest(approvals: Approvals, digest: Uint8Array): RequestState | undefined {
   const wanted = hex(digest);
   for (const state of approvals.requests.values()) if (hex(state.request.digest) === wanted) return state;
@@ -125,12 +120,12 @@ export function encodeApprovals(approvals: Approvals): Uint8Array {
   return writer.copy();
 }
 
-/** The outcome of a target, if it has told one. */
+/** The outcome that a target has reported, if any. */
 export function outcomeOf(state: RequestState, target: Uint8Array): Outcome | undefined {
   return state.outcomes.get(aidText(target));
 }
 
-/** The request that a person means by the beginning of its number, the waiting ones first; `several` where it fits more than one. */
+/** Finds a request by id prefix, preferring pending ones. Returns `several` if the prefix is ambiguous. */
 export function findRequest(approvals: Approvals, typed: string): RequestState | 'several' | undefined {
   const wanted = typed.trim().toLowerCase();
   if (wanted.length < REQUEST_TEXT_MIN) return undefined;
@@ -140,7 +135,7 @@ export function findRequest(approvals: Approvals, typed: string): RequestState |
   return more === undefined ? one : 'several';
 }
 
-/** Certified, but what it was to change had changed by itself meanwhile. */
+/** Marks a certified request whose change no longer applies. */
 export function withoutEffect(approvals: Approvals, state: RequestState): Approvals {
   return { ...approvals, requests: new Map(approvals.requests).set(hex(state.request.id), { ...state, phase: 'stopped' }) };
 }

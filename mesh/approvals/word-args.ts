@@ -1,4 +1,4 @@
-/** The arguments of commands that machines carry out: words, which only the command itself understands. */
+/** The arguments of commands that nodes execute: strings that only the command interprets. */
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
 import { APPROVAL_LIMITS as LIMITS } from './limits.ts';
@@ -11,7 +11,7 @@ export function writeWords(words: readonly string[]): Uint8Array {
   return writer.copy();
 }
 
-/** The counterpart of {@link writeWords}; `undefined` where it is none. */
+/** Undefined if malformed. */
 export function readWords(args: Uint8Array): readonly string[] | undefined {
   const reader = new RmpReader(args);
   const count = reader.arrayHead();

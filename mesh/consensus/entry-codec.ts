@@ -1,7 +1,4 @@
-/**
- * The bytes of a log entry: one RMP array by position, signed by the voter under `HCTH1:log`. Bytes are signed and
- * verified as they travel; nothing is encoded again before it is checked.
- */
+/** The encoding of a log entry: an RMP array, signed by the voter under `HCTH1:log`. Signatures are verified over the received bytes, without re-encoding. */
 import { concat, utf8 } from '#core/bytes/bytes.ts';
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
 import { RmpReader } from '#core/msgpack/reader.ts';
@@ -10,14 +7,14 @@ import { packObject, unpackObject } from '#mesh/hcth/packed-object.ts';
 import { LOG_LIMITS as LIMITS } from './limits.ts';
 import { bodyBytesMaxOf, type LogEntry, type SealedEntry } from './log.ts';
 
-/** What a voter's signature over an entry covers in front of the bytes. */
+/** The domain separator that precedes the signed bytes. */
 export const ENTRY_LABEL = concat(utf8('HCTH1:log'), new Uint8Array(1));
 
 const VERSION = 1;
-/** Bytes of the word for a decision. */
+/** The longest entry kind. */
 export const KIND_BYTES_MAX = 32;
 const FIELDS = 10;
-/** Nothing of it outlives a call. */
+/** Reused by every call. */
 const scratch = new RmpWriter(1_024);
 
 /** Encode and sign. */
@@ -42,7 +39,7 @@ export function sealEntry(crypto: CryptoPort, key: SignKey, entry: LogEntry): Se
   return { entry: { ...entry, body }, bytes, signature: crypto.sign(key, ENTRY_LABEL, bytes), digest: crypto.sha256(ENTRY_LABEL, bytes) };
 }
 
-/** Decode what somebody sent; the signature is not looked at. `undefined` where it is no entry. */
+/** Decodes without verifying the signature. Undefined if malformed. */
 export function openEntry(crypto: CryptoPort, bytes: Uint8Array, signature: Uint8Array): SealedEntry | undefined {
   const reader = new RmpReader(bytes);
   if (reader.arrayHead() !== FIELDS || reader.uint(VERSION) !== VERSION) return undefined;
@@ -61,7 +58,7 @@ export function openEntry(crypto: CryptoPort, bytes: Uint8Array, signature: Uint
   if (index === undefined || index < 1 || term === undefined || previous === undefined || kind === undefined || body === undefined) return undefined;
   if (aid === undefined || pair !== 2 || incarnation === undefined || request === undefined || at === undefined || voter === undefined) return undefined;
   if (!reader.atEnd || body.length > bodyBytesMaxOf(kind) || signature.length !== 64) return undefined;
-  // The bytes are views into a received record; what is kept must be ours.
+  // Copy, because the bytes are a view into a receive buffer.
   const own = bytes.slice();
   const entry: LogEntry = {
     index,

@@ -1,6 +1,6 @@
 /**
- * The mesh's log as everybody else sees it: propose, learn what was committed, fetch what is missing (node/mesh-log.ts).
- * Nothing above it knows how many voted. Entries are chained by SHA-256 and signed by the voter that made them.
+ * The types of the replicated log as its users see it (node/mesh-log.ts), independent of the number of voters. Entries are chained by SHA-256 and signed by the
+ * voter that created them.
  */
 import type { Millis } from '#core/time/time.ts';
 import { LOG_LIMITS } from './limits.ts';
@@ -20,21 +20,21 @@ export function isSnapshotPoint({ index, kind }: LogEntry, everyEntries: number)
   return index % everyEntries === 0 || kind === CHECKPOINT_ENTRY;
 }
 
-/** What makes a proposal the same proposal: a retry under the same key never applies twice. */
+/** The idempotency key of a proposal. A retry with the same key is never applied twice. */
 export interface ProposalKey {
   readonly aid: Uint8Array;
   readonly incarnation: number;
   readonly request: number;
 }
 
-/** What a proposer wants decided. */
+/** An entry to be appended. */
 export interface Proposal {
   readonly key: ProposalKey;
   readonly kind: string;
   readonly body: Uint8Array;
 }
 
-/** One decision, as decoded from its signed bytes. */
+/** A log entry, decoded from its signed bytes. */
 export interface LogEntry {
   readonly index: number;
   readonly term: number;
@@ -43,12 +43,12 @@ export interface LogEntry {
   readonly kind: string;
   readonly body: Uint8Array;
   readonly key: ProposalKey;
-  /** Wall clock of the voter that committed it; for people, and for expiry as voters judge it. */
+  /** The wall clock of the voter that created it, for display and expiry. */
   readonly at: Millis;
   readonly voter: Uint8Array;
 }
 
-/** An entry with the bytes that were signed; only these travel and are stored. */
+/** An entry with its signed bytes, which are what is sent and stored. */
 export interface SealedEntry {
   readonly entry: LogEntry;
   readonly bytes: Uint8Array;
@@ -62,18 +62,18 @@ export interface PackedEntry {
   readonly signature: Uint8Array;
 }
 
-/** Where a log ends; the later of two ends has the higher term, then the higher index. */
+/** The last position of a log. Positions compare by term, then index. */
 export interface LogEnd {
   readonly index: number;
   readonly term: number;
 }
 
-/** The last entry that is not kept any more; index 0 for none. */
+/** The last compacted entry; index 0 if there is none. */
 export interface LogBase extends LogEnd {
   readonly digest: Uint8Array;
 }
 
-/** What members say to each other about the log, beside what its servers say (raft/messages.ts). */
+/** Log messages between all members. Raft's own messages are in raft/messages.ts. */
 export type LogMessage =
   | {
       readonly kind: 'append';
@@ -82,12 +82,12 @@ export type LogMessage =
       readonly commit: number;
     }
   | { readonly kind: 'fetch'; readonly from: number }
-  /** Where those entries are not at hand any more: a piece of the snapshot that covers them, and how to go on from there. */
+  /** A piece of the snapshot, sent when the requested entries have been compacted. */
   | { readonly kind: 'snapshot'; readonly index: number; readonly bytes: number; readonly offset: number; readonly piece: Uint8Array }
   | { readonly kind: 'fetch-snapshot'; readonly index: number; readonly offset: number }
-  /** A server's word for observers: so far everything is committed, and the chain has this digest there. */
+  /** A server's commit notice to observers: the commit index and the chain's digest at it. */
   | { readonly kind: 'committed'; readonly term: number; readonly commit: number; readonly digest: Uint8Array; readonly leader: string | null }
-  /** A server that does not lead has something to be decided; it is appended in this term or never. */
+  /** A follower forwards a proposal. It is appended in this term or not at all. */
   | { readonly kind: 'propose'; readonly term: number; readonly proposal: Proposal }
   /** The leader did not append it. */
   | { readonly kind: 'refused'; readonly term: number; readonly key: ProposalKey; readonly why: string };

@@ -1,8 +1,4 @@
-/**
- * Which proposals have been applied, and where: a retry under a known key is answered with its first index and never
- * applied again. Part of the replicated state: everybody's is the same at the same index, and
- * it travels in snapshots.
- */
+/** The log index of each applied proposal, so that a retry gets the first index and is not applied again. It is replicated state, and part of snapshots. */
 import { fromHex, hex } from '#core/bytes/bytes.ts';
 import type { RmpReader } from '#core/msgpack/reader.ts';
 import type { RmpWriter } from '#core/msgpack/writer.ts';
@@ -22,7 +18,7 @@ export class ProposalTable {
     return this.#applied.get(proposalText(key));
   }
 
-  /** Applied for the first time. */
+  /** Records the first application of a proposal. */
   add(key: ProposalKey, index: number): void {
     this.#applied.set(proposalText(key), index);
     if (this.#applied.size <= LOG_LIMITS.proposalsMax) return;
@@ -42,7 +38,7 @@ export class ProposalTable {
     }
   }
 
-  /** The counterpart of {@link encodeInto}; `undefined` where it is none. */
+  /** Undefined if malformed. */
   static decodeFrom(reader: RmpReader): ProposalTable | undefined {
     const count = reader.arrayHead();
     if (count === undefined || count > LOG_LIMITS.proposalsMax) return undefined;

@@ -1,38 +1,37 @@
 /**
- * Who has a say in high-risk commands: the voters of the log whose vote was itself approved. The log's configuration alone
- * does not decide it, because a leader writes that; else one that lies would vote everybody else out and be the majority.
+ * The voters that may approve high-risk commands: those whose vote was itself approved. The Raft configuration is not enough, because a dishonest leader could
+ * remove all other voters from it.
  */
 import type { AidText } from '#mesh/hcth/identity-text.ts';
 
-/** A value, replaced and never changed. */
 export interface Approvers {
   readonly heard: ReadonlySet<AidText>;
-  /** Whom the mesh has given a vote, whether or not it has caught up with the log and votes already. */
+  /** Members whose vote was approved, including those still catching up. */
   readonly granted: ReadonlySet<AidText>;
-  /** Of these, who is to vote and not to lead. */
+  /** Those of them that are witnesses. */
   readonly witnesses: ReadonlySet<AidText>;
-  /** Whom a person has taken the vote from: the mesh does not choose them again by itself. */
+  /** Members whose vote a user removed. They are not selected again automatically. */
   readonly declined: ReadonlySet<AidText>;
 }
 
-/** Of a configuration: who votes, and who will once it has caught up. */
+/** A configuration's voters, and its learners that will be promoted. */
 export interface VotersNamed {
   readonly voters: readonly AidText[];
   readonly promoted: readonly AidText[];
 }
 
-/** The founders'. */
+/** The initial approvers: the founders. */
 export function firstApprovers(founders: readonly AidText[]): Approvers {
   return { heard: new Set(founders), granted: new Set(founders), witnesses: new Set(), declined: new Set() };
 }
 
-/** An entry of the log names its voters. One voice alone decides who gets another; nobody loses his without approval. */
+/** Applies a Raft configuration. A sole approver may add voters alone; removing one always needs approval. */
 export function followVoters(approvers: Approvers, { voters, promoted }: VotersNamed): Approvers {
   const granted = approvers.heard.size > 1 ? approvers.granted : new Set([...approvers.granted, ...voters, ...promoted]);
   return { ...approvers, heard: new Set([...approvers.heard, ...voters.filter((voter) => granted.has(voter))]), granted };
 }
 
-/** The mesh has approved that these get a vote; who votes already is heard from now on. */
+/** Applies an approved grant of votes. Those that are already Raft voters may approve at once. */
 export function grantApprovers(approvers: Approvers, names: readonly AidText[], voters: readonly AidText[], witness: boolean): Approvers {
   const granted = new Set([...approvers.granted, ...names]);
   const others = without(approvers.witnesses, names);
@@ -44,7 +43,7 @@ export function grantApprovers(approvers: Approvers, names: readonly AidText[], 
   };
 }
 
-/** The mesh has approved that these lose theirs, or they are members no longer. */
+/** Removes approvers, after an approved removal or the end of their membership. */
 export function silence(approvers: Approvers, names: readonly AidText[], declined = false): Approvers {
   const others = without(approvers.declined, names);
   return {
@@ -55,7 +54,7 @@ export function silence(approvers: Approvers, names: readonly AidText[], decline
   };
 }
 
-/** Whose word can vouch for a snapshot (C-30). Who is yet to vote counts beside several voices; beside one it has signed nothing, and that one decides alone (Q-22). */
+/** The members that may vouch for a snapshot (C-30). Future voters count only if there are several approvers; a sole approver decides alone (Q-22). */
 export function vouchersOf({ heard, granted }: Approvers): readonly AidText[] {
   return [...(heard.size > 1 ? granted : heard)];
 }

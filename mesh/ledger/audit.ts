@@ -1,7 +1,6 @@
 /**
- * Who did what (SECU-12): a mesh's log read from its first entry by somebody who trusts nobody who hands it over. Every entry
- * must continue the chain under a voter's signature, and every command is judged as each node judged it. Needs no node. Where
- * a snapshot is the beginning, a quorum of voters has signed it, and the newest commands are in it with their signatures.
+ * Audits a mesh's log offline, without trusting its source (SECU-12). Every entry must continue the chain with a voter's signature, and every command is
+ * validated as the nodes validated it. A log may start at a snapshot signed by a quorum, which holds the latest commands with their signatures.
  */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -24,15 +23,15 @@ import { governedAs, orderOf } from './governed.ts';
 import { type AppliedLedger, applyToLedger, foundLedger, type Ledger } from './ledger.ts';
 import { decodeLedger, foundedBy } from './ledger-state.ts';
 
-/** See the header. `broken`: the first entry that does not hold. */
+/** `broken` names the first invalid entry. */
 export type AuditVerdict =
   | {
       readonly kind: 'holds';
       readonly mesh: Mesh;
       readonly entries: number;
-      /** Digest of the last entry: who has the same has the same log. */
+      /** The digest of the last entry. Equal digests mean equal logs. */
       readonly head: string;
-      /** In the order in which they were asked, each as it stood last. */
+      /** In request order, each in its latest state. */
       readonly commands: readonly CommandView[];
     }
   | { readonly kind: 'broken'; readonly index: number; readonly why: string };
@@ -79,7 +78,7 @@ export function auditLog(crypto: CryptoPort, records: readonly Uint8Array[]): Au
   return { kind: 'holds', mesh: ledger.registry.mesh, entries: last, head: hex(head), commands: [...commands.values()] };
 }
 
-/** A snapshot, judged by the genesis that it kept; with the entries that prove it applied. */
+/** Verifies a snapshot against its retained genesis, and applies its proof entries. */
 function openSnapshot(
   crypto: CryptoPort,
   packed: Uint8Array,
@@ -105,7 +104,7 @@ function openSnapshot(
   return { ledger, keys, kept: keptIn(crypto, stored), head: end?.digest ?? content.base.digest, last: end?.entry.index ?? content.base.index };
 }
 
-/** The commands that an entry is, or has moved. */
+/** The commands that an entry creates or changes. */
 function commandsBy(crypto: CryptoPort, { ledger, decided, approvals }: AppliedLedger, sealed: SealedEntry): readonly CommandView[] {
   if (sealed.entry.kind === ENTRY_KINDS.repair) {
     const stopped = [...ledger.approvals.requests.values()].filter(({ phase }) => phase === 'stopped');
@@ -139,7 +138,7 @@ function repairsIn(crypto: CryptoPort, ledger: Ledger, entries: readonly SealedE
   });
 }
 
-/** What the only voter decided by an entry of its own: nobody asked, nobody else approved. */
+/** A command that a sole voter decided directly, without a request or approvals. */
 function soleDecision(ledger: Ledger, sealed: SealedEntry): CommandView | undefined {
   const { entry } = sealed;
   const change = decodeChange(entry.kind, entry.body);

@@ -1,7 +1,4 @@
-/**
- * High-risk commands as people see them: who asks for what on which machines, who has approved, what is missing and until
- * when, and what became of it. Plain data, safe to print.
- */
+/** High-risk commands for display: requester, targets, approvals, deadline and result. Plain data, safe to print. */
 import { hex } from '#core/bytes/bytes.ts';
 import type { Millis } from '#core/time/time.ts';
 import { neededForRequest } from '#mesh/approvals/apply.ts';
@@ -23,23 +20,23 @@ import { electorateOf, type Ledger } from './ledger.ts';
 import { readPushArgs } from './push-args.ts';
 import { isSpecialVote } from './vote-args.ts';
 
-/** An identity by the name that people know. */
+/** An identity and its display name. */
 export interface NamedView {
   readonly aid: string;
   readonly name: string;
 }
 
-/** One command: nothing, until enough voters have approved it. */
+/** A high-risk command and its approval state. */
 export interface CommandView {
   /** 32 hexadecimal digits; the first eight are enough to name it. */
   readonly id: string;
-  /** Of the catalogue, e.g. `member-remove`. */
+  /** The name in the catalogue, such as `member-remove`. */
   readonly operation: string;
-  /** The whole of it in words. */
+  /** The full description. */
   readonly what: string;
   readonly risk: string;
   readonly targets: readonly NamedView[];
-  /** Members of the mesh: what the targets are a part of. */
+  /** The total number of members. */
   readonly members: number;
   readonly by: NamedView;
   readonly reason: string;
@@ -50,11 +47,11 @@ export interface CommandView {
   readonly given: number;
   readonly voters: number;
   readonly decisions: readonly (NamedView & { readonly approves: boolean; readonly person: boolean; readonly why: string })[];
-  /** Of machines that had their turn. */
+  /** The outcomes that targets have reported. */
   readonly outcomes: readonly (NamedView & { readonly result: 'done' | 'failed' | 'refused'; readonly why: string })[];
-  /** Places in the log: of the request, and of the certificate or the veto. */
+  /** The log indexes of the request, and of its certificate or veto. */
   readonly entries: { readonly request: number; readonly decision: number | null };
-  /** Why a person has to decide at this very node; null where none is waited for here. */
+  /** Why this node needs a manual decision; null if it does not. */
   readonly asksHere: readonly string[] | null;
   /** Names of the operators who signed it. */
   readonly operators: readonly string[];
@@ -66,11 +63,11 @@ export interface CommandView {
 
 /** What only a running node knows of a request. */
 export interface LiveFacts {
-  /** Words of voters that the log does not have yet. */
+  /** Decisions that are not in the log yet. */
   readonly said: readonly Decision[];
   readonly waitingFor: string | null;
   readonly asksHere: readonly string[] | null;
-  /** How long it has been waiting, by this node's own clock: that of the node that wrote the entry may be another day's. */
+  /** How long it has been open, by the local clock. The clock of the node that wrote the entry may be wrong. */
   readonly openMs: Millis;
 }
 
@@ -108,7 +105,7 @@ export function commandView(ledger: Ledger, state: RequestState, live?: LiveFact
   };
 }
 
-/** The log says that a request has expired with its next entry only, which without a quorum never comes. */
+/** The log records an expiry only with its next entry, which never comes without a quorum. */
 export function phaseAt({ phase }: RequestState, openMs: Millis): Phase {
   return phase === 'open' && openMs > APPROVAL_LIMITS.validityMs ? 'expired' : phase;
 }
@@ -161,12 +158,11 @@ function siteWords({ aid, name, exports }: SiteOrder): string {
   return `${name}, ${fingerprintOf(aid)}${exports.length === 0 ? '' : `; it may use: ${exports.join(', ')}`}`;
 }
 
-/** An identity under the name that the ledger has for it. */
 export function namedIn(ledger: Ledger, aid: Aid): NamedView {
   return { aid: aidText(aid), name: knownAs(ledger, aid) };
 }
 
-/** The name of a member of now or before; a fingerprint for everybody else. */
+/** The name of a current or former member, otherwise the fingerprint. */
 function knownAs({ registry }: Ledger, aid: Aid): string {
   const text = aidText(aid);
   return registry.members.get(text)?.name ?? registry.removed.get(text)?.name ?? fingerprintOf(aid);

@@ -2,7 +2,6 @@
 import { encodeFields, readFields } from '#mesh/hcth/fields.ts';
 import { MESH_VERSION, MESH_VERSION_MAX } from '#mesh/wire/mesh-version.ts';
 
-/** Kind of the entry that raises the mesh version. */
 export const VERSION_ENTRY = 'mesh-version';
 
 /** Every kind this agent can apply. A committed entry of any other kind halts the ledger. */

@@ -1,7 +1,4 @@
-/**
- * The decisions about members and rules that take the approval of several voters, as orders, and back:
- * the arguments of the command are the very body that its entry in the log would have.
- */
+/** Converts between ledger changes that need approval and orders. An order's arguments are the body that the change's own log entry would have. */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import { type ChangeKind, decodeChange, encodeChange, type LedgerChange } from '#mesh/admission/entries.ts';
 import type { OperationName } from '#mesh/approvals/catalogue.ts';
@@ -20,7 +17,7 @@ const KINDS: Readonly<Partial<Record<OperationName, readonly ChangeKind[]>>> = {
   'policy-set': ['setting', 'rights-policy', 'grant'],
 };
 
-/** The command that a decision is; null for what a leader decides by itself. */
+/** The command that a change needs; null if the leader may make it alone. */
 export function governedAs(change: LedgerChange): OperationName | null {
   switch (change.kind) {
     case 'remove':
@@ -49,7 +46,7 @@ export function orderOf(change: LedgerChange, operation: OperationName): Order {
   return { operation, args: encodeChange(change).body, targets: targetsOf(change) };
 }
 
-/** What a certified order decides; undefined where it is no decision of this kind, or speaks of somebody else than its targets. */
+/** The change that a certified order makes. Undefined if the order is not a ledger change, or if the change affects nodes other than its targets. */
 export function changeOf({ operation, args, targets }: Order): LedgerChange | undefined {
   const [change] = KINDS[operation]?.flatMap((kind) => decodeChange(kind, args) ?? []) ?? [];
   if (change === undefined || governedAs(change) !== operation) return undefined;

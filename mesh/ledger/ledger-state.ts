@@ -1,7 +1,4 @@
-/**
- * The ledger as bytes: what a snapshot of the mesh's log holds in the place of the entries that led to it, and which of those
- * entries stay beside it, because somebody may have to be shown them.
- */
+/** Encodes the ledger for snapshots, and selects the entries that a snapshot retains as evidence. */
 import { decodeWith, encodeWith } from '#core/msgpack/schema.ts';
 import type { Mesh } from '#mesh/admission/genesis.ts';
 import { type Configuration, majority } from '#mesh/consensus/config/configuration.ts';
@@ -12,7 +9,7 @@ import { unsupportedVersion } from './entry-versions.ts';
 import type { Ledger } from './ledger.ts';
 import { ledgerSchema } from './snapshot-schema.ts';
 
-/** Who may sign what follows from these. */
+/** The entry kinds that determine who may sign later entries. */
 const LINEAGE: ReadonlySet<string> = new Set(['genesis', 'voter', 'rotate', ENTRY_KINDS.repair]);
 
 /** The same bytes on every node that has applied the same entries. The format version is the mesh version. */
@@ -26,7 +23,7 @@ export function decodeLedger(mesh: Mesh, bytes: Uint8Array): Ledger | undefined 
   return ledger === undefined ? undefined : { ...ledger, halted: unsupportedVersion(ledger.version) };
 }
 
-/** Whether an entry outlives the snapshots behind it: it says who signs, is not decided yet, or is shown to machines that have no ledger. */
+/** Whether snapshots retain an entry: it determines signers, is still pending, or is shown to machines that have no ledger. */
 export function outlives({ registry, approvals }: Ledger): (entry: LogEntry) => boolean {
   const shown = new Set([...registry.settled.values()].map(({ index }) => index));
   const requests = [...approvals.requests.values()];
@@ -35,7 +32,7 @@ export function outlives({ registry, approvals }: Ledger): (entry: LogEntry) => 
   return ({ kind, index }) => LINEAGE.has(kind) || cited.has(index);
 }
 
-/** Who votes in a mesh of which nothing but its genesis is known. */
+/** The Raft configuration at the genesis. */
 export function foundedBy({ founders, genesis }: Mesh): Configuration {
   const voters = founders.map(({ aid }) => aidText(aid));
   return { voters, learners: [], quorum: genesis.quorum === majority(voters.length) ? null : genesis.quorum };

@@ -1,7 +1,6 @@
 /**
- * What the whole log says: who belongs to the mesh, what was asked and approved, and who has a say in it. One fold, the same
- * on every node. What takes approval is decided by a certificate and by nothing else: the same decision as an entry that a
- * leader made by itself changes nothing, so every node checks for itself what the leader may not do alone.
+ * The ledger: members, requests and approvers, as a fold over the log that is identical on every node. A change that needs approval takes effect only through a
+ * certificate. Every node ignores the same change if a leader appends it directly.
  */
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -27,7 +26,6 @@ import { repaired } from './repaired.ts';
 import { isSpecialVote } from './vote-args.ts';
 import { firstApprovers, followVoters, grantApprovers, silence, type Approvers } from './approvers.ts';
 
-/** A value, replaced and never changed. */
 export interface Ledger {
   /** The mesh version: which entries and snapshot fields are in use. It never falls. */
   readonly version: number;
@@ -36,13 +34,12 @@ export interface Ledger {
   readonly registry: Registry;
   readonly approvals: Approvals;
   readonly approvers: Approvers;
-  /** Other meshes, and what is under way between them and this one. */
+  /** Federated meshes and the messages in flight to and from them. */
   readonly sites: Sites;
   /** The encoded key-value store; present only on the way into and out of a snapshot. */
   readonly storeSnapshot?: Uint8Array;
 }
 
-/** What of a committed entry matters here. */
 export interface LedgerEntry {
   readonly index: number;
   readonly term: number;
@@ -55,15 +52,15 @@ export interface LedgerEntry {
 /** The ledger after an entry, and what changed. */
 export interface AppliedLedger {
   readonly ledger: Ledger;
-  /** Of members and rules: of the entry itself first, then of the command that it certifies. */
+  /** Changes to members and rules: the entry's own, then those of the command that it certifies. */
   readonly decided: readonly EntryEffect[];
-  /** Of requests. */
+  /** Changes to requests. */
   readonly approvals: readonly ApprovalEffect[];
   /** Why an entry about other meshes, or a repair, changed nothing. */
   readonly refused?: string;
 }
 
-/** The ledger of a mesh in which nothing but its genesis has happened. */
+/** The ledger at the genesis. */
 export function foundLedger(mesh: Mesh): Ledger {
   const { version } = mesh.genesis;
   return {
@@ -120,7 +117,7 @@ export function applyToLedger(crypto: CryptoPort, ledger: Ledger, entry: LedgerE
   return { ledger: after, decided, approvals, ...(sites?.refused === undefined ? {} : { refused: sites.refused }) };
 }
 
-/** An entry that repeats an earlier one under the same key: time passes, and nothing else. */
+/** Applies a repeated proposal, which only advances the index and time. */
 export function skipInLedger(crypto: CryptoPort, ledger: Ledger, entry: LedgerEntry): AppliedLedger {
   return applyToLedger(crypto, ledger, { ...entry, kind: ENTRY_KINDS.noop, body: new Uint8Array(0) });
 }
@@ -145,7 +142,7 @@ interface Carried<Effect> {
   readonly effect: Effect;
 }
 
-/** What the entry says by itself: nothing, where it takes approval and there is more than one to give it. */
+/** Applies the entry's own change. It has no effect if it needs approval and there are several approvers. */
 function applyOwn(crypto: CryptoPort, ledger: Ledger, entry: LedgerEntry): Carried<EntryEffect> {
   const { registry, approvers } = ledger;
   const change = approvers.granted.size > 1 ? decodeChange(entry.kind, entry.body) : undefined;
@@ -153,7 +150,7 @@ function applyOwn(crypto: CryptoPort, ledger: Ledger, entry: LedgerEntry): Carri
     ledger: { ...ledger, registry: { ...registry, index: entry.index } },
     effect: { kind: 'void', change: kind, why },
   });
-  // By the vote that was approved, not by the configuration: that a leader writes alone (C-62).
+  // Use the approved voters, because a leader can change the Raft configuration alone (C-62).
   if (change?.kind === 'suspend' && approvers.granted.has(aidText(change.aid))) return refused(change.kind, 'a voter cannot be suspended');
   const operation = change === undefined || approvers.heard.size <= 1 ? null : governedAs(change);
   if (change !== undefined && operation !== null) {
@@ -172,11 +169,11 @@ function applyOwn(crypto: CryptoPort, ledger: Ledger, entry: LedgerEntry): Carri
   };
 }
 
-/** What the log itself carries out of a certified command. */
+/** Applies a certified command that takes effect in the ledger. */
 function carryOut(crypto: CryptoPort, ledger: Ledger, { order }: RequestState, entry: LedgerEntry): Carried<EntryEffect | null> {
   const names = order.targets.map(aidText);
   if (order.operation === 'voter-add') {
-    // It may have got there while the request waited (C-62).
+    // A target may have been quarantined while the request was pending (C-62).
     const held = names.flatMap((text) => ledger.registry.members.get(text) ?? []).find((member) => effectiveRole(member) === 'quarantine');
     if (held !== undefined) return { ledger, effect: { kind: 'void', change: 'setting', why: `${held.name} is in quarantine and cannot become a voter` } };
     const voters: readonly AidText[] = votersOf(ledger.registry).map(({ text }) => text);

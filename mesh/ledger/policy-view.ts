@@ -1,4 +1,4 @@
-/** What the mesh demands before it lets machines in and lets commands run, as people see it. */
+/** The admission and approval policy, for display. */
 import { votersOf } from '#mesh/admission/registry.ts';
 import type { AdmissionMode } from '#mesh/admission/roles.ts';
 import { LOG_QUORUM, OPERATIONS, type OperationName, type Risk } from '#mesh/approvals/catalogue.ts';
@@ -8,14 +8,13 @@ import { quorumOf } from '#mesh/consensus/config/configuration.ts';
 import type { RightsPolicy } from '#mesh/wire/access-names.ts';
 import { electorateOf, type Ledger } from './ledger.ts';
 
-/** One command that takes approval. */
 export interface CommandPolicy {
   readonly name: OperationName;
   readonly risk: Risk;
   readonly what: string;
   /** Approvals that it takes now; null where this mesh has too few voters for it. */
   readonly needed: number | null;
-  /** Whether somebody has set that, for it or for its class. */
+  /** Whether the quorum was set explicitly, for the command or its class. */
   readonly set: boolean;
   readonly person: boolean;
 }
@@ -24,14 +23,14 @@ export interface PolicyView {
   readonly admission: AdmissionMode;
   readonly rights: RightsPolicy;
   readonly voters: number;
-  /** Voters that must agree before anything at all is decided. */
+  /** The Raft quorum. */
   readonly decisions: number;
   /** Admins who must sign a command that needs a person. Older agents omit it. */
   readonly admins?: number;
   readonly commands: readonly CommandPolicy[];
 }
 
-/** Those of the catalogue that this version can carry out. */
+/** The catalogue's commands that this release implements. */
 const OFFERED: ReadonlySet<OperationName> = new Set([
   'drill', 'drain', 'undrain', 'agent-push', 'reboot', 'shutdown', 'service-restart', 'package-update', 'file-put', 'folder-copy', 'member-remove', 'member-close', 'member-bar', 'member-convict', 'member-unbar', 'member-settle', 'voter-add', 'voter-remove',
   'quorum-set', 'policy-set', 'token-voter', 'operator-add', 'operator-revoke', 'store-write',

@@ -1,4 +1,4 @@
-/** The arguments of the command that installs another agent on machines (`agent-push`): which release, whatever its processor. */
+/** The arguments of `agent-push`: the release to install, for any processor type. */
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
 
@@ -19,7 +19,7 @@ export function writePushArgs({ version, build }: PushedRelease): Uint8Array {
   return writer.copy();
 }
 
-/** The counterpart of {@link writePushArgs}; `undefined` where it is none. */
+/** Undefined if malformed. */
 export function readPushArgs(args: Uint8Array): PushedRelease | undefined {
   const reader = new RmpReader(args);
   if (reader.arrayHead() !== 2) return undefined;

@@ -1,6 +1,6 @@
 /**
- * What the repair of a lost quorum does to the ledger (C-54): the heir alone votes and has a voice, and what was asked of the
- * former voters is over. Members, invitations, settings and scores stay.
+ * Applies a quorum repair to the ledger (C-54). The signer becomes the only voter and approver, and pending requests end. Members, invitations, settings and
+ * scores are kept.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -17,7 +17,7 @@ interface Repaired {
   readonly approvers: Approvers;
 }
 
-/** The reason where the entry cannot be one. */
+/** Returns the reason if the entry is not a valid repair. */
 export function repaired(
   crypto: CryptoPort,
   before: Repaired,

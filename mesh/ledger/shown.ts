@@ -1,6 +1,5 @@
 /**
- * A decision of the ledger, shown to somebody who does not have the ledger: the entries that prove it, and what they prove to
- * whoever reads them. What takes approval is proved by request and certificate together, never by one voter's signature.
+ * Proves a ledger change to a node that has no ledger. A change that needs approval is proved by its request and certificate, never by one voter's signature.
  */
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { decodeChange, type LedgerChange } from '#mesh/admission/entries.ts';
@@ -16,7 +15,7 @@ import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import { changeOf, governedAs } from './governed.ts';
 import { electorateOf, type Ledger } from './ledger.ts';
 
-/** The entries to show for what was decided at an index of the log, in their order. */
+/** The entries that prove the change at a log index, in order. */
 export function entriesBehind({ approvals }: Ledger, entryAt: (index: number) => SealedEntry | undefined, index: number): readonly SignedObject[] {
   const decided = entryAt(index);
   if (decided === undefined) return [];
@@ -26,8 +25,8 @@ export function entriesBehind({ approvals }: Ledger, entryAt: (index: number) =>
 }
 
 /**
- * What the shown entries decide; undefined where they are not the words of voters' present keys (a key that was replaced may
- * be in other hands: H-42, A-40), or lack the approval that such a decision takes.
+ * The change that the entries prove. Undefined if they lack the required approval, or are not signed with voters' current keys; a replaced key may be stolen
+ * (H-42, A-40).
  */
 export function decisionShown(crypto: CryptoPort, ledger: Ledger, shown: readonly SignedObject[]): LedgerChange | undefined {
   const entries = shown.flatMap((object) => signedEntry(crypto, ledger, object) ?? []);
@@ -47,7 +46,7 @@ export function decisionShown(crypto: CryptoPort, ledger: Ledger, shown: readonl
   return verdict.kind === 'approved' ? changeOf(asked.order) : undefined;
 }
 
-/** What the shown entries say, whoever has signed them. */
+/** The change that the entries claim, without verifying signatures. */
 export function decisionClaimed(crypto: CryptoPort, shown: readonly SignedObject[]): LedgerChange | undefined {
   const entry = shown[0] === undefined ? undefined : openEntry(crypto, shown[0].body, shown[0].sig)?.entry;
   const asked = entry?.kind === APPROVAL_ENTRIES.request ? decodeRequestEntry(crypto, entry.body) : undefined;

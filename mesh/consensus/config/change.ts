@@ -1,24 +1,23 @@
 /**
- * Changes of the configuration, one server at a time (Ongaro §4.1, with the fix of 2015: only after an entry of the own
- * term is committed). Judged before they are appended; what they lead to is a whole new configuration.
+ * Single-server configuration changes (Ongaro §4.1, with the 2015 fix: only after an entry of the leader's term is committed). A change is validated before it
+ * is appended, and yields a complete new configuration.
  */
 import { type Configuration, configurationFault, isVoter, quorumFault, type ServerId } from './configuration.ts';
 
-/** What can be changed, one thing at a time. */
 export type ConfigChange =
-  /** Give a server the log; with `promote` it becomes a voter once it has caught up. */
-  | { readonly kind: 'add-learner'; readonly id: ServerId; readonly promote: boolean; /** It is to vote only. */ readonly witness?: boolean }
+  /** Adds a learner. With `promote`, it becomes a voter once it has caught up. */
+  | { readonly kind: 'add-learner'; readonly id: ServerId; readonly promote: boolean; /** It will be a witness. */ readonly witness?: boolean }
   | { readonly kind: 'promote'; readonly id: ServerId }
-  /** Take its vote away; with `promote` only until it has caught up again. */
+  /** Makes a voter a learner. With `promote`, it votes again once it has caught up. */
   | { readonly kind: 'demote'; readonly id: ServerId; readonly promote: boolean }
   | { readonly kind: 'remove'; readonly id: ServerId }
   /** Null for the majority. */
   | { readonly kind: 'set-quorum'; readonly quorum: number | null };
 
-/** What a change leads to, or why it leads nowhere. */
+/** The resulting configuration, or why the change is invalid. */
 export type ChangeVerdict = { readonly kind: 'good'; readonly config: Configuration } | { readonly kind: 'bad'; readonly why: string };
 
-/** Apply a change to a configuration; `incarnation` is the life of the server concerned, 0 where it was not heard of. */
+/** Applies a change. `incarnation` is that of the affected server, or 0 if unknown. */
 export function changeConfiguration(config: Configuration, change: ConfigChange, incarnation = 0): ChangeVerdict {
   const next = changed(config, change, incarnation);
   if (typeof next === 'string') return { kind: 'bad', why: next };

@@ -1,6 +1,6 @@
 /**
- * Who votes, who only follows, and how many must agree: one value, replicated as a log entry, never a local file. N is
- * the number of voters written here, never the number of those that happen to be reachable.
+ * The Raft configuration: voters, learners and quorum, replicated as a log entry. N is always the number of configured voters, whether or not they are
+ * reachable.
  */
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
@@ -9,35 +9,35 @@ import { CONFIG_LIMITS as LIMITS } from './limits.ts';
 /** Text form of a server's AID. */
 export type ServerId = string;
 
-/** A server that gets the log and has no say. */
+/** A server that receives the log and does not vote. */
 export interface Learner {
   readonly id: ServerId;
   /** The leader promotes it by itself as soon as it has caught up (C-17). */
   readonly promote: boolean;
-  /** Its life, as far as the leader had heard of one, when it became a learner: what it lost up to then is forgiven (C-22). */
+  /** Its incarnation when it became a learner, as known to the leader. State lost up to that incarnation no longer disqualifies it (C-22). */
   readonly incarnation: number;
 }
 
 export interface Configuration {
   readonly voters: readonly ServerId[];
   readonly learners: readonly Learner[];
-  /** Votes that elect and commit; null for the majority, whatever N is. */
+  /** The votes needed to elect and commit; null for a majority. */
   readonly quorum: number | null;
-  /** Servers that vote and do not want to lead, a laptop for one; absent for none. */
+  /** Voters that lead only if no other can, such as laptops. */
   readonly witnesses?: readonly ServerId[];
 }
 
-/** The least quorum that N voters may have: ⌊N/2⌋ + 1. */
+/** The smallest valid quorum: ⌊N/2⌋ + 1. */
 export function majority(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }
 
-/** How many must agree. A setting made among other voters means what it can: never less than a majority, never more than all. */
+/** The effective quorum: the setting, clamped between a majority and all voters. */
 export function quorumOf({ quorum, voters }: Configuration): number {
   return Math.min(voters.length, Math.max(majority(voters.length), quorum ?? 0));
 }
 
-/** What is wrong with a quorum for so many voters, naming what would be right; undefined where nothing is (C-16). */
+/** Why a quorum is invalid, with the valid range; undefined if it is valid (C-16). */
 export function quorumFault(quorum: number | null, voters: number): string | undefined {
   const least = majority(voters);
   if (quorum === null || (Number.isInteger(quorum) && quorum >= least && quorum <= voters)) return undefined;
@@ -45,7 +45,7 @@ export function quorumFault(quorum: number | null, voters: number): string | und
   return `a quorum of ${quorum} is out of range: with ${voters} voter${voters === 1 ? '' : 's'} ${range}`;
 }
 
-/** What is wrong with a configuration; undefined where nothing is. Asked when one is proposed, received and applied. */
+/** Why a configuration is invalid, if it is. Checked when one is proposed, received and applied. */
 export function configurationFault(config: Configuration): string | undefined {
   const { voters, learners } = config;
   if (voters.length < 1 || voters.length > LIMITS.votersMax) return `${voters.length} voters: it can be 1 to ${LIMITS.votersMax}`;
@@ -58,7 +58,6 @@ export function configurationFault(config: Configuration): string | undefined {
   return undefined;
 }
 
-/** Whether the server votes here. */
 export function isVoter(config: Configuration, id: ServerId): boolean {
   return config.voters.includes(id);
 }
@@ -68,7 +67,7 @@ export function isWitness(config: Configuration, id: ServerId): boolean {
   return config.witnesses?.includes(id) ?? false;
 }
 
-/** Everybody who gets the log. */
+/** All voters and learners. */
 export function serversOf(config: Configuration): readonly ServerId[] {
   return [...config.voters, ...config.learners.map(({ id }) => id)];
 }
@@ -95,7 +94,7 @@ export function encodeConfiguration(config: Configuration): Uint8Array {
   return writer.copy();
 }
 
-/** The counterpart of {@link encodeConfiguration}; `undefined` where it is none, or one that must not be. */
+/** Undefined if malformed or invalid. */
 export function decodeConfiguration(body: Uint8Array): Configuration | undefined {
   const reader = new RmpReader(body);
   const fields = reader.arrayHead();

@@ -1,19 +1,19 @@
-/**
- * The times that consensus goes by, validated together: each is only right relative to the others.
- * All in milliseconds of the monotonic clock.
- */
+/** Raft's timing parameters, in monotonic milliseconds. They are validated together, because each depends on the others. */
 import type { Millis } from '#core/time/time.ts';
 
 export interface Timing {
-  /** A leader speaks at least so often. ≥ 2 × the 99th percentile of round trips; raise it where heartbeats crowd a slow network. */
+  /** The heartbeat interval. At least twice the 99th percentile round trip; raise it if heartbeats congest a slow network. */
   readonly heartbeatMs: Millis;
-  /** Silence of the leader after which a follower may stand for election: drawn anew from this range every time. Votes are refused for the lower end after a leader was heard. ≥ 5 × heartbeat and ≥ 10 × the 99th percentile of fsync. */
+  /**
+   * The lower bound of the random election timeout. A server also refuses votes for this long after it has heard a leader. At least 5 × heartbeat and 10 × the
+   * 99th percentile of fsync.
+   */
   readonly electionMsMin: Millis;
-  /** Twice the lower end splits votes rarely; nearer to it splits them often. */
+  /** The upper bound. The closer it is to the lower bound, the more often votes split; twice is a good value. */
   readonly electionMsMax: Millis;
   /** How long a confirmed heartbeat lets the leader act alone: ≤ electionMsMin · (1 − clockErrorPercent/100) − heartbeat. */
   readonly leaseMs: Millis;
-  /** A leader that has written nothing for so long writes something, to see that its disk still does. Each time wears a card. */
+  /** An idle leader writes at this interval to check its disk. Each write wears an SD card. */
   readonly probeMs: Millis;
   /** How much faster one machine's clock may run than another's, in per cent. */
   readonly clockErrorPercent: number;
@@ -31,16 +31,15 @@ export const TIMING_PROFILES = {
   adaptive: { heartbeatMs: 300, electionMsMin: 1_500, electionMsMax: 2_300, leaseMs: 1_000, probeMs: 600_000, clockErrorPercent: 5, slackMsMax: 3_500 },
 } as const satisfies Record<string, Timing>;
 
-/** Name of a profile. */
 export type TimingProfile = keyof typeof TIMING_PROFILES;
 
-/** What was measured where the times are to be used. */
+/** Latencies measured in the deployment. */
 export interface Measured {
   readonly roundTripMs: Millis;
   readonly fsyncMs: Millis;
 }
 
-/** Everything that is wrong with these times, each with its numbers; empty where they fit together (C-27). */
+/** Every violated constraint, with its values; empty if the timing is valid (C-27). */
 export function timingFaults(timing: Timing, measured: Measured | null = null): readonly string[] {
   const { heartbeatMs, electionMsMin, electionMsMax, leaseMs, probeMs, clockErrorPercent } = timing;
   const faults: string[] = [];
@@ -64,8 +63,8 @@ function leaseCeiling({ electionMsMin, heartbeatMs, clockErrorPercent }: Timing)
 }
 
 /**
- * How far wall and monotonic clock may move apart from the confirmation of a lease on before it is void: a second, and
- * never more than what the lease leaves of the promise it stands on (a machine that slept that long would outlive it).
+ * How far the wall and monotonic clocks may diverge before a lease is void: one second, or the lease's safety margin if that is less. A machine that slept for
+ * longer could outlive the followers' promise.
  */
 export function clockJumpMsMax({ electionMsMin, leaseMs, clockErrorPercent }: Timing): Millis {
   return Math.min(1_000, Math.floor((electionMsMin * (100 - clockErrorPercent)) / 100 - leaseMs));

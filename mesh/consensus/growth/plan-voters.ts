@@ -1,8 +1,7 @@
 /**
- * How a mesh chooses its voters by itself: three as soon as three machines are eligible, five out of
- * five; an odd number, because the even one more can lose no more; spread over what fails together. A voter that stays away,
- * sleeps, is trusted no longer or is taken out of service is replaced, once its successor votes. One change at a time, and none that
- * anybody could miss: the machine judges each again (C-14, C-15). Pure: the leader says what it sees.
+ * Automatic voter selection. The mesh grows to three and then five voters, keeps their number odd, and spreads them over failure domains. A voter that is
+ * offline, sleeps, has lost trust or is drained is replaced after its successor votes. The Raft machine validates each change again (C-14, C-15). Runs on the
+ * leader's view.
  */
 import type { Millis } from '#core/time/time.ts';
 import { quorumOf, type ServerId } from '../config/configuration.ts';
@@ -12,7 +11,7 @@ import { GROWTH_LIMITS as LIMITS } from './limits.ts';
 /** A member as the leader sees it. */
 export interface Candidate {
   readonly id: ServerId;
-  /** Its role allows it, and no person has taken its vote. */
+  /** Its role allows voting, and no user has removed its vote. */
   readonly mayVote: boolean;
   /** The owner verified it and it is online, so it needs no earned trust. */
   readonly isVerified: boolean;
@@ -22,38 +21,38 @@ export interface Candidate {
   readonly score: number;
   /** For how long it has been a member without its score falling. */
   readonly steadyMs: Millis;
-  /** For how long it has been reachable; 0 where it is not. */
+  /** How long it has been online; 0 if offline. */
   readonly upMs: Millis;
-  /** For how long it has not been; 0 where it is. */
+  /** How long it has been offline; 0 if online. */
   readonly awayMs: Millis;
   /** Nothing is known to be wrong with its disk, its power or its clock. */
   readonly isSound: boolean;
-  /** Its owner takes it out of service, and its vote is all that it still has to give away. */
+  /** It is being drained, and only its vote remains. */
   readonly isLeaving: boolean;
-  /** What loses power or network together, by its labels; null for not known. */
+  /** Its failure domain, from its labels; null if unknown. */
   readonly place: string | null;
 }
 
-/** What the choice depends on besides the members. */
+/** The mesh-wide inputs of the selection. */
 export interface Circumstances {
   readonly voters: readonly ServerId[];
-  /** Who has been given a vote and does not use it yet: it gets the log first. */
+  /** Learners that will be promoted when they have caught up. */
   readonly coming: readonly ServerId[];
   /** Voters that keep their vote even if they sleep. */
   readonly pinned?: readonly ServerId[];
-  /** How many must agree, where a person has set that. */
+  /** The configured quorum, if a user has set one. */
   readonly quorum: number | null;
   /** Score from which a member may vote: 0.60, less in a young mesh. */
   readonly scoreMin: number;
-  /** How long the mesh has been there. */
+  /** The age of the mesh. */
   readonly ageMs: Millis;
-  /** Since there last were more voters than before. */
+  /** The time since the number of voters last grew. */
   readonly grownMs: Millis;
-  /** What the mesh calls a day: 24 hours, in a laboratory as many minutes. */
+  /** The length of a day: 24 hours, or 24 minutes in the lab profile. */
   readonly dayMs: Millis;
 }
 
-/** Votes to give, or one to take, with the reason for people; null where all is as it should be. */
+/** Votes to give or one to take, with a reason for display; null if no change is needed. */
 export type VoterStep = { readonly kind: 'give' | 'take'; readonly ids: readonly ServerId[]; readonly why: string } | null;
 
 /** The next step, if any. */
@@ -83,14 +82,14 @@ export function planVoters(members: readonly Candidate[], circumstances: Circums
   });
   const [first] = lost;
   if (first !== undefined && count > 1) {
-    // The successor first; where there is none, two that are away cost more than they are worth.
+    // Add the successor first. Without one, removing two offline voters improves availability.
     const isSpent = count > 3 && (count % 2 === 0 || count >= CONFIG_LIMITS.votersMax || (spares.length === 0 && lost.length > 1));
     return isSpent ? { kind: 'take', ids: [first.id], why: `it ${first.why}` } : grow(1, `another voter ${first.why}`);
   }
   // One machine that sleeps may be the third voter; two would take the quorum with them.
   const mayAddSleeper = count < 3 && spares.length > alwaysOn.length && !voters.some(({ sleeps }) => sleeps);
   const wanted = LIMITS.steps.findLast((step) => step <= count + alwaysOn.length + Number(mayAddSleeper)) ?? 1;
-  // A whole step to the next odd number, once a day; the first at once.
+  // Grow to the next odd number, at most once a day. The first step is immediate.
   const next = count % 2 === 0 ? count + 1 : count + 2;
   const mayGrow = count % 2 === 0 || count === 1 || grownMs >= dayMs;
   return wanted >= next && mayGrow ? grow(next - count, `${next} voters can lose ${(next - 1) / 2}`) : null;
@@ -108,27 +107,27 @@ function replaceSleeper(voters: readonly Candidate[], alwaysOn: readonly Candida
   return hasSuccessor ? farewellOf(sleeper, voters, circumstances, 'it sleeps, and other voters stay on') : null;
 }
 
-/** An odd number can lose more than the even one below it: where somebody can follow, the successor votes first. */
+/** With an odd number of voters, adds the successor before a voter is removed, so that fault tolerance does not drop. */
 function successorOf(count: number, spareCount: number, grow: (by: number, why: string) => VoterStep): VoterStep {
   const mayFollow = count % 2 === 1 && count < CONFIG_LIMITS.votersMax && spareCount > 0;
   return mayFollow ? grow(count === 1 && spareCount > 1 ? 2 : 1, 'another voter is draining') : null;
 }
 
-/** It goes as soon as the others can decide without it. */
+/** Removes a leaving voter once the others have a quorum without it. */
 function farewellOf(leaving: Candidate, voters: readonly Candidate[], { voters: ids, quorum }: Circumstances, why: string): VoterStep {
   const rest = ids.filter((id) => id !== leaving.id);
   const up = voters.filter((voter) => voter !== leaving && voter.awayMs === 0).length;
   return rest.length > 0 && up >= quorumOf({ voters: rest, learners: [], quorum }) ? { kind: 'take', ids: [leaving.id], why } : null;
 }
 
-/** Whether a member may be given a vote without a person's word. */
+/** Whether a member may become a voter automatically. */
 export function isEligible(member: Candidate | undefined, { scoreMin, ageMs, dayMs }: Pick<Circumstances, 'scoreMin' | 'ageMs' | 'dayMs'>): boolean {
   if (member === undefined) return false;
   const { mayVote, score, steadyMs, upMs, isSound, isVerified } = member;
   return mayVote && isSound && (isVerified || (score >= scoreMin && steadyMs >= Math.min(dayMs, ageMs / 3) && upMs >= dayMs / 144));
 }
 
-/** Why a voter should not be one any more. */
+/** Why a voter should be replaced, if it should. */
 function faultOf({ score, steadyMs, awayMs, isLeaving, isVerified }: Candidate, { scoreMin, dayMs }: Circumstances): string | undefined {
   if (awayMs >= dayMs / 24) return 'has been offline for a long time';
   if (awayMs > 0 && isLeaving) return 'was switched off while drained';

@@ -1,15 +1,14 @@
 /**
- * What the disk does: which writes it has confirmed, since when the oldest is waiting, how full it is. A leader whose
- * disk hangs goes on sending heartbeats and does no good; so it writes something now and then, and steps down when that
- * does not come back.
+ * Tracks the disk's confirmed and pending writes, and its free space. A leader with a hung disk would keep sending heartbeats without committing, so it writes
+ * periodically and steps down if a write does not complete.
  */
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { LEASE_LIMITS as LIMITS } from './limits.ts';
 
-/** How full a disk is: `high`: no snapshots and no bulk, `full`: no votes and no leader. */
+/** `high`: no snapshots and no bulk writes. `full`: no voting and no leading. */
 export type Fullness = 'ample' | 'high' | 'full';
 
-/** The same from a measurement: 90 and 95 %, unless what is left is much all the same, as on a large disk. */
+/** `high` from 90 % and `full` from 95 %, unless much space remains, as on a large disk. */
 export function fullnessOf({ bytes, freeBytes }: { readonly bytes: number; readonly freeBytes: number }): Fullness {
   const used = 1 - freeBytes / bytes;
   if (used >= 0.95 && freeBytes < LIMITS.fullBytesMax) return 'full';
@@ -47,12 +46,12 @@ export class StorageWatch {
     return this.#freshAt;
   }
 
-  /** Since when the oldest unconfirmed write is waiting; NEVER for none. */
+  /** When the oldest unconfirmed write was issued; NEVER if there is none. */
   get waitingSince(): Millis {
     return this.#waiting[0]?.at ?? NEVER;
   }
 
-  /** A write goes out. */
+  /** Records a new write and returns its id. */
   issue(now: Millis): number {
     this.#issued += 1;
     this.#waiting.push({ id: this.#issued, at: now });

@@ -8,7 +8,7 @@ const LINK_BYTES_MIN = 3_000;
 /** Room for the fields around the entries of a message. */
 const MESSAGE_HEAD_BYTES = 256;
 
-/** What changed of commit, term or leader, to those who are no servers: the leader sends the entries with it. */
+/** Announces a change of commit index, term or leader to observers. The leader includes the entries. */
 export function announceCommit(replica: LogReplica): void {
   const mark = `${replica.commitIndex} ${replica.term} ${replica.leader ?? ''}`;
   if (mark === replica.told || replica.machine === null) return;
@@ -19,7 +19,7 @@ export function announceCommit(replica: LogReplica): void {
   // Servers learn of store commits from the leader; a notice for each would double their traffic.
   const isRoutine = fresh.length > 0 && fresh.every(({ entry }) => entry.kind === STORE_ENTRY);
   for (const peer of replica.linked.keys()) {
-    // Who is made a server hears of it as an observer.
+    // A member that has just become a server still observes, and learns of it here.
     const observes = !replica.isServer(peer) || isChange;
     if (isRoutine && !observes) continue;
     // As much as fits into one frame; the peer fetches the rest.
@@ -29,7 +29,7 @@ export function announceCommit(replica: LogReplica): void {
   }
 }
 
-/** Of an only voter on two machines each reaches some members, and no learner listens: who hears of an entry tells the others (C-68). */
+/** If the sole voter is cloned, each copy reaches only some members, so every member forwards what it learns (C-68). */
 export function passOn(replica: LogReplica): void {
   const { isDoubtful } = replica.options;
   if (!replica.config.voters.every(isDoubtful)) return;

@@ -1,6 +1,6 @@
 /**
- * The committed part of the mesh's log as this node has it: a snapshot, the few entries that outlive it, everything behind it;
- * and what follows from them: who votes, with which keys it is signed, which proposals were applied.
+ * The committed log on this node: a snapshot, the entries retained with it, and all later entries. Also derives the voters, their signing keys and the applied
+ * proposals.
  */
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { assert } from '#core/errors/assert.ts';
@@ -13,27 +13,27 @@ import { NO_BASE, RaftLog } from '../raft/raft-log.ts';
 import { decodeSnapshot, type StoredSnapshot } from '../snapshot/snapshot.ts';
 import type { LogKeyPort } from './other-history.ts';
 
-/** What a log of this mesh begins with. */
+/** The initial configuration and keys of the mesh. */
 export interface LogOrigin {
   readonly founded: Configuration;
-  /** The founders' keys, told of no entry yet. */
+  /** Creates the key state before the first entry. */
   readonly keys: () => LogKeyPort;
 }
 
-/** A snapshot that was judged, with the entries that outlive it. */
+/** A verified snapshot and its retained entries. */
 export interface OpenSnapshot {
   readonly stored: StoredSnapshot;
   readonly kept: readonly SealedEntry[];
 }
 
-/** The state above, at the index of the snapshot. */
+/** The application state at the snapshot's index. */
 export interface LogState {
   readonly index: number;
   readonly form: number;
   readonly state: Uint8Array;
 }
 
-/** The entries that outlive a snapshot, for one that was judged. */
+/** The retained entries of a verified snapshot. */
 export function keptIn(crypto: CryptoPort, { bytes }: StoredSnapshot): readonly SealedEntry[] {
   return (decodeSnapshot(bytes)?.kept ?? []).flatMap((packed) => openEntry(crypto, packed.bytes, packed.signature) ?? []);
 }
@@ -41,7 +41,6 @@ export function keptIn(crypto: CryptoPort, { bytes }: StoredSnapshot): readonly 
 /** Signature and framing of an entry in the journal. */
 const RECORD_HEAD_BYTES = 128;
 
-/** Mutable; owned by the log of one node. */
 export class BelievedLog {
   readonly #origin: LogOrigin;
   #snapshot: OpenSnapshot | null = null;
@@ -62,7 +61,7 @@ export class BelievedLog {
     this.begin(snapshot);
   }
 
-  /** Begin anew, with a snapshot or with nothing. */
+  /** Resets the log to a snapshot, or to empty. */
   begin(snapshot: OpenSnapshot | null): void {
     const content = snapshot === null ? undefined : decodeSnapshot(snapshot.stored.bytes);
     assert(snapshot === null || content !== undefined, 'a snapshot is judged before it is used');
@@ -83,12 +82,12 @@ export class BelievedLog {
     return this.#log.lastIndex;
   }
 
-  /** The newest entry's place, term and digest; of the snapshot where nothing is behind it. */
+  /** The index, term and digest of the last entry, or of the snapshot if no entry follows it. */
   get end(): LogBase {
     return { ...this.#log.end, digest: this.#log.headDigest };
   }
 
-  /** Entries up to here are not all at hand. */
+  /** Entries up to this index may have been compacted. */
   get baseIndex(): number {
     return this.#log.base.index;
   }
@@ -97,13 +96,13 @@ export class BelievedLog {
     return this.#snapshot;
   }
 
-  /** What the snapshot says; null without one. */
+  /** The snapshot's application state; null without a snapshot. */
   get state(): LogState | null {
     const content = this.#snapshot === null ? undefined : decodeSnapshot(this.#snapshot.stored.bytes);
     return content === undefined ? null : { index: content.base.index, form: content.form, state: content.state };
   }
 
-  /** Who votes and who learns, by the newest committed word. */
+  /** The latest committed configuration. */
   get config(): Configuration {
     return this.#configs.newest.config;
   }
@@ -121,7 +120,7 @@ export class BelievedLog {
     return this.#proposals;
   }
 
-  /** What it takes on the disk, a little more at most. */
+  /** An upper estimate of the size on disk. */
   get bytes(): number {
     return this.#bytes + RECORD_HEAD_BYTES * (this.#log.lastIndex - this.#log.base.index) + (this.#snapshot?.stored.bytes.length ?? 0);
   }
@@ -130,7 +129,7 @@ export class BelievedLog {
     return this.#bytesSinceSnapshot;
   }
 
-  /** All entries at hand, in order: of those before the snapshot only what outlives it, and some that others may still ask for. */
+  /** All available entries, in order. Before the snapshot, these are the retained entries and a few for lagging peers. */
   get entries(): readonly SealedEntry[] {
     const kept = this.#snapshot?.kept.filter(({ entry }) => entry.index <= this.#log.base.index) ?? [];
     return [...kept, ...this.#log.between(this.#log.base.index, this.#log.lastIndex + 1)];
@@ -140,7 +139,7 @@ export class BelievedLog {
     return this.#log.at(index) ?? this.#snapshot?.kept.find(({ entry }) => entry.index === index);
   }
 
-  /** Undefined for what is not at hand. */
+  /** Undefined for a compacted or unknown entry. */
   digestAt(index: number): Uint8Array | undefined {
     return this.#log.digestAt(index) ?? this.at(index)?.digest;
   }
@@ -162,7 +161,7 @@ export class BelievedLog {
     return this.#repeats.has(index);
   }
 
-  /** The keys as they were after so many entries. */
+  /** The signing keys after the entry at `index`. */
   keysAfter(index: number): LogKeyPort {
     const keys = this.#origin.keys();
     for (const { entry } of [...(this.#snapshot?.kept ?? []), ...this.behind(this.#snapshot?.stored.base.index ?? 0)])
@@ -170,7 +169,7 @@ export class BelievedLog {
     return keys;
   }
 
-  /** One more is committed; whether it repeats an earlier one. */
+  /** Appends a committed entry. Returns whether it repeats an earlier proposal. */
   commit(sealed: SealedEntry): boolean {
     const { entry } = sealed;
     this.#log.append(sealed);
@@ -186,18 +185,18 @@ export class BelievedLog {
     return isRepeat;
   }
 
-  /** Everything behind an index was never the mesh's: what that was. */
+  /** Removes and returns all entries after `index`. */
   cut(index: number): readonly SealedEntry[] {
     const dropped = this.behind(index);
     const stay = this.entries.filter(({ entry }) => entry.index <= index);
     const base = this.#snapshot?.stored.base.index ?? 0;
-    // Before the snapshot both can only have the beginning in common.
+    // A cut before the snapshot restarts the log from its beginning.
     this.begin(index < base ? null : this.#snapshot);
     for (const sealed of stay) if (sealed.entry.index === this.lastIndex + 1) this.commit(sealed);
     return dropped;
   }
 
-  /** A snapshot takes the place of what led to it; `spare` entries before it stay at hand for those who are a little behind. */
+  /** Compacts the log to a snapshot, keeping `spare` earlier entries for lagging peers. */
   keep(snapshot: OpenSnapshot, spare: number): void {
     this.#snapshot = snapshot;
     const through = this.#log.compactionPoint(snapshot.stored.base.index, spare);

@@ -1,8 +1,6 @@
 /**
- * What a node believes that is no server of the log. It takes entries from anybody, because they are signed and chained;
- * it believes one when it is committed. With one voter that voter's signature says so: it signs what is on its disk. With
- * several it takes the word of a quorum of those that vote there, each over its own authenticated link, for an index and
- * the digest that the chain has there: one voter alone, and whoever passes on its words, decide nothing.
+ * Decides when an observer treats an entry as committed. Entries are signed and chained, so any peer may supply them. With one voter, its signature is enough,
+ * because it signs only what is on its disk. With several, a quorum of voters must each report the index and chain digest over their own authenticated link.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
@@ -10,26 +8,26 @@ import { type Configuration, decodeConfiguration, isVoter, quorumOf } from '#mes
 import type { SealedEntry } from '#mesh/consensus/log.ts';
 import { ENTRY_KINDS } from '#mesh/consensus/raft/config-history.ts';
 
-/** What a voter says of itself: so far everything is committed, and the chain has this digest there. */
+/** A voter's commit index, and the chain's digest at that index. */
 export interface CommittedNotice {
   readonly commit: number;
   readonly digest: Uint8Array;
 }
 
-/** Where the believed part of the log ends, and what holds there. */
+/** The end of the committed log, and the configuration there. */
 export interface Believed {
   /** Of the last believed entry, if known. */
   readonly term?: number;
   readonly index: number;
   readonly digest: Uint8Array;
   readonly config: Configuration;
-  /** Where a snapshot of somebody else lies between: whom this node believed before, and the entry that names the snapshot. */
+  /** Set when a peer's snapshot intervenes: the previously trusted configuration, and the index of the entry that commits the snapshot's digest. */
   readonly bridge?: { readonly config: Configuration; readonly named: number };
 }
 
 /**
- * How many of the pending entries, which continue the believed ones, are committed. With `alone` nobody can be asked whom this
- * node believed last: then the signatures of those who voted at the time lead to those who vote now, who have to be as many.
+ * How many pending entries are committed. `alone` means that the last trusted voters cannot be asked. The signatures then lead from the former voters to the
+ * current ones, who must be as many.
  */
 export function believable(believed: Believed, pending: readonly SealedEntry[], notices: ReadonlyMap<string, CommittedNotice>, alone = false): number {
   const vouchers = vouchedFor(believed, pending, notices);
@@ -49,30 +47,30 @@ export function believable(believed: Believed, pending: readonly SealedEntry[], 
     if (!isVoter(config, signer) && !isVoter(before, signer) && !isLeftover) break;
     if (entry.kind === ENTRY_KINDS.config) {
       [before, config] = [config, decodeConfiguration(entry.body) ?? config];
-      // Who votes from here on, those have to say who voted before, or whom this node believed last: what they count as committed, everything
-      // before it is, too. Else whoever writes down new voters would be believed for their sake.
+      // A configuration change must be confirmed by the previous voters, or by those this node last trusted. Otherwise anyone could name new voters and have
+      // them confirm it.
       const judges = believed.bridge === undefined && isPromotion(trusted, config) ? [before, trusted, config] : [before, trusted];
       const isSaid = judges.some((by) => voicesOf(by, sealed) >= quorumOf(by));
       if (!isSaid && !alone) break;
     }
     if (voicesOf(config, sealed) >= Math.max(quorumOf(config), voicesMin)) count = at + 1;
   }
-  // A snapshot counts with the entry that names it, or not at all.
+  // A snapshot is accepted only together with the entry that commits its digest.
   return believed.bridge !== undefined && believed.index + count < believed.bridge.named ? 0 : count;
 }
 
-/** Whether nothing changes but that one learner gets the vote that it was known to get: then it is no stranger that the leader has brought (C-64). */
+/** Whether the only change is the promotion of a learner that was already marked for it, and so not a voter that the leader chose alone (C-64). */
 function isPromotion(known: Configuration, next: Configuration): boolean {
   const keepsAll = next.quorum === known.quorum && next.voters.length === known.voters.length + 1 && known.voters.every((voter) => isVoter(next, voter));
   return keepsAll && known.learners.some(({ id, promote }) => promote && isVoter(next, id));
 }
 
-/** With one voter, an entry of its own is committed by being there. */
+/** Whether the sole voter signed the entry, which commits it. */
 function isOnly(config: Configuration, { entry }: SealedEntry): boolean {
   return config.voters.length === 1 && config.voters[0] === aidText(entry.voter);
 }
 
-/** Up to which index each voter's notice covers this very chain; a notice about another chain covers nothing. */
+/** For each voter, the index up to which its notice confirms this chain. A notice about another chain confirms nothing. */
 function vouchedFor(believed: Believed, pending: readonly SealedEntry[], notices: ReadonlyMap<string, CommittedNotice>): ReadonlyMap<string, number> {
   const out = new Map<string, number>();
   for (const [voter, { commit, digest }] of notices) {

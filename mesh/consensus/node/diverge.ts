@@ -32,7 +32,7 @@ export function followHistoryStep(replica: LogReplica, step: HistoryStep | undef
   }
 }
 
-/** The other history counts: ours goes from the place on where the two part. */
+/** Replaces the local history from the point of divergence with the peer's. */
 function replaceHistory(replica: LogReplica, { common, theirs }: Parting, now: Instant): void {
   const { hard } = replica.journal;
   const dropped = replica.log.cut(common);
@@ -43,7 +43,7 @@ function replaceHistory(replica: LogReplica, { common, theirs }: Parting, now: I
   for (const sealed of theirs) commitObserved(replica, sealed);
   const snapshot = replica.log.snapshot?.stored ?? null;
   replica.journal.begin(snapshot, replica.log.behind(snapshot?.base.index ?? 0));
-  // What was promised in the elections stays promised.
+  // Keep the term and vote.
   if (hard !== null) replica.journal.setHard({ ...hard, commit: replica.commitIndex });
   replica.journal.rewrite();
   maybeKeepSnapshot(replica);

@@ -2,7 +2,7 @@
 import type { Instant } from '#core/time/time.ts';
 import type { LogReplica } from './log-replica.ts';
 
-/** A server without a leader for so many of the longest election timeouts asks whether it still is one. */
+/** After this many maximum election timeouts without a leader, a server checks whether it is still in the configuration. */
 const FORSAKEN_ELECTIONS = 3;
 
 export function maybeFetch(replica: LogReplica, peer: string, now: Instant): void {
@@ -12,14 +12,14 @@ export function maybeFetch(replica: LogReplica, peer: string, now: Instant): voi
   if (known.ask(from, now.mono)) replica.out.send.push({ to: peer, message: { kind: 'fetch', from } });
 }
 
-/** Whether the log comes from the machine alone. The only voter also takes back what it has signed and does not remember. */
+/** Whether this node gets entries only through Raft. A sole voter also fetches entries that it signed and has lost. */
 export function isReplicatedTo(replica: LogReplica, now: Instant): boolean {
   return replica.machine !== null && !replica.isOnlyVoter && !isLeaderSilent(replica, now);
 }
 
 /**
- * A server to which no leader has spoken for long may have lost its place while it could not be told. It asks everybody, as
- * an observer does, and believes what an observer would; a voter only that it is none: the rest comes from a leader.
+ * A server that has not heard a leader for long may have been removed while unreachable. It then fetches like an observer. A voter accepts from that only its
+ * own removal; other entries must come from a leader.
  */
 export function isLeaderSilent(replica: LogReplica, { mono }: Instant): boolean {
   if (replica.machine === null || replica.isOnlyVoter) return false;

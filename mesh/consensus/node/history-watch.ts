@@ -1,6 +1,6 @@
 /**
- * Other histories of the mesh that peers hold (C-40): found by what they say of their log, fetched, and weighed by what enough
- * voters hold, or by what only the owner does. One at a time is looked at; what others hold besides, they tell again.
+ * Detects divergent histories on peers (C-40), fetches them, and chooses by what a quorum holds or by the owner's decision. It examines one at a time; peers
+ * announce the others again.
  */
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { Instant, Millis } from '#core/time/time.ts';
@@ -13,13 +13,12 @@ import type { LogFault, Parting } from './log-effects.ts';
 import { believable, type Believed, type CommittedNotice } from './commit-rule.ts';
 import { type Claim, type LogKeyPort, OtherHistory, weigh } from './other-history.ts';
 
-/** What it weighs by. */
 export interface HistoryWatchOptions {
   readonly crypto: CryptoPort;
   readonly log: BelievedLog;
-  /** Whether the only voter is convicted: what it says counts no more, so it cannot say which of two histories does. */
+  /** Whether the sole voter is convicted, and so cannot choose between histories. */
   readonly isVoiceless: () => boolean;
-  /** What each server holds for committed. */
+  /** Each server's commit notice. */
   readonly words: () => ReadonlyMap<string, CommittedNotice>;
 }
 
@@ -27,35 +26,34 @@ export interface HistoryWatchOptions {
 export type HistoryStep =
   | { readonly kind: 'ask'; readonly peer: string; readonly from: number }
   | { readonly kind: 'fault'; readonly fault: LogFault }
-  /** Nothing parts: it goes on with what the peer has. */
+  /** The histories do not diverge: fetch the peer's entries normally. */
   | { readonly kind: 'follow'; readonly peer: string }
-  /** Who holds what does not count finds out by looking at ours. */
+  /** The peer's history loses. Send it our position, so that it finds out. */
   | { readonly kind: 'tell'; readonly peer: string }
   | { readonly kind: 'parted'; readonly parting: Parting }
-  /** It parts from ours before what both have at hand, so nobody can weigh the two. */
+  /** The divergence lies in compacted entries, so the histories cannot be compared. */
   | { readonly kind: 'covered'; readonly peer: string }
   | { readonly kind: 'replace'; readonly parting: Parting };
 
-/** Mutable; owned by the log of one node. */
 export class HistoryWatch {
   readonly #options: HistoryWatchOptions;
   #other: { readonly history: OtherHistory; readonly askedAt: Millis } | null = null;
   #parting: Parting | null = null;
-  /** Said once of each. */
+  /** Peers already reported, so that each is reported once. */
   readonly #covered = new Set<string>();
-  /** Enough voters speak for neither of two histories, so far: since when, and when the other one was looked at last. */
+  /** A divergence in which neither history has a quorum yet, with when it began and when it was last checked. */
   #undecided: { readonly parting: Parting; readonly since: Millis; readonly lookedAt: Millis } | null = null;
 
   constructor(options: HistoryWatchOptions) {
     this.#options = options;
   }
 
-  /** Another history of the mesh that a peer holds, as long as nobody has said which counts. */
+  /** A peer's divergent history, until one of the two is chosen. */
   get parting(): Parting | null {
     return this.#parting;
   }
 
-  /** Peers whose history cannot be weighed against ours. */
+  /** Peers whose history cannot be compared with the local one. */
   get covered(): ReadonlySet<string> {
     return this.#covered;
   }
@@ -64,7 +62,7 @@ export class HistoryWatch {
     return this.#other?.history.from === peer;
   }
 
-  /** The peer agrees with us, or is gone. */
+  /** Call when the peer's history matches again, or the peer disconnects. */
   isOver(peer: string, gone: boolean): void {
     this.#covered.delete(peer);
     if (gone && this.isAsked(peer)) this.#other = null;
@@ -75,7 +73,7 @@ export class HistoryWatch {
     this.#parting = null;
   }
 
-  /** A peer holds something else at an index, or behind it. */
+  /** Starts examining a peer whose log differs at or after `index`. */
   lookInto(from: string, index: number, now: Instant): HistoryStep | undefined {
     const { mono } = now;
     const { parting, lookedAt } = this.#undecided ?? { parting: null, lookedAt: mono };
@@ -83,7 +81,7 @@ export class HistoryWatch {
     if (this.#other !== null && mono - this.#other.askedAt < LIMITS.otherMsMax) return undefined;
     const { crypto, log } = this.#options;
     const [length, first] = [log.lastIndex, log.snapshot?.stored.base.index ?? 0];
-    // Of what a snapshot covers, only the beginning can be common: whoever parts there is fetched from there on.
+    // Within a snapshot only the first entry can be compared, so a history that diverges there is fetched from the start.
     const digestAt = (at: number): Uint8Array | undefined => (at === 1 || at >= first ? log.digestAt(at) : undefined);
     return this.#ask(new OtherHistory(crypto, from, { length, digestAt, keysAfter: (count) => log.keysAfter(count) }, index), mono);
   }
@@ -93,7 +91,7 @@ export class HistoryWatch {
     return { kind: 'ask', peer: history.from, from: history.wants };
   }
 
-  /** The peer that was asked has a snapshot in the place of what would have to be compared. */
+  /** Call when the peer has compacted the entries to be compared. */
   isCovered(peer: string): HistoryStep | undefined {
     if (this.isAsked(peer)) this.#other = null;
     if (this.#covered.has(peer)) return undefined;
@@ -101,7 +99,7 @@ export class HistoryWatch {
     return { kind: 'covered', peer };
   }
 
-  /** What the peer that was asked has there. */
+  /** Handles entries from the peer being examined. */
   take(entries: readonly SealedEntry[], length: number, now: Instant): HistoryStep | undefined {
     if (this.#other === null) return undefined;
     const { history } = this.#other;
@@ -113,7 +111,7 @@ export class HistoryWatch {
     return taken === 'forged' ? { kind: 'fault', fault: { from: history.from, why } } : { kind: 'follow', peer: history.from };
   }
 
-  /** Something has changed about who may say which history counts. */
+  /** Compares the histories again after the set of trusted voters has changed. */
   reconsider(now: Instant): HistoryStep | undefined {
     return this.#parting === null ? undefined : this.#weigh(this.#parting, now);
   }
@@ -121,7 +119,7 @@ export class HistoryWatch {
   #weigh(parting: Parting, now: Instant): HistoryStep | undefined {
     const { log, words } = this.#options;
     const { from, common } = parting;
-    // Those who voted before a repair cannot take it back, however many they are (C-57).
+    // The voters from before a repair cannot undo it, whatever their number (C-57).
     if (common < (log.repairs.at(-1)?.entry.index ?? 0)) return undefined;
     const config = log.configAt(common);
     const believed = { index: common, digest: log.digestAt(common) ?? NO_BASE.digest, config };
@@ -141,18 +139,18 @@ export class HistoryWatch {
     const keysOf = (keys: LogKeyPort): number => (voter === undefined ? 0 : keys.keyCount(voter));
     const ours: Claim = { ...log.end, keys: keysOf(log.keys) };
     const counts = weigh(ours, { index: b.entry.index, term: b.entry.term, digest: b.digest, keys: keysOf(parting.keys) }, isVoiceless());
-    // Where several vote by now, the owner's word at one of them begins no later term (C-67).
+    // Once there are several voters, the owner's decision on one of them does not start a later term (C-67).
     const grown = theirs.flatMap(({ entry }) => configurationIn(entry) ?? []).at(-1);
     return counts ?? (log.config.voters.length === 1 && grown !== undefined && grown.voters.length > 1 ? 'theirs' : undefined);
   }
 
-  /** Of several voters none speaks for the mesh by itself, whatever key it has: what enough of them hold counts. */
+  /** With several voters, the history that a quorum holds wins. No single key decides. */
   #weighVoices(believed: Believed, parting: Parting, theirs: readonly SealedEntry[], { mono }: Instant): 'ours' | 'theirs' | 'later' | undefined {
     const { log, words } = this.#options;
     const counts = theirs.length > 0 ? 'theirs' : believable(believed, log.behind(believed.index), words()) > 0 ? 'ours' : undefined;
     const before = this.#undecided;
     this.#undecided = counts === undefined ? { parting, since: before?.since ?? mono, lookedAt: before?.parting === parting ? before.lookedAt : mono } : null;
-    // Words of others may be on their way.
+    // More commit notices may still arrive.
     return counts === undefined && mono - (before?.since ?? mono) < LIMITS.undecidedMsMax ? 'later' : counts;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Who votes at a snapshot, and with which keys: it follows from the entries that outlive it, each signed by one who voted at
- * the time, the genesis first. So a snapshot can be judged by whoever knows the founders and nothing else.
+ * Derives a snapshot's voters and keys from its retained entries, starting at the genesis. Each is signed by a voter of its time, so knowing the founders is
+ * enough to verify a snapshot.
  */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -12,20 +12,19 @@ import { configurationIn, ENTRY_KINDS } from '../raft/config-history.ts';
 import type { SnapshotContent } from '../snapshot/snapshot.ts';
 import type { LogKeyPort } from './other-history.ts';
 
-/** What a lineage is followed with. */
 export interface LineageOptions {
   readonly crypto: CryptoPort;
   readonly founded: Configuration;
-  /** The founders', told of no entry yet. */
+  /** The key state before the first entry. */
   readonly keys: LogKeyPort;
-  /** The committed entries that this node has at hand. */
+  /** This node's available committed entries. */
   readonly own: readonly SealedEntry[];
 }
 
-/** Nobody is to be blamed for this one: the two are of different histories of one mesh (C-40). */
+/** Not a fault of the peer: the snapshot belongs to a divergent history of the same mesh (C-40). */
 export const OTHER_HISTORY = "it belongs to a different mesh history than this node's";
 
-/** The reason where it does not hold. */
+/** Returns the reason if the lineage is invalid. */
 export function lineageOf(options: LineageOptions, content: SnapshotContent): { readonly keys: LogKeyPort; readonly kept: readonly SealedEntry[] } | string {
   const { crypto, founded, keys, own } = options;
   const kept: SealedEntry[] = [];
@@ -50,13 +49,15 @@ export function lineageOf(options: LineageOptions, content: SnapshotContent): { 
   return bytesEqual(encodeConfiguration(config), encodeConfiguration(content.config)) ? { keys, kept } : 'others vote by what it kept than it says';
 }
 
-/** Whether a snapshot has kept exactly these repairs: none comes, or goes, with one (C-55). */
+/** Whether the snapshot retains exactly these repairs. A snapshot may not add or drop one (C-55). */
 export function hasRepairs(kept: readonly SealedEntry[], repairs: readonly SealedEntry[]): boolean {
   const digests = (entries: readonly SealedEntry[]): string => entries.map(({ digest }) => hex(digest)).join();
   return digests(kept.filter(({ entry }) => entry.kind === ENTRY_KINDS.repair)) === digests(repairs);
 }
 
-/** Nothing kept is another entry than ours, and no change of voters that we know is left out: whoever lost its vote by one could go on from before it. */
+/**
+ * Whether the retained entries match the local ones and include every known voter change. A removed voter could otherwise continue from before its removal.
+ */
 function goesWith(own: readonly SealedEntry[], kept: readonly SealedEntry[], upTo: number): boolean {
   const digests = new Map(kept.map(({ entry, digest }) => [entry.index, digest]));
   return own.every(({ entry, digest }) => {

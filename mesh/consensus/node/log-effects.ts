@@ -1,4 +1,4 @@
-/** What goes into the mesh's log of one node, and what comes out (mesh-log.ts). */
+/** The inputs and outputs of the log on one node (mesh-log.ts). */
 import type { LogMessage, SealedEntry } from '../log.ts';
 import type { Answer, ConsensusEvent } from '../raft/inputs.ts';
 import type { ConsensusMessage } from '../raft/messages.ts';
@@ -15,55 +15,54 @@ export type LedgerWrite =
   | { readonly kind: 'append'; readonly record: Uint8Array; readonly ticket?: WriteTicket }
   | { readonly kind: 'rewrite'; readonly records: readonly Uint8Array[] };
 
-/** Effects of one step: persisted before anything is sent or believed. */
+/** The effects of one step. Persist before sending or applying anything. */
 export interface LogOutput {
   readonly persist: readonly LedgerWrite[];
   readonly send: readonly { readonly to: string; readonly message: LogMessage | ConsensusMessage }[];
-  /** The state above begins anew with these, and then goes on with what is committed; before anything else. */
+  /** Snapshots from which to reset the application state, before `committed` is applied. */
   readonly restored: readonly LogState[];
-  /** Before anything else is believed. */
+  /** Handle these before applying other entries. */
   readonly replaced: readonly Replaced[];
   readonly parted: readonly Parting[];
-  /** Newly committed here, in order; apply them to the state, but for what is there `again` under the same key. With `capture` the state after it is wanted. */
+  /** Newly committed entries, in order. Skip those marked `again`, which repeat a proposal. After one marked `capture`, hand back the state. */
   readonly committed: readonly { readonly sealed: SealedEntry; readonly again: boolean; readonly capture: boolean }[];
-  /** Written here, never committed, and gone: another leader has decided otherwise. */
+  /** Uncommitted entries that a new leader has overwritten. */
   readonly discarded: readonly SealedEntry[];
   readonly faults: readonly LogFault[];
-  /** What became of proposals; one that was committed is also answered, `settled`. */
+  /** The results of proposals. A committed one is reported as `settled`. */
   readonly answers: readonly Answer[];
   readonly events: readonly ConsensusEvent[];
 }
 
-/** A peer sent something that nobody who verified it can have. */
+/** A peer sent data that it cannot have verified. */
 export interface LogFault {
   readonly from: string;
   readonly why: string;
 }
 
-/** A peer holds another history of the mesh, and nobody has said which of the two counts (C-40). */
+/** A peer's divergent history, while neither history has been chosen (C-40). */
 export interface Parting {
   readonly from: string;
-  /** Entries that both have. */
+  /** The number of entries in common. */
   readonly common: number;
-  /** What the peer has behind them. */
+  /** The peer's entries after those. */
   readonly theirs: readonly SealedEntry[];
-  /** The keys at its end. */
+  /** The signing keys at the end of the peer's history. */
   readonly keys: LogKeyPort;
 }
 
-/** Another history counts: what this node had behind the common part is not the mesh's any more. */
+/** A peer's history won. `dropped` holds the local entries after the common prefix. */
 export interface Replaced {
   readonly common: number;
   readonly dropped: readonly SealedEntry[];
 }
 
-/** Causes a log reacts to. */
+/** The events that the log handles. */
 export type LogInput =
   | { readonly kind: 'receive'; readonly from: string; readonly message: LogMessage | ConsensusMessage; readonly bytesMax: number }
   | { readonly kind: 'linked'; readonly peer: string; readonly commit: number }
   | { readonly kind: 'unlinked'; readonly peer: string };
 
-/** An output to be filled. */
 export const noOutput = (): { -readonly [Key in keyof LogOutput]: LogOutput[Key][number][] } => ({
   persist: [],
   send: [],

@@ -1,6 +1,6 @@
 /**
- * What `ledger.journal` holds of the log, and how it gets there: a snapshot in pieces, the entries behind it, committed or not,
- * and hard states, of which the newest counts (C-33). Each change is a write for the driver; nothing is written here.
+ * The contents of `ledger.journal`: snapshot pieces, later entries (committed or not) and hard states, of which the last applies (C-33). Changes are returned
+ * as writes for the driver.
  */
 import type { SealedEntry } from '../log.ts';
 import { packEntry } from '../entry-codec.ts';
@@ -11,10 +11,9 @@ import type { StoredSnapshot } from '../snapshot/snapshot.ts';
 import type { LedgerWrite, WriteTicket } from './log-effects.ts';
 import { packHardState, packSnapshotPieces } from './stored-log.ts';
 
-/** Hard states in the journal before it is written anew with one. */
+/** The journal is rewritten when it holds this many hard states. */
 const HARD_RECORDS_MAX = 1_024;
 
-/** Mutable; owned by the log of one node. */
 export class LogJournal {
   #snapshot: StoredSnapshot | null;
   #log: RaftLog;
@@ -42,7 +41,7 @@ export class LogJournal {
     return this.#log.lastIndex;
   }
 
-  /** The newest entry behind the snapshot that says who votes. Asked for with every message, so it is not searched each time. */
+  /** The last configuration entry after the snapshot. Cached, because every message needs it. */
   get lastConfig(): SealedEntry | undefined {
     return this.#lastConfig;
   }
@@ -55,7 +54,7 @@ export class LogJournal {
     return this.#log.between(index, this.#log.lastIndex + 1);
   }
 
-  /** Every beginning of the file is a state that was: a hard state is never ahead of the entries before it. */
+  /** Clamps the commit index to the last entry, so that every prefix of the file is a valid state. */
   setHard(hard: HardState): void {
     this.#hard = { ...hard, commit: Math.min(hard.commit, this.#log.lastIndex) };
   }
@@ -85,7 +84,7 @@ export class LogJournal {
     if (this.#hard !== null) this.#writes.push({ kind: 'append', record: packHardState(this.#hard), ticket });
   }
 
-  /** Entries from here on go; which. The file has to be written anew for it. */
+  /** Removes and returns the entries from `from` on. The caller must rewrite the file. */
   cut(from: number): readonly SealedEntry[] {
     const gone = this.behind(from - 1);
     if (gone.length > 0) this.#log.truncate(from);
@@ -93,7 +92,7 @@ export class LogJournal {
     return gone;
   }
 
-  /** A snapshot takes the place of the entries up to it. */
+  /** Compacts the journal to a snapshot. */
   keep(snapshot: StoredSnapshot): void {
     this.#snapshot = snapshot;
     this.#log.compact(snapshot.base.index);
@@ -101,23 +100,23 @@ export class LogJournal {
     this.rewrite();
   }
 
-  /** Another log is in the place of the one before; written when that is whole. */
+  /** Replaces the log in memory. The caller writes it when it is complete. */
   begin(snapshot: StoredSnapshot | null, entries: readonly SealedEntry[]): void {
     this.#snapshot = snapshot;
     this.#log = new RaftLog(snapshot?.base ?? NO_BASE, entries);
     this.#findConfig();
   }
 
-  /** The whole file anew: the old one or the new one is there, whenever the power goes (P-5). */
+  /** Rewrites the file atomically (P-5). */
   rewrite(): void {
     const pieces = this.#snapshot === null ? [] : packSnapshotPieces(this.#snapshot);
     const entries = this.behind(this.#log.base.index).map((sealed) => packEntry(sealed));
     this.#hardCount = 0;
-    // What was to be appended stands in it.
+    // The rewrite includes all pending appends.
     this.#writes = [{ kind: 'rewrite', records: [...pieces, ...entries, ...(this.#hard === null ? [] : [packHardState(this.#hard)])] }];
   }
 
-  /** The writes since the last time. */
+  /** Returns and clears the pending writes. */
   take(): readonly LedgerWrite[] {
     const writes = this.#writes;
     this.#writes = [];

@@ -1,13 +1,13 @@
-/** A linked member as the log sees it: how far it is, what it was asked for last, and how much it has been sent. */
+/** The log's state for one linked member: its commit index, the last fetch sent to it, and the bytes served to it. */
 import type { Millis } from '#core/time/time.ts';
 import { LOG_LIMITS as LIMITS } from '../limits.ts';
 import type { LogMessage } from '../log.ts';
 import type { BelievedLog } from './believed-log.ts';
 import type { SnapshotFerry } from './snapshot-ferry.ts';
 
-/** Asking for a part of the log. */
+/** A request for part of the log. */
 export type Fetch = Extract<LogMessage, { kind: 'fetch' | 'fetch-snapshot' }>;
-/** That part. */
+/** The response to a {@link Fetch}. */
 export type Fetched = Extract<LogMessage, { kind: 'append' | 'snapshot' }>;
 
 interface Source {
@@ -17,7 +17,7 @@ interface Source {
   readonly bytesMax: number;
 }
 
-/** Mutable; lives as long as the link. */
+/** Exists as long as the link. */
 export class LogPeer {
   commit: number;
   fetchedAt: Millis = Number.NEGATIVE_INFINITY;
@@ -32,17 +32,17 @@ export class LogPeer {
     this.#servedSince = mono;
   }
 
-  /** Whether it is to be asked now for the entries from an index on; noted if so. */
+  /** Whether to fetch from this peer now. If so, records the attempt. */
   ask(from: number, mono: Millis): boolean {
     if (this.commit < from || (this.fetchedFrom === from && mono - this.fetchedAt < LIMITS.fetchMsMin)) return false;
     [this.fetchedAt, this.fetchedFrom] = [mono, from];
     return true;
   }
 
-  /** What it gets for asking; undefined where there is nothing, or it has had enough. */
+  /** The response to a fetch; undefined if there is nothing to send or the peer is over its budget. */
   answer(asked: Fetch, source: Source, mono: Millis): Fetched | undefined {
     if (mono - this.#servedSince >= LIMITS.servedMs) [this.#servedBytes, this.#servedSince] = [0, mono];
-    // Whoever catches up needs all of it once; a frame full of fetches must not cost a hundred times that.
+    // A peer that catches up needs the log once. Repeated fetches are limited, so that they cannot amplify traffic.
     const isNew = asked.kind === 'fetch' && asked.from > Math.max(this.#servedIndex, source.log.baseIndex);
     if (!isNew && this.#servedBytes > 2 * source.log.bytes + LIMITS.servedBytesMin) return undefined;
     const part = partOf(source, asked);
@@ -57,6 +57,6 @@ function partOf({ log, ferry, term, bytesMax }: Source, asked: Fetch): Fetched |
   if (asked.kind === 'fetch-snapshot') return ferry.piece(log.snapshot?.stored, asked, bytesMax);
   const entries = log.from(Math.max(1, asked.from), { entriesMax: LIMITS.appendEntriesMax, bytesMax });
   if (entries.length > 0) return { kind: 'append', entries, term, commit: log.lastIndex };
-  // What is not at hand any more is in the snapshot.
+  // Compacted entries are served as the snapshot.
   return asked.from <= log.baseIndex ? ferry.piece(log.snapshot?.stored, { index: 0, offset: 0 }, bytesMax) : undefined;
 }

@@ -25,32 +25,32 @@ export class LogReplica {
   readonly limits: Omit<typeof RAFT_LIMITS, keyof SnapshotPace> & SnapshotPace;
   readonly log: BelievedLog;
   readonly journal: LogJournal;
-  /** A snapshot of somebody else, with its proof in front of the pending entries: it counts when those do. */
+  /** A peer's snapshot, whose proof precedes the pending entries. It is installed when they commit. */
   ahead: Judged<LogKeyPort> | null = null;
-  /** Behind what is believed: verified and not believed yet. */
+  /** Entries that are verified but not yet known to be committed. */
   pending: SealedEntry[];
   readonly taker: SnapshotTaker;
   readonly ferry = new SnapshotFerry();
   readonly histories: HistoryWatch;
   fullness: Fullness;
   machine: ConsensusMachine | null = null;
-  /** The newest configuration in the journal that was asked for, as long as it is the newest. */
+  /** Caches the decoded last configuration in the journal. */
   #lastAppended: { readonly sealed: SealedEntry; readonly config: Configuration | undefined } | null = null;
   /** When this server began to serve. */
   servesSince: Millis = 0;
-  /** Since when this server follows nobody; null while it does, or leads. */
+  /** When this server lost its leader; null while it has or is one. */
   leaderlessSince: Millis | null = null;
   readonly linked = new Map<string, LogPeer>();
-  /** The newest word of everybody linked; only that of voters counts, and who votes may be what it is about. */
+  /** The latest commit notice of each linked peer. Non-voters' notices are kept too, because a pending entry may make them voters. */
   readonly notices = new Map<string, Notice>();
   told = '';
   /** Background writes of the running machine. */
   tickets = new WeakSet<WriteTicket>();
   /** When a store entry was last committed, unless the journal has recorded that since. */
   storeCommitAt: Millis = NEVER;
-  /** It joined in this run, and has not caught up yet: of those who vote by what it knows, everybody may have left. */
+  /** The node joined in this run and has not caught up, so all voters that it knows may have left. */
   isNew: boolean;
-  /** When enough of those who vote, as it believes, were linked last. */
+  /** When a quorum of the known voters was last linked. */
   heardAt: Millis | null = null;
   out: ReturnType<typeof noOutput> = noOutput();
 
@@ -99,7 +99,7 @@ export class LogReplica {
     return this.machine === null ? (this.#newestWord?.leader ?? null) : this.machine.leader;
   }
 
-  /** What a voter has said last of the newest term. */
+  /** The highest term that a voter has announced, and its leader. */
   get #newestWord(): { readonly term: number; readonly leader: string | null } | undefined {
     let newest: { readonly term: number; readonly leader: string | null } | undefined;
     for (const [from, word] of this.notices) {
@@ -129,7 +129,7 @@ export class LogReplica {
     return this.log.repairs;
   }
 
-  /** Nobody else to talk to: there is nothing to wake up for. */
+  /** Whether there are no other servers, so no timer is needed. */
   get isQuiet(): boolean {
     return this.machine?.isAlone ?? true;
   }
@@ -143,7 +143,7 @@ export class LogReplica {
     if (this.journal.lastIndex <= this.log.lastIndex) return this.config;
     const last = this.journal.lastConfig;
     if (last === undefined || last.entry.index <= this.log.lastIndex) return this.config;
-    // Asked for all the time, and an entry never changes.
+    // Cached, because it is read often and entries are immutable.
     if (this.#lastAppended?.sealed !== last) this.#lastAppended = { sealed: last, config: decodeConfiguration(last.entry.body) };
     return this.#lastAppended.config ?? this.config;
   }
@@ -160,7 +160,7 @@ export class LogReplica {
     this.out.faults.push(fault);
   }
 
-  /** What the pending entries continue. */
+  /** The position that the pending entries follow. */
   get front(): { readonly index: number; readonly term: number; readonly digest: Uint8Array } {
     return this.ahead?.stored.base ?? this.log.end;
   }
@@ -170,13 +170,13 @@ export class LogReplica {
     this.ahead = null;
   }
 
-  /** Whom this node believes when somebody else's state is to take the place of its own. */
+  /** The configuration that must confirm a peer's snapshot before it replaces the local state. */
   get trusted(): Configuration {
     const voters = this.options.approvers();
     return voters.length > 1 ? { ...this.config, voters } : this.config;
   }
 
-  /** What each server holds for committed, this one included, where it is one. */
+  /** The commit notice of each server, including this node. */
   get words(): ReadonlyMap<string, Notice> {
     const { self, isDoubtful } = this.options;
     return new Map([...this.notices, [self.text, this.notice] as const].filter(([server]) => !isDoubtful(server)));

@@ -23,7 +23,7 @@ export class LogView {
     return this.replica.journal.lastIndex;
   }
 
-  /** What it takes on the disk, a little more at most. */
+  /** An upper estimate of the size on disk. */
   get bytes(): number {
     return this.replica.log.bytes;
   }
@@ -41,17 +41,17 @@ export class LogView {
     return this.replica.head;
   }
 
-  /** Committed entries at hand, in order: of those that a snapshot covers only some. */
+  /** The available committed entries, in order. Most of those before the snapshot are missing. */
   get committed(): readonly SealedEntry[] {
     return this.replica.log.entries;
   }
 
-  /** The newest snapshot; null where the log is whole. */
+  /** The newest snapshot; null if the log was never compacted. */
   get snapshot(): OpenSnapshot | null {
     return this.replica.log.snapshot;
   }
 
-  /** The state above at the newest snapshot; everything behind that is among {@link committed}. */
+  /** The application state at the newest snapshot. All later entries are in {@link committed}. */
   get state(): LogState | null {
     return this.replica.log.state;
   }
@@ -70,12 +70,12 @@ export class LogView {
     return this.replica.log.proposals.indexOf(key);
   }
 
-  /** What was proposed in an earlier term than this one, and is not committed, never will be (C-38). */
+  /** The term of the last committed entry. An uncommitted proposal from an earlier term will never commit (C-38). */
   get committedTerm(): number {
     return this.replica.log.end.term;
   }
 
-  /** Who votes and who learns, by the newest committed word. */
+  /** The latest committed configuration. */
   get config(): Configuration {
     return this.replica.config;
   }
@@ -93,20 +93,20 @@ export class LogView {
     return this.replica.leader;
   }
 
-  /** Whether decisions are made here now: by the leader, or by the only voter, whose machine runs from its first one on. */
+  /** Whether this node can append entries: it is the leader or the sole voter. */
   get decides(): boolean {
     return this.replica.decides;
   }
 
-  /** For how long nobody else can be leading (C-12): 0 without a lease, without end for the only voter. Ask again before every use. */
+  /** The remaining lease (C-12): 0 without one, unlimited for a sole voter. Read it again before every use. */
   leaseMs(now: Instant): Millis {
     if (this.replica.isOnlyVoter) return this.decides ? NEVER : 0;
     return (this.replica.machine?.lease(now)?.until ?? now.mono) - now.mono;
   }
 
   /**
-   * Whether this server of the log can count on another one, which it heard last at `heardAt`. While somebody leads a quorum is there; a leader
-   * that gives up has heard too few for long enough, and whoever then stands asks everybody: who is there answers.
+   * Whether another server, last heard at `heardAt`, counts as reachable. While there is a leader, a quorum is. Without one, candidates contact every server,
+   * so any reachable one has answered recently.
    */
   reaches(heardAt: Millis, { mono }: Instant): boolean {
     const { electionMsMin, heartbeatMs } = this.replica.options.timing;
@@ -114,7 +114,7 @@ export class LogView {
     return since === null || heardAt >= since || mono < since + 2 * heartbeatMs || mono - heardAt < electionMsMin;
   }
 
-  /** Whether nobody has led for so long that an election which can be won would have been. */
+  /** Whether there has been no leader for longer than a winnable election takes. */
   isStranded({ mono }: Instant): boolean {
     return (
       this.replica.machine !== null && this.replica.leaderlessSince !== null && mono >= this.replica.leaderlessSince + this.replica.options.timing.electionMsMax
@@ -126,7 +126,7 @@ export class LogView {
     return this.replica.machine?.view.caughtUp ?? [];
   }
 
-  /** The only voter has learners and sleeps: they get nothing until it serves. */
+  /** The sole voter has learners but has not started its Raft machine, so they receive nothing yet. */
   get isDormant(): boolean {
     return this.replica.machine === null && this.replica.isOnlyVoter && this.config.learners.length > 0;
   }
@@ -140,17 +140,17 @@ export class LogView {
     return this.replica.isVoter(text);
   }
 
-  /** Whether this identity gets the log sent: it must be let speak more often than a newcomer. */
+  /** Whether this identity is a voter or learner, and so needs a higher rate limit than a newcomer. */
   isServer(text: string): boolean {
     return this.replica.isServer(text);
   }
 
-  /** Another history of the mesh that a peer holds, as long as nobody has said which counts. */
+  /** A peer's divergent history, until one of the two is chosen. */
   get parting(): Parting | null {
     return this.replica.histories.parting;
   }
 
-  /** Peers with another history, which cannot be weighed against this one (C-59). */
+  /** Peers whose divergent history cannot be compared with the local one (C-59). */
   get covered(): ReadonlySet<string> {
     return this.replica.histories.covered;
   }
@@ -166,7 +166,7 @@ export class LogView {
     return { snapshot, entries: this.replica.journal.behind(snapshot?.stored.base.index ?? 0), hard: this.replica.journal.hard };
   }
 
-  /** For how many of the longest election timeouts this voter has been without a leader; null where it is no voter. */
+  /** How many maximum election timeouts this voter has been without a leader; null if it is not a voter. */
   leaderlessFor({ mono }: Instant): number | null {
     if (!isVoter(this.appended, this.replica.options.self.text)) return null;
     if (this.replica.machine === null || this.replica.leads) return 0;
@@ -180,7 +180,7 @@ export class LogView {
     return this.replica.machine === null || this.replica.isQuiet ? NEVER : this.replica.machine.wakeAt;
   }
 
-  /** Who votes by the newest word on the disk: for a server it counts from there on, committed or not. */
+  /** The last configuration in the journal. For a server it applies even before it is committed. */
   get appended(): Configuration {
     return this.replica.appended;
   }

@@ -30,14 +30,14 @@ export class MeshLog extends LogView {
     super(replica);
   }
 
-  /** Begin to serve, where the log says that this node does. The only voter does so with its first decision. */
+  /** Starts the Raft machine if this node is a server. A sole voter starts it with its first proposal. */
   start(now: Instant): LogOutput {
     commitConfirmed(this.replica, now);
     if (!this.replica.isOnlyVoter) maybeServe(this.replica, now);
     return this.replica.take();
   }
 
-  /** The only voter may decide from now on. */
+  /** Starts a sole voter's Raft machine. */
   wake(now: Instant): LogOutput {
     if (this.replica.isOnlyVoter) maybeServe(this.replica, now);
     return this.replica.take();
@@ -49,7 +49,7 @@ export class MeshLog extends LogView {
     return this.replica.take();
   }
 
-  /** By the leader it is appended, by another server handed to the leader (C-38). */
+  /** Appends the proposal on the leader, or forwards it to the leader (C-38). */
   propose(proposal: Proposal, now: Instant): LogOutput {
     const { leader, term } = this;
     if (this.replica.machine !== null && !this.replica.leads && leader !== null && this.replica.linked.has(leader))
@@ -71,27 +71,27 @@ export class MeshLog extends LogView {
     return this.replica.take();
   }
 
-  /** This node is about to stop: where it leads, another one is told to stand (C-61). */
+  /** Call before stopping. A leader transfers leadership (C-61). */
   giveWay(now: Instant): LogOutput {
     if (this.replica.leads) runMachine(this.replica, { kind: 'give-way' }, now);
     if (this.replica.storeCommitAt !== NEVER) recordCommit(this.replica);
     return this.replica.take();
   }
 
-  /** Tell a peer again what is committed here: it may have begun anew. */
+  /** Resends the commit notice to a peer that may have reset its log. */
   remind(peer: string): LogOutput {
     if (this.commitIndex > 0) this.replica.out.send.push({ to: peer, message: this.replica.notice });
     return this.replica.take();
   }
 
-  /** How full the disk is; the machine that keeps votes on it has to know. */
+  /** Reports how full the disk is. */
   storage(fullness: Fullness, now: Instant): LogOutput {
     this.replica.fullness = fullness;
     runMachine(this.replica, { kind: 'storage', fullness }, now);
     return this.replica.take();
   }
 
-  /** The state above, as it was after an entry that came with `capture`. */
+  /** Supplies the application state after an entry marked `capture`. */
   captured(index: number, captured: Omit<CapturedState, 'kept'>, outlives: (entry: LogEntry) => boolean, now: Instant): LogOutput {
     const kept = this.replica.log.entries.filter(({ entry }) => entry.index <= index && (entry.kind === ENTRY_KINDS.config || outlives(entry)));
     const whole = { ...captured, kept };
@@ -110,7 +110,7 @@ export class MeshLog extends LogView {
     switch (input.kind) {
       case 'linked':
         this.replica.linked.set(input.peer, new LogPeer(input.commit, now.mono));
-        // What was committed while the two shook hands, neither has been told of; nor whether it is the same that both have.
+        // Entries may have been committed during the handshake, and the peer has not compared digests yet.
         if (this.commitIndex > 0) this.replica.out.send.push({ to: input.peer, message: this.replica.notice });
         if (this.isServer(input.peer)) runMachine(this.replica, { kind: 'linked', server: input.peer }, now);
         maybeFetch(this.replica, input.peer, now);
@@ -127,8 +127,8 @@ export class MeshLog extends LogView {
   }
 
   /**
-   * This disk was put back: what it had confirmed may be gone, and nobody can see that from the disk. Of several voters this one
-   * votes no more until the mesh has made it a learner (C-22).
+   * Call when the disk was restored from a copy, and may have lost confirmed writes. One of several voters then stops voting until the mesh has made it a
+   * learner (C-22).
    */
   distrust(): LogOutput {
     if (this.config.voters.length > 1 && this.isServer(this.replica.options.self.text)) {
@@ -139,13 +139,13 @@ export class MeshLog extends LogView {
     return this.replica.take();
   }
 
-  /** Something has changed about who may say which history counts. */
+  /** Compares divergent histories again after the set of trusted voters has changed. */
   reconsider(now: Instant): LogOutput {
     followHistoryStep(this.replica, this.replica.histories.reconsider(now), now);
     return this.replica.take();
   }
 
-  /** The owner has said at the only voter that its history is the one that counts: it goes on in a later term (C-41). */
+  /** The owner has chosen the sole voter's history. It continues in a later term, which takes precedence (C-41). */
   assertOwn(now: Instant): LogOutput {
     if (this.replica.isOnlyVoter) {
       maybeServe(this.replica, now);

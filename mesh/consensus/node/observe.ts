@@ -25,13 +25,13 @@ export function onNotice(replica: LogReplica, from: string, message: Extract<Log
   replica.notices.set(from, message);
   peer.commit = Math.max(peer.commit, commit);
   const known = replica.log.digestAt(commit);
-  // What the snapshot covers cannot be compared any more; a later term than ours may be the owner's word (C-41).
+  // Compacted entries cannot be compared, but a later term may be the owner's decision (C-41).
   const isLater = known === undefined && commit < replica.commitIndex && message.term > replica.log.end.term && replica.config.voters.length === 1;
   if (isLater || (known !== undefined && !bytesEqual(known, digest))) return followHistoryStep(replica, replica.histories.lookInto(from, commit, now), now);
   if (known !== undefined) replica.histories.isOver(from, false);
   if (isReplicatedTo(replica, now)) return;
   const own = replica.pending[commit - replica.front.index - 1];
-  // Another chain than the one that waits here: whoever brought that was told wrong, or tells wrong.
+  // A voter reports another chain, so the pending entries came from a mistaken or dishonest peer.
   if (own !== undefined && replica.isVoter(from) && !bytesEqual(own.digest, digest)) replica.forgetPending();
   commitConfirmed(replica, now);
   maybeFetch(replica, from, now);
@@ -59,11 +59,11 @@ export function onAppend(
     const known = replica.log.digestAt(index);
     if (known !== undefined && !bytesEqual(known, sealed.digest)) return followHistoryStep(replica, replica.histories.lookInto(from, index, now), now);
     if (index <= replica.front.index) continue;
-    // Of several servers each hears of entries from the leader.
+    // Servers get entries from the leader.
     if (isReplicatedTo(replica, now)) break;
     const waiting = replica.pending[index - replica.front.index - 1];
     if (waiting !== undefined && bytesEqual(waiting.digest, sealed.digest)) continue;
-    // A later leader may have taken back what waits here; what is committed is told apart by the notices.
+    // A later leader may have overwritten the pending entries. Commit notices decide which chain is committed.
     if (waiting !== undefined && sealed.entry.term > waiting.entry.term) replica.pending.length = index - replica.front.index - 1;
     if (index !== replica.front.index + replica.pending.length + 1) break; // a gap: fetched below
     const head = replica.pending.at(-1)?.digest ?? replica.front.digest;
@@ -80,7 +80,7 @@ export function onAppend(
 
 export function onSnapshotPiece(replica: LogReplica, from: string, message: Extract<LogMessage, { kind: 'snapshot' }>, now: Instant): void {
   const peer = replica.linked.get(from);
-  // Only who was asked.
+  // Accept a snapshot only from a peer that was asked for it.
   if (peer === undefined || peer.fetchedFrom === 0 || message.bytes > RAFT_LIMITS.snapshotBytesMax) return;
   if (replica.histories.isAsked(from)) return followHistoryStep(replica, replica.histories.isCovered(from), now);
   if (isReplicatedTo(replica, now) || message.index <= replica.front.index + replica.pending.length) return;
@@ -121,12 +121,12 @@ export function commitConfirmed(replica: LogReplica, now: Instant): void {
   if (!replica.isOnlyVoter) maybeServe(replica, now);
 }
 
-/** The only voter observes until its next decision: its machine keeps nothing that is not on the disk. */
+/** A sole voter observes until its next proposal. Its Raft machine holds no state that is not on disk. */
 function pauseSoleVoter(replica: LogReplica): void {
   if (replica.isOnlyVoter) replica.machine = null;
 }
 
-/** Whether this node is no voter any more by the first of the pending entries; then it serves no longer, for now. */
+/** Whether the first `count` pending entries remove this node's vote. If so, it stops serving. */
 function isOut(replica: LogReplica, count: number, config: Configuration): boolean {
   if (replica.machine === null) return true;
   const configs = new ConfigHistory({ index: replica.front.index, config });
@@ -136,9 +136,9 @@ function isOut(replica: LogReplica, count: number, config: Configuration): boole
   return true;
 }
 
-/** Whether nobody can tell this node who votes now whom it would believe: it is new, has not heard enough of them for long, or knows of none but itself. */
+/** Whether this node has no trusted voters to ask: it is new, has not heard a quorum for long, or knows only itself. */
 function isAlone(replica: LogReplica, { mono }: Instant): boolean {
-  // Several vote by a snapshot, which only our own signature can have led to: this card is from before that.
+  // The snapshot has several voters, which only this sole voter can have signed for. So this disk was restored from before that.
   const hasForgotten = replica.isOnlyVoter && replica.ahead !== null && replica.ahead.content.config.voters.length > 1;
   return replica.isNew || hasForgotten || mono - (replica.heardAt ?? mono) >= LIMITS.aloneMsMin;
 }
@@ -148,9 +148,9 @@ export function noteQuorumContact(replica: LogReplica, { mono }: Instant): void 
   if (replica.heardAt === null || linked >= replica.quorum) replica.heardAt = mono;
 }
 
-/** What is not committed may be taken back, and what comes in its place is signed with the keys of before. */
+/** Verifies an entry with the keys as of the pending entries, which may still be overwritten. */
 function isSigned(replica: LogReplica, sealed: SealedEntry): boolean {
-  // The keys behind a snapshot have heard of its proof already.
+  // The snapshot's key state already includes its proof entries.
   const unheard = replica.pending.slice(replica.ahead?.stored.proof.length ?? 0).map(({ entry }) => entry);
   return verifyEntry(replica.options.crypto, (replica.ahead?.keys ?? replica.log.keys).after(unheard).keyFor(sealed.entry), sealed);
 }

@@ -1,8 +1,6 @@
 /**
- * Another history of the mesh, under signatures that are as good as ours: what becomes of a voter whose card was copied, or
- * put back while those who had heard its last decisions were away. Here one is fetched from whoever holds it, from the
- * place on where the two part, verified from there, and weighed: which of the two counts is the owner's word, told by what
- * only the owner does (C-40). Nobody is blamed for holding one.
+ * A divergent history with valid signatures, as results when a voter's SD card is cloned or restored. It is fetched from the point of divergence, verified, and
+ * compared. Only actions reserved for the owner decide which history wins (C-40). Holding one is not a fault.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -11,30 +9,29 @@ import { verifyEntry } from '../entry-codec.ts';
 import type { LogEntry, SealedEntry } from '../log.ts';
 import type { SignerKeys } from '../snapshot/judge.ts';
 
-/** The keys that entries are signed with: which one is right follows from the entries before. */
+/** The signing keys, as derived from the preceding entries. */
 export interface LogKeyPort extends SignerKeys {
-  /** As `keyFor`, which knows no key for a repair, in a log that is read as a whole and may have some (C-55). */
+  /** Like `keyFor`, but also returns the key of a repair entry. For reading a complete log (C-55). */
   keyInWhole(entry: LogEntry): Uint8Array | undefined;
   /** How many keys a signer has had so far. */
   keyCount(signer: ServerId): number;
-  /** As it will be once these are taken, too. */
+  /** The key state after these further entries. */
   after(entries: readonly LogEntry[]): LogKeyPort;
 }
 
-/** What speaks for a history, behind the place where two part. */
+/** The properties by which a divergent history is ranked. */
 export interface Claim {
-  /** Keys that the only voter has had: a later one is only the owner's, whoever holds the earlier ones. */
+  /** How many keys the sole voter has had. Only the owner can rotate to a later one. */
   readonly keys: number;
-  /** Of its last entry: raised by a settlement. */
+  /** The term of its last entry. Resolving an identity conflict raises it. */
   readonly term: number;
   readonly index: number;
   readonly digest: Uint8Array;
 }
 
 /**
- * Which of two histories counts; undefined where nobody has said it. With `voiceless` nobody can say it any more, as the
- * only voter is convicted: the longer one then, and of two equally long ones the one with the lower digest, so that
- * everybody arrives at the same.
+ * Which history wins; undefined if undecided. `voiceless` means that the sole voter is convicted: the longer history then wins, and the lower digest breaks a
+ * tie.
  */
 export function weigh(ours: Claim, theirs: Claim, voiceless: boolean): 'ours' | 'theirs' | undefined {
   const difference =
@@ -42,40 +39,39 @@ export function weigh(ours: Claim, theirs: Claim, voiceless: boolean): 'ours' | 
   return difference === 0 ? undefined : difference > 0 ? 'theirs' : 'ours';
 }
 
-/** What a piece of the other history led to. */
+/** The result of receiving part of the divergent history. */
 export type Taken =
   /** Ask for the entries from {@link OtherHistory.wants} on. */
   | 'more'
-  /** Nothing parts, or not any more: one of the two only goes on, or the peer has changed over meanwhile. */
+  /** There is no divergence: one log extends the other, or the peer has switched meanwhile. */
   | 'nothing'
-  /** It is here, as far as the peer had it. */
+  /** The peer's history is complete. */
   | 'whole'
-  /** It is not signed by who may, or follows from nothing that both hold: whoever verified it cannot have it. */
+  /** A signature is invalid, or the history has no common prefix with the local one. */
   | 'forged';
 
-/** What it is compared with. */
+/** The local history. */
 export interface OwnHistory {
   readonly length: number;
-  /** Undefined for what is not at hand. */
+  /** Undefined for a compacted or unknown entry. */
   digestAt(index: number): Uint8Array | undefined;
-  /** The keys as they were after so many entries. */
+  /** The signing keys after `count` entries. */
   keysAfter(count: number): LogKeyPort;
 }
 
-/** Mutable; owned by the log of one node. */
 export class OtherHistory {
   readonly from: string;
-  /** Behind the common part, in order. */
+  /** The peer's entries after the common prefix. */
   readonly entries: SealedEntry[] = [];
   readonly #crypto: CryptoPort;
   readonly #own: OwnHistory;
-  /** Entries that both have; null until the place is found. */
+  /** The length of the common prefix; null until it is found. */
   #common: number | null = null;
   #wants: number;
   #stride = 1;
   #keys: LogKeyPort | null = null;
 
-  /** @param differs an index at which the peer holds something else, or behind which its history does not continue ours */
+  /** @param differs an index at which the peer's log differs, or after which it does not continue the local one */
   constructor(crypto: CryptoPort, from: string, own: OwnHistory, differs: number) {
     this.#crypto = crypto;
     this.from = from;
@@ -83,12 +79,12 @@ export class OtherHistory {
     this.#wants = Math.max(2, Math.min(differs, own.length));
   }
 
-  /** The index from which on the peer is to be asked. */
+  /** The next index to fetch. */
   get wants(): number {
     return this.#wants;
   }
 
-  /** Entries that both histories have; known once the first of the others is here. */
+  /** The length of the common prefix. Valid once the first divergent entry has arrived. */
   get common(): number {
     return this.#common ?? 0;
   }
@@ -98,7 +94,7 @@ export class OtherHistory {
     return this.#keys ?? this.#own.keysAfter(this.common);
   }
 
-  /** The answer of the peer, which holds `length` entries. */
+  /** Handles a response from the peer, whose log has `length` entries. */
   take(pieces: readonly SealedEntry[], length: number): Taken {
     for (const sealed of pieces) {
       if (sealed.entry.index !== this.#wants) continue;
@@ -109,7 +105,7 @@ export class OtherHistory {
     return this.entries.length === 0 ? 'nothing' : 'whole';
   }
 
-  /** Back in growing strides to where the chains still meet, then forward to where they part. */
+  /** Searches backwards in doubling strides for a common entry, then forwards to the divergence. */
   #search(sealed: SealedEntry): Taken | undefined {
     const { index, previous } = sealed.entry;
     const [before, same] = [this.#own.digestAt(index - 1), this.#own.digestAt(index)];
@@ -122,7 +118,7 @@ export class OtherHistory {
       this.#keys = this.#own.keysAfter(index - 1);
       return this.#follow(sealed);
     }
-    // The first entry is the mesh itself, and everybody has that one.
+    // All histories of a mesh share the genesis.
     if (index <= 2) return 'forged';
     this.#wants = Math.max(2, index - this.#stride);
     this.#stride *= 2;

@@ -8,10 +8,10 @@ import type { StoredSnapshot } from '../snapshot/snapshot.ts';
 import type { LogReplica } from './log-replica.ts';
 import { beginFromSnapshot, keepSnapshot } from './snapshots.ts';
 
-/** The hard state first, and never ahead of what stands before it: every beginning of the journal is a state that was. */
+/** Writes the hard state first, with a commit index no later than the preceding entries, so that every prefix of the journal is valid. */
 export function writeNow(replica: LogReplica, { truncateFrom, append, hard, snapshot }: Write, isInstalled: boolean): void {
   const journal = replica.journal;
-  // The only voter has nothing to remember, unless it has promised something to somebody else.
+  // A sole voter needs no hard state unless it has voted for another server.
   const hasPromised = hard !== null && hard.vote !== null && hard.vote !== replica.options.self.text;
   const keeps = hasPromised || journal.hard !== null || !replica.isOnlyVoter || replica.machine?.view.config.voters.length !== 1;
   if (snapshot !== null && isInstalled) return install(replica, snapshot, append, keeps ? hard : null);
@@ -51,7 +51,7 @@ export function recordCommit(replica: LogReplica): void {
   replica.journal.writeHard();
 }
 
-/** A leader has given this server a snapshot in the place of its log. */
+/** Replaces the log with a snapshot from the leader. */
 function install(replica: LogReplica, snapshot: StoredSnapshot, append: readonly SealedEntry[], hard: HardState | null): void {
   const journal = replica.journal;
   replica.out.discarded.push(...journal.behind(replica.log.lastIndex));
@@ -61,7 +61,7 @@ function install(replica: LogReplica, snapshot: StoredSnapshot, append: readonly
   journal.rewrite();
 }
 
-/** What was believed goes to the disk; what stands there in the place of it was never committed. */
+/** Writes observed committed entries. Conflicting entries in the journal were never committed, and are replaced. */
 export function writeObserved(replica: LogReplica, entries: readonly SealedEntry[], isAnew: boolean): void {
   const journal = replica.journal;
   const { hard } = journal;

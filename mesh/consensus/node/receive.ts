@@ -27,7 +27,7 @@ export function receive(replica: LogReplica, from: string, message: LogMessage |
       return;
     default:
       if (electsTooShort(replica, message, now)) return;
-      // Nobody leads the only voter.
+      // A sole voter accepts no snapshot from a leader.
       if (replica.machine !== null && !(replica.isOnlyVoter && message.kind === 'snapshot-request'))
         runMachine(replica, { kind: 'receive', from, message }, now);
   }

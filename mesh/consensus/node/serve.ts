@@ -13,7 +13,7 @@ import type { LogReplica } from './log-replica.ts';
 import { recordCommit, writeInBackground, writeNow } from './persist.ts';
 import { checkLineage } from './snapshots.ts';
 
-/** For so many of the longest election timeouts after its start a server leaves elections to whoever has more committed. */
+/** For this many maximum election timeouts after starting, a server does not help elect a log that lacks entries another voter has committed. */
 const WARY_ELECTIONS = 5;
 /** Kinds of entries that can change the store. */
 const CHANGES_STORE: ReadonlySet<string> = new Set([STORE_ENTRY, 'approval-commit']);
@@ -21,7 +21,7 @@ const CHANGES_STORE: ReadonlySet<string> = new Set([STORE_ENTRY, 'approval-commi
 export function maybeServe(replica: LogReplica, now: Instant): void {
   const { crypto, mesh, self, votes, timing, founded, intact, opening } = replica.options;
   if (replica.machine !== null || !serversOf(replica.config).includes(self.text)) return;
-  // What the disk holds besides may have been promised to a leader. What was only heard of comes again.
+  // Keep the journal's uncommitted entries, which may have been acknowledged to a leader. Pending entries will be sent again.
   replica.forgetPending();
   const { hard: known, snapshot } = replica.journal;
   const entries = replica.journal.behind(snapshot?.base.index ?? 0);
@@ -69,7 +69,7 @@ export function runMachine(replica: LogReplica, input: ConsensusInput, now: Inst
   const write = output.write !== null && writeInBackground(replica, output.write) ? null : output.write;
   perform(replica, { ...output, write, events: output.events.filter((event) => !isForked(event)) });
   if (input.kind === 'receive' && output.events.some(isForked)) replica.onHistoryStep(replica.histories.isCovered(input.from), now);
-  // It leads, and its log does not go with what is committed here: one of the two has lost decisions.
+  // The leader's log conflicts with committed entries here, so one of the two has lost entries.
   for (const event of output.events)
     if (event.kind === 'peer-misbehaved') replica.onHistoryStep(replica.histories.lookInto(event.from, replica.commitIndex, now), now);
   if (output.committed.some(({ sealed }) => CHANGES_STORE.has(sealed.entry.kind))) replica.storeCommitAt = now.mono;
@@ -82,7 +82,7 @@ export function runMachine(replica: LogReplica, input: ConsensusInput, now: Inst
 function perform(replica: LogReplica, { write, send, restore, committed, answers, events }: ConsensusOutput): void {
   if (write !== null) writeNow(replica, write, restore !== null);
   replica.out.send.push(...send);
-  // After a start the machine goes through its log again: what the node knows already is no news, nor is a learner.
+  // After a start the machine replays its log. Do not report entries that the node already knows, or learners.
   let { lastIndex: knownTo } = replica.log;
   let known = replica.config;
   const isNews = (event: ConsensusEvent): boolean => {
@@ -106,7 +106,7 @@ export function submit(replica: LogReplica, input: ConsensusInput, key: Proposal
   replica.out.answers.push({ kind: 'refused', key, refusal: { code: 'not-leader', why: 'this node is not a voter', leader: replica.leader } });
 }
 
-/** A server hands something over. It belongs to the term in which it was asked for: in another one it would come as a surprise. */
+/** Handles a forwarded proposal. It is valid only in the term for which it was sent. */
 export function onProposal(replica: LogReplica, from: string, { term, proposal }: Extract<LogMessage, { kind: 'propose' }>, now: Instant): void {
   if (!replica.isServer(from)) return;
   const refuse = (why: string): void => {
@@ -115,7 +115,7 @@ export function onProposal(replica: LogReplica, from: string, { term, proposal }
   if (term !== replica.term || !replica.leads) return refuse('another leader was elected meanwhile');
   const { length } = replica.out.answers;
   runMachine(replica, { kind: 'propose', proposal, class: 'ordinary' }, now);
-  // What became of it, the server hears with the log; only a refusal is not in there.
+  // The proposer learns of success from the log, so only a refusal is sent.
   for (const answer of replica.out.answers.splice(length)) {
     if (answer.kind === 'refused' && answer.key === proposal.key) refuse(answer.refusal.why);
     else replica.out.answers.push(answer);
@@ -123,8 +123,8 @@ export function onProposal(replica: LogReplica, from: string, { term, proposal }
 }
 
 /**
- * Whether this would help to elect a log that ends before what another voter holds for committed (C-52). Such a one can win only with
- * the vote of a card that was put back, which looks like a power cut. For a while after a start only, because that voter may lie.
+ * Whether the message would help elect a log that ends before another voter's commit index (C-52). Such a candidate can win only with the vote of a restored
+ * disk, which looks like a power cut. Applies only shortly after a start, because that voter may lie.
  */
 export function electsTooShort(replica: LogReplica, message: ConsensusMessage, { mono }: Instant): boolean {
   if (mono - replica.servesSince >= WARY_ELECTIONS * replica.options.timing.electionMsMax) return false;
@@ -133,7 +133,7 @@ export function electsTooShort(replica: LogReplica, message: ConsensusMessage, {
   return (message.kind === 'pre-vote-request' || message.kind === 'vote-request') && isShort(message.end.index);
 }
 
-/** The configuration goes on without this node: it observes from now on. */
+/** Makes this node an observer if the configuration no longer includes it. */
 function maybeRetire(replica: LogReplica): void {
   const machine = replica.machine;
   if (machine !== null && !serversOf(replica.config).includes(replica.options.self.text)) retire(replica);

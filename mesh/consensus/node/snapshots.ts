@@ -8,10 +8,10 @@ import { hasRepairs, lineageOf, OTHER_HISTORY } from './lineage.ts';
 import type { LogReplica } from './log-replica.ts';
 import type { LogKeyPort } from './other-history.ts';
 
-/** Nobody is to be blamed for this one. */
+/** Not a fault of the peer. */
 export const UNKNOWN_STATE = 'this version does not understand its state';
 
-/** What is believed begins with somebody else's snapshot, and so does the state above. */
+/** Resets the committed log and the application state to a peer's snapshot. */
 export function beginFromSnapshot(replica: LogReplica, snapshot: StoredSnapshot): void {
   replica.log.begin({ stored: snapshot, kept: keptIn(replica.options.crypto, snapshot) });
   replica.taker.forget();
@@ -19,13 +19,13 @@ export function beginFromSnapshot(replica: LogReplica, snapshot: StoredSnapshot)
   if (state !== null) replica.out.restored.push(state);
 }
 
-/** A snapshot of our own takes the place of what led to it. */
+/** Compacts the log to a local snapshot. */
 export function keepSnapshot(replica: LogReplica, snapshot: StoredSnapshot): void {
   replica.log.keep({ stored: snapshot, kept: keptIn(replica.options.crypto, snapshot) }, replica.limits.keptEntriesMax);
   replica.journal.keep(snapshot);
 }
 
-/** For a node that is no server: its state is here, and the log has named one. */
+/** On an observer, keeps the snapshot once the state is captured and its digest is committed. */
 export function maybeKeepSnapshot(replica: LogReplica): void {
   const settled = replica.taker.settle();
   if (settled === null) return;
@@ -45,7 +45,7 @@ export function checkLineage(replica: LogReplica, content: SnapshotContent): Log
   return hasRepairs(lineage.kept, replica.repairs) ? lineage.keys : OTHER_HISTORY;
 }
 
-/** Believed, by a node that is no server. */
+/** Commits an entry on an observer. */
 export function commitObserved(replica: LogReplica, sealed: SealedEntry): void {
   const { index, kind } = sealed.entry;
   const again = replica.log.commit(sealed);

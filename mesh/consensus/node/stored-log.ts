@@ -1,7 +1,7 @@
 /**
- * The records of `ledger.journal`: entries, as packed objects; and arrays that begin with their version: hard states (the term,
- * the vote and the commit index of a server) and pieces of a snapshot, which stand before everything else. The newest hard
- * state counts. A journal without any is that of a mesh with one voter, or of an observer: everything in it is committed.
+ * The records of `ledger.journal`. Entries are packed objects. Hard states (term, vote and commit index) and snapshot pieces are arrays that start with a
+ * version. Snapshot pieces come first, and the last hard state applies. A journal without a hard state belongs to a sole voter or an observer, and is entirely
+ * committed.
  */
 import { bytesEqual, concat } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -24,7 +24,7 @@ const HARD_VERSION = 1;
 const HARD_FIELDS = 5;
 const PIECE_VERSION = 2;
 const PIECE_FIELDS = 3;
-/** Well below what a record may hold. */
+/** Well below the size limit of a record. */
 const PIECE_BYTES = 524_288;
 
 /** One record of the journal. */
@@ -41,7 +41,7 @@ export function packHardState({ term, vote, commit, damagedSince }: HardState): 
   return writer.copy();
 }
 
-/** The counterpart of {@link packHardState}; `undefined` where it is none. */
+/** Undefined if the record is not a hard state. */
 export function unpackHardState(record: Uint8Array): HardState | undefined {
   const reader = new RmpReader(record);
   if (reader.arrayHead() !== HARD_FIELDS || reader.uint(HARD_VERSION) !== HARD_VERSION) return undefined;
@@ -77,17 +77,17 @@ function unpackPiece(record: Uint8Array): { readonly left: number; readonly byte
 /** A log as the disk has it. */
 export interface StoredLog {
   readonly snapshot: OpenSnapshot | null;
-  /** Behind the snapshot, chained and verified. */
+  /** The verified entries after the snapshot. */
   readonly entries: readonly SealedEntry[];
   readonly hard: HardState | null;
-  /** Where it breaks: the number of the record, and what is missing from there on; null for a whole one. */
+  /** The first invalid record, and what is lost from there on; null if the journal is intact. */
   readonly broken: { readonly record: number; readonly what: string } | null;
 }
 
 /** A log without anything in it. */
 export const EMPTY_LOG: StoredLog = { snapshot: null, entries: [], hard: null, broken: null };
 
-/** Read the journal of a mesh, as far as it holds. */
+/** Reads and verifies a journal, up to the first invalid record. */
 export function readStoredLog(crypto: CryptoPort, founded: Configuration, founders: () => LogKeyPort, records: readonly Uint8Array[]): StoredLog {
   const { pieces, isWhole } = leadingPieces(records);
   const opened = pieces.length === 0 ? null : openStored(crypto, founded, founders(), concat(...pieces));
@@ -118,7 +118,7 @@ export function readStoredLog(crypto: CryptoPort, founded: Configuration, founde
   return { snapshot: opened === null ? null : withProof(opened, entries), entries, hard, broken };
 }
 
-/** The entry that a log begins with, read without judging anything; undefined where the journal has none. */
+/** The genesis entry, unverified; undefined if the journal has none. */
 export function genesisIn(crypto: CryptoPort, records: readonly Uint8Array[]): SealedEntry | undefined {
   const [first] = records;
   const [kept] = snapshotIn(records)?.kept ?? [];
@@ -126,7 +126,7 @@ export function genesisIn(crypto: CryptoPort, records: readonly Uint8Array[]): S
   return first === undefined ? undefined : unpackEntry(crypto, first);
 }
 
-/** What the snapshot in a journal says, read without judging it. */
+/** The contents of the journal's snapshot, unverified. */
 export function snapshotIn(records: readonly Uint8Array[]): SnapshotContent | undefined {
   const { pieces, isWhole } = leadingPieces(records);
   return isWhole ? decodeSnapshot(concat(...pieces)) : undefined;
@@ -150,7 +150,7 @@ function openStored(crypto: CryptoPort, founded: Configuration, keys: LogKeyPort
   return { stored: { base: content.base, bytes, digest: snapshotDigest(crypto, bytes), proof: [] }, kept: lineage.kept };
 }
 
-/** The entries behind it say that its digest was committed; where that was lost nobody else gets it. */
+/** Attaches the entries that prove the snapshot's digest was committed. Without them, the snapshot is not served to peers. */
 function withProof({ stored, kept }: OpenSnapshot, entries: readonly SealedEntry[]): OpenSnapshot {
   const last = entries.findIndex(({ entry }) => entry.kind === ENTRY_KINDS.digest && decodeNamedState(entry.body)?.index === stored.base.index);
   return { stored: { ...stored, proof: entries.slice(0, last + 1) }, kept };

@@ -1,7 +1,4 @@
-/**
- * What is committed and on the own disk is handed up, in order, once: what everybody hears of is already kept here. The
- * log's own entries have their meaning here: configurations, digests of the state.
- */
+/** Applies entries that are committed and on the local disk, in order and once. Raft's own entries (configurations and state digests) are handled here. */
 import { type Configuration, quorumOf } from '../config/configuration.ts';
 import { isSnapshotPoint, type SealedEntry, STORE_ENTRY } from '../log.ts';
 import { ENTRY_KINDS } from './config-history.ts';
@@ -9,7 +6,7 @@ import type { RaftNode } from './node.ts';
 import { proposalText } from '#mesh/consensus/proposal-table.ts';
 import { onNamed } from './keep-snapshot.ts';
 
-/** Hand up whatever can be. */
+/** Applies all entries that are committed and persisted. */
 export function applyCommitted(node: RaftNode): void {
   const through = Math.min(node.commit, node.persisted);
   while (node.applied < through) {
@@ -55,7 +52,7 @@ function onConfiguration(node: RaftNode, { entry }: SealedEntry): void {
   node.answer({ kind: 'settled', key, term: entry.term, index: entry.index });
 }
 
-/** A committed configuration that made this life, or a later one, a learner: what was lost before is dealt with (C-22). */
+/** Clears the damaged flag once a committed configuration has made this or a later incarnation a learner (C-22). */
 export function forgive(node: RaftNode, config: Configuration, index: number): void {
   const own = config.learners.find(({ id }) => id === node.self);
   if (own === undefined || node.damagedSince === null || own.incarnation < node.damagedSince) return;

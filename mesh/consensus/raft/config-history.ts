@@ -1,6 +1,6 @@
 /**
- * Which configuration holds: the newest in the log, committed or not (Ongaro §4.1), so it goes back when entries are
- * taken back. Why not the newest applied one: docs/internals/protocols/consensus.md, "Configuration changes".
+ * Tracks the configuration in effect: the last in the log, committed or not (Ongaro §4.1). Truncation therefore reverts it. See
+ * docs/internals/protocols/consensus.md, "Configuration changes".
  */
 import { assert } from '#core/errors/assert.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
@@ -8,10 +8,10 @@ import { type Configuration, decodeConfiguration } from '../config/configuration
 import type { LogEntry, SealedEntry } from '../log.ts';
 import { DIGEST_ENTRY } from '../snapshot/named-state.ts';
 
-/** Kinds of entries that are the log's own business. */
+/** The entry kinds that Raft handles itself. */
 export const ENTRY_KINDS = { noop: 'raft-noop', config: 'raft-config', digest: DIGEST_ENTRY, repair: 'raft-repair' } as const;
 
-/** Who votes from an entry on; undefined where it says nothing of that. After a repair, whoever signed it (C-54). */
+/** The configuration that an entry sets, if any. A repair makes its signer the sole voter (C-54). */
 export function configurationIn({ kind, body, voter }: LogEntry): Configuration | undefined {
   if (kind === ENTRY_KINDS.repair) return { voters: [aidText(voter)], learners: [], quorum: null };
   return kind === ENTRY_KINDS.config ? decodeConfiguration(body) : undefined;
@@ -36,22 +36,22 @@ export class ConfigHistory {
     return step;
   }
 
-  /** The one before the newest; the same where there is none. */
+  /** The configuration before the newest, or the newest if there is only one. */
   get previous(): Step {
     return this.#steps.at(-2) ?? this.newest;
   }
 
-  /** The one that held at an index. */
+  /** The configuration in effect at `index`. */
   at(index: number): Configuration {
     return (this.#steps.findLast((step) => step.index <= index) ?? this.newest).config;
   }
 
-  /** The same; undefined for an index from before the first step. */
+  /** Like {@link at}, but undefined for an index before the first known configuration. */
   known(index: number): Configuration | undefined {
     return this.#steps.findLast((step) => step.index <= index)?.config;
   }
 
-  /** As it would be with these entries in the place of whatever follows what is before them. */
+  /** The history that results if these entries overwrite the log from their first index. */
   behind(entries: readonly SealedEntry[]): ConfigHistory {
     const [first] = entries;
     if (first === undefined) return this;
@@ -62,23 +62,23 @@ export class ConfigHistory {
     return next;
   }
 
-  /** An entry was appended. One that does not decode changes nothing, here as everywhere. */
+  /** Records an appended entry. One that does not decode is ignored. */
   appended({ entry }: SealedEntry): void {
     const config = configurationIn(entry);
     if (config !== undefined) this.#steps.push({ index: entry.index, config });
   }
 
-  /** Entries from here on are gone. */
+  /** Drops the configurations from index `from` on. */
   truncate(from: number): void {
     this.#steps = this.#steps.filter((step, at) => at === 0 || step.index < from);
   }
 
-  /** Begin anew behind a snapshot. */
+  /** Resets the history to a snapshot's configuration. */
   restart(index: number, config: Configuration): void {
     this.#steps = [{ index, config }];
   }
 
-  /** What was before this index is in a snapshot. */
+  /** Drops the configurations superseded at or before `through`. */
   compact(through: number): void {
     const first = this.#steps.findLastIndex((step) => step.index <= through);
     if (first > 0) this.#steps = this.#steps.slice(first);

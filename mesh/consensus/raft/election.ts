@@ -1,6 +1,6 @@
 /**
- * Elections (Raft §5.2, §5.4.1; Ongaro §9.6 pre-vote). Nobody raises a term before a quorum said that it would vote; nobody
- * votes while a leader was heard within the shortest election timeout: the lease stands on that.
+ * Elections (Raft §5.2, §5.4.1; pre-vote, Ongaro §9.6). A server raises its term only after a quorum has granted its pre-vote. It refuses votes for the minimum
+ * election timeout after hearing a leader, which the lease relies on.
  */
 import { NEVER } from '#core/time/time.ts';
 import type { ServerId } from '../config/configuration.ts';
@@ -9,11 +9,11 @@ import type { RaftNode } from './node.ts';
 import { becomeFollower, becomeLeader, resetElection, setLeader } from './roles.ts';
 import type { LogEnd } from '../log.ts';
 
-/** The election timeout has passed. */
+/** Starts a pre-vote when the election timeout expires. */
 export function campaign(node: RaftNode): void {
   resetElection(node);
   if (!node.mayStand || !node.mayVote) return;
-  // A disk that hangs elects nobody: the own vote could not be kept.
+  // With a write pending, the disk may be hung and unable to persist the vote.
   if (node.storage.waitingSince !== NEVER) return;
   becomePreCandidate(node);
   const request = { kind: 'pre-vote-request', term: node.term + 1, end: node.log.end } as const;
@@ -29,7 +29,7 @@ function becomePreCandidate(node: RaftNode): void {
   node.supporters.add(node.self);
 }
 
-/** Stand in the next term. The own vote counts when the disk has it, and nobody is asked before (C-1). */
+/** Becomes a candidate in the next term. Votes are requested only after its own vote is persisted (C-1). */
 export function stand(node: RaftNode, transfer: boolean): void {
   node.setTerm(node.term + 1, node.self);
   node.role = 'candidate';
@@ -41,14 +41,14 @@ export function stand(node: RaftNode, transfer: boolean): void {
   for (const voter of node.config.voters) if (voter !== node.self) node.promise(voter, request);
 }
 
-/** The only voter needs nobody's vote: it leads the next term with its first entry (C-41). */
+/** Makes a sole voter the leader of the next term, without an election (C-41). */
 export function beginTerm(node: RaftNode): void {
   if (!node.isAlone || node.role !== 'leader') return;
   node.setTerm(node.term + 1, node.self);
   becomeLeader(node);
 }
 
-/** The disk has confirmed; the own vote may be among it. */
+/** Continues the candidacy once the server's own vote is persisted. */
 export function onOwnVote(node: RaftNode): void {
   if (node.role !== 'candidate' || node.ownVoteWrite === null || node.ownVoteWrite > node.storage.confirmed) return;
   node.ownVoteWrite = null;
@@ -63,12 +63,12 @@ function maybeWin(node: RaftNode): void {
   else if (node.role === 'candidate') becomeLeader(node);
 }
 
-/** The promise that a lease stands on (C-5). */
+/** Whether the server must refuse votes because it has a live leader. The lease relies on this (C-5). */
 function isLoyal(node: RaftNode): boolean {
   return node.role === 'leader' || node.now.mono - node.heardAt < node.timing.electionMsMin;
 }
 
-/** Whether this server would follow that one: known, or with a newer log than ours, in which it may be (C-6, C-18). */
+/** Whether the candidate's log is up to date, and it is a known voter or has a newer log that may make it one (C-6, C-18). */
 function mayLead(node: RaftNode, from: ServerId, end: LogEnd): boolean {
   return isAsNew(end, node.log.end) && (node.config.voters.includes(from) || !isAsNew(node.log.end, end));
 }
@@ -92,7 +92,7 @@ export function onPreVoteReply(node: RaftNode, from: ServerId, { term, granted }
 export function onVoteRequest(node: RaftNode, from: ServerId, { term, end, transfer }: VoteRequest): void {
   if (!node.mayVote) return;
   if (term < node.term) return node.promise(from, { kind: 'vote-reply', term: node.term, vote: null });
-  // Not even the term is taken over: whoever cannot be elected must not depose anybody.
+  // Do not adopt the term either, so that an unelectable server cannot depose the leader.
   if (isLoyal(node) && !transfer) return;
   if (term > node.term) becomeFollower(node, term, null);
   const free = node.vote === null || node.vote === from;

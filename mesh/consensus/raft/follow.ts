@@ -1,7 +1,6 @@
 /**
- * Following a leader: take its entries where the logs agree, say where they do not, never take back what is committed.
- * Entries are believed for their signature and their place in the chain. Peer input never throws: what cannot be right is
- * an event, and changes nothing.
+ * The follower's side of replication. Entries are accepted by signature and chain position, and committed ones are never removed. Invalid input from a peer
+ * produces an event and changes nothing; it never throws.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { ServerId } from '../config/configuration.ts';
@@ -16,8 +15,8 @@ import { becomeFollower, resetElection, setLeader } from './roles.ts';
 import { isProperlyNamed, tellState } from './take-snapshot.ts';
 
 /**
- * Whether the sender is the leader of the present term; follows it if it is. The leader of a past one is told the term, and
- * nothing about its heartbeat: it may lead the present term by now, where that number is another one's (C-12).
+ * Follows the sender if it leads the current term, and returns whether it does. A stale leader is told the term but not its round: it may lead the new term by
+ * now, where that round number means another heartbeat (C-12).
  */
 export function heed(node: RaftNode, from: ServerId, term: number): boolean {
   node.stalls.heard(from, term, node.now.mono);
@@ -59,7 +58,7 @@ export function onAppendRequest(node: RaftNode, from: ServerId, message: AppendR
   if (!onlyCommits) reply(node, from, round, { accepted: true, match, hint: log.end });
 }
 
-/** Append what is new; the reason where something cannot be right, and then nothing was changed. */
+/** Appends the new entries. If any is invalid, changes nothing and returns the reason. */
 function take(node: RaftNode, { previous, digest: head, entries }: AppendRequest): string | undefined {
   const { log } = node;
   const fresh: SealedEntry[] = [];
@@ -106,7 +105,7 @@ function reply(node: RaftNode, to: ServerId, round: number, verdict: Pick<Append
   node.promise(to, { kind: 'append-reply', term: node.term, round, ...verdict, incarnation, damaged: node.damagedSince !== null });
 }
 
-/** The leader gave way to us: stand at once, and say so, because others were told to refuse (C-11). */
+/** Leadership transfer: start an election at once, marked as a transfer so that other servers do not refuse it (C-11). */
 export function onTimeoutNow(node: RaftNode, from: ServerId, { term }: TimeoutNow): void {
   if (term !== node.term || node.leader !== from || node.role !== 'follower') return;
   if (node.isVoter && node.mayVote) stand(node, true);

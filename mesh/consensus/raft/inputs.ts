@@ -1,7 +1,6 @@
 /**
- * Everything that can happen to the machine, and everything that it can want. One step: one input at one present, one
- * output. The caller performs an output in the order of its fields: what is to be sent may be sent at once, because the
- * machine itself keeps back what must wait for the disk.
+ * The inputs and outputs of the Raft machine. The caller performs an output in the order of its fields. Messages may be sent at once, because the machine holds
+ * back those that must wait for the disk.
  */
 import type { Instant, Millis } from '#core/time/time.ts';
 import type { ConfigChange } from '../config/change.ts';
@@ -13,7 +12,7 @@ import type { CapturedState } from '../snapshot/taker.ts';
 import type { SignedVote } from '../votes/signed-vote.ts';
 import type { ConsensusMessage } from './messages.ts';
 
-/** When a step happens, and one random number in [0, 1) that nobody else gets: it draws the election timeout (C-3). */
+/** The time of a step, and a private random number in [0, 1) for the election timeout (C-3). */
 export interface Present extends Instant {
   readonly chance: number;
 }
@@ -22,26 +21,26 @@ export interface Present extends Instant {
 export type ProposalClass = 'ordinary' | 'bulk';
 
 export type ConsensusInput =
-  /** The first input, and never again. */
+  /** The first input, sent once. */
   | { readonly kind: 'start' }
   /** The time published as `wakeAt` has come. */
   | { readonly kind: 'tick' }
   | { readonly kind: 'receive'; readonly from: ServerId; readonly message: ConsensusMessage }
-  /** Whoever speaks as this server from now on may be another machine than before (a copy that was settled, a disk put back). */
+  /** A new link to a server, which may now be a different machine: a clone or a restored disk. */
   | { readonly kind: 'linked'; readonly server: ServerId }
   /** Every write up to this id is on the disk. A write that failed is not an input: the process ends (C-1). */
   | { readonly kind: 'persisted'; readonly upTo: number }
   | { readonly kind: 'propose'; readonly proposal: Proposal; readonly class: ProposalClass }
   | { readonly kind: 'change'; readonly key: ProposalKey; readonly change: ConfigChange }
-  /** Ask for the index up to which a read that began now must be applied. */
+  /** ReadIndex: requests the index that must be applied before a read that starts now. */
   | { readonly kind: 'read'; readonly id: number }
   | { readonly kind: 'transfer'; readonly to: ServerId }
-  /** The same to whoever is nearest, because this server is about to stop. */
+  /** Transfer leadership to the most up-to-date voter, because this server is stopping. */
   | { readonly kind: 'give-way' }
-  /** The only voter goes on in a later term: what it writes from here on counts before another history under its key. */
+  /** A sole voter starts a later term, so that its history takes precedence over a divergent one under its key. */
   | { readonly kind: 'begin-term' }
   | { readonly kind: 'storage'; readonly fullness: Fullness }
-  /** The machine slept, or somebody found out that its clock cannot be believed. */
+  /** The machine was suspended, or its clock is unreliable. */
   | { readonly kind: 'suspended' }
   /** The state as it was just after the entry with `capture` was applied. */
   | { readonly kind: 'captured'; readonly index: number; readonly captured: CapturedState };
@@ -57,18 +56,18 @@ export interface HardState {
   readonly damagedSince: number | null;
 }
 
-/** One write: as a whole or not at all, and never before an earlier one. Parts in this order; those that are null or empty are absent. */
+/** An atomic write, ordered after earlier ones. Its parts apply in field order; null or empty parts are skipped. */
 export interface Write {
   readonly id: number;
-  /** Replaces the snapshot before; entries up to its index may go. */
+  /** Replaces the previous snapshot. Entries up to its index may be deleted. */
   readonly snapshot: StoredSnapshot | null;
-  /** Entries from here on go. */
+  /** Delete the entries from this index on. */
   readonly truncateFrom: number | null;
   readonly append: readonly SealedEntry[];
   readonly hard: HardState | null;
 }
 
-/** An entry that everybody agrees on, in order. */
+/** A committed entry. They are delivered in order. */
 export interface Committed {
   readonly sealed: SealedEntry;
   /** The same proposal was applied before, at this index: it must not be applied again (C-24). */
@@ -87,12 +86,12 @@ export interface Refusal {
 export type Answer =
   | { readonly kind: 'settled'; readonly key: ProposalKey; readonly term: number; readonly index: number }
   | { readonly kind: 'refused'; readonly key: ProposalKey; readonly refusal: Refusal }
-  /** A leader that stepped down does not know what became of it: ask again under the same key. */
+  /** The leader stepped down without knowing the result. Retry with the same key. */
   | { readonly kind: 'unknown'; readonly key: ProposalKey }
   | { readonly kind: 'readable'; readonly id: number; readonly index: number }
   | { readonly kind: 'unreadable'; readonly id: number; readonly refusal: Refusal };
 
-/** Facts for whoever logs. */
+/** Events for the event log. */
 export type ConsensusEvent =
   | { readonly kind: 'leader-changed'; readonly term: number; readonly leader: ServerId | null }
   | { readonly kind: 'stepped-down'; readonly term: number; readonly why: string }
@@ -101,7 +100,7 @@ export type ConsensusEvent =
   | { readonly kind: 'damaged'; readonly why: string }
   | { readonly kind: 'restored'; readonly index: number }
   | { readonly kind: 'configuration'; readonly index: number; readonly voters: readonly ServerId[]; readonly quorum: number }
-  /** A change that this leader would make by itself is not possible; said once. */
+  /** An automatic configuration change is not possible now. Reported once. */
   | { readonly kind: 'change-waits'; readonly id: ServerId; readonly why: string }
   | { readonly kind: 'voted-twice'; readonly voter: ServerId; readonly votes: readonly [SignedVote, SignedVote] }
   | { readonly kind: 'discarded'; readonly from: number; readonly through: number }
@@ -109,13 +108,12 @@ export type ConsensusEvent =
   | { readonly kind: 'snapshot-installed'; readonly index: number }
   | { readonly kind: 'snapshot-refused'; readonly index: number; readonly why: string }
   | { readonly kind: 'state-diverged'; readonly index: number }
-  /** A peer holds another history, and what would tell the two apart is in snapshots (node/history-watch.ts). */
+  /** A peer's history diverges within compacted entries (node/history-watch.ts). */
   | { readonly kind: 'history-covered'; readonly from: ServerId }
   | { readonly kind: 'transfer-ended'; readonly to: ServerId; readonly done: boolean }
   | { readonly kind: 'release-reserve' }
   | { readonly kind: 'peer-misbehaved'; readonly from: ServerId; readonly why: string };
 
-/** The effects of one step. */
 export interface ConsensusOutput {
   readonly write: Write | null;
   readonly send: readonly { readonly to: ServerId; readonly message: ConsensusMessage }[];
@@ -126,7 +124,7 @@ export interface ConsensusOutput {
   readonly events: readonly ConsensusEvent[];
 }
 
-/** What stands in front of every visible effect: executors refuse one that is lower than the highest they have seen (C-25). */
+/** A fencing token. Executors refuse one lower than the highest they have seen (C-25). */
 export interface Fence {
   readonly term: number;
   readonly index: number;

@@ -1,14 +1,14 @@
-/** A state whose digest the log has named takes the place of the entries that led to it. */
+/** Compacts the log to a snapshot once its digest is committed. */
 import type { SealedEntry } from '../log.ts';
 import type { RaftNode } from './node.ts';
 
-/** The entry that names a state is committed. */
+/** Handles a committed state digest. */
 export function onNamed(node: RaftNode, sealed: SealedEntry): void {
   node.taker.named(sealed);
   maybeKeep(node);
 }
 
-/** Keep the snapshot, where its state is here and named; whose state is another one is out of the count (C-22). */
+/** Keeps the snapshot once the state is captured and its digest committed. A server whose state differs is marked damaged (C-22). */
 export function maybeKeep(node: RaftNode): void {
   const settled = node.taker.settle();
   if (settled === null) return;
@@ -23,7 +23,7 @@ export function maybeKeep(node: RaftNode): void {
   node.event({ kind: 'snapshot-taken', index: base.index });
 }
 
-/** Most others have another state at this index. */
+/** Handles a local state that differs from the quorum's at this index. */
 export function diverged(node: RaftNode, index: number): void {
   node.event({ kind: 'state-diverged', index });
   node.markDamaged(`the state at entry ${index} is not the one that a quorum has`);

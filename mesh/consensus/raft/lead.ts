@@ -1,6 +1,6 @@
 /**
- * Leading: count what a quorum has, answer what a quorum confirmed, notice when there is none any more. Entries are
- * committed by counting only if they are of the own term (Raft §5.4.2); the ones before ride along.
+ * The leader: commits entries, releases reads and steps down without a quorum. Only entries of its own term are committed by counting replicas (Raft §5.4.2);
+ * earlier ones commit with them.
  */
 import { NEVER } from '#core/time/time.ts';
 import { changeConfiguration, type ConfigChange } from '../config/change.ts';
@@ -18,7 +18,7 @@ import { becomeFollower } from './roles.ts';
 import { nameState } from './take-snapshot.ts';
 import { reachedBy } from './tally.ts';
 
-/** One value per voter of a configuration: what the server has reached, `own` for ourselves, 0 for who does not count. */
+/** One progress value per voter: `own` for this server, and 0 for a voter that does not count. */
 function valuesOf(node: RaftNode, leading: Leading, config: Configuration, own: number, of: (progress: Progress) => number): readonly number[] {
   return config.voters.map((voter) => {
     if (voter === node.self) return own;
@@ -27,7 +27,7 @@ function valuesOf(node: RaftNode, leading: Leading, config: Configuration, own: 
   });
 }
 
-/** Commit what a quorum has on its disks, this server's own included only when it is on its own (C-1, C-9). */
+/** Commits what a quorum has persisted. The leader counts only for what it has persisted itself (C-1, C-9). */
 export function maybeCommit(node: RaftNode): void {
   const { leading } = node;
   if (leading === null) return;
@@ -37,7 +37,7 @@ export function maybeCommit(node: RaftNode): void {
       valuesOf(node, leading, config, node.persisted, ({ match }) => match),
     );
   const { newest, previous } = node.configs;
-  // The second voter of two is not removed by the first alone: until that is committed, both have to have it.
+  // One of two voters cannot remove the other alone: until that change commits, both must have the entry.
   const needsBoth = newest.index > node.commit && previous.config.voters.length === 2 && newest.config.voters.length === 1;
   const index = needsBoth ? Math.min(reached(newest.config), reached(previous.config)) : reached(newest.config);
   if (index <= node.commit || node.log.termAt(index) !== node.term) return;
@@ -50,7 +50,7 @@ export function maybeCommit(node: RaftNode): void {
   if (!node.isVoter && newest.index <= node.commit) stepDown(node, 'it is no longer a voter');
 }
 
-/** An entry of the own term is committed: only then is anything read, changed or leased (C-10). */
+/** Whether an entry of the leader's term is committed. Reads, configuration changes and the lease require it (C-10). */
 export function isReady(node: RaftNode): boolean {
   return node.leading !== null && node.commit >= node.leading.firstIndex;
 }
@@ -63,7 +63,7 @@ function quorumRound(node: RaftNode, leading: Leading): number {
   );
 }
 
-/** Whether the own disk has shown lately that it still confirms. */
+/** Whether the local disk has confirmed a write recently. */
 function isStorageFresh(node: RaftNode, now: Present['mono']): boolean {
   return now - node.storage.freshAt <= node.timing.probeMs + node.timing.electionMsMin;
 }
@@ -87,7 +87,7 @@ export function releaseReads(node: RaftNode): void {
   leading.reads = leading.reads.filter((read) => !isReadable(read));
 }
 
-/** What every reply of a follower tells; the progress if it is one of ours. */
+/** Handles the fields common to all follower replies. Returns the follower's progress if the reply is current. */
 function heard(node: RaftNode, from: ServerId, message: AppendReply | SnapshotReply): Progress | undefined {
   if (message.term > node.term) becomeFollower(node, message.term, null, `${from} is in term ${message.term}`);
   const progress = message.term === node.term ? node.leading?.progress.get(from) : undefined;
@@ -96,7 +96,7 @@ function heard(node: RaftNode, from: ServerId, message: AppendReply | SnapshotRe
   else if (isVoter(node.config, from)) node.stalls.heard(from, node.term, node.now.mono);
   progress.heardAt = node.now.mono;
   progress.damaged = message.damaged;
-  // An answer to a heartbeat that this leader has not sent is none.
+  // Ignore a round that this leader has not sent.
   if (message.round <= (node.leading?.lease.round ?? 0)) progress.round = Math.max(progress.round, message.round);
   progress.answered();
   return progress;
@@ -122,7 +122,7 @@ export function onSnapshotReply(node: RaftNode, from: ServerId, message: Snapsho
   const progress = heard(node, from, message);
   const sent = node.snapshot;
   if (progress?.snapshot == null || sent === null || message.index !== progress.snapshot.index) return;
-  // The same answer again moves nothing: what is missing goes out with the next heartbeat, so nobody is asked in circles.
+  // A duplicate reply sends nothing, which prevents a request loop. The next heartbeat resends what is missing.
   const isNews = message.offset !== progress.snapshot.offset;
   progress.snapshot.offset = message.offset;
   if (progress.snapshot.index === sent.base.index && progress.snapshot.offset >= node.parcel.length) {
@@ -134,7 +134,7 @@ export function onSnapshotReply(node: RaftNode, from: ServerId, message: Snapsho
   releaseReads(node);
 }
 
-// ---- what a leader looks after ------------------------------------------------------------------------------------------
+// ---- periodic work ----
 
 /** The leader's share of a tick. */
 export function tickLeader(node: RaftNode): void {
@@ -150,7 +150,7 @@ export function tickLeader(node: RaftNode): void {
   if (leading.transfer !== null && mono >= leading.transfer.until) endTransfer(node, leading);
   if (node.storage.fullness === 'full' && leading.transfer === null && !maybeTransferAway(node, leading)) return stepDown(node, 'its disk is full');
   if (mono >= leading.heartbeatAt) {
-    // One write now and then, whether or not there is anything to write.
+    // Probe the disk periodically, even with nothing to write.
     if (node.storage.waitingSince === NEVER && mono - node.storage.freshAt >= timing.probeMs) node.probe();
     maybeChangeByItself(node, leading);
     maybeYield(node, leading);
@@ -162,7 +162,7 @@ export function stepDown(node: RaftNode, why: string): void {
   becomeFollower(node, node.term, null, why);
 }
 
-/** Append a changed configuration, under the key of whoever asked; the reason where that is not possible now. Rule by rule: C-14, C-15, C-16. */
+/** Appends a configuration change under the requester's key, or returns why that is not possible now (C-14, C-15, C-16). */
 export function changeNow(
   node: RaftNode,
   change: ConfigChange,
@@ -194,11 +194,11 @@ export function caughtUp(node: RaftNode): readonly ServerId[] {
   return leading === null ? [] : node.config.learners.map(({ id }) => id).filter((id) => hasCaughtUp(node, leading.progress.get(id)));
 }
 
-/** Who lost state is taken out of the count; who has caught up, and is meant to vote, votes. One at a time. */
+/** Demotes a damaged voter, or promotes a learner that has caught up. One change at a time. */
 function maybeChangeByItself(node: RaftNode, leading: Leading): void {
   for (const progress of leading.progress.values()) {
     const isNear = node.log.lastIndex - progress.match <= CONFIG_LIMITS.promoteEntriesMax && node.now.mono - progress.heardAt < node.timing.electionMsMin;
-    // In a short log even who has taken nothing of it, or turns its snapshot down, is few entries behind.
+    // In a short log, even a server that has accepted nothing or refuses the snapshot is only a few entries behind.
     if (!isNear || progress.match === 0 || progress.pace === 'snapshot') progress.caughtUpSince = null;
     else progress.caughtUpSince ??= node.now.mono;
   }
@@ -220,9 +220,11 @@ function maybeChangeByItself(node: RaftNode, leading: Leading): void {
   }
 }
 
-// ---- giving way ---------------------------------------------------------------------------------------------------------
+// ---- leadership transfer ----
 
-/** Begin to give way: no new proposals, and no lease for the rest of the term, because votes will be given past it (C-11). */
+/**
+ * Starts a leadership transfer. The leader accepts no proposals, and gives up its lease for the rest of the term because followers will vote despite it (C-11).
+ */
 export function beginTransfer(node: RaftNode, leading: Leading, to: ServerId): void {
   leading.lease.forfeit();
   leading.transfer = { to, until: node.now.mono + node.timing.electionMsMax, sent: false };
@@ -231,7 +233,7 @@ export function beginTransfer(node: RaftNode, leading: Leading, to: ServerId): v
   maybeHandOver(node);
 }
 
-/** Tell the successor to stand as soon as it has everything. */
+/** Tells the successor to start an election once it has caught up. */
 function maybeHandOver(node: RaftNode): void {
   const transfer = node.leading?.transfer;
   if (transfer == null || transfer.sent || (node.leading?.progress.get(transfer.to)?.match ?? 0) < node.log.lastIndex) return;
@@ -246,7 +248,7 @@ function endTransfer(node: RaftNode, leading: Leading): void {
   if (node.storage.fullness === 'full') stepDown(node, 'its disk is full');
 }
 
-/** Before a planned stop, where the others can elect without this server (C-61). */
+/** Transfers leadership before a planned stop, if the others have a quorum without this server (C-61). */
 export function giveWay(node: RaftNode): void {
   const { leading } = node;
   if (leading === null || leading.transfer !== null) return;
@@ -254,15 +256,15 @@ export function giveWay(node: RaftNode): void {
   if (reachedBy(node.quorum, present) > 0) maybeTransferAway(node, leading);
 }
 
-/** A witness leads only until somebody else has everything (C-42). */
+/** A witness transfers leadership as soon as another voter has caught up (C-42). */
 function maybeYield(node: RaftNode, leading: Leading): void {
   if (!isWitness(node.config, node.self) || leading.transfer !== null || !isReady(node) || node.now.mono < leading.yieldAt) return;
-  // Where the heir does not win, the mesh decides in between.
+  // If the successor loses, leave time to commit entries before the next attempt.
   leading.yieldAt = node.now.mono + 4 * node.timing.electionMsMax;
   maybeTransferAway(node, leading);
 }
 
-/** Give way to whoever is nearest, and wants to lead; false where there is nobody. */
+/** Transfers leadership to the most up-to-date voter that is not a witness. Returns false if there is none. */
 function maybeTransferAway(node: RaftNode, leading: Leading): boolean {
   const heirs = [...leading.progress].filter(
     ([id, { heardAt, damaged }]) => isVoter(node.config, id) && !isWitness(node.config, id) && !damaged && node.now.mono - heardAt < node.timing.electionMsMin,

@@ -1,7 +1,6 @@
 /**
- * The consensus machine (Ongaro's dissertation): a function of its state and one input. No clock, no
- * timer, no randomness, no disk inside: the present and one random number come with every input, writes go out and come
- * back as `persisted`. docs/internals/protocols/consensus.md has the rules (C-…).
+ * The Raft state machine (Ongaro's dissertation), without I/O. Each input carries the time and a random number. Writes are outputs, and are confirmed by a
+ * `persisted` input. The rules (C-…) are in docs/internals/protocols/consensus.md.
  */
 import type { Instant, Millis } from '#core/time/time.ts';
 import { type Configuration, type ServerId } from '../config/configuration.ts';
@@ -18,7 +17,6 @@ import { onCaptured, onStateTold } from './take-snapshot.ts';
 import { onRecoverReply, onRecoverRequest, recover } from './recover.ts';
 import { resetElection, resume } from './roles.ts';
 
-/** What a server shows of itself. */
 export interface ConsensusView {
   readonly role: Role;
   readonly term: number;
@@ -59,12 +57,12 @@ export class ConsensusMachine {
     return this.#node.leader;
   }
 
-  /** Whether it leads and can decide. */
+  /** Whether it leads and has committed an entry of its term. */
   get ready(): boolean {
     return isReady(this.#node);
   }
 
-  /** Whether it has nobody to talk to, and nothing that waits. */
+  /** Whether it is the only server and has no uncommitted entries. */
   get isAlone(): boolean {
     const { config, commit, log } = this.#node;
     return config.voters.length === 1 && config.learners.length === 0 && commit === log.lastIndex && this.ready;

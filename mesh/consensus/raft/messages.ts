@@ -35,10 +35,6 @@ export interface VoteReply {
   readonly vote: SignedObject | null;
 }
 
-/**
- * Entries behind `previous`, none for a heartbeat. Logs agree where the digests do: after a disk was put back two leaders may
- * have had one term. `round` numbers the leader's heartbeats and comes back in the reply.
- */
 export interface AppendRequest {
   readonly kind: 'append-request';
   readonly term: number;

@@ -139,7 +139,7 @@ export class RaftNode {
   #snapshot: StoredSnapshot | null = null;
   /** Made when somebody needs it. */
   #parcel: { readonly of: StoredSnapshot; readonly bytes: Uint8Array } | null = null;
-  /** How far the log reached with each write that is not confirmed. */
+  /** The last log index of each unconfirmed write. */
   #unconfirmed: { readonly id: number; lastIndex: number }[] = [];
   #held: { readonly after: number; readonly to: ServerId; readonly message: ConsensusMessage }[] = [];
   #fresh: { readonly to: ServerId; readonly message: ConsensusMessage }[] = [];
@@ -172,7 +172,7 @@ export class RaftNode {
     this.persisted = this.log.lastIndex;
     this.applied = base.index;
     this.commit = Math.max(base.index, Math.min(stored.hard.commit, this.log.lastIndex));
-    // A log that ends before what was known to be committed has lost what it had confirmed.
+    // A log that ends before its commit index has lost confirmed writes.
     const intact = stored.intact && stored.hard.commit <= this.log.lastIndex && stored.hard.term >= this.log.end.term;
     this.damagedSince = stored.hard.damagedSince ?? (intact ? null : self.incarnation);
     if (this.damagedSince !== stored.hard.damagedSince || this.term !== stored.hard.term) this.#hardDirty = true;
@@ -182,7 +182,7 @@ export class RaftNode {
     this.presence = new PresenceWatch(timing);
   }
 
-  /** The snapshot as others get it; empty where there is none. */
+  /** The snapshot and its proof, packed for peers; empty if there is none. */
   get parcel(): Uint8Array {
     const { snapshot } = this;
     if (snapshot === null || snapshot.proof.length === 0) return NOTHING_TO_SEND;
@@ -203,15 +203,15 @@ export class RaftNode {
   }
 
   /**
-   * Whether it may have to lead: it votes, or the entry that takes its vote is not known to be committed. Until then it can be the only one whose log is new enough to be
-   * elected by those that are left (Ongaro §4.2.2).
+   * Whether the server may be a candidate: it is a voter, or its removal is not yet known to be committed. Until then it may have the only log that is new
+   * enough to win (Ongaro §4.2.2).
    */
   get mayStand(): boolean {
     const { newest, previous } = this.configs;
     return this.isVoter || (newest.index > this.commit && isVoter(previous.config, this.self));
   }
 
-  /** Nobody else could have been promised anything. */
+  /** Whether this server is the sole voter. */
   get isAlone(): boolean {
     return this.config.voters.length === 1 && this.isVoter;
   }
@@ -254,7 +254,7 @@ export class RaftNode {
     this.configs.truncate(from);
     this.persisted = Math.min(this.persisted, from - 1);
     for (const write of this.#unconfirmed) write.lastIndex = Math.min(write.lastIndex, from - 1);
-    // What this very step appended was never written: it just does not get there.
+    // Entries appended in this step were never written, so they are simply dropped.
     this.#append = this.#append.filter(({ entry }) => entry.index < from);
     this.#truncateFrom = Math.min(this.#truncateFrom ?? from, from);
   }
@@ -271,17 +271,17 @@ export class RaftNode {
     this.persisted = snapshot.base.index;
   }
 
-  /** Say something that rests on what this server keeps: it waits for the disk (C-1). */
+  /** Sends a message after the state that it depends on is persisted (C-1). */
   promise(to: ServerId, message: ConsensusMessage): void {
     this.#fresh.push({ to, message });
   }
 
-  /** Say something that promises nothing. */
+  /** Sends a message at once. */
   tell(to: ServerId, message: ConsensusMessage): void {
     this.#send.push({ to, message });
   }
 
-  /** The state above begins anew from a snapshot; what was handed up before in this step is overtaken by it. */
+  /** Resets the application state to a snapshot, which supersedes the entries already applied in this step. */
   restore(index: number, state: Uint8Array): void {
     this.#restore = { index, state };
     this.#committed = [];
@@ -299,7 +299,6 @@ export class RaftNode {
     this.#events.push(event);
   }
 
-  /** The disk has confirmed. */
   confirmed(upTo: number): void {
     this.storage.confirm(upTo);
     for (const { id, lastIndex } of this.#unconfirmed) if (id <= upTo) this.persisted = Math.max(this.persisted, Math.min(lastIndex, this.log.lastIndex));
@@ -311,7 +310,7 @@ export class RaftNode {
     return this.#hardDirty || this.#truncateFrom !== null || this.#append.length > 0 || this.#snapshot !== null;
   }
 
-  /** Write even though nothing changed: to see that the disk still does. */
+  /** Forces a write, to check that the disk works. */
   probe(): void {
     this.#hardDirty = true;
   }
@@ -321,14 +320,14 @@ export class RaftNode {
     return this.storage.issued + 1;
   }
 
-  /** Close the step. */
+  /** Ends the step and returns its output. */
   flush(): ConsensusOutput {
     const write = this.isDirty ? this.#makeWrite() : null;
     for (const { to, message } of this.#fresh) this.#held.push({ after: this.storage.issued, to, message });
     const { confirmed } = this.storage;
     const released = this.#held.filter(({ after }) => after <= confirmed);
     if (released.length > 0) this.#held = this.#held.filter(({ after }) => after > confirmed);
-    // An answer to a leader of the past helps nobody.
+    // Drop replies to the leader of an earlier term.
     for (const { to, message } of released) if (message.kind !== 'append-reply' || message.term === this.term) this.#send.push({ to, message });
     const output =
       write === null && this.#restore === null && this.#send.length + this.#committed.length + this.#answers.length + this.#events.length === 0

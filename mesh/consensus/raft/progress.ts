@@ -1,25 +1,22 @@
-/**
- * What the leader knows of one other server: how far its log agrees, what is on the way to it, when it was last heard.
- * Owned by the leader of one term.
- */
+/** The leader's view of one follower's replication progress. It lasts for one term. */
 import type { Millis } from '#core/time/time.ts';
 
-/** `probe`: one message at a time until the logs meet; `stream`: as many as may be in flight; `snapshot`: in pieces. */
+/** `probe`: one message at a time until the logs match. `stream`: pipelined. `snapshot`: sending a snapshot in pieces. */
 export type Pace = 'probe' | 'stream' | 'snapshot';
 
 export class Progress {
   pace: Pace = 'probe';
-  /** Agreed and on its disk. */
+  /** The highest log index that the follower has durably replicated. */
   match = 0;
-  /** Next to send. */
+  /** The index of the next entry to send. */
   next: number;
   /** Newest heartbeat that it has answered. */
   round = 0;
   heardAt: Millis;
   incarnation = 0;
-  /** It lost what it had promised to keep: it counts for nothing (C-22). */
+  /** The follower has lost confirmed writes, and counts towards no quorum (C-22). */
   damaged = false;
-  /** Since when it has been close behind; null while it is not. */
+  /** Since when it has been nearly caught up; null if it is not. */
   caughtUpSince: Millis | null = null;
   /** Which snapshot it is being sent, and how much of it has arrived. */
   snapshot: { readonly index: number; offset: number } | null = null;
@@ -43,19 +40,19 @@ export class Progress {
     this.#inflight = Math.max(0, this.#inflight - 1);
   }
 
-  /** A heartbeat has passed: what was not answered may be lost. */
+  /** Called at each heartbeat. Treats unanswered messages as lost. */
   forgive(): void {
     this.#inflight = 0;
   }
 
-  /** It agrees up to here. */
+  /** Records that the follower's log matches up to `match`. */
   accept(match: number): void {
     this.match = Math.max(this.match, match);
     this.next = Math.max(this.next, this.match + 1);
     if (this.pace !== 'snapshot') this.pace = 'stream';
   }
 
-  /** It does not agree at `at`; it may at `hint`. False for an answer that is out of date. */
+  /** Records a rejection at index `at`; the logs may match at `hint`. Returns false for a stale reply. */
   refuse(at: number, hint: number): boolean {
     if (at <= this.match) return false;
     this.pace = 'probe';
@@ -64,7 +61,7 @@ export class Progress {
     return true;
   }
 
-  /** It speaks as a new incarnation, or on a new link: what was said before is void. */
+  /** Resets the progress for a new incarnation or link. */
   begin(incarnation: number, next: number): void {
     this.incarnation = incarnation;
     this.match = 0;

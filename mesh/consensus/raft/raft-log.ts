@@ -1,13 +1,10 @@
-/**
- * The entries in memory, from the snapshot on: where terms change, where two logs part, what to send next. The chain of
- * digests makes it impossible that two logs agree in one place and differ before it.
- */
+/** The in-memory log after the snapshot. Because entries are hash-chained, two logs that match at an index match at all earlier ones. */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import { assert } from '#core/errors/assert.ts';
 import { LOG_LIMITS } from '../limits.ts';
 import type { LogBase, LogEnd, SealedEntry } from '../log.ts';
 
-/** The base of a log that has everything. */
+/** The base of a log that was never compacted. */
 export const NO_BASE: LogBase = { index: 0, term: 0, digest: new Uint8Array(32) };
 
 /** Invariants: entry i + 1 names the digest of entry i; terms never fall. */
@@ -59,7 +56,7 @@ export class RaftLog {
     this.#entries.push(sealed);
   }
 
-  /** Entries from here on go. */
+  /** Removes the entries from index `from` on. */
   truncate(from: number): void {
     assert(from > this.#base.index, 'what is in a snapshot is never taken back');
     this.#entries.length = Math.min(this.#entries.length, from - this.#base.index - 1);
@@ -75,7 +72,7 @@ export class RaftLog {
     return index - entriesMax;
   }
 
-  /** Entries up to here are in a snapshot. */
+  /** Drops the entries up to `through`, which a snapshot covers. */
   compact(through: number): void {
     const last = this.at(through);
     if (last === undefined) return;
@@ -83,13 +80,13 @@ export class RaftLog {
     this.#base = { index: through, term: last.entry.term, digest: last.digest };
   }
 
-  /** Begin anew behind a snapshot. */
+  /** Empties the log and sets its base to a snapshot. */
   reset(base: LogBase): void {
     this.#base = base;
     this.#entries = [];
   }
 
-  /** Entries behind one place and before another, as far as they are kept. */
+  /** The available entries strictly between two indexes. */
   between(after: number, before: number): readonly SealedEntry[] {
     return this.#entries.slice(Math.max(0, after - this.#base.index), Math.max(0, before - this.#base.index - 1));
   }

@@ -1,7 +1,4 @@
-/**
- * Taking in a snapshot, piece by piece. It is installed only whole, and with entries behind it that name its digest, signed by a
- * quorum; otherwise everything stays as it was.
- */
+/** Receives a snapshot in pieces. It is installed only when complete, and followed by entries that commit its digest with a quorum's signatures. */
 import type { ServerId } from '../config/configuration.ts';
 import { type Judged, judgeSnapshot, type SignerKeys } from '../snapshot/judge.ts';
 import { applyCommitted, forgive } from './apply.ts';
@@ -12,7 +9,7 @@ import type { RaftNode } from './node.ts';
 export function onSnapshotRequest(node: RaftNode, from: ServerId, message: SnapshotRequest): void {
   if (!heed(node, from, message.term)) return;
   const { index, bytes, offset, piece } = message;
-  // What is applied here already needs no snapshot: say how far the log agrees.
+  // The snapshot's entries are already committed here, so acknowledge all of it.
   if (index <= node.commit) return answer(node, from, message, bytes);
   if (bytes > node.limits.snapshotBytesMax || offset + piece.length > bytes) return refuse(node, index, 'its size is not possible');
   if (node.incoming === null || node.incoming.from !== from || node.incoming.term !== message.term || node.incoming.index !== index)
@@ -28,7 +25,7 @@ export function onSnapshotRequest(node: RaftNode, from: ServerId, message: Snaps
   const verdict = judgeSnapshot({ ...node.options, proofEntriesMax: node.limits.proofEntriesMax }, incoming.bytes);
   if (typeof verdict === 'string') return refuse(node, index, verdict);
   if (verdict.stored.base.index !== index) return refuse(node, index, 'it is another one');
-  // Who votes there was written down by one server at a time: one that lies could name itself, and sign for all of them.
+  // Single servers wrote the snapshot's configuration. A dishonest one could name itself the only voter and sign alone.
   if (!node.options.areTrusted(verdict.signers)) return refuse(node, index, 'fewer than two trusted voters have signed its digest');
   install(node, verdict);
   answer(node, from, message, bytes);

@@ -1,6 +1,6 @@
 /**
- * Asking what was promised before the restart, and answering those who ask. Answers come from the disk,
- * also while the own recovery is not finished: otherwise a cold start of everybody would wait for itself.
+ * Vote recovery after a restart: asks the other voters which terms and votes they know, and answers such requests. A server answers during its own recovery
+ * too, or a cold start of all servers would deadlock.
  */
 import { NEVER } from '#core/time/time.ts';
 import type { ServerId } from '../config/configuration.ts';
@@ -10,8 +10,8 @@ import type { RaftNode } from './node.ts';
 import { becomeFollower } from './roles.ts';
 
 /**
- * Ask whoever has not answered; again after a heartbeat's time. Everybody is asked for as long as nothing may be promised
- * anyway, because the one that holds a lost vote need not be among the first that answer.
+ * Asks the voters that have not answered, once per heartbeat interval. It keeps asking all of them while voting is blocked anyway, because the holder of a lost
+ * vote may answer late.
  */
 export function recover(node: RaftNode): void {
   finish(node);
@@ -31,7 +31,7 @@ export function onRecoverRequest(node: RaftNode, from: ServerId, { nonce }: Reco
 export function onRecoverReply(node: RaftNode, from: ServerId, { term, nonce, vote }: RecoverReply): void {
   if (nonce !== node.options.self.incarnation) return;
   const own = vote === null ? undefined : node.options.votes.open(node.self, vote);
-  // A late answer may speak of a vote of this very life.
+  // A late answer may report a vote of the current incarnation.
   const isFormer = own !== undefined && own.incarnation < node.options.self.incarnation;
   if (isFormer && !node.isForgiven && isForgotten(node.options.stored.hard, own))
     node.markDamaged(`the vote of term ${own.term} was confirmed by the disk and is gone`);

@@ -1,7 +1,4 @@
-/**
- * Changes of role. A leader ends by stepping down: what it had not settled yet is unknown to whoever proposed it, and a
- * retry under the same key finds out.
- */
+/** Role transitions. When a leader steps down, the result of its pending proposals is unknown; a retry with the same key resolves it. */
 import { NEVER } from '#core/time/time.ts';
 import { isWitness, type ServerId } from '../config/configuration.ts';
 import { Lease } from '../lease/lease.ts';
@@ -10,10 +7,10 @@ import type { Refusal } from './inputs.ts';
 import type { RaftNode } from './node.ts';
 import { appendOwn, broadcast, syncProgress } from './replicate.ts';
 
-/** Draw a new election timeout from the chance of this step; servers that will not be needed have none (C-3). */
+/** Draws a new election timeout. A server that cannot be a candidate has none (C-3). */
 export function resetElection(node: RaftNode): void {
   const { electionMsMin, electionMsMax } = node.timing;
-  // A witness stands only where nobody else has, or could have won (C-42).
+  // A witness waits longer, so that any other voter can win first (C-42).
   const patience = (isWitness(node.config, node.self) ? electionMsMax : 0) + node.stalls.slackMs(node.now.mono);
   node.electionAt = node.mayStand ? node.now.mono + patience + electionMsMin + node.now.chance * (electionMsMax - electionMsMin) : NEVER;
 }
@@ -30,9 +27,8 @@ export function becomeFollower(node: RaftNode, term: number, leader: ServerId | 
 }
 
 /**
- * The only voter goes on leading the term that its log ends in: nobody else can have been elected in it, and everything
- * that it wrote is committed. So a mesh of one decides at once and writes nothing at a start. False where that is not so:
- * there are learners, who tell two entries of one place apart by their terms, or a later term was begun.
+ * Lets a sole voter resume leading its last term without an election or a write: no other server can have led that term, and all its entries are committed.
+ * Returns false if a later term was begun, or if there are learners, which need terms to tell conflicting entries apart.
  */
 export function resume(node: RaftNode): boolean {
   const { config, log } = node;
@@ -44,7 +40,7 @@ export function resume(node: RaftNode): boolean {
   return true;
 }
 
-/** A quorum has voted. The first thing is an entry of the own term (C-10). */
+/** Takes office and appends a first entry of the new term (C-10). */
 export function becomeLeader(node: RaftNode): void {
   lead(node, node.log.lastIndex + 1);
   const { kind, body } = node.options.opening?.() ?? { kind: ENTRY_KINDS.noop, body: new Uint8Array(0) };

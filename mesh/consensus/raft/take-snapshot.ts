@@ -1,6 +1,6 @@
 /**
- * How a quorum comes to name a state (C-30): each voter tells the leader the digest of its own, signed; the leader writes down
- * the one that enough of them have, its own included, with their signatures.
+ * Commits a state digest (C-30). Each voter sends the leader its signed digest. When a quorum that includes the leader agrees, the leader appends the digest
+ * with their signatures.
  */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import { type Configuration, isVoter, quorumOf, type ServerId } from '../config/configuration.ts';
@@ -15,7 +15,7 @@ import type { RaftNode } from './node.ts';
 import { appendOwn, spread } from './replicate.ts';
 import { becomeFollower } from './roles.ts';
 
-/** The state that was asked for is here. */
+/** Handles the captured application state. */
 export function onCaptured(node: RaftNode, index: number, captured: CapturedState): void {
   if (!node.taker.captured(node.log.at(index), captured, node.limits.snapshotBytesMax)) return;
   maybeKeep(node);
@@ -24,7 +24,7 @@ export function onCaptured(node: RaftNode, index: number, captured: CapturedStat
   nameState(node);
 }
 
-/** Tell the leader of a state that is not named yet; again after a while, as it may not have heard. */
+/** Sends the leader the digest of a captured state, and repeats it until the digest is committed. */
 export function tellState(node: RaftNode): void {
   const { leader, now, self, taker, term, timing } = node;
   const { candidate } = taker;
@@ -41,7 +41,7 @@ export function onStateTold(node: RaftNode, from: ServerId, message: StateTold):
   nameState(node);
 }
 
-/** As leader: write down the state that a quorum has. */
+/** On the leader, appends the digest that a quorum has reported. */
 export function nameState(node: RaftNode): void {
   const { leading, log, options, self, taker } = node;
   const { candidate } = taker;
@@ -69,7 +69,7 @@ function isNamed({ log }: RaftNode, index: number): boolean {
   return entries.some(({ entry }) => entry.kind === ENTRY_KINDS.digest && decodeNamedState(entry.body)?.index === index);
 }
 
-/** Enough others agree on another state: then it is this leader that is wrong. */
+/** If enough other voters agree on a different digest, the leader's own state is wrong. */
 function maybeDoubt(node: RaftNode, index: number, config: Configuration, told: readonly (readonly [ServerId, StateTold])[]): void {
   const counts = new Map<string, number>();
   for (const [, { digest }] of told) counts.set(hex(digest), (counts.get(hex(digest)) ?? 0) + 1);
@@ -79,11 +79,11 @@ function maybeDoubt(node: RaftNode, index: number, config: Configuration, told: 
   becomeFollower(node, node.term, null, 'its state is not the one that a quorum has');
 }
 
-/** Whether an entry that names a state, as a leader sends it, bears the signatures of a quorum; nobody keeps another one. */
+/** Whether a digest entry has a quorum's signatures. Followers reject it otherwise. */
 export function isProperlyNamed(node: RaftNode, { entry }: SealedEntry, uncommitted: readonly SealedEntry[]): boolean {
   const named = decodeNamedState(entry.body);
   if (named === undefined || named.index >= entry.index) return false;
   const config = node.configs.behind(uncommitted).known(named.index);
-  // Who voted so long ago is not known here any more; such a state is of no use to anybody, either.
+  // The configuration at that index is no longer known, and a snapshot that old is never used.
   return config === undefined || isSignedByQuorum(node.options, named, config, (voter) => node.options.keyOf(voter, null, uncommitted));
 }

@@ -1,6 +1,4 @@
-/**
- * Quorum arithmetic: what so many of N have reached. Knows nothing of servers or terms.
- */
+/** Quorum arithmetic. */
 
 /** The highest value that at least `quorum` of the values reach; 0 where there are fewer values. */
 export function reachedBy(quorum: number, values: readonly number[]): number {

@@ -1,6 +1,6 @@
 /**
- * The whole log of one member, fetched and verified from the genesis on, beside the node's own, which stays as it is until
- * the copy is whole (C-56). That what it sends is committed is that member's word.
+ * Fetches and verifies a member's whole log from the genesis. The local log is unchanged until the copy is complete (C-56). The member is trusted to send only
+ * committed entries.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import { openEntry, verifyEntry } from '../entry-codec.ts';
@@ -20,10 +20,9 @@ import { endOf, type WholeLog } from './whole-log.ts';
 /** What a log of this mesh is judged by. */
 export type CopyOptions = Pick<MeshLogOptions, 'crypto' | 'mesh' | 'founded' | 'keys' | 'understands'>;
 
-/** What a part led to. `stale`: it is not the one that is wanted. */
+/** The result of receiving a part. `stale`: it is not the requested part. */
 export type Copied = 'more' | 'stale' | 'whole' | { readonly why: string };
 
-/** Mutable. */
 export class LogCopy implements WholeLog {
   snapshot: OpenSnapshot | null = null;
   entries: SealedEntry[] = [];
@@ -35,7 +34,7 @@ export class LogCopy implements WholeLog {
   #keys: LogKeyPort;
   #bytes = 0;
 
-  /** @param length entries that its holder has said are committed */
+  /** @param length the commit index that the member reported */
   constructor(options: CopyOptions, length: number) {
     this.#options = options;
     this.#length = length;

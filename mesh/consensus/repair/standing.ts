@@ -1,11 +1,10 @@
 /**
- * Where a node stands with the mesh's log: which repair it goes by, how much it holds, whether it is led. It is that node's
- * word and proves nothing: it keeps logs apart (C-57) and advises the owner (C-53). Kind 8 of the bodies of RAFT frames.
+ * A node's log position: its latest repair, commit index, last entry and whether it has a leader. It is unverified, and serves only to keep logs of different
+ * repairs apart (C-57) and to advise the owner (C-53). Kind 8 of RAFT frame bodies.
  */
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
 
-/** A repair, by its entry and who signed it. */
 export interface RepairMark {
   readonly digest: Uint8Array;
   readonly heir: Uint8Array;
@@ -13,14 +12,14 @@ export interface RepairMark {
 
 export interface Standing {
   readonly kind: 'standing';
-  /** It wants to hear ours. */
+  /** The sender requests the receiver's position. */
   readonly asks: boolean;
-  /** The newest one in its log. */
+  /** The latest repair in its log. */
   readonly repair: RepairMark | null;
   readonly commit: number;
   /** The last entry on its disk, committed or not. */
   readonly end: { readonly index: number; readonly term: number };
-  /** It votes, and leads or has just heard who does. */
+  /** It is a voter, and leads or has recently heard a leader. */
   readonly isLed: boolean;
 }
 
@@ -37,7 +36,7 @@ export function encodeStanding({ asks, repair, commit, end, isLed }: Standing): 
   return writer.copy();
 }
 
-/** The counterpart of {@link encodeStanding}; `undefined` where it is none. */
+/** Undefined if malformed. */
 export function decodeStanding(body: Uint8Array): Standing | undefined {
   const reader = new RmpReader(body);
   const fields = reader.arrayHead();

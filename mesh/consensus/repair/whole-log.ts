@@ -1,4 +1,4 @@
-/** A log that takes the place of a node's own, all at once: what the disk is to hold then (C-54, C-56). */
+/** Builds the journal for a log that replaces the local one entirely (C-54, C-56). */
 import { packEntry } from '../entry-codec.ts';
 import { packHardState, packSnapshotPieces, type StoredLog } from '../node/stored-log.ts';
 import type { HardState } from '../raft/inputs.ts';
@@ -14,7 +14,7 @@ export function endOf({ snapshot, entries }: WholeLog): LogBase {
   return last === undefined ? (snapshot?.stored.base ?? NO_BASE) : { index: last.entry.index, term: last.entry.term, digest: last.digest };
 }
 
-/** All of it counts as committed; what was promised in elections stays promised, so that nobody votes twice in a term. */
+/** Marks the whole log committed. Term and vote are preserved, so that the server cannot vote twice in a term. */
 export function hardStateFor(log: WholeLog, before: HardState | null, damagedSince: number | null): HardState {
   const end = endOf(log);
   const term = Math.max(end.term, before?.term ?? 0);

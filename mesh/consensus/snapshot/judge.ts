@@ -1,7 +1,6 @@
 /**
- * Whether a snapshot that somebody else holds is one of this mesh: who votes, and with which keys, follows from the entries
- * that it kept; a quorum of them has signed its digest; and the entries behind it lead to the one that says so (C-30). What is
- * committed of those, whoever asks here knows better.
+ * Verifies a peer's snapshot (C-30): its retained entries yield the voters and keys, a quorum of them signed its digest, and its proof entries lead to the
+ * entry that holds that digest. The caller decides whether those entries are committed.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -19,7 +18,7 @@ export interface SignerKeys {
   took(entry: LogEntry): void;
 }
 
-/** A snapshot that holds, and the keys at the end of its proof. */
+/** A verified snapshot, and the keys at the end of its proof. */
 export interface Judged<Keys extends SignerKeys> {
   readonly stored: StoredSnapshot;
   readonly content: SnapshotContent;
@@ -28,16 +27,16 @@ export interface Judged<Keys extends SignerKeys> {
   readonly signers: readonly ServerId[];
 }
 
-/** What a snapshot is judged by. */
+/** The inputs of the verification. */
 export interface JudgeOptions<Keys extends SignerKeys> {
   readonly crypto: CryptoPort;
   readonly mesh: Uint8Array;
   readonly proofEntriesMax: number;
-  /** The keys at the base, or why what it kept cannot be of this mesh. */
+  /** Returns the keys at the snapshot's base, or why its retained entries are not of this mesh. */
   readonly lineage: (content: SnapshotContent) => Keys | string;
 }
 
-/** The reason where it does not hold. */
+/** Returns the reason if the snapshot is invalid. */
 export function judgeSnapshot<Keys extends SignerKeys>(options: JudgeOptions<Keys>, packed: Uint8Array): Judged<Keys> | string {
   const { crypto, lineage, proofEntriesMax } = options;
   const parts = unpackSnapshot(packed);

@@ -1,6 +1,6 @@
 /**
- * The entry that commits the digest of a state: which state, and the signatures of a quorum of those who voted there. One
- * server whose memory is wrong, or that lies, names none; so whoever finds that it has another state knows who is wrong.
+ * The entry that commits a state digest, signed by a quorum of the voters at that index. One faulty or dishonest server cannot commit one, so a server with a
+ * different digest knows that its own state is wrong.
  */
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { RmpReader } from '#core/msgpack/reader.ts';
@@ -9,10 +9,9 @@ import { type Configuration, isVoter, quorumOf, type ServerId } from '../config/
 import { CONFIG_LIMITS } from '../config/limits.ts';
 import { verifySnapshot } from './snapshot.ts';
 
-/** Kind of that entry. */
 export const DIGEST_ENTRY = 'raft-digest';
 
-/** What one server says of its state. */
+/** A voter's signature over its state digest. */
 export interface StateWord {
   readonly voter: ServerId;
   readonly signature: Uint8Array;
@@ -20,7 +19,7 @@ export interface StateWord {
 
 export interface NamedState {
   readonly index: number;
-  /** States of different forms are not compared. */
+  /** The format version. States of different versions are not compared. */
   readonly form: number;
   readonly digest: Uint8Array;
   readonly words: readonly StateWord[];
@@ -43,7 +42,7 @@ export function encodeNamedState({ index, form, digest, words }: NamedState): Ui
   return writer.copy();
 }
 
-/** The counterpart of {@link encodeNamedState}; `undefined` where it is none. */
+/** Undefined if malformed. */
 export function decodeNamedState(body: Uint8Array): NamedState | undefined {
   const reader = new RmpReader(body);
   const fields = reader.arrayHead();
@@ -62,7 +61,7 @@ export function decodeNamedState(body: Uint8Array): NamedState | undefined {
   return reader.atEnd ? { index, form, digest: digest.slice(), words } : undefined;
 }
 
-/** Whether enough of those who vote by a configuration have signed it. */
+/** Whether a quorum of the configuration has signed it. */
 export function isSignedByQuorum(
   options: { readonly crypto: CryptoPort; readonly mesh: Uint8Array },
   named: NamedState,

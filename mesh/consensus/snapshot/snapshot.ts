@@ -1,7 +1,6 @@
 /**
- * The state at one index in the place of all entries up to it. What is hashed covers the configuration and the table of
- * proposals too, and the few entries that stay. The digest is committed as an entry of its own, signed by a quorum
- * (named-state.ts), and nobody takes a snapshot over whose digest was not.
+ * A snapshot replaces all entries up to an index. Its digest covers the state, the configuration, the proposal table and the retained entries. A node accepts a
+ * snapshot only if that digest is committed with a quorum's signatures (named-state.ts).
  */
 import { concat, utf8 } from '#core/bytes/bytes.ts';
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
@@ -11,14 +10,13 @@ import { type Configuration, decodeConfiguration, encodeConfiguration } from '..
 import type { LogBase, PackedEntry, SealedEntry } from '../log.ts';
 import { ProposalTable } from '#mesh/consensus/proposal-table.ts';
 
-/** What a snapshot says. */
 export interface SnapshotContent {
   readonly base: LogBase;
   readonly config: Configuration;
   readonly proposals: ProposalTable;
-  /** Entries up to the base that outlive it, in order. */
+  /** The entries up to the base that are retained, in order. */
   readonly kept: readonly PackedEntry[];
-  /** The state above, and the form in which it is written: both are opaque here. */
+  /** The application state's format version. It and the state are opaque here. */
   readonly form: number;
   readonly state: Uint8Array;
 }
@@ -28,7 +26,7 @@ export interface StoredSnapshot {
   readonly base: LogBase;
   readonly bytes: Uint8Array;
   readonly digest: Uint8Array;
-  /** From the one behind the snapshot to the one that names the digest; none where that was lost, and then nobody else gets it. */
+  /** The entries from the snapshot to the one that commits its digest. Empty if they were lost; the snapshot is then not served to peers. */
   readonly proof: readonly SealedEntry[];
 }
 
@@ -52,7 +50,7 @@ export function encodeSnapshot(content: Omit<SnapshotContent, 'proposals'> & { r
   return writer.copy();
 }
 
-/** The counterpart of {@link encodeSnapshot}; `undefined` where it is none. */
+/** Undefined if malformed. */
 export function decodeSnapshot(bytes: Uint8Array): SnapshotContent | undefined {
   const reader = new RmpReader(bytes);
   if (reader.arrayHead() !== FIELDS || reader.uint(VERSION) !== VERSION) return undefined;
@@ -79,7 +77,7 @@ export function packSnapshot({ bytes, proof }: Pick<StoredSnapshot, 'bytes' | 'p
   return writer.copy();
 }
 
-/** The counterpart of {@link packSnapshot}; nothing of it is judged (judge.ts). */
+/** Decodes without verifying (see judge.ts). */
 export function unpackSnapshot(packed: Uint8Array): { readonly bytes: Uint8Array; readonly proof: readonly PackedEntry[] } | undefined {
   const reader = new RmpReader(packed);
   const fields = reader.arrayHead();
@@ -109,7 +107,7 @@ function readPacked(reader: RmpReader): readonly PackedEntry[] | undefined {
   return entries;
 }
 
-/** The table of proposals as it is now; taken when the entry was applied, because it goes on changing. */
+/** Call when the snapshot's entry is applied, because the table keeps changing. */
 export function encodeProposals(proposals: ProposalTable): Uint8Array {
   const writer = new RmpWriter(1_024);
   proposals.encodeInto(writer);
@@ -120,7 +118,7 @@ export function snapshotDigest(crypto: CryptoPort, bytes: Uint8Array): Uint8Arra
   return crypto.sha256(LABEL, bytes);
 }
 
-/** A server's word that its state is the one with this digest. */
+/** Signs a state digest. */
 export function signSnapshot(crypto: CryptoPort, key: SignKey, mesh: Uint8Array, digest: Uint8Array): Uint8Array {
   return crypto.sign(key, LABEL, mesh, digest);
 }

@@ -1,6 +1,6 @@
 /**
- * Taking a snapshot, on a server of the log and on any other node: the state above is captured at an index, and becomes a
- * snapshot when the log has named its digest. Which of the two comes first does not matter.
+ * Takes snapshots on servers and observers. The application state captured at an index becomes a snapshot when its digest is committed. The two may happen in
+ * either order.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -10,15 +10,15 @@ import type { ProposalTable } from '#mesh/consensus/proposal-table.ts';
 import { decodeNamedState, type NamedState } from './named-state.ts';
 import { encodeProposals, encodeSnapshot, snapshotDigest } from './snapshot.ts';
 
-/** What is handed over of the state above, as it was just after the entry that asked for it. */
+/** The application state just after the entry marked `capture`. */
 export interface CapturedState {
   readonly form: number;
   readonly state: Uint8Array;
-  /** Entries up to there that outlive the snapshot. */
+  /** The earlier entries that the snapshot retains. */
   readonly kept: readonly PackedEntry[];
 }
 
-/** A state whose digest is not named yet. */
+/** A captured state whose digest is not committed yet. */
 export interface Candidate {
   readonly base: LogBase;
   readonly form: number;
@@ -26,10 +26,9 @@ export interface Candidate {
   readonly digest: Uint8Array;
 }
 
-/** What became of a candidate: the log has named it, with the entry that did; or another state in its place. */
+/** Whether the committed digest matches the candidate, and the entry that committed it. */
 export type Settled = { readonly kind: 'same' | 'other'; readonly candidate: Candidate; readonly by: SealedEntry };
 
-/** Mutable; owned by one log. */
 export class SnapshotTaker {
   readonly #crypto: CryptoPort;
   #asked: { readonly index: number; readonly config: Configuration; readonly proposals: Uint8Array } | null = null;
@@ -44,12 +43,12 @@ export class SnapshotTaker {
     return this.#candidate;
   }
 
-  /** The state after this entry is wanted; one before it that was not handed over in all this time is not. */
+  /** Requests a capture after this entry, replacing any earlier request. */
   ask(index: number, config: Configuration, proposals: ProposalTable): void {
     this.#asked = { index, config, proposals: encodeProposals(proposals) };
   }
 
-  /** Here it is; whether it can become a snapshot. */
+  /** Accepts the captured state. Returns whether it can become a snapshot. */
   captured(sealed: SealedEntry | undefined, { form, state, kept }: CapturedState, bytesMax: number): boolean {
     const asked = this.#asked;
     if (asked === null || sealed === undefined || sealed.entry.index !== asked.index) return false;
@@ -61,23 +60,23 @@ export class SnapshotTaker {
     return true;
   }
 
-  /** An entry that names a state is committed. */
+  /** Records a committed digest entry. */
   named(by: SealedEntry): void {
     const state = decodeNamedState(by.entry.body);
     if (state !== undefined) this.#named = { state, by };
   }
 
-  /** Told once, when both are there. */
+  /** Returns the result once, when both the state and the committed digest are known. */
   settle(): Settled | null {
     const [candidate, named] = [this.#candidate, this.#named];
     if (candidate === null || named === null || named.state.index !== candidate.base.index) return null;
     [this.#candidate, this.#named] = [null, null];
-    // A later version that sees the entries otherwise is no reason to doubt anybody.
+    // A different format version is not a divergence.
     if (named.state.form !== candidate.form) return null;
     return { kind: bytesEqual(named.state.digest, candidate.digest) ? 'same' : 'other', candidate, by: named.by };
   }
 
-  /** Another log begins. */
+  /** Call when the log is replaced. */
   forget(): void {
     [this.#asked, this.#candidate, this.#named] = [null, null, null];
   }

@@ -1,7 +1,6 @@
 /**
- * What a voter has to ask before it votes again. A card can lose what it confirmed, and a restart has
- * forgotten the promise to the running lease: so after every start the others are asked which terms they know and which
- * vote of ours they hold, and nothing is promised before a quorum, ourselves included, has spoken.
+ * Vote recovery. An SD card can lose confirmed writes, and a restart forgets the promise behind the leader's lease. So after every start a voter asks the
+ * others for their terms and for its own last vote, and does not vote until a quorum, including itself, has answered.
  */
 import { type Configuration, quorumOf, type ServerId } from '../config/configuration.ts';
 
@@ -10,7 +9,7 @@ export class VoteRecovery {
   #floor = 0;
   #done = false;
 
-  /** Whether enough was heard. */
+  /** Whether a quorum has answered. */
   get isDone(): boolean {
     return this.#done;
   }
@@ -20,13 +19,13 @@ export class VoteRecovery {
     return this.#floor;
   }
 
-  /** One answer; also one that comes when there were enough already. */
+  /** Records an answer, even after a quorum is reached. */
   take(from: ServerId, term: number): void {
     this.#answered.add(from);
     this.#floor = Math.max(this.#floor, term);
   }
 
-  /** Whether the answers amount to a quorum now. Only voters count, and never twice; `isLate` where they have had their time to answer. */
+  /** Whether a quorum of distinct voters has answered. `isLate`: the time for answers has passed. */
   check(config: Configuration, self: ServerId, isLate: boolean): boolean {
     if (this.#done) return true;
     if (config.voters.length === 0) return false;
@@ -42,7 +41,7 @@ export class VoteRecovery {
   }
 }
 
-/** A learner may have got its vote while it was away, and be needed for the election of whoever could tell it so: who votes then (C-65). */
+/** The configuration after pending promotions. A learner may have been promoted while offline, and be needed to elect the leader that would tell it (C-65). */
 function foreseen(config: Configuration, self: ServerId): Configuration {
   const promoted = config.learners.filter(({ promote }) => promote).map(({ id }) => id);
   return promoted.includes(self) ? { ...config, voters: [...config.voters, ...promoted], learners: [] } : config;

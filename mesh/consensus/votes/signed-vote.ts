@@ -1,6 +1,6 @@
 /**
- * A vote as a statement of the voter's statement log: whoever votes twice in one term of one
- * incarnation has signed the proof. Signing is the caller's, who owns the statement log; what is signed stands in `hcth/vote.ts`.
+ * Votes are signed statements, so two votes in one term and incarnation prove a double vote. The caller owns the statement log and signs; `hcth/vote.ts`
+ * defines the signed content.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -11,11 +11,11 @@ import { decodeStatement } from '#mesh/hcth/statement-log.ts';
 import { decodeVote, type Vote } from '#mesh/hcth/vote.ts';
 import type { ServerId } from '../config/configuration.ts';
 
-/** A vote with who gave it, when it lived, and the bytes that prove it. */
+/** A vote with its voter, incarnation and signed bytes. */
 export interface SignedVote extends Vote {
   readonly voter: ServerId;
   readonly incarnation: number;
-  /** Of the same start as the incarnation: a disk that was put back gives out a number again, and never this. */
+  /** The boot nonce. A restored disk repeats an incarnation, but never a nonce. */
   readonly nonce: Uint8Array;
   readonly object: SignedObject;
 }

@@ -1,7 +1,6 @@
 /**
- * The newest signed vote of every voter, as far as it was told here: what a voter that restarted is answered with, and
- * where a voter that voted twice is found (C-20, C-21). Bounded by the number of voters; kept in memory only, because the
- * term of every vote that counted is on the disk of the candidate that counted it.
+ * The latest signed vote seen from each voter, used to answer a restarted voter and to detect double votes (C-20, C-21). It is kept only in memory, because a
+ * candidate persists the term of every vote that it counts.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { ServerId } from '../config/configuration.ts';
@@ -10,7 +9,7 @@ import type { SignedVote } from './signed-vote.ts';
 export class VoteBook {
   readonly #newest = new Map<ServerId, SignedVote>();
 
-  /** Keep it if it is the newest. Two of one term and one life for two candidates: both are returned. */
+  /** Stores the vote if it is the latest. Returns both votes if they are for different candidates in one term and incarnation. */
   take(vote: SignedVote): readonly [SignedVote, SignedVote] | undefined {
     const known = this.#newest.get(vote.voter);
     if (known === undefined || vote.term > known.term) this.#newest.set(vote.voter, vote);

@@ -1,6 +1,6 @@
 /**
- * The bytes of what members say to each other about the log, beside what its servers say (message-codec.ts): bodies of RAFT
- * frames, an RMP array by position with the kind first. Kinds below 16 are these.
+ * Encodes the log messages that all members exchange, as RAFT frame bodies: RMP arrays that start with a kind below 16. Raft's own messages are in
+ * message-codec.ts.
  */
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
@@ -12,7 +12,7 @@ import { RAFT_LIMITS } from '../raft/limits.ts';
 
 const [APPEND, FETCH, COMMITTED, PROPOSE, REFUSED, FETCH_SNAPSHOT, SNAPSHOT] = [1, 2, 3, 4, 5, 6, 7] as const;
 
-/** Nothing of it outlives a call. */
+/** Reused by every call. */
 const scratch = new RmpWriter(1_024);
 
 /** Body of a RAFT message. */
@@ -75,7 +75,7 @@ export function encodeLogMessage(message: LogMessage): Uint8Array {
   return writer.copy();
 }
 
-/** The counterpart of {@link encodeLogMessage}; `undefined` where it is none. */
+/** Undefined if malformed. */
 export function decodeLogMessage(body: Uint8Array): LogMessage | undefined {
   const reader = new RmpReader(body);
   const fields = reader.arrayHead();

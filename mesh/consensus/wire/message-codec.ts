@@ -1,7 +1,6 @@
 /**
- * The bytes of what the servers of one log say to each other: the body of a RAFT frame, one RMP array by position, its
- * kind first. The kinds of mesh/consensus/entry-codec.ts are below 16, these from 16 on, so that both share the frame.
- * Bounds are checked before anything is allocated; what is not exactly in form is `undefined`.
+ * Encodes Raft messages as RAFT frame bodies: RMP arrays that start with a kind of 16 or more (lower kinds are in log-message-codec.ts). Bounds are checked
+ * before allocation, and malformed input decodes to `undefined`.
  */
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
@@ -45,7 +44,7 @@ const FIELDS: Readonly<Record<ConsensusMessage['kind'], number>> = {
 
 const kindOf = new Map<number, ConsensusMessage['kind']>(Object.entries(KINDS).map(([kind, number]) => [number, kind as ConsensusMessage['kind']]));
 
-/** Nothing of it outlives a call. */
+/** Reused by every call. */
 const scratch = new RmpWriter(1_024);
 
 /** Body of a RAFT frame. */
@@ -103,7 +102,7 @@ function writeRest(writer: RmpWriter, message: ConsensusMessage): void {
   }
 }
 
-/** The counterpart of {@link encodeConsensusMessage}; `undefined` where it is none. What is kept is a copy. */
+/** Undefined if malformed. The result shares no memory with `body`. */
 export function decodeConsensusMessage(body: Uint8Array): ConsensusMessage | undefined {
   const reader = new RmpReader(body);
   const fields = reader.arrayHead();
@@ -247,7 +246,7 @@ function readEntries(reader: RmpReader, countMax: number): readonly PackedEntry[
     const signature = reader.bin(64);
     if (fields !== 2 || bytes === undefined || signature === undefined) return undefined;
     total += bytes.length;
-    // One entry may be larger than a message is meant to be, several together may not (C-32).
+    // A single entry may exceed the message size limit; a batch may not (C-32).
     if (isEntryTooLong(bytes) || (entries.length > 0 && total > RAFT_LIMITS.appendBytesMax)) return undefined;
     entries.push({ bytes: bytes.slice(), signature: signature.slice() });
   }
