@@ -67,7 +67,7 @@ export class CommandRouter {
     this.#deps = deps;
   }
 
-  /** `by` is the member that asks; this node where absent. */
+  /** `by` is the requesting member; the default is this node. */
   onCommand(id: number, command: Command, by: Aid = this.#node.self.aid): void {
     switch (command.kind) {
       case 'found':
@@ -86,7 +86,7 @@ export class CommandRouter {
       default: {
         const mesh = this.#node.mesh;
         if (mesh === null) {
-          // Giving up an attempt to join is a way of leaving, too.
+          // `leave` also cancels a join in progress.
           if (command.kind === 'leave' && this.#deps.joining.joiner !== null) {
             this.#deps.joining.endJoin({ code: 'RN-MESH-032', text: 'the join attempt was cancelled' });
             return this.#node.fx.reply({ id, kind: 'done', value: null });
@@ -96,14 +96,14 @@ export class CommandRouter {
         const leader = this.#node.peers.get(mesh.log.leader ?? '');
         if (command.kind === 'finalize-upgrade' && leader?.session != null && leader.version < this.#node.supportedVersion)
           return this.#node.refuse(id, 'RN-MESH-112', `the leader, ${this.#node.nameOf(leader.text)}, runs an older agent`);
-        // A command that was forwarded here is not forwarded again: leadership may have gone in a circle.
+        // Never forward a forwarded command, which could loop while leadership changes.
         if (isGoverned(command) && id >= 0 && !this.#isForHere(command, mesh)) return this.#deps.forwarder.forward(id, command, mesh);
         return this.#onMemberCommand(id, command, by, mesh);
       }
     }
   }
 
-  /** Where the machine waits that it is about, else where decisions are made. */
+  /** A command about an applicant runs on the voter where it waits, any other on the leader. */
   #isForHere(command: Command, mesh: MeshState): boolean {
     const host = this.#deps.admission.hostOf(command);
     return host === null ? mesh.log.decides : host === this.#node.self.text;

@@ -1,4 +1,4 @@
-/** Answers the questions of a session (mesh/session/host.ts) from the layers that know. */
+/** Implements the session's host interface (mesh/session/host.ts) with the node's components. */
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { Entropy } from '#core/random/random.ts';
 import type { Millis } from '#core/time/time.ts';

@@ -80,7 +80,7 @@ export class StatusViews {
     return states.map((state) => this.#deps.approver.liveView(mesh, state));
   }
 
-  /** A high-risk command by the beginning of its number. */
+  /** Finds a high-risk command by id prefix. */
   request(typed: string): CommandView | undefined {
     const { mesh } = this.#node;
     const state = mesh === null ? undefined : findRequest(mesh.approvals, typed);
@@ -88,7 +88,7 @@ export class StatusViews {
   }
 
   #state(): { readonly state: NodeState; readonly reason: string | null } {
-    // A refusal is final; who is contested still waits for a word.
+    // A refusal is final, so it takes precedence over an unresolved conflict.
     if (this.#node.mesh !== null && this.#node.health.refused !== null) return { state: 'refused', reason: this.#node.health.refused };
     if (this.#node.health.contested !== null) return { state: 'contested', reason: this.#node.health.contested };
     if (this.#node.mesh !== null) return { state: 'member', reason: null };
@@ -167,7 +167,7 @@ export class StatusViews {
     };
   }
 
-  /** Where it can be reached: where its link leads, if it has one. Others may have told of another place since, such as that of a copy. */
+  /** The peer's address. Prefers that of its link, because a gossiped address may be a copy's. */
   #addressOf({ text, session }: Peer): Address | undefined {
     const known = this.#node.dials.addressesOf(text);
     if (session?.initiator === true) return session.remote;
@@ -205,7 +205,7 @@ export class StatusViews {
     };
   }
 
-  /** The account of one peer. */
+  /** The trust account of one peer. */
   accountFor(peer: Peer): TrustAccount {
     const { history, profile } = peer.trust;
     const votersScore = this.#deps.access.votersScoreOf(peer);

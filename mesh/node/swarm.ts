@@ -1,7 +1,4 @@
-/**
- * One node: the machines composed. Pure: inputs and the present go in, effects come out (step.ts); the driver or the
- * simulator performs them in the one right order. This file routes inputs to the layers.
- */
+/** One node, composed of all protocol machines. It routes inputs to them and returns effects (step.ts), which the driver or the simulator performs. */
 import type { Shape } from '#core/msgpack/shape.ts';
 import { type Instant, type Millis, NEVER } from '#core/time/time.ts';
 import { packEntry } from '#mesh/consensus/entry-codec.ts';
@@ -43,7 +40,6 @@ export class Swarm {
     if (node.mesh !== null && !this.#layers.statements.listening) this.#layers.replica.onLog(node.mesh.log.start(now));
   }
 
-  /** Who this node is, in this run. */
   get self(): LocalIdentity {
     return this.#node.self;
   }
@@ -74,17 +70,17 @@ export class Swarm {
     return { aid: member.text, name: member.name, self: member.text === self.text, version };
   }
 
-  /** Where the link with a member leads, as seen here: no word of its own; null where there is none. */
+  /** The remote host of the link to a member, as observed here; null without a link. */
   linkedHost(aid: string): string | null {
     return this.#node.peers.get(aid)?.session?.remote.host ?? null;
   }
 
-  /** A high-risk command by the beginning of its number, settled or not; undefined where none, or several, are meant. */
+  /** Finds a high-risk command by id prefix; undefined if none or several match. */
   request(typed: string): CommandView | undefined {
     return this.#layers.views.request(typed);
   }
 
-  /** What the mesh demands before it lets machines in and lets commands run; null without a mesh. */
+  /** The admission and approval policy; null without a mesh. */
   policy(): PolicyView | null {
     return this.#node.mesh === null ? null : policyView(this.#node.mesh.ledger);
   }
@@ -104,12 +100,12 @@ export class Swarm {
     return this.#node.mesh?.ledger.sites ?? null;
   }
 
-  /** Whether this node can decide at present: the border is where that is so. */
+  /** Whether this node can commit entries. The federation gateway runs on that node. */
   get leads(): boolean {
     return this.#node.mesh?.log.decides ?? false;
   }
 
-  /** Who votes, by what is committed. */
+  /** The committed voters. */
   get voters(): readonly string[] {
     return this.#node.mesh?.log.config.voters ?? [];
   }
@@ -124,7 +120,7 @@ export class Swarm {
     return this.#node.mesh?.log.leaseMs(now) ?? 0;
   }
 
-  /** What is committed here, to look at; null without a mesh. Nothing is copied for it. */
+  /** A read-only view of the committed log, not a copy; null without a mesh. */
   get decided(): Pick<MeshLog, 'commitIndex' | 'storedIndex' | 'config' | 'entryAt'> | null {
     return this.#node.mesh?.log ?? null;
   }
@@ -134,12 +130,12 @@ export class Swarm {
     const { log } = this.#node.mesh ?? { log: null };
     const snapshot = log?.snapshot?.stored;
     const entries = log?.committed ?? [];
-    // Where a snapshot is its beginning, that stands in front, with the proof that leads to the entries behind it.
+    // A compacted log starts with its snapshot and that snapshot's proof.
     if (snapshot === undefined || snapshot.proof.length === 0) return entries.map(packEntry);
     return [packSnapshot(snapshot), ...entries.filter(({ entry }) => entry.index > snapshot.base.index + snapshot.proof.length).map(packEntry)];
   }
 
-  /** What this node did in the last split of the network; null where it has lived through none. */
+  /** This node's record of the last partition; null if it has seen none. */
   get splitAccount(): SplitAccount | null {
     return this.#layers.partitions.account;
   }
@@ -258,16 +254,16 @@ export class Swarm {
     return this.#effects();
   }
 
-  // Questions and answers are most of what ever happens: beside their inputs they have a way on which nothing is told apart.
+  // Requests and responses are most of the traffic, so they have entry points that skip the dispatch in `step`.
 
-  /** The input `ask`. The question is written before this returns. */
+  /** The input `ask`. The request is encoded before this returns. */
   ask<Request>(id: number, who: string, verb: RpcMethod<Request, unknown>, question: Request, timeoutMs: Millis, now: Instant): SwarmEffects {
     this.#node.beginStep(now);
     this.#layers.rpc.ask(id, who, verb, question, timeoutMs);
     return this.#effects();
   }
 
-  /** The input `answer`. The answer is written before this returns. */
+  /** The input `answer`. The response is encoded before this returns. */
   answer<Response>(call: number, shape: Shape<Response>, answer: Response, now: Instant): SwarmEffects {
     this.#node.beginStep(now);
     this.#layers.rpc.answer(call, shape, answer);

@@ -57,14 +57,14 @@ interface Dependencies {
 
 export class Admissions {
   readonly lobby = new Lobby();
-  /** Connections of machines that wait here. */
+  /** The connections of machines that wait for approval here. */
   readonly lobbySessions = new Map<AidText, Session>();
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   /** Machines that wait at other voters, by voter. */
   readonly #remoteRequests = new Map<AidText, readonly AdmissionRequest[]>();
   #promoteAt: Millis = NEVER;
-  /** Second users of invitations that were reported; each once. */
+  /** Invitation reuses that have been reported, so that each is reported once. */
   readonly #alarms = new Set<string>();
 
   constructor(node: NodeContext, deps: Dependencies) {
@@ -105,7 +105,7 @@ export class Admissions {
         registry: mesh.registry,
         lobby: this.lobby,
         now: this.#node.now,
-        // Who has been given a vote is not suspended any more (C-62).
+        // A member with an approved vote cannot be suspended (C-62).
         levelOf: (aid) => (mesh.ledger.approvers.granted.has(aidText(aid)) ? 2 : this.#deps.access.levelOf(this.#node.peerOf(aid))),
       },
     );
@@ -143,16 +143,16 @@ export class Admissions {
     }
   }
 
-  /** The applicant waits in its handshake until the mesh has decided; where this node decides alone, that is at once. */
+  /** The applicant's handshake waits until the admission is committed, which is immediate with a sole voter. */
   #admit(context: Connection, peer: PeerIdentity, payload: HandshakePayload, change: LedgerChange): PeerVerdict {
     const { session } = context;
     let verdict: PeerVerdict = { kind: 'wait' };
     let isLate = false;
     this.#deps.proposals.commit(change, (failed) => {
       const { mesh } = this.#node;
-      // To judge a connection that is gone would take the place of the one over which it has come since.
+      // A verdict for a closed connection would displace the applicant's newer one.
       if (session.state === 'closed') return;
-      // Another voter may have been faster: it is in all the same (A-47).
+      // Another voter may have admitted it first, which also counts as success (A-47).
       if (mesh?.registry.members.has(peer.text) !== true)
         verdict = rejection(
           failed === undefined || failed.code === 'RN-MESH-030' ? 'NOT_PERMITTED' : 'QUORUM_UNREACHABLE',
@@ -187,7 +187,7 @@ export class Admissions {
     const standing = this.lobby.enter(request, this.#node.now);
     if (standing.kind === 'full') return { ...rejection('LOBBY_FULL', 'too many machines are already waiting'), retryAfterMs: standing.retryAfterMs };
     context.lobby = 'host';
-    // One connection per identity, here too: the newest counts, the one before may be dead without our knowing.
+    // Keep only an identity's newest connection, because the earlier one may be dead.
     const former = this.lobbySessions.get(peer.text);
     this.lobbySessions.set(peer.text, session);
     if (former !== undefined) {
@@ -207,7 +207,7 @@ export class Admissions {
     return { kind: 'accept', accept, link: lobbyLink(this.#node, peer) };
   }
 
-  /** The machine that waits has become a member: tell it, if it is there. */
+  /** Sends the welcome to a newly admitted machine, if it is connected. */
   welcomeIfWaiting(member: Member): void {
     const session = this.lobbySessions.get(member.text);
     this.lobby.remove(member.aid);
@@ -220,7 +220,7 @@ export class Admissions {
     this.#node.touched.add(session);
   }
 
-  /** Nobody else lists who waits at a node without a vote, and that one can let nobody in: sent away, they ask at a voter. */
+  /** A non-voter can neither admit nor advertise waiting machines, so it disconnects them and they ask a voter. */
   #maybeCloseLobby(): void {
     const { mesh, self } = this.#node;
     const remoteRequests = this.#remoteRequests;
@@ -236,7 +236,7 @@ export class Admissions {
     }
   }
 
-  /** In an open mesh the best of the quarantined rises, at most one per hour. */
+  /** In an open mesh, promotes the most trusted quarantined member, at most one per hour. */
   #maybePromote(): void {
     const mesh = this.#node.mesh;
     this.#promoteAt = NEVER;
@@ -271,7 +271,7 @@ export class Admissions {
     if (options.unattended === true && tooOld !== undefined) return this.#node.refuse(id, tooOld.code, tooOld.text);
     const unattended = tooOld === undefined && (options.unattended === true || admissionGivenBy(mesh.registry, by) === 'unattended');
     const [own, ...ownOthers] = this.#node.addresses;
-    // Any voter answers: one address of each is better than all of this one.
+    // Any voter can admit, so list one address of each.
     const voters = mesh.log.config.voters.flatMap((voter) => this.#node.dials.addressesOf(voter).slice(0, 1));
     const peers = [...(own === undefined ? [] : [own]), ...voters, ...ownOthers].map(addressText);
     const order = { role: options.role, uses: options.uses, expiresInMs: options.expiresInMs, label: options.label, hardware: null, peers, unattended };
@@ -286,19 +286,19 @@ export class Admissions {
     if (outcome.kind === 'refuse') return this.#node.refuse(id, 'RN-MESH-028', outcome.why);
     const { psk, text, change } = outcome;
     const tokenId = hex(change.tokenId);
-    // First, so that whoever decides next has it, too.
+    // Share the secret first, so that the next leader has it.
     this.#deps.secrets.keep(tokenId, psk);
     const answer = (failed: Refusal | undefined, request: string | null): void => {
       if (failed !== undefined) return this.#node.refuse(id, failed.code, failed.text);
-      // One that waits for approval is not in the ledger yet.
+      // An invitation that awaits approval is not in the ledger yet.
       const token = mesh.registry.tokens.get(tokenId) ?? { ...change, text: tokenId, madeAt: this.#node.now.wall, revokedAt: null, usedBy: [], unattended };
       this.#node.fx.reply({ id, kind: 'done', value: { token: text, ...invitationView(token, mesh, this.#node.now.wall), request } });
     };
     if (governedAs(change) === null) return this.#deps.proposals.commit(change, (failed) => answer(failed, null));
-    // Whoever asks for a voter signs for it.
+    // The requester must sign a voter invitation itself, so it cannot be forwarded.
     if (id < 0 && mesh.electorate.voters.length > 1)
       return this.#node.refuse(id, 'RN-MESH-030', `only a voter can invite a voter: run the command on ${this.#node.nameOf(this.#node.self.text)}`);
-    // A person at another node is none at this one (ADR 0020).
+    // A forwarded command does not count as a manual approval on this node (ADR 0020).
     this.#deps.requests.propose(orderOf(change, 'token-voter'), '', { person: id >= 0, done: answer });
   }
 
@@ -343,7 +343,7 @@ export class Admissions {
     const { entry } = decision;
     const established = this.lobbySessions.get(aidText(entry.aid))?.peer?.established;
     if (old === null) return this.#letIn(id, entry, established);
-    // First, so that the newcomer may have its name.
+    // Close the old identity first, so that the new one can take its name.
     this.#deps.proposals.commit({ kind: 'close', aid: old.aid, successor: entry.aid, by: this.#node.self.aid }, (failed) => {
       if (failed !== undefined) return this.#node.refuse(id, failed.code, failed.text);
       this.#letIn(id, entry, established);
@@ -355,12 +355,12 @@ export class Admissions {
     if (mesh === null) return;
     const view = requestView(entry);
     this.#node.event('ADMIT_APPROVED', 'notice', `${entry.name} (${entry.fingerprint}) was approved`, aidText(entry.aid), entry.address);
-    // A machine that has gone meanwhile is admitted when it comes back: the lobby remembers the approval.
+    // The lobby remembers the approval, so a machine that has disconnected is admitted when it returns.
     if (established === undefined) return this.#node.fx.reply({ id, kind: 'done', value: view });
     const draft = {
       aid: entry.aid,
       establishment: established.head,
-      // Who takes the place of an observer observes; a vote is earned anew.
+      // An observer's replacement is an observer. A vote is not inherited.
       role: predecessorOf(mesh.registry, entry.aid)?.role === 'observer' ? ('observer' as const) : entry.role,
       name: entry.name,
       way: { kind: 'approval' as const, by: entry.approvedBy ?? this.#node.self.aid },
@@ -392,13 +392,13 @@ export class Admissions {
     this.#node.fx.reply({ id, kind: 'done', value: requestView(entry) });
   }
 
-  /** Whether machines may ask here to be let in: at voters that can get something decided. */
+  /** Whether this node accepts join requests: it is a voter that can propose entries. */
   get mayAdmit(): boolean {
     const { mesh, self } = this.#node;
     return mesh !== null && mesh.log.isVoter(self.text) && mesh.log.proposes;
   }
 
-  /** Machines that wait here, and with those at other voters. */
+  /** The unapproved machines that wait here. */
   #waitingHere(): readonly AdmissionRequest[] {
     return this.lobby.entries.filter((entry) => entry.approvedBy === null).map(requestView);
   }
@@ -410,9 +410,9 @@ export class Admissions {
     return [...known.values()];
   }
 
-  /** The voter at which the machine waits that a command is about; null where it is about none, or about one that waits nowhere. */
+  /** The voter that must run the command, usually the one where its applicant waits; null if the leader runs it. */
   hostOf(command: Command): AidText | null {
-    // Who asks for another voter signs for it, and every voter can keep the secret.
+    // The requester signs a voter invitation itself, and any voter can store the secret.
     if (command.kind === 'invite' && command.options.role === 'voter') return this.#node.mesh?.log.proposes === true ? this.#node.self.text : null;
     if (command.kind !== 'approve' && command.kind !== 'deny') return null;
     const wanted = parseFingerprint(command.fingerprint);
@@ -431,7 +431,7 @@ export class Admissions {
     if (this.#node.mesh?.isVoter(this.#node.self.text) === true) this.#deps.gossip.send(session, GOSSIP_TOPIC.MEMBERSHIP, encodeRequests(this.#waitingHere()));
   }
 
-  /** One alert for all that one machine tries (A11). */
+  /** Raises one alert for all attempts of one machine (A11). */
   #onStrangers(group: StrangerGroup): void {
     const { mac, addresses, identities, turnedAway, firstAt, lastAt } = group;
     const from = mac === null ? `the address ${addresses.join(', ')}` : `one machine (${mac}; ${addresses.join(', ')})`;

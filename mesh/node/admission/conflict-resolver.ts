@@ -39,7 +39,7 @@ export class ConflictResolver {
           'RN-MESH-046',
           `${member.name} is on two machines, ${contest.holders.map((one) => bootName(one.meaning)).join(' and ')}: say which is the copy`,
         );
-      // Its history may be frozen in others' eyes alone, so what this voter sees of it does not matter.
+      // Its history may be frozen only on other nodes, so this voter's view of it is irrelevant.
       return this.#decide(id, member, null, null);
     }
     if (contest === undefined) return this.#node.refuse(id, 'RN-MESH-047', `no node has seen ${member.name} on two machines`);
@@ -57,13 +57,13 @@ export class ConflictResolver {
     this.#decide(id, member, machines, { name: member.name, copy: bootName(holder.meaning) });
   }
 
-  /** Where it is about the only voter, its machine here is the one that stays, and so does its history of the mesh (C-41). */
+  /** For the sole voter, this machine is the original, and its history of the mesh wins (C-41). */
   #decide(id: number, member: Member, machines: ResolvedMachines | null, value: unknown): void {
     const { mesh, now, self } = this.#node;
     const before = mesh?.log.commitIndex ?? 0;
     const change = { kind: 'settle', aid: member.aid, machines, by: self.aid, certificate: null } as const;
     if (mesh !== null && mesh.electorate.voters.length > 1) return this.#deps.requests.decide(id, change, value);
-    // The word of the only voter: one entry, which it can show to whoever has no ledger.
+    // A sole voter's decision is one entry, which it can show to nodes that have no ledger.
     this.#deps.proposals.decide(id, change, { request: null, value });
     if (mesh !== null && member.text === self.text && mesh.log.commitIndex > before) this.#deps.replica.onLog(mesh.log.assertOwn(now));
   }

@@ -18,7 +18,7 @@ import type { Peer } from '#mesh/node/state/peer.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Session } from '#mesh/session/session.ts';
 
-/** A machine that is to be let in after this is named in full. */
+/** A machine that is not admitted yet, which must be named by its full identity. */
 function waiting(text: string): Pick<Member, 'aid' | 'text' | 'fingerprint' | 'name'> | undefined {
   const aid = parseAid(text.trim());
   return aid === undefined ? undefined : { aid, text: aidText(aid), fingerprint: fingerprintOf(aid), name: fingerprintOf(aid) };
@@ -44,7 +44,7 @@ export class Departures {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   readonly #hooks: Hooks;
-  /** The command `leave` while the voter's answer is awaited. */
+  /** The id of the `leave` command that awaits the voter's response. */
   #leaving: number | null = null;
 
   constructor(node: NodeContext, deps: Dependencies, hooks: Hooks) {
@@ -66,7 +66,7 @@ export class Departures {
     this.#deps.requests.decide(id, decision.change, view);
   }
 
-  /** An identity whose keys are gone: closed for ever, everywhere; `replacedBy` names the member that has taken its place. */
+  /** Permanently closes an identity whose keys are lost. `replacedBy` names its successor. */
   close(id: number, who: string, replacedBy: string | null, mesh: MeshState): void {
     const member = mesh.find(who);
     const successor = replacedBy === null ? null : (mesh.find(replacedBy) ?? waiting(replacedBy));
@@ -79,7 +79,7 @@ export class Departures {
     this.#deps.requests.decide(id, decision.change, { aid: text, fingerprint, name, closedAt: Math.floor(this.#node.now.wall), successor: by });
   }
 
-  /** The owner bars an identity, and lifts a bar. */
+  /** Bans an identity. */
   bar(id: number, who: string, reason: string, mesh: MeshState): void {
     const member = mesh.find(who);
     const aid = member?.aid ?? parseAid(who.trim());
@@ -120,7 +120,7 @@ export class Departures {
   }
 
   leave(id: number, votersLost: boolean, mesh: MeshState): void {
-    // Whoever is refused by all others has nobody to ask, and nothing to decide.
+    // A node that all members refuse cannot record its departure.
     if (this.#node.health.refused !== null) return this.#leftUnrecorded(id, 'its members refuse this node');
     if (votersLost) return this.#abandon(id, mesh);
     const others = mesh.registry.members.size - 1;
@@ -149,14 +149,14 @@ export class Departures {
     this.#node.touched.add(session);
   }
 
-  /** Nobody there to write it down: we go, and the mesh may see us as down until somebody forgets us. */
-  /** A mesh that has lost most of its voters for good can decide nothing, not even who leaves it. */
+  /** No member can record the departure. The mesh shows this node as down until a user removes it. */
+  /** Leaves a mesh that has permanently lost its quorum, and so cannot record the departure. */
   #abandon(id: number, mesh: MeshState): void {
     if (this.#deps.proposals.hasQuorum(mesh)) return this.#node.refuse(id, 'RN-MESH-027', 'enough voters are reachable; leave without `--voters-lost`');
     this.#leftUnrecorded(id, `the owner declared its voters lost (${this.#deps.proposals.noLeaderWords(mesh)})`);
   }
 
-  /** Nobody there to write it down: we go, and the mesh may see us as down until somebody forgets us. */
+  /** Leaves without a log entry. The mesh shows this node as down until a user removes it. */
   #leftUnrecorded(id: number, why: string): void {
     this.#node.event(
       'LEFT_UNRECORDED',
@@ -168,7 +168,7 @@ export class Departures {
     this.#left(id);
   }
 
-  /** The leader's side of an orderly departure: the member's own signature stands in the log. */
+  /** On the leader, handles a member's signed request to leave. */
   #onLeaveCall(session: Session, peer: Peer, wireId: number, body: Uint8Array): void {
     const mesh = this.#node.mesh;
     const entry = decodeRequestEntry(this.#node.crypto, body);
@@ -182,7 +182,7 @@ export class Departures {
     this.#node.touched.add(session);
   }
 
-  /** Everything of the mesh goes; the identity is used up, an identity is never admitted twice. */
+  /** Deletes all mesh state and retires the identity, which cannot be admitted again. */
   #left(id: number): void {
     this.#deps.presence.farewell(true);
     for (const { session } of [...this.#node.contexts.values()]) {

@@ -30,7 +30,7 @@ import type { Joining } from './joining.ts';
 
 const ZERO_TAG = new Uint8Array(8);
 
-/** Two connections of one pair opened within so short a time were dialled at once. */
+/** Two connections between the same nodes that open within this time count as a simultaneous dial. */
 const SIMULTANEOUS_MS: Millis = 5_000;
 
 const OVERTAKEN = rejection('DUP_CONN', 'this node has become a member meanwhile');
@@ -66,7 +66,7 @@ export class HandshakeChecks {
   ledgerPosition(): { readonly term: number; readonly commit: number } {
     const log = this.#node.mesh?.log;
     if (log === undefined) return { term: 0, commit: 0 };
-    // A server writes down how far things are committed with its next entry only: what it has signed for, and still holds, it has not lost.
+    // The stored commit index lags until the next entry. Entries that this node signed for and still holds count as committed.
     const signedFor = log.storedIndex > log.commitIndex ? Math.min(log.storedIndex, this.#deps.statements.ledgerExpected()) : 0;
     return { term: log.term, commit: Math.max(log.commitIndex, signedFor) };
   }
@@ -98,7 +98,7 @@ export class HandshakeChecks {
     return [...this.#node.contexts.values()].filter(({ session }) => session.mode === 1 && session.state === 'opening' && session.peer !== null).length;
   }
 
-  /** Drawn once per handshake, seen twice: somebody plays back what was recorded, or sends us our own words. */
+  /** Rejects a repeated per-handshake random value, which indicates a replay or a reflection. */
   recognize(session: Session, once: Uint8Array): Rejection | undefined {
     const known = this.memory.recognize(once);
     if (known === undefined) return undefined;
@@ -113,7 +113,7 @@ export class HandshakeChecks {
     return rejection('HS_FAIL', 'a recorded handshake is replayed');
   }
 
-  /** On one link nobody translates addresses: where the other end sees us must be where we are (W-27). Reported at once. */
+  /** Detects a relay: without NAT on the link, the peer must see this node at its own address (W-27). */
   #noteRelay(context: Connection, peer: PeerIdentity, payload: HandshakePayload): string | null {
     const { session, local } = context;
     const { seenAt } = payload;
@@ -128,7 +128,7 @@ export class HandshakeChecks {
 
   onHello(session: Session, hello: Hello): HelloVerdict {
     const mesh = this.#node.mesh;
-    // Without a mesh we still answer, with an empty tag, so that who scans can see what we are.
+    // A node without a mesh answers with a zero tag, so that a scan can identify it.
     if (mesh === null) return { kind: 'go', psk: null, answerTag: ZERO_TAG };
     const meshTag = mesh.tag;
     const anyMesh = hello.mode === 2 && bytesEqual(hello.meshTag, ZERO_TAG);
@@ -140,7 +140,7 @@ export class HandshakeChecks {
     const judged = judgeTokenNumber(mesh.registry, hello.tokenId ?? new Uint8Array(8), this.#node.now.wall);
     if (judged.kind === 'refuse') return rejection(judged.code, judged.why);
     const psk = this.#deps.secrets.of(judged.token.text);
-    // Another voter may have it: whoever joins goes on asking.
+    // Another voter may have the secret, so the applicant keeps trying.
     if (psk === undefined) return rejection('QUORUM_UNREACHABLE', 'this voter does not have the secret of that invitation');
     void session;
     return { kind: 'go', psk, answerTag: meshTag };
@@ -164,12 +164,12 @@ export class HandshakeChecks {
     return rejection('VERSION_FLOOR', `its agent supports mesh version ${peerVersion}, and this mesh is at version ${version}: upgrade the agent there`);
   }
 
-  /** It was dialled in order to join, and another connection has brought that about (A-47). */
+  /** Whether this join connection is obsolete because another one has completed the join (A-47). */
   #isOvertaken(session: Session): boolean {
     return session.mode !== 0 && this.#node.mesh !== null;
   }
 
-  /** Some voter has been shown who asks, and has not answered yet. */
+  /** Whether this node has presented itself to a voter and awaits the answer. */
   #isApplying(): boolean {
     return [...this.#node.contexts.values()].some(({ session, ourBlock }) => session.initiator && session.state === 'opening' && ourBlock !== null);
   }
@@ -178,7 +178,7 @@ export class HandshakeChecks {
     const context = this.#node.contextOf(session);
     if (this.#isOvertaken(session)) return OVERTAKEN;
     context.payload = payload;
-    // Refused only once the other end has heard our side of it, so that both can tell their people.
+    // Refuse only after the peer has received this side's payload, so that both ends can report it.
     context.relayed = this.#noteRelay(context, peer, payload);
     if (this.#node.mesh === null) {
       const expect = this.#deps.joining.joiner?.intent.expect ?? null;
@@ -189,9 +189,9 @@ export class HandshakeChecks {
         return rejection('IDENTITY_BAD', 'the member there is not among those the invitation names');
       const duplicate = this.#checkDuplicate(session, peer);
       if (duplicate !== undefined) return duplicate;
-      // Only who knows the invitation's secret gets this far, so that no stranger can hold the others up.
+      // Only a holder of the invitation's secret gets this far, so a stranger cannot block other attempts.
       if (session.mode === 1 && this.#isApplying()) return rejection('DUP_CONN', 'another voter is deciding about this node');
-      // A stranger's history with us begins at nothing, unless we have met before.
+      // The shared history is empty unless the nodes have met before.
       context.ourBlock = this.#deps.history.blockFor(this.#node.peers.get(peer.text));
       return { kind: 'go', resume: context.ourBlock };
     }
@@ -237,7 +237,7 @@ export class HandshakeChecks {
     return this.#deps.history.resume(context, peer, payload.resume, session.mode === 0 ? null : mesh.welcomeFor(peer.text), null);
   }
 
-  /** Whoever was admitted (it brought an invitation, or the mesh is open) is no stranger. */
+  /** Records an unknown identity, unless it was admitted by invitation or by an open mesh. */
   #noteStranger(context: Connection, peer: PeerIdentity, verdict: PeerVerdict): void {
     if (this.#node.mesh?.member(peer.text) !== undefined) return;
     const machine = { key: context.machine, mac: context.mac, address: context.session.remote.host };
@@ -263,7 +263,7 @@ export class HandshakeChecks {
     const mesh = this.#node.mesh;
     if (mesh === null) return rejection('MESH_MISMATCH', 'this node belongs to no mesh');
     const voterKeys = this.#voterKeys(mesh);
-    // Our log may be behind the decision that admitted it: a voter's signature over its membership is as good.
+    // The local log may not have its admission yet, so accept a membership record signed by a voter.
     const standing = this.#node.peers.get(peer.text);
     if (standing?.trust.standing === 'convicted')
       return {
@@ -291,7 +291,7 @@ export class HandshakeChecks {
     return undefined;
   }
 
-  /** A voter may have rotated without our ledger knowing yet: the newest key that it has proved to us counts as well. */
+  /** Also accepts a voter's newest proven key, because the local ledger may not have its rotation yet. */
   #voterKeys(mesh: MeshState): VoterKeys {
     const sealed = voterKeysOf(mesh.registry);
     return (voter) => {
@@ -308,9 +308,8 @@ export class HandshakeChecks {
   }
 
   /**
-   * One connection per peer. We never go on with a second one of our own; where both ends dialled at once, the
-   * connection that the lower identity initiated is kept. A peer that comes again with an older connection still open is
-   * not a duplicate: that is judged with its history (R0, R1, R4).
+   * Allows one connection per peer. This node never continues a second outgoing one. After a simultaneous dial, the connection initiated by the lower identity
+   * is kept. A peer that reconnects while an older connection is open is handled by the history rules instead (R0, R1, R4).
    */
   #checkDuplicate(session: Session, peer: PeerIdentity): Rejection | undefined {
     for (const { session: other } of [...this.#node.contexts.values()]) {
@@ -320,7 +319,7 @@ export class HandshakeChecks {
       if (other.initiator === session.initiator || !sameProcess) continue;
       if (other.state === 'open' && !session.initiator && this.#node.now.mono - other.openedAt >= SIMULTANEOUS_MS) continue;
       const keepOther = other.initiator === this.#node.self.text < peer.text;
-      // An acceptance that is on its way stands: were it taken back, the other end might refuse this one for it first, and both would be lost.
+      // Never withdraw an acceptance in flight: the peer might already have refused this connection for it, and both would be lost.
       const isAccepted = other.state === 'open' || (session.initiator && this.#node.peers.get(peer.text)?.judged === other);
       if (keepOther || isAccepted) return rejection('DUP_CONN', 'both ends dialled at once; the other connection is kept');
       other.refuse(rejection('DUP_CONN', 'both ends dialled at once; the other connection is kept'));

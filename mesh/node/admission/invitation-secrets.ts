@@ -28,11 +28,11 @@ export class InvitationSecrets {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   readonly #psks = new Map<string, Uint8Array>();
-  /** Since when one is kept that the log does not know: it may be on its way, or wait for approval. */
+  /** When each secret without a log entry was first seen. Its entry may be in flight or await approval. */
   readonly #doubtful = new Map<string, Millis>();
-  /** The disk lacks one: written once, at the end of the step (C-79). */
+  /** A new secret must be written, once, at the end of the step (C-79). */
   #hasNew = false;
-  /** The disk has one that opens nothing any more: that can wait (C-80). */
+  /** The file holds an expired secret, whose removal is not urgent (C-80). */
   #hasStale = false;
 
   constructor(node: NodeContext, deps: Dependencies) {
@@ -52,13 +52,13 @@ export class InvitationSecrets {
     for (const [id, psk] of tokenSecrets === null ? [] : (readSecrets(tokenSecrets) ?? [])) this.#psks.set(id, psk);
   }
 
-  /** The key of an invitation, by its number. */
+  /** An invitation's pre-shared key, by its id. */
   of(id: string): Uint8Array | undefined {
-    // What the mesh has not decided opens no door.
+    // An invitation is usable only once it is committed.
     return this.#node.mesh?.registry.tokens.has(id) === true ? this.#psks.get(id) : undefined;
   }
 
-  /** Keep it, and tell the other voters. */
+  /** Stores a secret and sends it to the other voters. */
   keep(id: string, psk: Uint8Array): void {
     this.#psks.set(id, psk);
     this.#hasNew = true;
@@ -69,9 +69,9 @@ export class InvitationSecrets {
     if (this.#psks.delete(id)) this.#hasStale = true;
   }
 
-  /** Those that came in this step go to the disk with it. */
+  /** Persists the secrets received in this step. */
   endStep(): void {
-    // Who has left the mesh in this step keeps nothing of it.
+    // A node that left the mesh in this step must not store them.
     if (this.#hasNew && !this.#node.health.stopping) this.#store();
   }
 
@@ -79,7 +79,7 @@ export class InvitationSecrets {
     this.#tell(session, peer, [...this.#psks]);
   }
 
-  /** Newcomers get them; who votes no more has none. */
+  /** Sends the secrets to new voters, or deletes them if this node is no longer a voter. */
   #onVotersChanged(): void {
     const { mesh, self, peers } = this.#node;
     if (mesh?.isVoter(self.text) !== true) {
@@ -90,7 +90,7 @@ export class InvitationSecrets {
     for (const peer of peers.values()) if (peer.session !== null) this.#onLinkOpen(peer, peer.session);
   }
 
-  /** Only voters tell them, and only to voters: a member could otherwise read what lets others in. */
+  /** Secrets go only from voter to voter. Any holder could use them to admit machines. */
   #tell(session: Session, peer: Peer, secrets: Secrets): void {
     const { mesh, self } = this.#node;
     if (secrets.length === 0 || mesh === null || !mesh.isVoter(peer.text) || !mesh.isVoter(self.text) || !this.#isClear(peer)) return;
@@ -113,7 +113,7 @@ export class InvitationSecrets {
     if (this.#psks.size !== size) this.#hasNew = true;
   }
 
-  /** Those of invitations that are over; once a minute. */
+  /** Deletes the secrets of ended invitations. Runs once a minute. */
   dropExpired(): void {
     const { mesh, now } = this.#node;
     const before = this.#psks.size;

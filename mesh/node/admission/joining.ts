@@ -35,7 +35,7 @@ export class Joining {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   #joiner: Joiner | null = null;
-  /** Hints that came before anybody asked to join. */
+  /** Mesh tags discovered before any join began. */
   readonly #tagsInSight = new Map<string, { readonly address: Address; readonly at: Millis }>();
   #lobbyMesh: { readonly name: string; readonly member: string; readonly firstUse: boolean } | null = null;
   #awaitsLedger: { readonly command: number | null; readonly until: Millis } | null = null;
@@ -79,7 +79,7 @@ export class Joining {
     return { kind: 'accept', accept: own, link: lobbyLink(this.#node, peer) };
   }
 
-  /** Believe that we have been admitted: genesis of the mesh we were told, our own record, signed by a voter. */
+  /** Verifies a welcome: the expected mesh's genesis, and this node's membership record signed by a voter. */
   believeWelcome(bytes: Uint8Array | null, peer: PeerIdentity): Rejection | undefined {
     const joiner = this.#joiner;
     const decoded = bytes === null ? undefined : decodeMessage(MESSAGE_TYPE.WELCOME, bytes);
@@ -93,7 +93,7 @@ export class Joining {
       meshTag,
       pins: token?.pins ?? [],
       host: peer.established,
-      // An invitation or a person vouches for it, or nobody does: then it is trusted on first use, and is no voter here before the ledger says so.
+      // Unless an invitation or a fingerprint identifies the host, it is trusted on first use, and counts as a voter only once the ledger confirms it.
       hostVotes: true,
     });
     if (verdict.kind === 'refuse') return rejection(verdict.code, verdict.why);
@@ -106,7 +106,7 @@ export class Joining {
     this.#node.event('JOINED', 'notice', `joined the mesh "${genesis.name}" through ${fingerprintOf(peer.aid)}`, this.#node.self.text, null, {
       mesh: hex(verdict.mesh.id),
     });
-    // Who asked wants to see itself in the list: answered when the ledger has arrived.
+    // Reply when the ledger has arrived, so that the user sees this node in the member list.
     this.#awaitsLedger = { command: joiner.command, until: this.#node.now.mono + LIMITS.firstLedgerMsMax };
     this.#joiner = null;
     this.#lobbyMesh = null;
@@ -181,7 +181,7 @@ export class Joining {
     this.#node.refuse(command, refusal.code, refusal.text);
   }
 
-  /** Some attempt of the joiner failed; remember the most telling reason, give up where trying again is pointless. */
+  /** Records the most informative failure of a join attempt, and gives up if retrying cannot help. */
   #joinFailed(target: DialTarget, refusal: Refusal, final: boolean): void {
     const joiner = this.#joiner;
     if (joiner === null || target.kind !== 'hint') return;
@@ -197,14 +197,13 @@ export class Joining {
     if (code !== 'HS_TIMEOUT') this.#node.dials.leaveQueue(where);
     if (code === null) return this.#joinFailed(target, { code: 'RN-MESH-035', text: `${where} closed the connection: ${ending.why}` }, false);
     const known = JOIN_REFUSALS[code] ?? { code: 'RN-MESH-035' as const, final: false };
-    // Before both ends have keys anybody who answers may say anything: such a word counts only where a person typed the
-    // address and waits, and never erases what is stored.
+    // A refusal before key exchange is unauthenticated. It counts only for an address that a waiting user typed, and never deletes stored state.
     const proven = ending.by === 'us' || ending.reject?.sealed === true || (typed && joiner.command !== null);
     const refusal = { code: known.code, final: known.final && proven };
     const why = ending.by === 'us' ? ending.why : refusalText(code);
     const code2 = code === 'IDENTITY_BAD' && ending.by === 'us' && joiner.intent.expect !== null ? ('RN-MESH-017' as const) : refusal.code;
-    // Not the one, or not now: while a person waits it is not asked again, and when nobody else is left to ask, that is
-    // the answer. A machine that joins by itself goes on asking: a lie on the LAN must not end that.
+    // While a user waits, do not retry this address, and report the refusal when no other remains. An unattended join keeps retrying, so that a false refusal
+    // on the LAN cannot end it.
     const person = joiner.command !== null;
     if (target.kind === 'hint' && (code === 'MESH_MISMATCH' || code2 === 'RN-MESH-017' || (known.final && person))) {
       this.#node.dials.removeHint(target.key);
@@ -220,7 +219,7 @@ export class Joining {
     this.#joinFailed(target, { code: code2, text: `${where}: ${why}` }, refusal.final || (typed && (code === 'MESH_MISMATCH' || code2 === 'RN-MESH-017')));
   }
 
-  /** The wish came true: member, or standing in the lobby. */
+  /** Replies to the join command once this node is a member or waits in a lobby. */
   joined(value: null): void {
     const joiner = this.#joiner;
     if (joiner === null || joiner.command === null) return;
@@ -276,7 +275,7 @@ export class Joining {
   }
 }
 
-/** What a joiner's person is told, and whether trying on is pointless. */
+/** The error that the user sees for each refusal, and whether it ends the join. */
 const JOIN_REFUSALS: Readonly<Partial<Record<RefusalCode, { readonly code: FaultCode; readonly final: boolean }>>> = {
   TOKEN_BAD: { code: 'RN-MESH-007', final: true },
   TOKEN_EXPIRED: { code: 'RN-MESH-008', final: true },

@@ -48,7 +48,7 @@ export class LobbyProtocol {
       }
       return;
     }
-    // It was approved while its handshake was still under way: the welcome could not be sent before now.
+    // It was approved during its handshake, when the welcome could not be sent yet.
     const member = this.#node.mesh?.member(peer.text);
     if (member !== undefined) {
       this.#deps.admission.lobbySessions.set(peer.text, session);
@@ -91,7 +91,7 @@ export class LobbyProtocol {
         session.refuse(refusal);
         return;
       }
-      // From here on we are a member, and come back as one: the lobby's history is not continued.
+      // Reconnect as a member. The lobby link's history is discarded.
       const { remote } = session;
       session.close('RENEW');
       this.#node.touched.add(session);

@@ -1,6 +1,4 @@
-/**
- * Waiting machines and invitations as people see them.
- */
+/** Join requests and invitations for display. */
 import { hex } from '#core/bytes/bytes.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { LobbyEntry } from '#mesh/admission/lobby.ts';
@@ -10,7 +8,6 @@ import { decodeCapabilitiesAlone } from '#mesh/node/links/facts-codec.ts';
 import type { MeshState } from '#mesh/node/state/mesh-state.ts';
 import type { AdmissionRequest, InvitationShown } from '#mesh/node/state/views.ts';
 
-/** A waiting machine. */
 export function requestView(entry: LobbyEntry): AdmissionRequest {
   return {
     fingerprint: entry.fingerprint,
@@ -23,14 +20,14 @@ export function requestView(entry: LobbyEntry): AdmissionRequest {
   };
 }
 
-/** An invitation without its secret, and what became of it. */
+/** An invitation's state, without its secret. */
 export function invitationView(token: TokenState, mesh: MeshState, wall: Millis): InvitationShown {
   return {
     tokenId: token.text,
     meshId: hex(mesh.id),
     meshName: mesh.mesh.genesis.name,
     expiresAt: token.expiresAt,
-    // What is left of them: 0 for one that is used up.
+    // The remaining uses.
     uses: Math.max(0, token.uses - token.usedBy.length),
     role: token.role,
     standing: tokenStanding(token, wall),

@@ -27,23 +27,23 @@ import type { NodeContext } from '#mesh/node/state/node-context.ts';
 import { Signal } from '#mesh/node/state/signal.ts';
 import type { Refusal } from '#mesh/node/state/step.ts';
 
-/** Codes of commands that may have been carried out, or have. */
+/** Error codes after which the command may have taken effect. */
 const UNKNOWN: ReadonlySet<FaultCode> = new Set(['RN-MESH-037', 'RN-MESH-038']);
 
 interface Asked extends ProposalOptions {
-  /** Nobody waits for it longer. */
+  /** The deadline of the reply. */
   readonly until: Millis;
-  /** It stands in the log; its answer is due when everything that follows from that at once has happened. */
+  /** The request is in the log. Reply once its immediate effects are applied. */
   stands: boolean;
-  /** Why it changed nothing although it was approved. */
+  /** Why it had no effect although it was approved. */
   void: string | null;
 }
 
-/** Something that takes approval, and who hears of it. */
+/** The options of a request for approval. */
 export interface ProposalOptions {
-  /** A person at this node asks, which is also its approval. */
+  /** A user on this node made the request, which counts as this voter's manual approval. */
   readonly person: boolean;
-  /** Tell when it is settled, not already when it stands in the log. */
+  /** Call `done` when the request has finished, instead of when it is in the log. */
   readonly untilSettled?: true;
   readonly done: (failed: Refusal | undefined, request: string) => void;
 }
@@ -60,11 +60,11 @@ export class ApprovalRequests {
   readonly forwarding = new Signal<[entry: RequestEntry, mesh: MeshState]>();
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
-  /** Asked for here in this run, by number. */
+  /** The requests made here in this run, by id. */
   readonly #asked = new Map<string, Asked>();
-  /** On their way into the log, by number. */
+  /** The ids of requests being proposed to the log. */
   readonly #entering = new Set<string>();
-  /** Numbers of those that a person asked for. */
+  /** The ids of requests that a user made. */
   readonly #personal = new Set<string>();
   /** The command that is only being checked. */
   #dryRunId: number | null = null;
@@ -76,12 +76,12 @@ export class ApprovalRequests {
     deps.replica.idle.on(() => this.#answer());
   }
 
-  /** A decision that may take approval: get it, and answer with the value once the request stands in the log. */
+  /** Makes a change, requesting approval if it needs it. Replies with `value` once the request is in the log. */
   decide(id: number, change: LedgerChange, value: unknown, reason = ''): void {
     const operation = governedAs(change);
     const { mesh } = this.#node;
     if (operation === null || mesh === null) return this.#deps.proposals.decide(id, change, value);
-    // Nobody is asked to approve what would change nothing.
+    // Do not request approval for a change that would have no effect.
     const trial = { index: mesh.registry.index, kind: change.kind, body: new Uint8Array(0), at: Math.floor(this.#node.now.wall) };
     const { effect } = applyDecision(this.#node.crypto, mesh.registry, change, trial);
     if (effect.kind === 'void') return this.#node.refuse(id, 'RN-MESH-030', effect.why);
@@ -118,7 +118,7 @@ export class ApprovalRequests {
       });
     this.forwarding.emit(entry, mesh);
     this.#deps.forwarder.ask({ kind: 'submit', entry: encodeRequestEntry(entry) }, mesh, (reply) => {
-      // Where only the answer was lost, the log tells.
+      // If only the response was lost, the log will show the result.
       if (reply.kind === 'refused' && !UNKNOWN.has(reply.refusal.code)) this.#fail(number, reply.refusal.code, reply.refusal.text);
     });
   }
@@ -148,10 +148,10 @@ export class ApprovalRequests {
     if (order.targets.length > APPROVAL_LIMITS.targetsMax) return invalid(`one request takes at most ${APPROVAL_LIMITS.targetsMax} nodes`);
     const entry = this.sign(order, reason, mesh);
     if (encodeRequestEntry(entry).length > LOG_LIMITS.bodyBytesMax) return invalid('the request is too large for one log entry; name fewer nodes at a time');
-    // Our own key may not stand in the log yet; the leader sees to that.
+    // This node's current key may not be in the log yet. The leader adds it.
     const { keyOf, ...rest } = mesh.electorate;
     const electorate: Electorate = { ...rest, keyOf: (aid) => (bytesEqual(aid, self.aid) ? self.signKey.publicKey : keyOf(aid)) };
-    // The basis is ahead of our own log while that catches up.
+    // The basis is ahead of the local log while that catches up.
     const fault = requestFault(crypto, mesh.approvals, electorate, entry, entry.request.basis + 1);
     if (fault !== undefined) return invalid(fault);
     const missing = this.#shortfall(mesh, electorate, entry);
@@ -160,22 +160,22 @@ export class ApprovalRequests {
     return lost?.says === 'refuse' ? { code: 'RN-MESH-072', text: `the mesh would lose quorum: ${lost.why.join('; ')}` } : entry;
   }
 
-  /** A request of this node, signed. */
+  /** Creates and signs a request. */
   sign(order: Order, reason: string, mesh: MeshState): RequestEntry {
     const { crypto, entropy, self } = this.#node;
-    // Our log may be behind: what others have told of theirs counts, too.
+    // The local log may lag, so also use the commit indexes that peers have reported.
     let basis = mesh.log.commitIndex;
     for (const { session, payload } of this.#node.contexts.values()) if (session.state === 'open') basis = Math.max(basis, payload?.ledger.commit ?? 0);
     const terms = { meshId: mesh.id, id: entropy(REQUEST_ID_BYTES), initiator: self.aid, host: self.aid, reason, basis };
     return makeRequest(crypto, self.signKey, { ...terms, notAfterIndex: basis + validityEntries(mesh.electorate) }, order);
   }
 
-  /** Whether a person asked for it here, in this run. */
+  /** Whether a user made the request on this node, in this run. */
   isPersonal(request: Uint8Array): boolean {
     return this.#personal.has(hex(request));
   }
 
-  /** Said at once, so that nobody waits ten minutes for voters that are not there. */
+  /** Fails at once if too few voters are online, instead of waiting ten minutes for the request to expire. */
   #shortfall(mesh: MeshState, electorate: Electorate, { order }: RequestEntry): string | undefined {
     const { length: voters } = electorate.voters;
     const needed = neededForRequest(mesh.approvals, order, voters) ?? 0;
@@ -186,9 +186,8 @@ export class ApprovalRequests {
     return `this command needs ${needed} of ${voters} voters${without}; ${up.length} can be reached now`;
   }
 
-  // ---- at the leader ---------------------------------------------------------------------------------------------------
 
-  /** A member's signed request, at the leader. */
+  /** On the leader, handles a member's signed request. */
   submit(id: number, body: Uint8Array, mesh: MeshState): void {
     const entry = decodeRequestEntry(this.#node.crypto, body);
     if (entry === undefined) return this.#node.refuse(id, 'RN-MESH-070', 'the request cannot be read; check that both agents are the same version');
@@ -198,7 +197,7 @@ export class ApprovalRequests {
     });
   }
 
-  /** The same without an answer. */
+  /** Like {@link submit}, without a reply. */
   take(entry: RequestEntry, mesh: MeshState): void {
     const number = hex(entry.request.id);
     if (this.#entering.has(number)) return;
@@ -206,7 +205,7 @@ export class ApprovalRequests {
     this.#enter(entry, mesh, () => this.#entering.delete(number));
   }
 
-  /** First the log learns the key of whoever asks, so that everybody can verify the request. */
+  /** Commits the initiator's key first, so that every node can verify the request. */
   #enter(entry: RequestEntry, mesh: MeshState, done: (failed: Refusal | undefined) => void): void {
     this.#deps.proposals.introduce(entry.request.initiator, mesh, (failed) => {
       if (failed !== undefined) return done(failed);
@@ -216,7 +215,6 @@ export class ApprovalRequests {
     });
   }
 
-  // ---- what became of it -----------------------------------------------------------------------------------------------
 
   #onApproved(effects: readonly ApprovalEffect[], decided: readonly EntryEffect[]): void {
     for (const effect of effects) {
@@ -229,7 +227,7 @@ export class ApprovalRequests {
     }
   }
 
-  /** Everything that followed at once has happened. */
+  /** Replies to the requests whose immediate effects are applied. */
   #answer(): void {
     const { mesh } = this.#node;
     if (mesh === null) return;
@@ -244,7 +242,7 @@ export class ApprovalRequests {
 
   #fail(number: string, code: FaultCode, text: string): void {
     const asked = this.#asked.get(number);
-    // What the leader could not tell in time may stand in the log all the same.
+    // A request may be in the log even though the leader's response timed out.
     if (asked === undefined || asked.stands) return;
     this.#asked.delete(number);
     asked.done({ code, text }, number);
@@ -263,7 +261,7 @@ export class ApprovalRequests {
   }
 }
 
-/** Why nothing has come of it; undefined for what may yet come to something, or has. */
+/** Why the request failed; undefined if it is pending or succeeded. */
 function failureOf({ phase }: RequestState, why: string | null): string | undefined {
   if (phase === 'vetoed') return 'it was denied';
   if (phase === 'expired') return 'too few voters approved it in time';

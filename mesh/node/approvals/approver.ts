@@ -59,11 +59,11 @@ export class Approver {
   readonly #deps: Dependencies;
   readonly #hooks: Hooks;
   readonly #collector: DecisionCollector;
-  /** What this voter's own check could not decide, by number of the request, and why. */
+  /** Requests that need a manual decision on this voter, by id, with the reasons. */
   readonly #waiting = new Map<string, readonly string[]>();
-  /** Requests whose certificate or veto is on its way into the log, by number. */
+  /** The ids of requests whose certificate or veto has been proposed. */
   readonly #proposed = new Set<string>();
-  /** When this node learnt of each request that waits (monotonic). */
+  /** When this node learned of each open request (monotonic). */
   readonly #heardAt = new Map<string, Millis>();
   #wakeAt: Millis = NEVER;
 
@@ -88,7 +88,7 @@ export class Approver {
     this.#consider(mesh);
   }
 
-  /** Since this node has known of a request that waits, by its own clock; 0 for others. */
+  /** How long this node has known of an open request; 0 for any other. */
   #openFor(request: Uint8Array): Millis {
     return this.#node.now.mono - (this.#heardAt.get(hex(request)) ?? this.#node.now.mono);
   }
@@ -97,7 +97,7 @@ export class Approver {
     return this.#wakeAt;
   }
 
-  /** What a voter's check says may change, links may have been down, and a proposal may have been lost with its leader. */
+  /** Retries periodically: the automatic check may change, links may have been down, and a proposal may have been lost with its leader. */
   tick(): void {
     const { mesh, now } = this.#node;
     if (now.mono < this.#wakeAt) return;
@@ -117,7 +117,6 @@ export class Approver {
     this.#propose(mesh);
   }
 
-  // ---- this voter's word -----------------------------------------------------------------------------------------------
 
   #speak(state: RequestState, mesh: MeshState): void {
     const { self } = this.#node;
@@ -128,7 +127,7 @@ export class Approver {
     if (isOwn && adminsNeeded(mesh.approvals) === 1 && this.#deps.requests.isPersonal(request.id)) return this.#say(state, true, true, 'asked here', mesh);
     const { says, why }: VoterJudgement = judgeRequest(mesh.approvals, electorate, state, {
       self: self.aid,
-      // Whoever asks writes down the host, too: only this node itself needs no trust.
+      // The initiator chooses the `host` field, so only this node's own requests skip the trust check.
       initiatorLevel: bytesEqual(request.initiator, self.aid) ? null : this.#initiatorLevel(request.initiator),
       initiatorHeld: this.#isDoubted(request.initiator),
       verdictOpen: mesh.log.leader !== null && this.#isDoubtedText(mesh.log.leader),
@@ -199,7 +198,7 @@ export class Approver {
     this.#spread(decision, mesh, null);
   }
 
-  /** A person says yes or no. */
+  /** Records a user's approval or denial. */
   answer(id: number, typed: string, approves: boolean, reason: string, mesh: MeshState): void {
     const found = this.#answerable(typed, approves, mesh);
     if ('code' in found) return this.#node.refuse(id, found.code, found.text);
@@ -208,18 +207,17 @@ export class Approver {
     this.#node.fx.reply({ id, kind: 'done', value: hex(found.request.id) });
   }
 
-  // ---- all voters' words -----------------------------------------------------------------------------------------------
 
   #decisionsOn(state: RequestState, mesh: MeshState): readonly Decision[] {
     return this.#collector.of(state, mesh.electorate);
   }
 
-  /** Numbers of open requests on which there are enough decisions. */
+  /** The ids of open requests that have enough decisions. */
   ripe(mesh: MeshState): readonly string[] {
     return this.#collector.ripe(mesh.approvals, mesh.electorate).map(({ state }) => hex(state.request.id));
   }
 
-  /** Why a person has to decide here; null where none is waited for. */
+  /** Why the request needs a manual decision here; null if it does not. */
   #waitsHere(request: Uint8Array): readonly string[] | null {
     return this.#waiting.get(hex(request)) ?? null;
   }
@@ -236,7 +234,7 @@ export class Approver {
     for (const decision of this.#collector.all()) this.#send(session, decision);
   }
 
-  /** To everybody who collects; each passes news on once, because two voters may not reach each other. */
+  /** Sends a decision to the voters. Each forwards a new one once, because two voters may have no link. */
   #spread(decision: Decision, mesh: MeshState, except: string | null): void {
     for (const { aid } of mesh.electorate.voters) {
       const text = aidText(aid);
@@ -254,7 +252,7 @@ export class Approver {
     if (!mesh.log.decides) return;
     for (const { kind, state, set } of this.#collector.ripe(mesh.approvals, mesh.electorate)) {
       const number = hex(state.request.id);
-      // One that is refused is not repeated before the next tick, nor is one more approval worth another entry.
+      // A refused proposal is retried at the next tick, and a further approval needs no second entry.
       if (this.#proposed.has(number) || this.#deps.endorsements.isCancelled(state)) continue;
       this.#proposed.add(number);
       const body = encodeDecisions(set);
@@ -266,13 +264,12 @@ export class Approver {
     return (decided?.set.decisions ?? []).map(({ voter, why }) => `${this.#node.nameOf(aidText(voter))}${why === '' ? '' : ` (${why})`}`).join(', ');
   }
 
-  // ---- telling people --------------------------------------------------------------------------------------------------
 
   #tell(effect: ApprovalEffect, mesh: MeshState): void {
     if (effect.kind === 'void') return this.#node.event('LEDGER_IGNORED', 'warning', `a log entry (${effect.entry}) had no effect: ${effect.why}`, null, null);
     const { request, order, decided } = effect.state;
     const by = aidText(request.initiator);
-    // What one voter decides by its own word, or a member of itself, its effect tells.
+    // A sole voter's commands and a member's commands about itself are reported through their effects.
     if (mesh.electorate.voters.length === 1 || operationOf(order.operation)?.own === true) return;
     const data = { request: hex(request.id), operation: order.operation };
     const what = `${orderWords(mesh.ledger, order)} (${requestText(request.id)}, asked by ${this.#node.nameOf(by)})`;
@@ -305,7 +302,7 @@ export class Approver {
     }
   }
 
-  /** A request with what is known of it here. */
+  /** A request's view, with this node's local knowledge. */
   liveView(mesh: MeshState, state: RequestState): CommandView {
     const said = this.#decisionsOn(state, mesh);
     return commandView(mesh.ledger, state, {
@@ -316,7 +313,7 @@ export class Approver {
     });
   }
 
-  /** The request that a person means and can answer so at this node, or why not. */
+  /** Finds the request that a user may answer this way on this node, or returns why not. */
   #answerable(typed: string, approves: boolean, mesh: MeshState): RequestState | Refusal {
     const state = findRequest(mesh.approvals, typed);
     if (state === undefined) return { code: 'RN-MESH-073', text: `no request begins with "${typed}"` };

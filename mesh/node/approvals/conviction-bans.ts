@@ -26,7 +26,7 @@ export class ConvictionBans {
     });
   }
 
-  /** The leader asks that convicted members be barred; every voter that has verified the proof approves by itself (SECU-10). */
+  /** On the leader, requests a ban of each convicted member. Every voter that has verified the proof approves automatically (SECU-10). */
   banConvicted(): void {
     const mesh = this.#node.mesh;
     if (mesh === null || !mesh.log.decides || this.#node.health.contested !== null) return;

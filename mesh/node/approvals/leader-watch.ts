@@ -28,9 +28,9 @@ interface Dependencies {
 export class LeaderWatch {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
-  /** Requests that voters were told of, by number, until the log has them. */
+  /** Requests announced to the voters that are not in the log yet, by id. */
   readonly #heard = new Map<string, Heard>();
-  /** Since when there are enough decisions on a request, by number. */
+  /** Since when each request has had enough decisions, by id. */
   readonly #ripe = new Map<string, Millis>();
   #ignored: { readonly leader: string; readonly until: Millis } | null = null;
   #wakeAt: Millis = NEVER;
@@ -42,7 +42,7 @@ export class LeaderWatch {
     deps.requests.forwarding.on((entry, mesh) => this.#tellAll(entry, mesh));
   }
 
-  /** Ours: to every voter. */
+  /** Announces this node's request to every voter. */
   #tellAll(entry: RequestEntry, mesh: MeshState): void {
     const body = encodeRequestEntry(entry);
     for (const { aid } of mesh.electorate.voters) {
@@ -57,7 +57,7 @@ export class LeaderWatch {
   #onRequest(peer: Peer, body: Uint8Array): void {
     const entry = decodeRequestEntry(this.#node.crypto, body);
     const key = peer.established?.signKey;
-    // Only who asks tells of it: its key is the one that this very link has proved.
+    // Accept an announcement only from its initiator, whose key this link has proved.
     if (entry === undefined || !bytesEqual(entry.request.initiator, peer.aid) || !verifyRequest(this.#node.crypto, key, entry.request)) return;
     const own = [...this.#heard.values()].filter(({ entry: { request } }) => bytesEqual(request.initiator, peer.aid)).length;
     if (own < APPROVAL_LIMITS.pendingPerMemberMax && this.#heard.size < APPROVAL_LIMITS.pendingMax) this.#keep(entry);
@@ -117,7 +117,7 @@ export class LeaderWatch {
     );
   }
 
-  /** Whether this voter does not follow that leader at the moment. */
+  /** Whether this voter currently ignores that leader. */
   ignores(text: string): boolean {
     return this.#ignored !== null && this.#ignored.leader === text && this.#node.now.mono < this.#ignored.until;
   }

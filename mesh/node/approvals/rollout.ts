@@ -24,17 +24,17 @@ import { GOSSIP_TOPIC } from '#mesh/wire/message.ts';
 import type { ApprovalRequests } from './approval-requests.ts';
 import type { Endorsements } from './endorsements.ts';
 
-/** The newest turn of this machine, as the disk has it. */
+/** This node's latest rollout step, as stored. */
 interface StoredStep extends Fence {
-  /** Null while it acts. */
+  /** Null while the step runs. */
   readonly result: OutcomeResult | null;
   readonly why: string;
 }
 
 const NONE: StoredStep = { term: 0, index: 0, result: 'done', why: '' };
-/** Commands over which the machine, or its agent, starts again: the new run has to find out what became of them. */
+/** Commands that restart the machine or the agent, so that the next run must determine their outcome. */
 const REPORTED_AFTER_RESTART: ReadonlySet<string> = new Set(['agent-restart', 'agent-push', 'reboot', 'package-update']);
-/** It is asked by the same verb with this behind it. */
+/** The suffix of the method that determines the outcome after a restart. */
 const AFTER = '.after';
 const RESULTS = ['done', 'failed', 'refused'] as const;
 /** How often a step that waits checks whether it can start. */
@@ -57,11 +57,11 @@ export class Rollout {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   #taken: StoredStep;
-  /** The call by which this run acts now. */
+  /** The id of the call that is running the current step. */
   #acting: number | null = null;
   /** When this run applied a certificate, by its index. */
   readonly #certifiedAt = new Map<number, Millis>();
-  /** At once after a start: it may have been this machine's turn when the last run ended. */
+  /** Due at once after a start, because a step may have been running when the last run ended. */
   #wakeAt: Millis;
 
   constructor(node: NodeContext, deps: Dependencies) {
@@ -128,7 +128,7 @@ export class Rollout {
         return;
       case 'acted':
         if (this.#taken.result !== null) return this.#tell(turn.state, this.#taken.result, this.#taken.why);
-        // This run did not begin it: the command was to end the last one, or something else did. The machine itself can tell.
+        // An earlier run began this step. If the command causes a restart, ask the agent for its outcome; otherwise it failed.
         return REPORTED_AFTER_RESTART.has(turn.state.order.operation)
           ? this.#call(turn.state, AFTER)
           : this.#tell(turn.state, 'failed', 'the node stopped before it was done');
@@ -175,7 +175,7 @@ export class Rollout {
     });
   }
 
-  /** It has acted, or could not; `told` is what it says of that. */
+  /** Records the step's result. `told` is the agent's message. */
   #onActed(refusal: CallRefusal | null, told: string): void {
     this.#acting = null;
     const how = refusal === null ? ('done' as const) : refusal.code === 'UNKNOWN_VERB' ? ('refused' as const) : ('failed' as const);
@@ -198,7 +198,7 @@ export class Rollout {
     this.#node.fx.persist({ kind: 'document', name: 'turn', record: writer.copy() });
   }
 
-  /** To everybody who may lead, again and again until the log has it. */
+  /** Sends the outcome to every possible leader, and repeats it until it is in the log. */
   #tell(state: RequestState, result: OutcomeResult, why: string): void {
     const { crypto, self, now } = this.#node;
     if (state.decided === null) return;
@@ -213,7 +213,7 @@ export class Rollout {
     }
   }
 
-  /** At the leader: a machine tells what became of its turn. */
+  /** On the leader, handles a target's outcome. */
   #onOutcome(body: Uint8Array): void {
     const { mesh } = this.#node;
     const outcome = mesh?.log.decides === true ? unpackOutcome(body.slice()) : undefined;

@@ -21,7 +21,7 @@ import type { PeerIdentity, Rejection } from '#mesh/session/host.ts';
 import type { IdentityConflicts } from './identity-conflicts.ts';
 import type { KnownCopies } from './known-copies.ts';
 
-/** What `status` shows where nobody can prove it to this machine. */
+/** The reason that `status` shows when the resolution cannot be proved to this machine. */
 const SAID_TO_BE_COPY = 'other members report that the owner declared this machine the copy; if so, run `robonet leave` to give it a new identity';
 
 interface Dependencies {
@@ -35,10 +35,10 @@ interface Dependencies {
 export class ConflictResolutions {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
-  /** Words of the only voter about itself that were acted on. */
+  /** The sole voter's resolutions about itself that have been applied. */
   readonly #words = new Set<string>();
   #isKeptOut = false;
-  /** Members that have said to this machine that it is the copy. */
+  /** Members that have reported this machine to be the copy. */
   readonly #vouchers = new Set<string>();
 
   constructor(node: NodeContext, deps: Dependencies) {
@@ -51,7 +51,7 @@ export class ConflictResolutions {
     deps.forks.admissionDropped.on(() => this.#giveUp('this node was admitted in a history of the mesh that the owner has dropped', 'dropped'));
   }
 
-  /** The ledger has it: nobody is contested any more, and the copy's part of the history is not held against the original. */
+  /** Applies a committed resolution: the conflict ends, and the copy's history is not held against the original. */
   #onResolved(member: Member, machines: ResolvedMachines | null): void {
     const { text, name } = member;
     this.#deps.conflicts.over(text);
@@ -69,7 +69,7 @@ export class ConflictResolutions {
     if (text === this.#node.self.text) {
       this.#node.health.clearConflict();
       if (this.#node.health.refused === SAID_TO_BE_COPY) this.#node.health.clearRefusal();
-      // Whoever kept this machine out is shown the settlement at once.
+      // Redial the peers that refused this machine, to show them the resolution.
       for (const { text: other, session } of this.#node.peers.values()) if (session === null) this.#node.dials.soon(other, this.#node.now.mono);
       return;
     }
@@ -77,7 +77,7 @@ export class ConflictResolutions {
     if (peer !== undefined) this.#goOnWithOriginal(peer);
   }
 
-  /** A snapshot has come in the place of entries: what they have settled since `before` holds here, too. */
+  /** Applies the resolutions that a snapshot contains and `before` does not. */
   #onRestored(before: Registry, mesh: MeshState): void {
     const missed = [...mesh.registry.settled].flatMap(([boot, { index }]) => (before.settled.get(boot)?.index === index ? [] : [index]));
     for (const index of new Set(missed.toSorted((a, b) => a - b))) {
@@ -88,7 +88,7 @@ export class ConflictResolutions {
     }
   }
 
-  /** Nothing of the copy's side is held against the original; a link to the copy ends. */
+  /** Clears the faults caused by the copy, and closes any link to it. */
   #goOnWithOriginal(peer: Peer): void {
     const { text } = peer;
     const before = peer.trust.level;
@@ -107,7 +107,7 @@ export class ConflictResolutions {
     this.#node.storePeer(peer, true);
   }
 
-  /** Turn the copy away, with the settlement itself: the voter's word, not ours, makes it give up. */
+  /** Refuses a copy and shows it the resolution, whose voter signatures make it give up its identity. */
   refusalFor(peer: PeerIdentity): Rejection | undefined {
     const index = this.#deps.copies.resolutionOf(peer.boot, peer.bootObject);
     if (index === undefined) return undefined;
@@ -119,7 +119,7 @@ export class ConflictResolutions {
     return mesh === null ? [] : entriesBehind(mesh.ledger, (at) => mesh.log.entryAt(at), index);
   }
 
-  /** The newest word of the owner about copies of an identity: one that has started since, unseen, knows itself by it. */
+  /** The latest resolution about an identity, by which a copy that has since restarted can recognize itself. */
   newestAbout(aid: Aid): readonly SignedObject[] {
     const { mesh } = this.#node;
     if (mesh === null) return [];
@@ -135,12 +135,12 @@ export class ConflictResolutions {
     return newest === 0 ? [] : this.#shown(newest);
   }
 
-  /** A member keeps this machine out, because another one with its identity lives. */
+  /** Records that a member refused this machine because another one is using its identity. */
   keptOut(): void {
     this.#isKeptOut = true;
   }
 
-  /** Said while a copy has the links by which the ledger would bring it: of the only voter nobody else could. */
+  /** The sole voter's resolution about itself, for the handshake. The copy holds the links, and no other node could deliver the entry. */
   ownWord(): SignedObject | null {
     const { mesh, self } = this.#node;
     if (!this.#isKeptOut || mesh === null || mesh.log.config.voters.join() !== self.text) return null;
@@ -148,8 +148,8 @@ export class ConflictResolutions {
   }
 
   /**
-   * The word is signed with the key that both machines have, so it counts once: while its term is later than what our ledger
-   * has, which then comes from the machine that brings it (C-41).
+   * Handles such a resolution. Both machines have the signing key, so it is accepted only once, while its term is later than the local log's. The log is then
+   * taken from the machine that brought it (C-41).
    */
   onWord(peer: PeerIdentity, word: SignedObject): void {
     const { crypto, mesh } = this.#node;
@@ -171,7 +171,7 @@ export class ConflictResolutions {
     this.#goOnWithOriginal(known);
   }
 
-  /** A settlement of the ledger, shown to us as we were refused. True when it made us give up. */
+  /** Handles a resolution shown with a refusal. Returns true if this machine gave up its identity. */
   onShown(by: PeerIdentity, objects: readonly SignedObject[]): boolean {
     const { mesh, self } = this.#node;
     if (mesh === null) return false;
@@ -181,9 +181,8 @@ export class ConflictResolutions {
   }
 
   /**
-   * Nobody gives a copy the ledger, so one that was long away may know neither the voters of now nor their keys. It then
-   * believes what it would believe of the ledger itself (C-35): the word of a quorum of the voters that it knows, each at its own link.
-   * Where that would take its own voice, it has the word of others alone, who may lie: then the owner reads it, and decides.
+   * A copy does not receive the log, so it may not know the current voters or keys. It then accepts the report of a quorum of the voters it knows, each over
+   * its own link (C-35). If that quorum would need its own vote, the reports may be false, so it shows them to the owner and does not act.
    */
   #isVouchedFor(by: PeerIdentity, objects: readonly SignedObject[], mesh: MeshState): boolean {
     const change = decisionClaimed(this.#node.crypto, objects);
@@ -202,13 +201,13 @@ export class ConflictResolutions {
     return machines !== undefined && this.#deps.copies.weAre(machines) === 'copy';
   }
 
-  /** Which machines of an identity the shown entries settle. */
+  /** The machines that the shown entries declare original and copy. */
   #machinesIn(objects: readonly SignedObject[], aid: Aid, { ledger }: MeshState): ResolvedMachines | undefined {
     const change = decisionShown(this.#node.crypto, ledger, objects);
     return change?.kind === 'settle' && bytesEqual(change.aid, aid) ? (change.machines ?? undefined) : undefined;
   }
 
-  /** The identity is left, its state kept aside; this machine asks to be let in as somebody new. */
+  /** Sets the identity's state aside, and requests admission under a new identity. */
   #giveUp(why: string, aside: AsideReason): void {
     if (this.#node.health.stopping) return;
     const peers = [...this.#node.peers.values()].flatMap((peer) => this.#node.dials.addressesOf(peer.text).map(({ host, port }) => `${host}:${port}`));

@@ -1,4 +1,4 @@
-/** What this node knows of an identity that lives on two machines: plain data, and the words for it. */
+/** The data and messages of an identity conflict: one identity on two machines. */
 import type { Aid } from '#mesh/hcth/identity-text.ts';
 import { bootName, type KnownHolder } from '#mesh/hcth/conflict-notice.ts';
 import type { EstablishmentEvent } from '#mesh/hcth/establishment-events.ts';
@@ -11,13 +11,13 @@ export interface IdentityConflict {
   readonly establishment: readonly EstablishmentEvent[];
   holders: readonly [KnownHolder, KnownHolder];
   readonly since: Millis;
-  /** Identities of those who told of it; our own among them where we saw it. */
+  /** The identities that reported it, including this node if it saw both machines. */
   readonly observers: Set<string>;
-  /** Pairs of runs that were told of: a machine may start again, and a third one may come. */
+  /** The reported pairs of boots. A machine may restart, or a third may appear. */
   readonly pairs: Set<string>;
-  /** We act on it: seen or verified here, told by a voter, or told by two members. */
+  /** Whether this node acts on it: it was seen or verified here, or reported by a voter or by two members. */
   believed: boolean;
-  /** What stands on the disk of it. */
+  /** The record as stored. */
   kept: Uint8Array | null;
 }
 
@@ -27,17 +27,16 @@ export function holderWords(holder: KnownHolder): string {
   return `${bootName(holder.meaning)}${address}${holder.macs.length === 0 ? '' : ` (${holder.macs.join(', ')})`}`;
 }
 
-/** The sentence that everybody shows. */
+/** The message for status and events. */
 export function describeConflict(name: string, { holders: [first, second] }: Pick<IdentityConflict, 'holders'>): string {
   return `${name} is one identity on two machines: ${holderWords(first)} was here first, ${holderWords(second)} came later and is refused`;
 }
 
-/** The command that settles it, for either answer. */
+/** The commands that resolve it, one for each choice. */
 export function resolveAdvice(name: string, [first, second]: readonly string[]): string {
   return `\`robonet identity settle ${name} --copy ${second ?? 'BOOT'}\` if the second is the copy, \`--copy ${first ?? 'BOOT'}\` if the first is`;
 }
 
-/** For views. */
 export function conflictView(name: string, text: string, contest: IdentityConflict, nameOf: (aid: string) => string): ConflictView {
   return {
     aid: text,
@@ -55,7 +54,7 @@ export function conflictView(name: string, text: string, contest: IdentityConfli
   };
 }
 
-/** The machine that a person means: by its boot id, address or MAC. `undefined` unless exactly one fits. */
+/** Finds a machine by boot id, address or MAC. Undefined unless exactly one matches. */
 export function findHolder(contest: IdentityConflict, typed: string): KnownHolder | undefined {
   const wanted = typed.trim().toLowerCase();
   const found = contest.holders.filter(

@@ -40,7 +40,7 @@ export class EvidenceRegistry {
   readonly convicted = new Signal<[]>();
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
-  /** One proof per identity: a second one could not make it worse. */
+  /** One proof per identity is enough. */
   readonly #convictions = new Map<AidText, Conviction>();
   readonly #intake = new NewsIntake();
   readonly #kept = new Map<AidText, readonly KeptEvidence[]>();
@@ -52,7 +52,7 @@ export class EvidenceRegistry {
     deps.gossip.handle(GOSSIP_TOPIC.PROOF, (peer, body) => this.#onProof(peer, body.slice()));
   }
 
-  /** Proofs of earlier runs, verified again: a file is not a verdict. */
+  /** Loads stored proofs and verifies them again. */
   load(): void {
     for (const { name, record } of this.#node.options.evidence) {
       if (name.startsWith(PROOF_PREFIX)) this.#judge(record, null, false);
@@ -65,18 +65,18 @@ export class EvidenceRegistry {
     return this.#convictions.get(text)?.digest;
   }
 
-  /** That proof, encoded. */
+  /** The encoded proof that convicts an identity. */
   bytesOf(text: AidText): Uint8Array | undefined {
     return this.#convictions.get(text)?.bytes;
   }
 
-  /** The two signatures that convict an identity: shown to it when it comes. */
+  /** The two conflicting signatures, shown to the convicted identity when it connects. */
   shown(text: AidText): readonly SignedObject[] {
     const proof = this.#convictions.get(text)?.proof;
     return proof === undefined ? [] : [proof.first, proof.second];
   }
 
-  /** We found a contradiction ourselves; whether it convicts. */
+  /** Handles a contradiction found by this node. Returns whether it convicts. */
   found(kind: ProofKind, established: Established, objects: readonly SignedObject[], why: string): boolean {
     const [a, b] = objects;
     const proof = a === undefined || b === undefined ? undefined : proveContradiction(this.#node.crypto, kind, established, a, b);
@@ -85,24 +85,24 @@ export class EvidenceRegistry {
     return false;
   }
 
-  /** Somebody brings a proof. */
+  /** Handles a proof from a peer. */
   #onProof(from: Peer, bytes: Uint8Array): void {
     if (!this.#intake.admits(from.text, hex(this.#node.crypto.sha256(bytes)), this.#node.now.mono)) return;
     this.#judge(bytes, from, true);
   }
 
-  /** Everything we hold against members, told on every new link: whoever was away learns of it. */
+  /** Sends the known proofs on each new link, for peers that were offline. */
   #tell(session: Session): void {
     let told = 0;
     for (const [text, { bytes }] of this.#convictions) {
-      // A bar stands in the ledger, which everybody gets; the proof behind it need not be told for ever.
+      // Every node learns of a ban from the ledger, so its proof is no longer sent.
       if (this.#node.mesh?.removal(text)?.how === 'bar' || told >= LIMITS.proofsSentMax) continue;
       told += 1;
       this.#send(session, bytes);
     }
   }
 
-  /** What cannot convict but must not be lost: kept on this disk, told to nobody. */
+  /** Stores evidence that does not convict. It is not sent to peers. */
   keep(breakClass: BreakClass, aid: Aid, objects: readonly SignedObject[], why: string, name?: string): void {
     const record = encodeKept({ class: breakClass, aid, objects, why });
     const file = name ?? `break-${hex(this.#node.crypto.sha256(record))}`;
@@ -110,7 +110,7 @@ export class EvidenceRegistry {
     this.#note(file, record);
   }
 
-  /** Pieces kept about an identity that convict nobody. */
+  /** The stored non-convicting evidence about an identity. */
   kept(text: AidText): readonly KeptEvidence[] {
     return this.#kept.get(text) ?? [];
   }
@@ -129,7 +129,7 @@ export class EvidenceRegistry {
     if (decoded === undefined) return false;
     const text = aidText(decoded.aid);
     const own = text === this.#node.self.text;
-    // Anybody can make identities that contradict themselves; only ours matter.
+    // Anyone can create identities that contradict themselves, so only current and former members matter.
     const concerns = own || mesh?.member(text) !== undefined || mesh?.removal(text) !== undefined;
     if (!concerns || this.#convictions.has(text)) return false;
     const verdict = verifyProof(this.#node.crypto, decoded);
@@ -140,7 +140,7 @@ export class EvidenceRegistry {
     }
     const known = own ? this.#node.self.established : this.#node.peers.get(text)?.established;
     if (decoded.kind !== 'rotation' && known != null && known.rotations > verdict.epoch) {
-      // A rotation supersedes what the key before it signs later, and nobody can tell when this was signed.
+      // A replaced key's signatures do not convict, because they may have been made after the rotation.
       this.keep('B5', decoded.aid, [decoded.first, decoded.second], `signed by the key before rotation ${verdict.epoch + 1}`);
       return false;
     }
@@ -182,13 +182,13 @@ export class EvidenceRegistry {
     this.#node.dials.removeMember(text);
     if (peer.session !== null) {
       const { session } = peer;
-      // It is told what it is convicted by: its owner has to see it there, too.
+      // Send the proof to the convicted node, so that its owner sees it there.
       const bytes = this.#convictions.get(text)?.bytes;
       if (bytes !== undefined) this.#send(session, bytes);
       session.refuse(rejection('EQUIVOCATION', why));
       this.#node.touched.add(session);
     }
-    // Who decided alone decides no more, nor which of two histories counts.
+    // A convicted sole voter can no longer commit entries or choose between histories.
     const { mesh, now } = this.#node;
     if (mesh?.log.isVoter(text) === true) this.#deps.replica.onLog(mesh.log.reconsider(now));
     if (news) this.convicted.emit();
@@ -199,7 +199,7 @@ export class EvidenceRegistry {
     this.#node.touched.add(session);
   }
 
-  /** Two of our own signatures, shown to us with the code EQUIVOCATION: judge them as anybody would. */
+  /** Verifies two of this node's own signatures that a peer showed with the code EQUIVOCATION. */
   onOwnContradiction(objects: readonly SignedObject[]): void {
     const [a, b] = objects;
     if (a === undefined || b === undefined || bytesEqual(a.body, b.body)) return;
@@ -218,7 +218,7 @@ export class EvidenceRegistry {
 
   onEquivocation(session: Session, aid: Aid, proof: readonly SignedObject[], why: string): void {
     const established = this.#node.peerOf(aid).established;
-    // The rotation that differs is the newest of ours that it contradicts; the log before it is common to both.
+    // The conflict is at the newest local rotation that it contradicts. The earlier key log is common to both.
     if (established !== null) this.found('rotation', established, proof, why);
     void session;
   }

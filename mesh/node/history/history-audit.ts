@@ -21,7 +21,7 @@ import { NewsIntake } from './news-intake.ts';
 import type { Penalties } from './penalties.ts';
 import type { Statements } from './statements.ts';
 
-/** Names of evidence files about stored histories; one per report, so that each is judged once. */
+/** The prefix of evidence files about stored histories. There is one per report, so each is processed once. */
 const PREFIX = 'past-';
 
 interface Dependencies {
@@ -36,15 +36,15 @@ export class HistoryAudit {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   readonly #intake = new NewsIntake();
-  /** Reports that were judged, by the name of their file. */
+  /** Processed reports, by file name. */
   readonly #judged: Set<string>;
-  /** Damage found at this start and not reported yet: nothing is signed before a peer has been reached. */
+  /** Damage found at this start. It is signed and reported only after a peer has been reached. */
   #toReport: PastDamage | null = null;
-  /** Own reports, of this run and before, oldest first. */
+  /** This node's damage reports from all runs, oldest first. */
   #reports: readonly SignedObject[] = [];
-  /** How much of the mesh's log each peer had when it was last linked, by identity. */
+  /** Each peer's commit index at its last link, by identity. */
   readonly #ledgers = new Map<string, number>();
-  /** Own boot events that peers have shown and this log had lost. */
+  /** This node's boot events that its log had lost and peers have shown. */
   readonly #missed = new Set<string>();
 
   constructor(node: NodeContext, deps: Dependencies) {
@@ -57,7 +57,7 @@ export class HistoryAudit {
     deps.statements.recalled.on((statement, digest) => this.#recalled(statement, digest));
   }
 
-  /** Verify the own log; before anything else is loaded. */
+  /** Verifies this node's statement log. Call before loading anything else. */
   load(): void {
     const { crypto, options, self } = this.#node;
     const records = options.statements ?? [];
@@ -80,11 +80,11 @@ export class HistoryAudit {
     );
   }
 
-  /** First thing on a new link: what this node has to report. */
+  /** Sends this node's damage reports, as the first messages on a new link. */
   #onLinkOpen(peer: Peer, session: Session): void {
     const damage = this.#toReport;
     this.#toReport = null;
-    // What is said now goes to this link, too.
+    // A new report is sent on this link too.
     if (damage !== null) this.#report(damage);
     for (const object of this.#reports.slice(0, damage === null ? undefined : -1)) this.#tell(session, object);
     const { unexplained } = peer;
@@ -93,7 +93,7 @@ export class HistoryAudit {
     this.#node.touched.add(session);
   }
 
-  /** How much of the mesh's log a peer has as it comes; less than it had is told (SECU-12). */
+  /** Records a connecting peer's commit index, and reports if it has decreased (SECU-12). */
   #onLedgerShown(peer: Peer, commit: number): void {
     const statement = peer.statement === null ? undefined : decodeStatement(peer.statement.body);
     const root = statement?.kind === 'ckroot' || statement?.kind === 'bye' ? decodeCheckpointRoot(statement.body) : undefined;
@@ -111,14 +111,14 @@ export class HistoryAudit {
     );
   }
 
-  /** A peer gave back what this log had lost from its end. */
+  /** Handles a lost statement that a peer has returned. */
   #recalled(statement: Statement, digest: Uint8Array): void {
     const place = { incarnation: statement.incarnation, number: statement.number };
     const index = (this.#node.options.statements ?? []).length;
     this.#report({ kind: 'lost', index, place, missing: digest, found: new Uint8Array(32) });
   }
 
-  /** A peer reports damage in its own log; whether the statement was such a report. */
+  /** Handles a peer's report of damage in its own log. Returns whether the statement was such a report. */
   onReport(peer: Peer, object: SignedObject, statement: Statement): boolean {
     const { crypto, now } = this.#node;
     const damage = decodeDamage(statement.body);
@@ -127,7 +127,7 @@ export class HistoryAudit {
     const digest = hex(crypto.sha256(object.body));
     const name = `${PREFIX}${digest}`;
     const isNews = !this.#judged.has(name) && this.#intake.admits(peer.text, digest, now.mono);
-    // Its own account is more exact than what is missing from its boot event.
+    // The peer's report is more exact than the gap in its boot event.
     const { unexplained } = peer;
     if (damage.kind !== 'lost') peer.unexplained = null;
     if (!isNews) return true;
@@ -141,7 +141,7 @@ export class HistoryAudit {
     return true;
   }
 
-  /** Something else came than a report, or the link ended: what the boot event does not name is held against the peer. */
+  /** Penalizes the gap in a peer's boot event, when its first message was not a report or the link ended. */
   #holdAgainst(peer: Peer): void {
     const { unexplained } = peer;
     const held = unexplained === null ? undefined : decodeBoot(unexplained.held.body);
@@ -164,7 +164,7 @@ export class HistoryAudit {
     this.#tellOf(peer, 'B2', why, { ...data, evidence: name });
   }
 
-  /** A peer shows a boot event of ours of an earlier life; whether our log had lost it. */
+  /** Checks whether the local log had lost an earlier boot event that a peer shows. */
   onOwnBootShown(by: string, boot: Boot, digest: Uint8Array): void {
     const { crypto, options, self } = this.#node;
     const known = [...ownBoots(options.statements ?? [], crypto), bootDigest(crypto, self.bootObject)];
@@ -208,7 +208,7 @@ export class HistoryAudit {
   }
 }
 
-/** What we hold of the peer's history from before: the good half. */
+/** The peer's earlier signed history, as evidence. */
 function halvesOf(peer: Peer, boot: SignedObject | null): readonly SignedObject[] {
   return [boot, peer.bootObject, peer.statement, ...peer.peerCheckpoints, ...peer.ownCheckpoints].filter((object) => object !== null);
 }

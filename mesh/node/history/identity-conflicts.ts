@@ -37,7 +37,7 @@ export class IdentityConflicts {
   readonly #deps: Dependencies;
   readonly #conflicts = new Map<AidText, IdentityConflict>();
   readonly #intake = new NewsIntake();
-  /** Asked whether it lives: whose link may prove what somebody says. */
+  /** Pending liveness probes on links that may confirm a reported conflict. */
   readonly #questions = new Map<number, { readonly notice: VerifiedNotice; readonly from: string; readonly session: Session }>();
 
   constructor(node: NodeContext, deps: Dependencies) {
@@ -49,7 +49,7 @@ export class IdentityConflicts {
     deps.rotations.rotated.on((peer) => this.over(peer.text));
   }
 
-  /** What earlier runs knew; a settlement in the ledger since then ends it. */
+  /** Loads stored conflicts, except those resolved since. */
   load(): void {
     for (const { name, record } of this.#node.options.evidence) {
       if (!name.startsWith(CONFLICT_PREFIX)) continue;
@@ -63,7 +63,7 @@ export class IdentityConflicts {
     return contest === undefined ? null : conflictView(this.#node.nameOf(text), text, contest, (aid) => this.#node.nameOf(aid));
   }
 
-  /** We have just seen both: the earlier session answered, and this one proved the same key. */
+  /** Records a conflict seen directly: the earlier session answered a probe, and a new one proved the same key. */
   seen(incumbent: PeerIdentity, incumbentAt: string, newcomer: PeerIdentity, newcomerAt: string): void {
     const holder = (of: PeerIdentity, address: string): KnownHolder => ({
       boot: of.bootObject,
@@ -88,8 +88,8 @@ export class IdentityConflicts {
   }
 
   /**
-   * We are the newcomer, as a member says that shows the incumbent's signature. We believe it where we have not made that ourselves, where
-   * a voter says it, or two members do (H-41); not where the owner has settled meanwhile that the incumbent is the copy.
+   * Handles a refusal that shows another machine's boot event under this node's key. It is believed if this node did not sign that event, or if a voter or two
+   * members report it (H-41), unless the owner has declared the other machine the copy.
    */
   refused(by: PeerIdentity, incumbent: SignedObject, meaning: Boot): boolean {
     if (this.#deps.copies.isCopy(meaning, incumbent)) return false;
@@ -114,12 +114,12 @@ export class IdentityConflicts {
     return this.#conflicts.get(self.text)?.believed ?? false;
   }
 
-  /** Whether which of two machines speaks is in doubt, and not only by one member's word. */
+  /** Whether the identity is in a confirmed conflict. One member's report is not enough. */
   isDisputed(text: AidText): boolean {
     return this.#conflicts.get(text)?.believed ?? false;
   }
 
-  /** The kernel's neighbour table knows the hardware behind an address. */
+  /** Records the MAC address that the kernel's neighbour table has for a host. */
   onNeighbour(host: string, mac: string): void {
     for (const contest of this.#conflicts.values()) {
       if (!contest.observers.has(this.#node.self.text)) continue;
@@ -136,18 +136,18 @@ export class IdentityConflicts {
   }
 
   #onNotice(from: Peer, bytes: Uint8Array): void {
-    // Each bringer counts: whether a notice is believed depends on how many say it.
+    // Deduplicate per sender, because the number of reporters decides whether a notice is believed.
     if (!this.#intake.admits(from.text, `${from.text}/${hex(this.#node.crypto.sha256(bytes))}`, this.#node.now.mono)) return;
     const notice = verifyNotice(this.#node.crypto, bytes);
     if (notice === undefined) return;
     if (this.#isSettled(notice)) return this.#tellNewerKey(from, notice);
     const text = aidText(notice.aid);
-    if (text === from.text && !this.#node.mesh?.isVoter(from.text)) return; // nobody bears witness in his own cause
+    if (text === from.text && !this.#node.mesh?.isVoter(from.text)) return; // a non-voter's report about itself does not count
     if (text === this.#node.self.text) return this.#aboutSelf(notice, from);
     if (this.#node.mesh?.member(text) === undefined) return;
     this.#note(notice, from.text, this.#node.mesh.isVoter(from.text), true);
     if (this.isDisputed(text)) return;
-    // A link to the older of the two that still answers, and the younger one's signature: two holders at once, whoever says so.
+    // A live link to the older boot, plus the newer boot's signature, proves two holders whoever reported it.
     const session = this.#node.peers.get(text)?.session ?? null;
     if (session === null || !provesBoth(session, notice)) return;
     for (const [asked, { session: on }] of this.#questions) if (on.state !== 'open') this.#questions.delete(asked);
@@ -155,7 +155,7 @@ export class IdentityConflicts {
     if (question !== null && this.#questions.size < LIMITS.conflictsMax) this.#questions.set(question, { notice, from: from.text, session });
   }
 
-  /** A peer has answered a question of ours. */
+  /** Handles the answer to a liveness probe. */
   #onAnswer({ text, session }: Peer, question: number): void {
     const asked = this.#questions.get(question);
     if (asked === undefined || text !== aidText(asked.notice.aid)) return;
@@ -163,7 +163,7 @@ export class IdentityConflicts {
     if (session === asked.session && provesBoth(session, asked.notice)) this.#note(asked.notice, asked.from, true, true);
   }
 
-  /** Somebody met another holder of our own key. What we have not signed ourselves is not ours (self-report rule). */
+  /** Handles a report of another holder of this node's key. A boot event that this node did not sign proves it (self-report rule). */
   #aboutSelf(notice: VerifiedNotice, from: Peer): void {
     const strange = notice.holders.find((holder) => !this.#isOwnBoot(holder.digest));
     if (strange === undefined) return;
@@ -187,14 +187,14 @@ export class IdentityConflicts {
       kept: null,
     };
     if (known === undefined && this.#conflicts.size >= LIMITS.conflictsMax) return;
-    // A machine that is refused again and again brings no news each time, whichever of several pairs of runs it is about.
+    // Repeated refusals of a known pair of boots are not reported again.
     const pair = pairOf(notice);
     const isNews = !contest.pairs.has(pair);
     const fresh = !contest.observers.has(observer) || isNews;
     contest.observers.add(observer);
     if (contest.pairs.size >= LIMITS.conflictsMax) contest.pairs.clear();
     contest.pairs.add(pair);
-    // Of another pair than before the newest word counts; of the same one what our own eyes saw, or who knows more of it.
+    // A new pair replaces the old one. For the same pair, prefer this node's own observation.
     const ownEyes = contest.observers.has(this.#node.self.text);
     if (isNews || observer === this.#node.self.text || (!ownEyes && pairOf(contest) === pair)) contest.holders = notice.holders;
     this.#conflicts.set(text, contest);
@@ -202,7 +202,7 @@ export class IdentityConflicts {
     const before = known?.believed ?? false;
     contest.believed ||= believed || members.length >= 2;
     if (contest.believed && !before) this.#believe(contest);
-    // One member's word is not worth the wear of a card.
+    // An unconfirmed report is not worth a write to the SD card.
     if (contest.believed) this.#keep(contest);
     if (fresh) {
       this.#node.event(
@@ -223,7 +223,7 @@ export class IdentityConflicts {
         },
       );
     }
-    // What we verified ourselves we bear witness to; another's word is not passed on as ours.
+    // Announce only what this node has observed or verified.
     if (tell && fresh && (observer === this.#node.self.text || believed)) this.#announce(contest, observer);
   }
 
@@ -266,12 +266,12 @@ export class IdentityConflicts {
     return this.#conflicts.get(text);
   }
 
-  /** This machine is somebody new from now on: who was on two machines in the mesh that it leaves, it will hear again if it comes back. */
+  /** Clears all conflicts when this machine takes a new identity. Peers report them again if it rejoins. */
   forget(): void {
     for (const text of [...this.#conflicts.keys()]) this.over(text);
   }
 
-  /** Settled, or the identity has a new key: what two machines held was the former one. */
+  /** Ends a conflict, after a resolution or a key rotation. */
   over(text: AidText): void {
     if (!this.#conflicts.delete(text)) return;
     this.#node.fx.persist({ kind: 'evidence', name: `${CONFLICT_PREFIX}${text}`, record: null });
@@ -282,7 +282,7 @@ export class IdentityConflicts {
     return bytesEqual(digest, bootDigest(this.#node.crypto, this.#node.self.bootObject)) || this.#node.options.ownBoots.some((own) => bytesEqual(own, digest));
   }
 
-  /** Settled by the ledger, or by a rotation: a notice about an older key is over. */
+  /** Whether the ledger has resolved the conflict, or a rotation has replaced the key that the notice is about. */
   #isSettled(notice: VerifiedNotice): boolean {
     const text = aidText(notice.aid);
     const known = text === this.#node.self.text ? this.#node.self.established : this.#node.peers.get(text)?.established;
@@ -290,7 +290,7 @@ export class IdentityConflicts {
     return notice.holders.some(({ meaning, boot }) => this.#deps.copies.isCopy(meaning, boot));
   }
 
-  /** Whoever still sees a contest under a key that has been replaced has not heard of that; the rotation proves itself (H-62, H-63). */
+  /** Sends the rotation to a peer that reports a conflict under a replaced key (H-62, H-63). */
   #tellNewerKey({ session }: Peer, { aid, established }: VerifiedNotice): void {
     if (session !== null) this.#deps.rotations.onEstFetch(session, { kind: 'est-fetch', aid, from: established.rotations + 1 });
   }

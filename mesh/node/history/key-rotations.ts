@@ -42,12 +42,12 @@ export class KeyRotations {
   readonly rotated = new Signal<[peer: Peer]>();
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
-  /** Sessions under a replaced key, and when they end; a member says goodbye by itself before that. */
+  /** When each session under a replaced key is closed. A member normally closes it first. */
   readonly #ending = new Map<ConnectionId, Millis>();
-  /** Logs with rotations that the ledger lacks, at the voter. */
+  /** On the leader, the key logs with rotations that are not committed yet. */
   readonly #unsealed = new Map<AidText, Established>();
   #sealAt: Millis = NEVER;
-  /** Newest rotation by member that an event was raised for. */
+  /** The latest rotation reported as an event, by member. */
   readonly #told = new Map<AidText, number>();
   /** Old keys that were reported: identity, rotation, source. */
   readonly #oldKeys = new Set<string>();
@@ -67,14 +67,13 @@ export class KeyRotations {
     });
   }
 
-  // ---- what others' keys are -----------------------------------------------------------------------------------------
 
-  /** A handshake has proved this log. An older session of the same identity ends at once: its key has been replaced. */
+  /** Records a key log proved in a handshake, and closes older sessions that use a replaced key. */
   onProved(session: Session, { text, established, boot }: PeerIdentity): void {
     const peer = this.#node.peers.get(text);
     if (peer === undefined) return;
     this.#learn(peer, established);
-    // Incarnations under the old key may have been a copy's; whoever has the next key does not answer for them.
+    // Boots under the old key may be a copy's, so they are not held against the holder of the new key.
     if (peer.boot !== null && !bytesEqual(peer.boot.establishmentHead, established.head) && boot.incarnation <= peer.boot.incarnation) {
       peer.boot = null;
       peer.bootObject = null;
@@ -83,7 +82,7 @@ export class KeyRotations {
       if (other !== session && this.#usesOlderKey(other, established)) this.#end(other, established);
   }
 
-  /** Whether a rotation that was heard of since has replaced the key that this handshake has proved. */
+  /** Refuses a handshake whose key has been replaced by a rotation learned meanwhile. */
   refusalFor({ text, established }: PeerIdentity): Rejection | undefined {
     const newest = this.#node.peers.get(text)?.established ?? null;
     if (newest === null || newest.rotations <= established.rotations) return undefined;
@@ -93,7 +92,7 @@ export class KeyRotations {
 
   #onEst(session: Session, peer: Peer, message: Est): void {
     const about = this.#node.peers.get(aidText(message.aid));
-    // Of ourselves we know best, and of strangers nothing is kept.
+    // Ignore news about this node and about non-members.
     if (about === undefined || about.established === null || this.#node.mesh?.member(about.text) === undefined) return;
     const news = judgeEstablishmentNews(this.#node.crypto, about.established, message.from, message.events.map(copyOf));
     switch (news.kind) {
@@ -127,7 +126,7 @@ export class KeyRotations {
     this.#node.touched.add(session);
   }
 
-  /** The ledger has sealed rotations of a member. */
+  /** Handles a member's committed rotations. */
   #onSealed(member: Member, events: readonly SignedObject[]): void {
     const peer = this.#node.peers.get(member.text);
     const first = events[0] === undefined ? undefined : decodeRotation(events[0].body);
@@ -139,7 +138,7 @@ export class KeyRotations {
     this.#deps.evidence.found('rotation', peer.established, [news.ours, news.theirs], 'the ledger seals another rotation than the one known here');
   }
 
-  /** Somebody proved a key that was replaced: a stolen or restored card, or a copy that did not hear of the rotation. */
+  /** Reports the use of a replaced key: a stolen or restored card, or a copy that missed the rotation. */
   onOldKey(session: Session, aid: Aid, why: string): void {
     const text = aidText(aid);
     const key = `${text}/${why}/${session.source}`;
@@ -160,7 +159,7 @@ export class KeyRotations {
     // At first contact the handshake itself decides whether anything is kept.
     if (before === null || before.rotations >= established.rotations) return this.#maybeSeal(established);
     peer.established = established;
-    // One record: whoever loses power now must not come back with the new key known and the old doubt still held.
+    // Store the new key and the cleared conflict in one record, so that a power cut cannot separate them.
     this.#settle(peer);
     this.#node.storePeer(peer, true);
     this.#tell(peer, established.rotations, established.events.at(-1) ?? null);
@@ -169,7 +168,7 @@ export class KeyRotations {
     this.#maybeSeal(established);
   }
 
-  /** Only the owner has the next key: whoever was a copy is out, and the doubt about this identity ends. */
+  /** Ends an identity's conflict after a rotation. Only the owner has the next key, so copies are locked out. */
   #settle(peer: Peer): void {
     const { standing } = peer.trust;
     this.rotated.emit(peer);
@@ -206,9 +205,8 @@ export class KeyRotations {
     this.#node.touched.add(session);
   }
 
-  // ---- our own key ---------------------------------------------------------------------------------------------------
 
-  /** This node has a new key, which is on the disk: tell everybody, then begin the new incarnation (H-12). */
+  /** Announces this node's persisted rotation to all peers, then starts a new incarnation (H-12). */
   announce(event: SignedObject, number: number): void {
     for (const { session, lobby } of [...this.#node.contexts.values()]) {
       if (session.state === 'open' && lobby === null) session.send({ kind: 'est', aid: this.#node.self.aid, from: number, events: [event] });
@@ -220,12 +218,12 @@ export class KeyRotations {
     this.#deps.members.flushPeers(true);
   }
 
-  /** A member has shown which rotation, made elsewhere, has replaced the key that this node holds; null where none has. */
+  /** Why this node's key is no longer valid, if a member has shown a rotation made elsewhere; otherwise null. */
   get superseded(): string | null {
     return this.#superseded;
   }
 
-  /** Why this node must not rotate now; undefined when it may. Two rotations at one place would convict it for ever (H-7). */
+  /** Why this node must not rotate now; undefined if it may. Two rotations with the same number would convict it permanently (H-7). */
   rotationFault(): string | undefined {
     if (this.#superseded !== null) return this.#superseded;
     const { mesh } = this.#node;
@@ -233,7 +231,7 @@ export class KeyRotations {
     return 'no member has been reached since this node started, so it cannot check whether its identity was already rotated';
   }
 
-  /** A member has judged our log, and it is not older than what that member knows; or it is, and the member shows what replaced it. */
+  /** Handles a member's check of this node's key log: it is current, or the member shows the rotation that replaced it. */
   onJudged(code: RefusalCode | null, evidence: readonly SignedObject[]): void {
     const rotations = code === 'IDENTITY_STALE' ? evidence.flatMap((object) => decodeRotation(object.body) ?? []) : [];
     const [first] = rotations;
@@ -250,7 +248,7 @@ export class KeyRotations {
     this.#node.event('IDENTITY_SUPERSEDED', 'critical', `${this.#superseded}; members refuse this device`, this.#node.self.text, null);
   }
 
-  /** What is public of an identity and its membership, for taking it over on another device. */
+  /** Replies with an identity's public data and membership, for recovery on another device. */
   document(id: number, who: string | null, mesh: MeshState): void {
     const member = mesh.find(who ?? this.#node.self.text);
     if (member === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
@@ -267,9 +265,10 @@ export class KeyRotations {
     this.#node.fx.reply({ id, kind: 'done', value });
   }
 
-  // ---- the ledger ----------------------------------------------------------------------------------------------------
 
-  /** What the ledger lacks, from before this node led. The own come first: everything else that it signs is checked against them. */
+  /**
+   * Commits the rotations that are missing from the ledger when this node becomes leader. Its own come first, because its other entries are verified with them.
+   */
   sealKnown(): void {
     this.#maybeSeal(this.#node.self.established);
     for (const { established } of this.#node.peers.values()) if (established !== null) this.#maybeSeal(established);
@@ -285,16 +284,16 @@ export class KeyRotations {
   #seal(): void {
     this.#sealAt = NEVER;
     const { mesh } = this.#node;
-    // A voter whose card was restored would sign a second entry at an index that others hold: one of them is heard first.
+    // A voter with a restored card could sign a second entry at an existing index, so wait until a peer has been heard.
     if (mesh === null || this.#superseded !== null || (!this.#asked && mesh.members().some((member) => member.text !== this.#node.self.text))) return;
-    // Another one leads meanwhile, and sees to it.
+    // Another node leads now, and commits them.
     if (mesh.log.leader !== this.#node.self.text) return this.#unsealed.clear();
     for (const [text, established] of [...this.#unsealed]) {
       const change = decideSeal(mesh.registry, established);
       this.#unsealed.delete(text);
       if (change === undefined) continue;
       this.#deps.proposals.commit(change);
-      // Refused while the ledger catches up, or more rotations than one entry holds: once more.
+      // Retry: the proposal was refused while the ledger caught up, or the rotations need several entries.
       if (decideSeal(mesh.registry, established) === undefined) continue;
       this.#unsealed.set(text, established);
       this.#sealAt = this.#node.now.mono + SECOND;

@@ -8,19 +8,19 @@ import type { NodeContext } from '#mesh/node/state/node-context.ts';
 
 export class KnownCopies {
   readonly #node: NodeContext;
-  /** Later runs of copies, by the digest of their boot event: what continues a run that the ledger names. */
+  /** Later boots of copies, by the digest of their boot event. */
   readonly #copies = new Map<string, number>();
 
   constructor(node: NodeContext) {
     this.#node = node;
   }
 
-  /** A machine that was settled to be a copy, or what it has become since: a run that names such a one as the one before. */
+  /** Whether this boot was declared a copy, or continues one that was. */
   isCopy(boot: Boot, object: SignedObject): boolean {
     return this.resolutionOf(boot, object) !== undefined;
   }
 
-  /** Ledger index of the settlement by which this run is a copy's. */
+  /** The log index of the resolution that makes this boot a copy's. */
   resolutionOf(boot: Boot, object: SignedObject): number | undefined {
     const digest = hex(bootDigest(this.#node.crypto, object));
     const settled = this.#node.mesh?.registry.settled;
@@ -33,7 +33,7 @@ export class KnownCopies {
     return index;
   }
 
-  /** Which of the two we are: the past of both may be the same up to the copying, so the later one in ours decides. */
+  /** Which of the two machines this is. Both share the boots from before the copy, so the later match decides. */
   weAre(machines: ResolvedMachines): 'copy' | 'original' | 'neither' {
     const past = [...this.#node.options.ownBoots, bootDigest(this.#node.crypto, this.#node.self.bootObject)].reverse();
     for (const own of past) {

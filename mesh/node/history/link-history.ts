@@ -44,11 +44,11 @@ export class LinkHistory {
     this.#node = node;
     this.#deps = deps;
     deps.links.closed.on((peer) => {
-      // Who waited for this session's answer need not wait any longer.
+      // Connections that were probing this session can proceed.
       for (const other of [...this.#node.contexts.values()]) if (other.probe?.peer.text === peer.text) this.#probeOver(other, 'silent');
     });
     deps.links.pong.on((peer, id) => {
-      // An answer to an older question may have been on its way since before the peer lost its power: it proves no life.
+      // An answer to an older probe may have been sent before the peer lost power, so it does not show that the peer is alive.
       for (const other of [...this.#node.contexts.values()])
         if (other.probe?.peer.text === peer.text && other.probe.question === id) this.#probeOver(other, 'answers');
     });
@@ -69,7 +69,7 @@ export class LinkHistory {
     };
   }
 
-  /** Judge where the shared history stands and build the link on it. */
+  /** Determines the position of the shared history, and creates the link from it. */
   resume(
     context: Connection,
     identity: PeerIdentity,
@@ -78,7 +78,7 @@ export class LinkHistory {
     probed: 'silent' | 'answers' | null,
     rechecked = false,
   ): PeerVerdict {
-    // Between the proof of its key and now a round trip may have passed, a probe, a look into our own record.
+    // The key may have been rotated since it was proved, during a round trip, a probe or a recheck.
     const stale = this.#deps.rotations.refusalFor(identity);
     if (stale !== undefined) return stale;
     const peer = this.#node.peerOf(identity.aid);
@@ -100,11 +100,10 @@ export class LinkHistory {
       },
       { incarnation: identity.boot.incarnation, nonce: identity.boot.nonce, boot: identity.boot, block },
     );
-    // What it shows may be older than what we hold, and still contradict what it will show from another machine.
+    // Remember even an older checkpoint, because another machine with this identity may contradict it.
     if (block?.ownCheckpoint != null && !(decision.kind === 'refuse' && decision.case === 'forged')) peer.remember(block.ownCheckpoint);
     if (decision.kind === 'probe' && peer.session?.peer != null) {
-      // A connection from before the present session, of an earlier life: its last words may have been on the way while the machine
-      // restarted. A copy that lives will dial again, and that connection is later than the session.
+      // This connection predates the current session and has an older incarnation, so it may have been in flight during a restart. A live copy will dial again.
       const present = this.#node.contexts.get(peer.session.id)?.openedAt ?? 0;
       if (context.openedAt < present && identity.boot.incarnation < peer.session.peer.boot.incarnation)
         return rejection('DUP_CONN', 'a newer incarnation of this node has connected meanwhile');
@@ -114,7 +113,7 @@ export class LinkHistory {
       return { kind: 'wait' };
     }
     if (decision.kind === 'probe') return rejection('IDENTITY_CONTESTED', 'an earlier session cannot be asked');
-    // What it shows may have been true when it set out. Who really is behind shows so again with the next connection.
+    // Its position may have been current when it was sent. A peer that is really behind shows it again on its next connection.
     if (decision.kind === 'refuse' && decision.case === 'R6' && context.openedAt < peer.linkedAt)
       return rejection('DUP_CONN', 'another connection has overtaken this one');
     if (decision.kind === 'refuse' && decision.case === 'R6' && !rechecked) {
@@ -122,13 +121,13 @@ export class LinkHistory {
       return { kind: 'wait' };
     }
     if (decision.kind === 'refuse') {
-      // Once per incarnation shown: a stale copy that redials every few seconds says nothing new.
+      // Report once per incarnation, because a stale copy redials every few seconds.
       const shown = `${identity.boot.incarnation}/${hex(identity.boot.nonce)}`;
       const news = peer.lastRefused !== shown;
       peer.lastRefused = shown;
       if (decision.class === 'B5') {
         const proven = this.#deps.evidence.found('checkpoint', identity.established, decision.evidence, decision.meaning);
-        // What a key that was replaced has said twice convicts nobody, and is not held against who has the next one (H-45).
+        // A contradiction under a replaced key does not convict the holder of the new one (H-45).
         if (!proven && peer.forgetContradiction()) return this.resume(context, identity, block, proof, probed, rechecked);
         if (!proven) return rejection('CHAIN_MISMATCH', `${decision.meaning}, signed with different keys`);
         return { kind: 'refuse', code: decision.code, why: decision.meaning, evidence: decision.evidence };
@@ -144,8 +143,8 @@ export class LinkHistory {
       const settled = decision.class === 'B4' ? this.#deps.resolutions.newestAbout(identity.aid) : [];
       return { kind: 'refuse', code: decision.code, why: decision.meaning, evidence: [...decision.evidence, ...settled] };
     }
-    // What an initiator has shown was true a round trip ago. Where copies of the peer exist, a connection to another one of them
-    // may have moved our history since, and the two ends would go on from different places.
+    // The initiator's block is one round trip old. A connection to a copy of the peer may have advanced the history since, and the two ends would then resume
+    // from different positions.
     if (!sameBlock(ourBlock, this.blockFor(peer))) return rejection('DUP_CONN', 'another connection moved our history meanwhile');
     const sending = resumeSending(this.#node.crypto, {
       self: {
@@ -161,8 +160,8 @@ export class LinkHistory {
       theirs: block,
     });
     if (sending.kind === 'mismatch') {
-      // One of the two ends remembers wrongly, and neither can prove it. A new incarnation of ours gives our direction a new
-      // beginning; a liar can bring that about once an hour at most. The first time it is given the time to look at its own record.
+      // One end's record is wrong, and neither can prove it. A new incarnation restarts this node's direction; a dishonest peer can force that at most once an
+      // hour. On the first mismatch, let the peer recheck its record.
       if (peer.mismatched) this.#deps.selfEvidence.beginAnew(`${this.#node.nameOf(peer.text)}: ${sending.why}`);
       peer.mismatched = true;
       return rejection('CHAIN_MISMATCH', sending.why);
@@ -170,7 +169,7 @@ export class LinkHistory {
     peer.mismatched = false;
     peer.newcomer = decision.case === 'new';
     peer.lossDeclared = decision.class === 'B1';
-    // What its boot event leaves out, its first word on the link may explain better than we could.
+    // The peer's first message may explain the gap in its boot event.
     if (decision.case === 'R8' && peer.bootObject !== null) peer.unexplained = { held: peer.bootObject, shown: identity.bootObject };
     else if (decision.class !== 'B0') this.#deps.penalties.break(peer, decision.class, decision.meaning);
     if (identity.boot.why === 'restore' && decision.case === 'R1') this.#tellRollback(peer, identity);
@@ -201,7 +200,7 @@ export class LinkHistory {
     });
     if (decision.peerCheckpoint !== null && peer.peerCheckpoints.at(-1) !== decision.peerCheckpoint) peer.keepPeerCheckpoint(decision.peerCheckpoint);
     peer.proved(identity.established, identity.boot, identity.bootObject);
-    // Its acceptance may still come, and to open it would say something in our direction that this one has not been told of.
+    // Close the earlier connection: if it opened, it would advance the sending chain without this one knowing.
     if (peer.judged !== session && peer.judged?.state === 'opening') this.#node.giveUp(peer.judged, 'a newer connection of the same peer was judged');
     peer.judged = session;
     context.payloadBytesMaxAdvertised = this.#deps.access.payloadBytesMaxOf(peer);
@@ -232,16 +231,16 @@ export class LinkHistory {
     context.probe = null;
     const earlier = this.#node.peers.get(probe.peer.text)?.session;
     if (outcome === 'silent' && earlier != null) this.#node.giveUp(earlier, 'it did not answer a challenge while a newer session of the same node came');
-    // The owner may have settled the contest while the earlier session was being asked.
+    // The owner may have resolved the conflict during the probe.
     const copy = this.#deps.resolutions.refusalFor(probe.peer);
     session.decide(copy ?? this.resume(context, probe.peer, probe.block, null, outcome), this.#node.now.mono);
     this.#node.touched.add(session);
   }
 
-  /** Our own record has been read again; where it did not hold, the peer's place is forgotten. */
+  /** Continues after the stored record was reread. If that was wrong, the peer's position has been discarded. */
   #afterRecheck(context: Connection, { peer, block, probed }: Recheck): void {
     const { session } = context;
-    // A responder has not shown its block yet: it shows what it now believes.
+    // A responder has not sent its block yet, so it builds a new one.
     if (!session.initiator) context.ourBlock = null;
     session.decide(this.resume(context, peer, block, null, probed, true), this.#node.now.mono);
     this.#node.touched.add(session);
@@ -252,7 +251,7 @@ export class LinkHistory {
     if (link === null || peer.established === null || !session.recorded) return;
     const verdict = checkCheckpoint(this.#node.crypto, object, {
       self: this.#node.self.aid,
-      // The key that proved this session: a rotation that is heard of meanwhile does not unsay what was signed before it.
+      // Use the key that proved this session. A rotation learned meanwhile does not invalidate earlier signatures.
       peer: { aid: peer.aid, signKey: session.peer?.established.signKey ?? peer.established.signKey },
       receiving: link.receiving,
       sending: link.sending,
@@ -281,7 +280,7 @@ export class LinkHistory {
     this.#node.touched.add(session);
   }
 
-  /** It came back with an older disk and has gone on from what both ends can prove: said on this side as the other one says it of itself. */
+  /** Reports that a peer returned with an older disk and resumed from the last position that both ends can prove. */
   #tellRollback(peer: Peer, identity: PeerIdentity): void {
     const name = this.#node.nameOf(peer.text);
     const at = peer.newestPeerCheckpoint?.checkpoint;

@@ -1,19 +1,15 @@
-/**
- * What members bring and each node has to verify: nothing is looked at twice, and each of them may make only so much work.
- * Proofs and conflict notices pass this limit before they are verified.
- */
+/** Deduplicates and rate-limits the proofs and conflict notices from members, before they are verified. */
 import type { Millis } from '#core/time/time.ts';
 import type { AidText } from '#mesh/hcth/identity-text.ts';
 import { TokenBucket } from '#mesh/session/token-bucket.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
 
-/** Mutable; one per kind of news. Bounded by `proofsSeenMax` and by the number of members. */
 export class NewsIntake {
-  /** What was looked at before, whatever it turned out to be worth. */
+  /** Items already processed, valid or not. */
   readonly #seen = new Set<string>();
   readonly #budgets = new Map<AidText, TokenBucket>();
 
-  /** Whether to look at it: new under this name, and within what its bringer may ask for. */
+  /** Whether to process an item: its name is new, and its sender is within the rate limit. */
   admits(from: AidText, name: string, now: Millis): boolean {
     if (this.#seen.has(name)) return false;
     let budget = this.#budgets.get(from);

@@ -28,7 +28,7 @@ export class Penalties {
     this.#node.storePeer(peer, true);
   }
 
-  /** A peer that broke the protocol is turned away for a while, longer each time within a day (H-47). */
+  /** Refuses a peer for a time after a protocol violation. The time grows with each violation within a day (H-47). */
   #pause(peer: Peer): void {
     const { mono } = this.#node.now;
     const { since, count } = peer.violations;

@@ -12,7 +12,7 @@ import type { ResumeBlock } from '#mesh/wire/message.ts';
 export class RecordRecheck {
   readonly finished = new Signal<[context: Connection, asked: Recheck]>();
   readonly #node: NodeContext;
-  /** What to do with the verdict where no connection waits for it. */
+  /** Callbacks for rechecks that no connection waits for. */
   readonly #waiting = new Map<string, () => void>();
 
   constructor(node: NodeContext) {
@@ -25,7 +25,7 @@ export class RecordRecheck {
     this.#node.fx.recheck(identity.text);
   }
 
-  /** A peer refuses our account: only if it is sound is anything done about it. */
+  /** Rechecks a record that a peer has disputed, and calls `ifSound` only if it is intact. */
   beginFor(peer: Peer, ifSound: () => void): void {
     this.#waiting.set(peer.text, ifSound);
     this.#node.fx.recheck(peer.text);
@@ -71,7 +71,7 @@ export class RecordRecheck {
     return read === undefined ? { kind: 'unreadable' } : { kind: 'record', record: read };
   }
 
-  /** The peer's account counts, as if we had never had one (R7). */
+  /** Discards the local record of the peer's position, so that the peer's applies (R7). */
   #blameOurselves(peer: Peer, fault: string): void {
     peer.forgetPlace();
     this.#node.event(

@@ -38,7 +38,7 @@ export class SelfEvidence {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   readonly #told = new NewsIntake();
-  /** Voters that have turned this node away as one that was removed. */
+  /** Voters that have refused this node as removed. */
   readonly #saidRemoved = new Set<string>();
 
   constructor(node: NodeContext, deps: Dependencies) {
@@ -46,7 +46,7 @@ export class SelfEvidence {
     this.#deps = deps;
     deps.links.rejected.on((peer, code, evidence) => this.#onRefused(peer, code, evidence));
     deps.links.messages.handle('evidence', (message, _peer, _session, identity) => {
-      // Our own signatures, shown to us inside a session: what a refusal would show.
+      // Within a session, a peer sends the same evidence that a refusal would carry.
       return this.#onEvidence(
         identity,
         message.items.map(({ object }) => ({ body: object.body.slice(), sig: object.sig.slice() })),
@@ -55,13 +55,13 @@ export class SelfEvidence {
     deps.statements.foreignStatement.on((statement, isThisRun) => this.#onOwnShown(statement, isThisRun));
   }
 
-  /** The same inside a session: each set is looked at once, and within what its bringer may ask for. */
+  /** Handles evidence sent within a session, deduplicated and rate-limited. */
   #onEvidence(peer: PeerIdentity, evidence: readonly SignedObject[]): void {
     const name = hex(this.#node.crypto.sha256(...evidence.flatMap(({ body, sig }) => [body, sig])));
     if (this.#told.admits(peer.text, name, this.#node.now.mono)) this.#onShown(peer, 'IDENTITY_STALE', evidence);
   }
 
-  /** A peer has turned us away, and shows what we have signed ourselves (self-report rule). */
+  /** Handles a refusal that shows this node's own signatures (self-report rule). */
   #onRefused(peer: PeerIdentity, code: RefusalCode, evidence: readonly SignedObject[]): void {
     const { mesh } = this.#node;
     if (code === 'EQUIVOCATION') return this.#deps.evidence.onOwnContradiction(evidence);
@@ -72,20 +72,20 @@ export class SelfEvidence {
     if (code === 'IDENTITY_STALE' || code === 'CHAIN_MISMATCH') this.#onShown(peer, code, evidence);
   }
 
-  /** Nothing proves it, and one voter may lie: where there is a second one to ask, it has to say so, too (A-21). */
+  /** A claim of removal has no proof and one voter may lie, so a second voter must confirm it if there is one (A-21). */
   #onSaidRemoved(by: PeerIdentity, voters: readonly string[]): void {
     this.#saidRemoved.add(by.text);
     const others = voters.filter((voter) => voter !== this.#node.self.text);
-    // The other one of two voters is not believed against a member that still keeps its link to this node.
+    // With two voters, the other's claim is ignored while any member keeps its link to this node.
     const isKept = others.length < voters.length && [...this.#node.peers.values()].some(({ text, session }) => text !== by.text && session !== null);
     if (this.#saidRemoved.size >= (isKept ? 2 : Math.min(2, others.length)))
       this.#node.health.markRefused(`${this.#node.nameOf(by.text)} says that this node has been banned or removed from the mesh`);
   }
 
-  /** Refused because another one is said to live. Not a matter of numbers: a person has to say which is the copy. */
+  /** Handles a refusal because another machine uses this identity. Only the owner can say which is the copy. */
   #onKeptOut(by: PeerIdentity, evidence: readonly SignedObject[]): void {
     const { crypto, mesh, self } = this.#node;
-    // Who has let us into nothing cannot contest us.
+    // A node without a mesh cannot be in conflict.
     if (mesh === null) return;
     this.#deps.resolutions.keptOut();
     for (const object of evidence) {
@@ -97,35 +97,34 @@ export class SelfEvidence {
         if (this.#deps.conflicts.refused(by, object, boot)) this.#deps.conflicts.markOwnConflict('another live machine uses this identity');
         return;
       }
-      // Somebody lives in this very run: a memory was copied. What both go on signing in it would convict them, so this one leaves it.
+      // The other machine has this very boot, so memory was cloned. Both signing in it would convict the identity, so start a new incarnation.
       if (this.beginAnew(`${name} has a live link to another machine in this very run: its memory was copied`)) return;
       if (mesh.isVoter(by.text)) this.#deps.conflicts.markOwnConflict(`another live machine uses this identity, in this very run, as ${name} says`);
       return;
     }
   }
 
-  /** Shown what is signed with our key: what of it did we not know? */
+  /** Checks shown signatures of this node's key for any that it does not know. */
   #onShown(peer: PeerIdentity, code: 'IDENTITY_STALE' | 'CHAIN_MISMATCH', evidence: readonly SignedObject[]): void {
     const { crypto, self } = this.#node;
     for (const object of evidence) {
       const shown = verifyBoot(crypto, self.established, object) ?? openCheckpoint(crypto, self.established, peer.aid, object);
       if (shown === undefined) continue;
       if ('why' in shown) this.#deps.audit.onOwnBootShown(peer.text, shown, bootDigest(crypto, object));
-      // Signed in this very run, and we do not remember it: our memory was put back, or somebody woke up with a copy of it.
+      // This boot signed it, but this node does not remember it: its memory was restored or cloned.
       if ('sequence' in shown && this.#isForgotten(peer.text, shown)) {
         const text = `a member holds a signature of this run that this node does not remember; it goes on as ${self.boot.incarnation + 1}`;
         this.#node.event('STATE_RESTORED', 'warning', text, self.text, null);
         this.#node.fx.reincarnate(self.boot.incarnation + 1);
         return;
       }
-      // Whoever shows it has let us in before, in this run: then it was made since, by somebody else. To all others we have
-      // only just started: what they show may be our own, made before our disk was rolled back.
+      // If this peer has had a link in this run, another machine made the signature since. Otherwise it may be this node's own, from before a disk rollback.
       const justStarted = this.#node.peers.get(peer.text)?.link == null;
       const verdict = judgeSelfEvidence({ incarnation: self.boot.incarnation, nonce: self.boot.nonce, justStarted }, shown);
       if (verdict.kind === 'advance') return this.#advance(shown.incarnation);
       if (verdict.kind === 'cloned') return this.#deps.conflicts.markOwnConflict('a member holds a signature of this identity that this node did not make');
     }
-    // Without our own signature this is one peer's word. A peer that has looked into its own record says which life it means.
+    // Without this node's signature it is only a peer's claim. A peer that has rechecked its record names the boot that it means.
     const demanded = evidence.some((object) => sameObject(object, self.bootObject));
     const mayBelieve = demanded || !this.#deps.links.spoken || this.#node.now.mono - this.#node.startedAt >= HOUR;
     const known = this.#node.peers.get(peer.text);
@@ -133,7 +132,7 @@ export class SelfEvidence {
     this.#deps.rechecks.beginFor(known, () => void this.beginAnew(`${this.#node.nameOf(peer.text)} holds another account of our history`));
   }
 
-  /** A statement of our own that we do not know, of this incarnation or a later one. */
+  /** Handles an unknown statement under this node's key, from this or a later incarnation. */
   #onOwnShown(shown: { readonly incarnation: number; readonly nonce: Uint8Array }, thisLife: boolean): void {
     const { boot } = this.#node.self;
     const verdict = judgeSelfEvidence({ incarnation: boot.incarnation, nonce: boot.nonce, justStarted: !this.#deps.links.spoken }, shown);
@@ -142,7 +141,7 @@ export class SelfEvidence {
     if (verdict.kind === 'advance') this.#advance(shown.incarnation);
   }
 
-  /** Our own signature says that we had been further: go on behind it, and well behind where our own count is lost. */
+  /** Continues after an incarnation that this node is shown to have signed, with a larger step if its own counter was lost. */
   #advance(shown: number): void {
     const atLeast = shown + (this.#node.options.startReason === 'unreadable' ? HCTH_LIMITS.incarnationUnreadableStep : 1);
     this.#node.event(
@@ -157,7 +156,7 @@ export class SelfEvidence {
     this.#node.fx.reincarnate(atLeast);
   }
 
-  /** Whether a checkpoint of ours, to this peer, in this incarnation, is none that this memory has signed. */
+  /** Whether this node has no memory of a checkpoint that it signed for this peer in this incarnation. */
   #isForgotten(peer: AidText, { incarnation, nonce, sequence, head }: Checkpoint): boolean {
     const { boot } = this.#node.self;
     if (incarnation !== boot.incarnation || !bytesEqual(nonce, boot.nonce) || sequence === 0) return false;
@@ -165,7 +164,7 @@ export class SelfEvidence {
     return past.kind === 'not-yet' || (past.kind === 'head' && !bytesEqual(past.head, head));
   }
 
-  /** Start again in a larger incarnation on hearsay: the oftener in a row, the later (H-31); whether it does. */
+  /** Starts a higher incarnation on a peer's unproven claim, with back-off for repeats (H-31). Returns whether it does. */
   beginAnew(why: string): boolean {
     const restores = restoresInARow(this.#node.options.statements ?? [], this.#node.self.boot);
     if (this.#node.health.contested !== null || this.#node.now.mono - this.#node.startedAt < hearsayWaitMs(restores)) return false;

@@ -18,7 +18,7 @@ import type { Session } from '#mesh/session/session.ts';
 import { GOSSIP_TOPIC } from '#mesh/wire/message.ts';
 import type { EvidenceRegistry } from './evidence-registry.ts';
 
-/** Statements that promise something are on the disk before anybody hears of them; the others are not waited for. */
+/** Statements of these kinds are persisted before they are sent. Others are not waited for. */
 const DURABLE: ReadonlySet<StatementKind> = new Set(['vote', 'approve', 'accuse', 'report']);
 
 interface Dependencies {
@@ -42,7 +42,7 @@ export class Statements {
   readonly #hooks: Hooks;
   #tip: StatementTip;
   #newest: SignedObject | null = null;
-  /** What this node knows to have said, this run and before. */
+  /** The statements that this node knows it has made, in all runs. */
   readonly #memory: OwnMemory;
   #rootAt: Millis;
 
@@ -62,7 +62,7 @@ export class Statements {
     deps.gossip.handle(GOSSIP_TOPIC.STATEMENT, (peer, body, origin) => this.#onStatement(peer, body, origin));
   }
 
-  /** The newest of this run. */
+  /** The newest statement of this run. */
   get newest(): SignedObject | null {
     return this.#newest;
   }
@@ -77,7 +77,7 @@ export class Statements {
     if (this.#node.mesh !== null && !this.#node.health.isLogPaused) this.say('ckroot', this.#root());
   }
 
-  /** Sign, keep, tell: in this order, and nothing but a power cut comes between. */
+  /** Signs, persists and sends a statement, in that order. */
   say(kind: StatementKind, body: Uint8Array): SignedObject {
     const { crypto, self } = this.#node;
     const scope = { aid: self.aid, incarnation: self.boot.incarnation, nonce: self.boot.nonce };
@@ -90,17 +90,17 @@ export class Statements {
     return object;
   }
 
-  /** The farewell; before the links are closed. */
+  /** Signs the final statement. Call before closing the links. */
   farewell(): void {
     if (this.#node.mesh !== null && !this.listening && !this.#node.health.isLogPaused) this.say('bye', this.#root());
   }
 
-  /** Our newest statement, and what the peer has forgotten of its own. */
+  /** Sends this node's newest statement, and returns any of the peer's that it has lost. */
   #onLinkOpen(peer: Peer, session: Session): void {
     if (this.#newest !== null) this.#tell(session, this.#node.self.aid, this.#newest, this.#tip.number);
     const { statement, boot } = peer;
     if (statement === null || boot === null) return;
-    // Its boot event names the newest statement that it knew; what we hold is another one, of a life before.
+    // The peer's boot event names the newest statement it knew. This node holds a different one, from an earlier boot.
     const said = decodeStatement(statement.body);
     const knows = bytesEqual(boot.previousStatement, objectDigest(this.#node.crypto, LABELS.statement, statement.body));
     if (said !== undefined && said.incarnation < boot.incarnation && !knows) this.#tell(session, peer.aid, statement, said.number);
@@ -117,7 +117,7 @@ export class Statements {
     if (bytesEqual(origin, peer.aid)) this.#onTheirs(peer, session, object, statement);
   }
 
-  /** What the records of an earlier run say about the ledger that this run has found. */
+  /** The commit index that statements of earlier runs say this node had reached. */
   ledgerExpected(): number {
     for (const record of [...(this.#node.options.statements ?? [])].reverse()) {
       const object = unpackStatement(record);
@@ -133,9 +133,9 @@ export class Statements {
     const { crypto } = this.#node;
     const { boot, established } = peer;
     if (statement.kind === 'report' && this.#hooks.acceptReport(peer, object, statement) && statement.incarnation !== boot?.incarnation) return;
-    // News of this link's incarnation only: anything else is an older life, of which we keep what we have.
+    // Accept only statements of this link's incarnation.
     if (boot === null || established === null || statement.incarnation !== boot.incarnation || !bytesEqual(statement.nonce, boot.nonce)) return;
-    // The key that proved this session: a rotation that is heard of meanwhile does not unsay what is signed under it.
+    // Use the key that proved this session. A rotation learned meanwhile does not invalidate its signatures.
     if (!verifyObject(crypto, session.peer?.established.signKey ?? established.signKey, LABELS.statement, object))
       return this.#deps.links.misbehaved(session, 'CHAIN_MISMATCH', `its statement ${statement.number} is not signed by it`);
     const known = peer.statement === null ? undefined : decodeStatement(peer.statement.body);
@@ -154,19 +154,19 @@ export class Statements {
 
   #onContradiction(peer: Peer, session: Session, objects: readonly SignedObject[], place: string): void {
     const why = `it signed two different things as ${place} of incarnation ${peer.boot?.incarnation ?? 0}`;
-    // Judged as anybody would judge it: with a key that was replaced meanwhile it convicts nobody.
+    // Verify it as any proof, so that a key replaced meanwhile does not convict.
     if (peer.established !== null) this.#deps.evidence.found('statement', peer.established, objects, why);
     session.refuse({ kind: 'refuse', code: 'EQUIVOCATION', why });
     this.#node.touched.add(session);
   }
 
-  /** A member kept something that this node has said. */
+  /** Handles one of this node's statements, returned by a member. */
   #onOwn(from: Peer, object: SignedObject, statement: Statement): void {
     const { crypto, self } = this.#node;
     if (!self.established.signKeys.some((key) => verifyObject(crypto, key, LABELS.statement, object))) return;
     const digest = this.#digestOf(object);
     const recognition = this.#memory.recognise(statement, digest);
-    // Our own memory of this run is complete: who speaks in it besides us holds a copy of it, or of our key.
+    // This node remembers all statements of this run, so an unknown one comes from a clone of its memory or key.
     if (recognition === 'foreign') return this.foreignStatement.emit(statement, this.#memory.isOfThisLife(statement));
     if (recognition !== 'news') return;
     this.#memory.remember(statement, digest);
@@ -196,7 +196,7 @@ export class Statements {
     return objectDigest(this.#node.crypto, LABELS.statement, object.body);
   }
 
-  /** A degraded start in which no peer has been asked yet and the time for it is not over: nothing is signed but what asking needs. */
+  /** True after a degraded start, until a peer is reached or the wait ends. Only handshakes are signed meanwhile. */
   get listening(): boolean {
     const { mesh, now, startedAt } = this.#node;
     const { degraded } = this.#node.health;

@@ -1,6 +1,6 @@
 /**
- * Calls under way in both directions. Delivery is at most once: a call that lost its link is reported
- * as lost, never repeated here. Deadlines are swept in coarse steps, so that a call costs no timer of its own.
+ * Outgoing and incoming calls in progress. Delivery is at most once: a call whose link is lost fails, and is not retried here. Deadlines are swept
+ * periodically, so calls need no timers.
  */
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
@@ -13,14 +13,14 @@ interface Outgoing {
   readonly deadline: Millis;
 }
 
-/** Whoever calls, with how many of its calls are served now. */
+/** A peer, with the number of its calls being served. */
 export interface Caller {
   served: number;
 }
 
 /** An incoming call that a handler works on. */
 export interface Serving {
-  /** Null for a turn of this node's own in a high-risk command. */
+  /** Null for this node's own rollout step. */
   readonly connection: number | null;
   readonly peer: string;
   readonly caller: Caller;
@@ -29,13 +29,12 @@ export interface Serving {
   readonly key: string | null;
 }
 
-/** Calls we made and calls we serve. */
 export class CallTable {
   readonly #outgoing = new SlotTable<Outgoing>();
   readonly #serving = new SlotTable<Serving>();
   #sweepAt: Millis = NEVER;
 
-  /** Calls of ours without an answer. */
+  /** The number of unanswered outgoing calls. */
   get outgoingCount(): number {
     return this.#outgoing.size;
   }
@@ -47,14 +46,14 @@ export class CallTable {
     return true;
   }
 
-  /** Register a call of ours; returns its number on the wire. */
+  /** Registers an outgoing call and returns its wire id. */
   open(request: number, peer: string, now: Millis, timeoutMs: Millis): number {
     const wireId = this.#outgoing.add({ request, peer, sentAt: now, deadline: now + timeoutMs });
     if (this.#sweepAt === NEVER) this.#sweepAt = now + LIMITS.callSweepMs;
     return wireId;
   }
 
-  /** The answer came: the request it belongs to, or `undefined` where nobody waits any more. */
+  /** Completes a call. Returns its request id, or undefined if it is no longer pending. */
   settle(wireId: number, peer: string): number | undefined {
     const call = this.#outgoing.get(wireId);
     if (call === undefined || call.peer !== peer) return undefined;
@@ -75,7 +74,7 @@ export class CallTable {
     return expired;
   }
 
-  /** The link to a peer is gone: our requests to it, and nothing more is owed to it. */
+  /** Drops all calls to and from a peer whose link is lost. Returns the ids of the outgoing requests. */
   drop(peer: string): readonly number[] {
     const lost: number[] = [];
     for (const [wireId, call] of this.#outgoing.entries()) {
@@ -95,14 +94,14 @@ export class CallTable {
     return this.#serving.add(serving);
   }
 
-  /** A handler is done (or its caller cancelled): where the answer goes. */
+  /** Removes an incoming call that has finished or was cancelled, and returns it. */
   served(id: number): Serving | undefined {
     const serving = this.#serving.take(id);
     if (serving !== undefined) serving.caller.served -= 1;
     return serving;
   }
 
-  /** The caller no longer waits. */
+  /** Handles a caller's cancellation. */
   cancel(peer: string, wireId: number): void {
     for (const [id, serving] of this.#serving.entries()) {
       if (serving.peer === peer && serving.wireId === wireId) this.served(id);

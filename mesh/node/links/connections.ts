@@ -20,7 +20,7 @@ import type { Rpc } from './rpc.ts';
 import type { MeshState } from '#mesh/node/state/mesh-state.ts';
 import { chooseToShed, type Holder } from './shed.ts';
 
-/** How the runner says that the host is there and nobody listens. */
+/** The runner's error code for a refused connection. */
 const REFUSED = 'ECONNREFUSED';
 
 interface Dependencies {
@@ -42,7 +42,7 @@ export class Connections {
   readonly reached = new Signal<[address: Address]>();
   /** An address was discovered while this node has no mesh. */
   readonly hinted = new Signal<[address: Address, meshTag: string | null]>();
-  /** Machines that come with one strange identity after another. */
+  /** Detects machines that connect under many unknown identities. */
   readonly strangers = new StrangerWatch();
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
@@ -61,7 +61,7 @@ export class Connections {
     });
   }
 
-  /** An interface came or went: every link is asked at once, everybody else is dialled anew. */
+  /** Probes every link and redials all other members after a network interface has changed. */
   onNetworkChanged(): void {
     const { mono } = this.#node.now;
     this.#node.dials.retryAll(mono);
@@ -88,7 +88,7 @@ export class Connections {
     }
   }
 
-  /** Unfinished frames altogether have a limit; beyond it the least trusted connections go. */
+  /** Enforces the total memory limit for incomplete frames, by closing the least trusted connections. */
   #count(context: Connection): void {
     const node = this.#node;
     const held = context.session.state === 'closed' ? 0 : context.session.bytesHeld;
@@ -162,7 +162,7 @@ export class Connections {
     this.#node.touched.add(session);
   }
 
-  /** The gate comes before anything is allocated for a connection. */
+  /** Applies the connection limits before anything is allocated. */
   #mayEnter(id: ConnectionId, { remote, mac }: Ends, machine: string): boolean {
     const source = sourceKey(remote.host);
     const refusal = this.#node.gate.arrive({ source, machine, known: this.#node.isKnownHost(remote.host) }, this.#node.now.mono);
@@ -192,7 +192,7 @@ export class Connections {
     this.reached.emit(dial.address);
   }
 
-  /** As what this node dials now; null where it has no reason to. */
+  /** The HELLO mode for outgoing connections; null if this node has no reason to dial. */
   get #mode(): HelloMode | null {
     return this.#node.mesh !== null ? 0 : (this.#hooks.joinAttempt()?.mode ?? null);
   }
@@ -219,7 +219,7 @@ export class Connections {
     this.dialFailed.emit(dial.target, { code: 'RN-MESH-011', text: `nothing answers at ${addressText(dial.address)} (${why})` });
   }
 
-  /** A refusal says something about a member only where its last link was: another address may be another machine's. */
+  /** A refused connection concerns a member only at the address of its last link. Another address may belong to another machine. */
   #wasLinkedAt(id: string, address: Address): boolean {
     return this.#node.peers.get(id)?.linkedHost === address.host;
   }
@@ -234,7 +234,7 @@ export class Connections {
   onHint(address: Address, meshTag: string | null, origin: 'mdns' | 'typed' | 'cache' | 'gossip'): void {
     if (origin !== 'typed' && !isLocalAddress(address.host)) return;
     const { mono } = this.#node.now;
-    // A machine that announces no tag belongs to no mesh: there is nothing to be had from it.
+    // A machine that announces no tag has no mesh, so it is not worth dialling.
     if (meshTag === null && origin === 'mdns') return;
     if (this.#node.mesh !== null) {
       if (meshTag !== null && meshTag !== hex(this.#node.mesh.tag)) return;
@@ -252,7 +252,7 @@ export class Connections {
     return mesh.isPartial && (mesh.isVoter(self.text) ? voters.every(isReached) : voters.some(isReached));
   }
 
-  /** Ours, or a member's: members are dialled as such, with their back-off, and not again for every sighting. */
+  /** Whether the address is this node's or a member's. Members are dialled with back-off, not at each discovery. */
   #isKnownAddress(address: Address): boolean {
     const own = this.#node.addresses.some((mine) => mine.host === address.host && mine.port === address.port);
     if (own) return true;
@@ -282,7 +282,7 @@ export class Connections {
         session.close('RENEW');
       }
       if (this.#node.now.mono >= context.aliveBy) this.#node.giveUp(session, 'a request on this connection was not answered');
-      // What we do not read, the peer may well have said.
+      // While reading is paused, the peer's silence means nothing.
       const unread = context.paused && session.peer !== null ? this.#node.peers.get(session.peer.text) : undefined;
       if (unread?.session === session) this.#deps.presence.onHeard(unread);
       if (context.paused && this.#node.now.mono >= context.pausedUntil) {

@@ -1,6 +1,6 @@
 /**
- * What nodes tell about themselves, as gossip bodies: name and capabilities, conditions, addresses, and the machines that
- * wait at a voter. Decoders ignore unknown fields, conditions and address formats, which newer agents may send.
+ * Encodes the gossip about a node: name and capabilities, conditions, addresses, and a voter's join requests. Decoders ignore unknown fields, conditions and
+ * address formats, which newer agents may send.
  */
 import { encodeRmp } from '#core/msgpack/encode.ts';
 import { decodeRmp } from '#core/msgpack/decode.ts';
@@ -31,7 +31,6 @@ export function encodeCapabilities(name: string, capabilities: Capabilities): Ui
   return encodeRmp({ n: name, c: capabilitiesInput(capabilities) });
 }
 
-/** The counterpart of {@link encodeCapabilities}. */
 export function decodeCapabilities(body: Uint8Array): { readonly name: string; readonly capabilities: Capabilities } | undefined {
   const map = root(body);
   const name = map === undefined ? undefined : strField(map, 'n', LIMITS.nameCharactersMax);
@@ -56,19 +55,17 @@ export function encodeAddresses(addresses: readonly Address[]): Uint8Array {
   return encodeRmp(addresses.slice(0, LIMITS.addressesMax).map(addressText));
 }
 
-/** The counterpart of {@link encodeAddresses}. */
 export function decodeAddresses(body: Uint8Array): readonly Address[] | undefined {
   const decoded = decodeRmp(body);
   const list = decoded.kind === 'ok' ? listOf(decoded.value, LIMITS.addressesMax) : undefined;
   return list?.flatMap((value) => parseAddress(strOf(value, TEXT_MAX) ?? '', 0) ?? []);
 }
 
-/** Body of the topic MEMBERSHIP: who waits at this voter for approval. Without capabilities, so that all fit into one small frame. */
+/** Body of the topic MEMBERSHIP: this voter's join requests. Capabilities are omitted so that all fit one small frame. */
 export function encodeRequests(requests: readonly AdmissionRequest[]): Uint8Array {
   return encodeRmp(requests.map((request) => ({ ...request, capabilities: null })));
 }
 
-/** The counterpart of {@link encodeRequests}. */
 export function decodeRequests(body: Uint8Array): readonly AdmissionRequest[] | undefined {
   const decoded = decodeRmp(body);
   const list = decoded.kind === 'ok' ? listOf(decoded.value, LIST_MAX) : undefined;
@@ -80,7 +77,7 @@ export function encodeCapabilitiesAlone(capabilities: Capabilities | null): Uint
   return capabilities === null ? new Uint8Array(0) : encodeRmp(capabilitiesInput(capabilities));
 }
 
-/** The counterpart of {@link encodeCapabilitiesAlone}; null where none were told. */
+/** Null if there are none. */
 export function decodeCapabilitiesAlone(body: Uint8Array): Capabilities | null {
   return readCapabilities(root(body)) ?? null;
 }
@@ -100,7 +97,7 @@ function all<T>(values: readonly RmpValue[], read: (value: RmpValue) => T | unde
   return out;
 }
 
-/** The first so many skills as others read and a newcomer's frame holds: with more, nobody would hear anything of what this node has. */
+/** The leading skills that fit the list limit and a newcomer's frame. A larger message would be dropped entirely. */
 export function advertisedSkills(of: Capabilities): readonly string[] {
   const skills = of.skills.slice(0, LIST_MAX);
   while (skills.length > 0 && encodeRmp(capabilitiesInput(of, skills)).length > LIMITS.factsBytesMax) skills.pop();

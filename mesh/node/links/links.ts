@@ -18,7 +18,7 @@ import { MessageRouter } from './message-router.ts';
 import type { PeerAccess } from './peer-access.ts';
 import type { Presence } from './presence.ts';
 
-/** Refusals of a handshake that say "not here" or "not yet"; every join has some (M-24). */
+/** Handshake refusals that occur in every normal join (M-24). */
 const HARMLESS: ReadonlySet<RefusalCode> = new Set(['DUP_CONN', 'QUORUM_UNREACHABLE']);
 
 /** Violations that a newer agent's valid message could cause. They cost such a peer no trust. */
@@ -59,7 +59,7 @@ export class Links {
   readonly #deps: Dependencies;
   #spoken = false;
   #nextPing = 1;
-  /** Whose frame is being read, as long as it says nothing but calls and answers: these need no looking up each time. */
+  /** Caches the sender of the current frame, for consecutive calls and responses. */
   #speaker: { readonly session: Session; readonly peer: Peer } | null = null;
 
   constructor(node: NodeContext, deps: Dependencies) {
@@ -77,7 +77,7 @@ export class Links {
 
   onOpen(session: Session): void {
     const context = this.#node.contextOf(session);
-    // Our own dials never stood at the gate; only what came in is counted there.
+    // Only incoming connections are counted by the gate.
     if (context.counted === 'half-open') {
       this.#node.gate.opened(context);
       context.counted = 'open';
@@ -92,8 +92,8 @@ export class Links {
       return;
     }
     const peer = this.#node.peerOf(identity.aid);
-    // Two connections may have been judged before either opened (an acceptance can arrive late). The positions of the
-    // older judgement are out of date: to go on from them would sign a second thing in a place already used.
+    // Two connections may both be accepted before either opens. The older one's chain positions are stale, and continuing from them would sign twice at one
+    // position.
     if (peer.judged !== session) {
       session.disconnected('a newer connection of the same peer was judged meanwhile');
       this.#node.fx.close(session.id);
@@ -144,7 +144,7 @@ export class Links {
     this.#deps.presence.onHeard(peer);
   }
 
-  /** Who says this; undefined in the lobby, where nobody is called. */
+  /** The peer of a session; undefined for a lobby link, which carries no calls. */
   speakerOf(session: Session): Peer | undefined {
     if (this.#speaker?.session === session) return this.#speaker.peer;
     const identity = session.peer;
@@ -252,7 +252,7 @@ export class Links {
       this.#node.dials.retryAfter(target, ending.reject.retryAfterMs, this.#node.now.mono);
       return this.peerBusy.emit(session.remote);
     }
-    // A contest is told once, with all that is known of it, where it is seen.
+    // An identity conflict is reported once, in full, where it is detected.
     if (code !== null && !(code === 'IDENTITY_CONTESTED' && ending.by === 'us'))
       this.#node.incident(
         code,
@@ -264,7 +264,7 @@ export class Links {
     if (ending.reject !== undefined && session.peer !== null && ending.reject.sealed)
       this.rejected.emit(session.peer, ending.reject.code, ending.reject.evidence);
     if (code === 'DUP_CONN') {
-      // Who is not in yet may need this address, should the other connection come to nothing.
+      // A joining node may need this address if the other connection fails.
       if (this.#node.mesh === null && session.mode === 1) this.attemptFailed(target, false);
       else this.#clearTarget(context, false);
       return;
@@ -273,13 +273,13 @@ export class Links {
     this.handshakeFailed.emit(context, ending, code);
   }
 
-  /** Ask every peer that has not been asked in this slot: trust needs fresh answers. */
+  /** Challenges each peer once per slot, because trust needs fresh responses. */
   tick(): void {
     const slot = slotOf(this.#node.now.mono);
     for (const { session } of this.#node.peers.values()) if (session?.link?.challenges.isDue(slot) === true) this.ping(session, null);
   }
 
-  /** Ask a peer whether it lives; the number of the question, null where it cannot be asked. */
+  /** Sends a ping. Returns its id, or null if it cannot be sent. */
   ping(session: Session, command: number | null): number | null {
     const { link } = session;
     const context = this.#node.contexts.get(session.id);
@@ -315,12 +315,12 @@ export class Links {
     this.#node.touched.add(session);
   }
 
-  /** A dial or a handshake to a target came to nothing. */
+  /** Records a failed dial or handshake. */
   attemptFailed(target: DialTarget | null, refused: boolean): void {
     if (target !== null) this.#node.dials.failed(target, this.#node.now.mono, refused);
   }
 
-  /** What was dialled has been reached, or is being reached over another connection. */
+  /** Clears a dial target that was reached, or is being reached by another connection. */
   #clearTarget(context: Connection, reached = true): void {
     const { target } = context;
     if (target === null) return;

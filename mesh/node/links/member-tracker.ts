@@ -28,7 +28,7 @@ interface Dependencies {
 export class MemberTracker {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
-  /** Addresses by identity as last told; those of members that our log does not know yet wait here. */
+  /** The last gossiped addresses by identity, including members that the local log does not have yet. */
   readonly #heardAddresses = new Map<AidText, string>();
   #flushPeersAt: Millis = NEVER;
   #storedCache = '';
@@ -41,7 +41,7 @@ export class MemberTracker {
     deps.access.trustChanged.on(() => this.wakeFlush());
   }
 
-  /** Keep a link to this member and an eye on it. */
+  /** Starts dialling and monitoring a member. */
   watch(aid: Aid): void {
     const text = aidText(aid);
     this.#deps.presence.membersChanged();
@@ -55,24 +55,24 @@ export class MemberTracker {
     );
   }
 
-  /** It is no longer a member: `leave` of its own will, `forget` by a decision of others. */
+  /** Stops tracking a former member. `leave`: it left. `forget`: it was removed. */
   unwatch(text: AidText, how: 'leave' | 'forget' | 'bar'): void {
     const peer = this.#node.peers.get(text);
     const session = peer?.session ?? null;
-    // A bar may be lifted again: then our side of the history goes on where it stood.
+    // A ban can be lifted, and the sending chain must then continue from the same position.
     if (how === 'bar' && peer?.sending != null) this.#node.formerSending.set(text, peer.sending);
     this.#node.peers.delete(text);
     this.#deps.presence.membersChanged();
     this.#node.dials.removeMember(text);
     this.#node.fx.persist({ kind: 'peer', key: text, record: null, urgent: false });
     if (session === null) return;
-    // Who leaves in order is bidden farewell; the ledger may bring the news before its own farewell does.
+    // Close gracefully for a member that leaves. The ledger entry may arrive before its own LEAVE message.
     if (how === 'leave') session.close('LEAVE');
     else session.refuse(rejection('IDENTITY_BARRED', how === 'bar' ? 'it is banned' : 'it is no longer a member'));
     this.#node.touched.add(session);
   }
 
-  /** A peer that the disk does not know yet is written down at once. */
+  /** Persists a new peer's record at once. */
   firstRecord(peer: Peer): void {
     if (peer.stored) return;
     peer.stored = true;
@@ -101,12 +101,12 @@ export class MemberTracker {
       peer.flushedSequence = sequence;
       if (peer.session !== null) linked = true;
     }
-    // An idle mesh says nothing that is worth the wear of a card each minute.
+    // Flush less often on an idle mesh, to spare SD cards.
     if (linked) this.#flushWithin(busy ? LIMITS.flushMs : LIMITS.flushIdleMs);
     this.storePeerCache();
   }
 
-  /** Written only when something has changed: cards are worn by writes. */
+  /** Writes the address cache only if it has changed, to spare SD cards. */
   storePeerCache(): void {
     const cache: CachedAddress[] = [];
     for (const peer of this.#node.peers.values())
@@ -117,7 +117,7 @@ export class MemberTracker {
     this.#node.fx.persist({ kind: 'document', name: 'peer-cache', record: utf8(text) });
   }
 
-  /** A record with a right checksum that we have not written: nothing of it is believed, and it is kept to be looked at. */
+  /** Handles a record with a valid checksum that this node did not sign. It is ignored and kept as evidence. */
   #onForged(record: Uint8Array): void {
     const { crypto, self } = this.#node;
     const claimed = unpackObject(record, RECORD_BYTES_MAX);

@@ -41,7 +41,7 @@ export class PeerAccess {
   levelOf(peer: Peer): TrustLevel {
     const member = this.#node.mesh?.member(peer.text);
     if (member === undefined) return 0;
-    // Voters are not throttled by those they admit, nor who gets the log sent: else nobody could receive the ledger (young meshes).
+    // Voters and learners get at least level 2. Otherwise the rate limit would keep a young mesh from replicating its log.
     const floor = Math.max(
       this.#node.options.levelFloor ?? 0,
       (member.voter || this.#node.mesh?.log.isServer(peer.text) === true) && peer.trust.suspension === null ? 2 : 0,
@@ -91,7 +91,7 @@ export class PeerAccess {
   applyLevel(peer: Peer): void {
     const { session } = peer;
     if (session === null) return;
-    // The size that it was told holds as long as the link does: it cannot know that it has fallen in our eyes.
+    // The advertised frame size stays valid for the whole link, because the peer cannot know that its trust has fallen.
     const context = this.#node.contexts.get(session.id);
     const told = context?.payloadBytesMaxAdvertised ?? 0;
     // Only a handshake tells the peer that it may send larger frames.
@@ -99,7 +99,7 @@ export class PeerAccess {
     session.setLevel(this.rateOf(peer), Math.max(told, this.payloadBytesMaxOf(peer)), this.#node.now.mono);
   }
 
-  /** What a peer may send. A quorum may need a server that is trusted no more until the owner has settled it, which takes a quorum. */
+  /** A peer's rate limit. Servers keep full speed even when distrusted, because the quorum that resolves their state may need them. */
   rateOf(peer: Peer): LevelRate {
     if (this.rightsOf(peer).fullSpeed || (this.#node.mesh?.log.isServer(peer.text) === true && !this.isSuspended(peer))) return FULL_SPEED;
     const level = this.levelOf(peer);

@@ -19,7 +19,7 @@ export class Presence {
   readonly #node: NodeContext;
   readonly #rate: number;
   #swim: Swim | null = null;
-  /** Members came or went since the machine was told. */
+  /** The member list has changed since the failure detector was last updated. */
   #isStale = false;
 
   constructor(node: NodeContext) {
@@ -31,7 +31,7 @@ export class Presence {
     return this.#node.now.mono / this.#rate;
   }
 
-  /** This node has become a member. */
+  /** Starts the failure detector when this node becomes a member. */
   begin(): void {
     const { self, options } = this.#node;
     this.#isStale = false;
@@ -54,11 +54,11 @@ export class Presence {
 
   livenessOf(text: AidText): Liveness {
     const state = this.#swim?.state(text) ?? 'down';
-    // Of who comes and goes all the time, each silence is no news.
+    // Do not report a flapping member as suspect.
     return state === 'suspect' && this.isUnstable(text) ? 'up' : state;
   }
 
-  /** It has had to contradict its death too often lately. */
+  /** Whether the member is flapping: it has refuted its failure too often recently. */
   isUnstable(text: AidText): boolean {
     return this.#swim?.isUnstable(text, this.#now) === true;
   }
@@ -71,17 +71,17 @@ export class Presence {
     this.#feed({ kind: 'unlinked', id: peer.text, how });
   }
 
-  /** A frame came from it. */
+  /** Records a frame from the peer as a sign of life. */
   onHeard(peer: Peer): void {
     const { mono } = this.#node.now;
-    // Many frames come within a moment, and the first says it all.
+    // Count only the first of a burst of frames.
     if (mono < peer.heardAt + LIMITS.heardMs) return;
     peer.heardAt = mono;
     peer.heardCommit = this.#node.mesh?.log.commitIndex ?? 0;
     this.#feed({ kind: 'heard', from: peer.text });
   }
 
-  /** `refused`: its host is there, and nobody listens. */
+  /** `refused`: the host is up, but nothing listens on the port. */
   onDialFailed(id: string, refused: boolean): void {
     this.#feed({ kind: 'dial-failed', id, refused });
   }
@@ -91,12 +91,12 @@ export class Presence {
     if (message !== undefined) this.#feed({ kind: 'receive', from: peer.text, message });
   }
 
-  /** Our own event loop stood still. */
+  /** Reports a stall of the local event loop. */
   onStalled(lagMs: Millis): void {
     this.#feed({ kind: 'stalled', lagMs: lagMs / this.#rate });
   }
 
-  /** This node stops, or leaves the mesh; before the links are closed. */
+  /** Announces that this node stops or leaves. Call before closing the links. */
   farewell(forGood: boolean): void {
     this.#feed({ kind: 'leave', forGood });
   }
@@ -138,7 +138,7 @@ export class Presence {
     session.send({ kind: 'gossip', topic: GOSSIP_TOPIC.PRESENCE, origin: this.#node.self.aid, serial: 0, body });
     this.#node.touched.add(session);
     if (message.kind !== 'probe') return;
-    // A connection can be dead though its ends live: it does not outlast a question for long.
+    // A connection can be dead while both ends are alive, so close it if a probe gets no answer.
     const context = this.#node.contextOf(session);
     if (context.aliveBy === NEVER && !context.paused) context.aliveBy = this.#node.now.mono + LIMITS.silentLinkMs * this.#rate;
   }
@@ -151,7 +151,7 @@ export class Presence {
     if (to === 'up' && peer !== undefined && peer.session === null) this.#node.dials.returned(id, this.#node.now.mono);
     // Only neighbours are probed, so another link to a dead member would stay open.
     if (to === 'down' && !this.neighbours.includes(id)) this.#say(id, { kind: 'probe', number: 0, updates: [] });
-    // A departure is one event, and the ledger tells it (MEMBER_LEFT); a warning beside it would cry wolf.
+    // The ledger reports a departure (MEMBER_LEFT), so no warning is needed.
     if (to === 'left' || this.#node.mesh?.member(id) === undefined) return;
     const [code, severity] = EVENTS[to];
     this.#node.event(code, severity, `${this.#node.nameOf(id)} is ${to}: ${why}`, id, null, { from });

@@ -50,7 +50,7 @@ export class Rpc {
   #callerFrame = 0;
   #callerAccess: Access = 'work';
   #callerRefusal: string | null = null;
-  /** What was called last. */
+  /** The method of the previous call. */
   #method = '';
   #isOwn = false;
 
@@ -65,9 +65,8 @@ export class Rpc {
     });
   }
 
-  // ---- we call -------------------------------------------------------------------------------------------------------
 
-  /** Ask a peer something; answered by an effect of this number. */
+  /** Sends a request to a peer. The response is an effect with this id. */
   ask<Request>(id: number, who: string, verb: RpcMethod<Request, unknown>, question: Request, timeoutMs: Millis): void {
     const peer = this.#node.peers.get(who) ?? this.#node.findPeer(who);
     if (peer === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
@@ -104,12 +103,11 @@ export class Rpc {
     this.#node.fx.answer({ id: request, record, start: answer.start, end: answer.end });
   }
 
-  // ---- we are called -------------------------------------------------------------------------------------------------
 
   onCall(session: Session, peer: Peer, { id, method, start, end }: ReqInPlace, record: Uint8Array): void {
     peer.usedAt = this.#node.now.mono;
     const isOwn = this.#isOwnMethod(method);
-    // What takes approval is called by this node itself, when the mesh has approved it.
+    // Only this node itself may call a rollout method, after approval.
     const text = isOwn ? (method.startsWith(ROLLOUT_METHOD_PREFIX) ? `${method} needs the approval of the mesh` : null) : this.#refusal(session, peer, method);
     if (text !== null) {
       if (isOwn) peer.traffic.malformed += 1;
@@ -123,7 +121,7 @@ export class Rpc {
     else this.#node.fx.call({ call, from: peer.text, verb: method, record, start, end });
   }
 
-  /** What our handler says to an incoming call. */
+  /** Sends a handler's response to an incoming call. */
   answer<Response>(call: number, shape: Shape<Response>, answer: Response): void {
     const serving = this.table.served(call);
     if (serving === undefined) return;
@@ -148,7 +146,7 @@ export class Rpc {
     this.#leave(session);
   }
 
-  /** Whether the node itself answers to a verb. Looked at once for all that call the same one after another. */
+  /** Whether the node itself serves the method. Cached for consecutive calls. */
   #isOwnMethod(method: string): boolean {
     if (method !== this.#method) {
       this.#method = method;
@@ -168,7 +166,7 @@ export class Rpc {
     return this.#callerRefusal;
   }
 
-  /** Nothing to collect from the session now, unless enough waits already: the flush at the end of the turn takes what it has made. */
+  /** Flushes the session early if enough is queued, otherwise at the end of the event-loop turn. */
   #leave(session: Session): void {
     if (session.flushEarly(this.#node.now.mono)) this.#node.touched.add(session);
     else this.#node.fx.flushWanted = true;

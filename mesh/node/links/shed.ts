@@ -1,20 +1,20 @@
 /**
- * Which connections go when unfinished frames altogether take too much memory: strangers before
- * machines in the lobby, those before members, members by trust; among equals the one that holds most.
+ * Chooses the connections to close when incomplete frames use too much memory: strangers first, then lobby links, then members by trust. Among equals, the
+ * largest goes first.
  */
 
-/** A connection with something unfinished. */
+/** A connection with an incomplete frame. */
 export interface Holder {
   readonly connection: number;
   readonly bytesHeld: number;
   readonly standing: 'stranger' | 'lobby' | 'member';
-  /** Of a member, 0 … 10 000. */
+  /** A member's trust score, 0 to 10,000. */
   readonly score: number;
 }
 
 const ORDER: Readonly<Record<Holder['standing'], number>> = { stranger: 0, lobby: 1, member: 2 };
 
-/** The connections to close so that at least `excess` bytes are given back; fewest trusted first. */
+/** The connections to close to free at least `excess` bytes, least trusted first. */
 export function chooseToShed(holders: readonly Holder[], excess: number): readonly number[] {
   const sorted = holders
     .filter(({ bytesHeld }) => bytesHeld > 0)

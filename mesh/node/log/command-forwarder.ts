@@ -17,18 +17,18 @@ import type { LogReplica } from './log-replica.ts';
 import type { PartitionRecorder } from './partition-recorder.ts';
 import type { Proposals } from './proposals.ts';
 
-/** The verb under which a member asks a voter to carry out a command of its operator. */
+/** The RPC method that forwards a command to a voter. */
 const COMMAND_METHOD = 'mesh.command';
 
-/** A command of this node's operator. */
+/** A local command that is being forwarded. */
 interface Asked {
   readonly command: GovernedCommand;
   readonly until: Millis;
   readonly key: ProposalKey;
   readonly term: number;
-  /** Whom, our number of the call, and whether one before it under this key is unanswered; null while nobody is asked. */
+  /** The current call: its target, its wire id, and whether an earlier call with this key went unanswered. Null between calls. */
   readonly call: { readonly to: string; readonly wireId: number; readonly isRepeat: boolean } | null;
-  /** Somebody was asked, and no answer will come: what the log says counts. */
+  /** A call was sent and its response is lost, so the log decides the result. */
   readonly lost: boolean;
 }
 
@@ -52,7 +52,7 @@ export class CommandForwarder {
   readonly #deps: Dependencies;
   readonly #hooks: Hooks;
   readonly #asked = new Map<number, Asked>();
-  /** Who hears what became of a command that no runner has given: by its number, which is negative. */
+  /** Callbacks of commands that did not come from the runner, by their negative ids. */
   readonly #inner = new Map<number, (reply: Reply) => void>();
   #innerCount = 0;
   #retryAt: Millis = NEVER;
@@ -68,9 +68,8 @@ export class CommandForwarder {
     deps.replica.advanced.on((mesh) => this.#onLeaderHeard(mesh));
   }
 
-  // ---- at the node that is asked by its operator -----------------------------------------------------------------------
 
-  /** Have a voter carry a command out. */
+  /** Forwards a command to the voter that runs it. */
   forward(id: number, command: GovernedCommand, mesh: MeshState): void {
     if (!this.#deps.proposals.hasQuorum(mesh)) {
       this.#deps.partitions.onRefused(command.kind);
@@ -82,7 +81,7 @@ export class CommandForwarder {
     this.#ask(id, mesh);
   }
 
-  /** The same for a command that no operator has given. */
+  /** Like {@link forward}, for a command that the node issues itself. */
   ask(command: GovernedCommand, mesh: MeshState, done: (reply: Reply) => void): void {
     this.forward(this.#hear(done), command, mesh);
   }
@@ -93,17 +92,17 @@ export class CommandForwarder {
     return -this.#innerCount;
   }
 
-  /** Ask whoever leads; later, where nobody can be asked now. */
+  /** Sends the command to the leader, or schedules a retry if there is none. */
   #ask(id: number, mesh: MeshState): void {
     const asked = this.#asked.get(id);
     if (asked === undefined || asked.call !== null) return;
     const to = this.#hooks.hostOf(asked.command) ?? mesh.log.leader;
     const session = to === null ? undefined : this.#node.peers.get(to)?.session;
     const { term } = mesh.log;
-    // What was asked in an earlier term is known to be not applied when the log has come to the present one.
+    // A command from an earlier term is known to have failed only once the log has reached the current term.
     const isOpen = asked.lost && asked.term !== term;
     if (to === this.#node.self.text && mesh.log.proposes && !isOpen) {
-      // It is this node's turn by now.
+      // This node runs the command itself now.
       this.#asked.delete(id);
       return this.#deps.proposals.under(asked.key, () => this.#hooks.execute(id, asked.command));
     }
@@ -120,7 +119,7 @@ export class CommandForwarder {
     this.#retryAt = Math.min(this.#retryAt, this.#node.now.mono + LIMITS.forwardRetryMs);
   }
 
-  /** Who asked a leader that leads no longer need not wait for it: it may be without power. */
+  /** Stops waiting for a former leader, which may have lost power. */
   #onLeaderHeard(mesh: MeshState): void {
     if (this.#asked.size === 0) return;
     const { term } = mesh.log;
@@ -140,7 +139,7 @@ export class CommandForwarder {
     for (const id of [...this.#asked.keys()]) this.#consult(id);
   }
 
-  /** The log tells what became of one whose answer is lost; it may have known before the loss (C-63). */
+  /** Looks up a lost command's result in the log, which may have had it before the response was lost (C-63). */
   #consult(id: number): void {
     const [asked, log] = [this.#asked.get(id), this.#node.mesh?.log];
     if (asked?.lost !== true || log === undefined) return;
@@ -169,7 +168,7 @@ export class CommandForwarder {
     this.#retryAt = NEVER;
     this.#lookedAt = now.mono;
     const isOver = mesh.log.isStranded(now) && !this.#deps.proposals.hasQuorum(mesh);
-    // Whoever was asked cannot say any more what became of it, nor will the log.
+    // Neither the callee nor the log can report these results any more.
     if (isOver)
       for (const [id, asked] of [...this.#asked])
         if (asked.call !== null && this.#deps.rpc.table.settle(asked.call.wireId, asked.call.to) !== undefined) this.#lose(id, asked);
@@ -177,7 +176,7 @@ export class CommandForwarder {
       // Without a quorum there is nothing to wait for.
       const isHopeless = call === null && (isOver || (!lost && !this.#deps.proposals.hasQuorum(mesh)));
       if (now.mono < until && !isHopeless) this.#ask(id, mesh);
-      // The call has a deadline of its own, and says so with its number.
+      // A call in progress times out by itself.
       else if (call === null) {
         if (!lost) this.#deps.partitions.onRefused(command.kind);
         this.#answer(id, {
@@ -194,7 +193,7 @@ export class CommandForwarder {
     return leader !== null && !words.startsWith('read-only') ? `the leader, ${this.#node.nameOf(leader)}, is unreachable from this node` : words;
   }
 
-  /** An answer to a call of ours: whether it was to a command, and then it is passed on. */
+  /** Handles a response. Returns whether it belonged to a forwarded command. */
   #onAnswer(id: number, body: Uint8Array): boolean {
     if (!this.#asked.delete(id)) return false;
     const answer = readAnswer(body);
@@ -203,24 +202,23 @@ export class CommandForwarder {
     return true;
   }
 
-  /** The voter refused, with its own code; or the link broke, or the time is over. */
+  /** Handles a failed call: a refusal by the voter, a lost link or a timeout. */
   #onRefusal(id: number, code: string, text: string): boolean {
     const asked = this.#asked.get(id);
     if (asked === undefined) return false;
-    // That a second call was turned away says nothing of the first one.
+    // The refusal of a retry says nothing about the first call.
     const isOpen = asked.call?.isRepeat === true && (code === 'RN-MESH-036' || code === 'RN-MESH-019');
     if (code === 'RN-MESH-023' || isOpen) this.#lose(id, asked);
     else if (code === 'RN-MESH-036') {
-      // Known to be not applied: the next leader is asked.
+      // The command was not applied, so retry with the next leader.
       this.#asked.set(id, { ...asked, key: this.#deps.proposals.nextKey(), call: null, lost: false });
       this.#retrySoon();
     } else this.#answer(id, { code: isFaultCode(code) ? code : 'RN-MESH-030', text });
     return true;
   }
 
-  // ---- at the voter ----------------------------------------------------------------------------------------------------
 
-  /** A member asks for a decision here. */
+  /** On the voter, handles a forwarded command. */
   #onCall(session: Session, peer: Peer, wireId: number, body: Uint8Array): void {
     const refuse = (code: string, text: string): void => {
       session.send({ kind: 'err', id: wireId, code, text: text.slice(0, 500) });
@@ -236,7 +234,7 @@ export class CommandForwarder {
     const forwarded = readForwarded(body, peer.aid);
     if (forwarded === undefined) return refuse('RN-MESH-030', 'the leader cannot read this command; check that both agents are the same version');
     const { command, key, term } = forwarded;
-    // Carried out again it would be answered with what the log does not have: another invitation, for one (C-63).
+    // Running it again would return a result that is not in the log, such as a second invitation (C-63).
     const index = mesh.log.indexOf(key);
     if (index !== undefined) return refuse('RN-MESH-038', decidedAs(command, index).text);
     if (this.#deps.proposals.isWaiting(key)) return refuse('RN-MESH-019', 'the command was already submitted and is waiting for a quorum');
@@ -256,7 +254,7 @@ export class CommandForwarder {
     this.#deps.proposals.under(key, () => this.#hooks.execute(id, command, peer.aid));
   }
 
-  /** A command with a number of ours is answered. */
+  /** Delivers the reply to a command with a negative id. */
   onServed(reply: Reply): void {
     const done = this.#inner.get(reply.id);
     this.#inner.delete(reply.id);

@@ -29,7 +29,7 @@ export class ForkHandler {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   readonly #hooks: Hooks;
-  /** Ends of other histories that were told of. */
+  /** The heads of the divergent histories already reported. */
   readonly #told = new Set<string>();
 
   constructor(node: NodeContext, deps: Dependencies, hooks: Hooks) {
@@ -58,7 +58,7 @@ export class ForkHandler {
     });
   }
 
-  /** What the owner has to decide; null for nearly everybody. */
+  /** The fork that the owner must resolve; normally null. */
   view(mesh: MeshState): PartingView | null {
     const { parting } = mesh.log;
     return parting === null ? null : this.#viewOf(parting, mesh);
@@ -103,7 +103,7 @@ export class ForkHandler {
     };
   }
 
-  /** Called before what replaces it is believed. */
+  /** Called before the winning history is applied. */
   #onReplaced({ common, dropped }: Replaced, before: Registry, mesh: MeshState): void {
     const differences = registryDifference(before, mesh.registry, this.#node.now.wall);
     const what = differences.length === 0 ? 'no visible effect' : differences.join(', ');

@@ -1,6 +1,6 @@
 /**
- * A command of another node's operator on its way to a voter, and the answer on its way back: RMP, like everything on the
- * wire. Only commands that end in a decision, and every field checked, because a member may send anything.
+ * Encodes forwarded commands and their responses as RMP. Only commands that change the log are accepted, and every field is validated because a member may send
+ * anything.
  */
 import { decodeRmp } from '#core/msgpack/decode.ts';
 import { encodeRmp } from '#core/msgpack/encode.ts';
@@ -10,13 +10,12 @@ import { ADMISSION_LIMITS as LIMITS } from '#mesh/admission/limits.ts';
 import type { ProposalKey } from '#mesh/consensus/log.ts';
 import type { Command } from '#mesh/node/state/step.ts';
 
-/** Commands that are carried out where decisions are made. */
+/** The commands that run on the leader or an admitting voter. */
 const GOVERNED = ['invite', 'revoke-invitation', 'approve', 'deny', 'verify', 'submit', 'finalize-upgrade'] as const;
 
-/** Such a command. */
 export type GovernedCommand = Extract<Command, { readonly kind: (typeof GOVERNED)[number] }>;
 
-/** Whether a command has to be carried out by whoever decides. */
+/** Whether a command must be forwarded to the voter that decides it. */
 export function isGoverned(command: Command): command is GovernedCommand {
   return GOVERNED.some((kind) => kind === command.kind);
 }
@@ -25,22 +24,22 @@ const BYTES_MAX = 4_096;
 const TEXT_BYTES_MAX = 1_024;
 const ROLES = ['member', 'voter', 'observer'] as const;
 
-/** A command with what makes it the same one when it is asked for again. */
+/** A command with its idempotency key. */
 export interface Forwarded {
   readonly command: GovernedCommand;
-  /** Of whoever asks: the first decision that the command leads to goes under it. */
+  /** The requester's key, used for the first entry that the command proposes. */
   readonly key: ProposalKey;
   /** It is carried out in this term or not at all. */
   readonly term: number;
 }
 
-/** The body of the call that asks a voter. */
+/** The request body. */
 export function encodeForwarded({ command, key, term }: Forwarded): Uint8Array {
   const fields = command.kind === 'invite' ? { kind: command.kind, options: { ...command.options } } : { ...command };
   return encodeRmp({ ...fields, incarnation: key.incarnation, number: key.request, term });
 }
 
-/** What this member asks for; `undefined` for anything else. */
+/** Decodes a member's request; undefined if it is invalid. */
 export function readForwarded(body: Uint8Array, aid: Uint8Array): Forwarded | undefined {
   if (body.length > BYTES_MAX) return undefined;
   const decoded = decodeRmp(body);
@@ -52,7 +51,7 @@ export function readForwarded(body: Uint8Array, aid: Uint8Array): Forwarded | un
     : { command, key: { aid, incarnation, request }, term };
 }
 
-/** The body of the answer; the value is what a command line prints as JSON. */
+/** The response body. The value is what the command line prints as JSON. */
 export function encodeAnswer(value: unknown): Uint8Array {
   return encodeRmp(inputOf(value));
 }

@@ -1,19 +1,19 @@
 /**
- * Puts the accounts of a split together: who was on which side, what each decided, refused and gave up. Pure; the driver
- * collects the accounts.
+ * Merges the members' records of a network partition into a report: who was on each side, and what each side decided, refused and dropped. The driver collects
+ * the records.
  */
 import type { Millis } from '#core/time/time.ts';
 import type { AidText } from '#mesh/hcth/identity-text.ts';
 import type { Deed, SplitAccount } from './split-account.ts';
 
-/** A member with its account; null where it gave none. */
+/** A member and its record; null if it sent none. */
 export interface Witness {
   readonly aid: AidText;
   readonly name: string;
   readonly account: SplitAccount | null;
 }
 
-/** Something that was done, and where. */
+/** An action and the node on which it happened. */
 export interface ReportedDeed extends Deed {
   readonly node: string;
 }
@@ -24,11 +24,11 @@ export interface HealedSide {
   readonly members: readonly string[];
   readonly term: number | null;
   readonly leader: string | null;
-  /** Voters that it could reach; null where nobody of it has told. */
+  /** The voters that this side could reach; null if none of its members reported. */
   readonly voters: SplitAccount['voters'] | null;
   readonly decided: readonly Deed[];
   readonly refused: readonly ReportedDeed[];
-  /** A leader hands on what it writes, so several may have had it. */
+  /** Dropped entries. Several members may have held the same one. */
   readonly dropped: readonly Deed[];
 }
 
@@ -36,14 +36,17 @@ export interface HealReport {
   readonly from: Millis;
   readonly until: Millis;
   readonly sides: readonly HealedSide[];
-  /** Members that had nothing to tell, or could not be asked. */
+  /** Members that had no record or could not be reached. */
   readonly silent: readonly string[];
 }
 
-/** @param self its account is what the report is about @param others everybody named in it */
+/**
+ * @param self the node whose record defines the partition
+ * @param others all members named in that record
+ */
 export function healReport(self: Witness & { readonly account: SplitAccount }, others: readonly Witness[]): HealReport {
   const { apart, from, until } = self.account;
-  // Another split, with others, is another story. Clocks say nothing: they may differ by anything.
+  // Match records by their members, because clocks may differ by any amount.
   const fits = ({ aid, account }: Witness): boolean =>
     account !== null && (apart.includes(aid) ? account.apart.includes(self.aid) : account.apart.some((text) => apart.includes(text)));
   const told = others.filter(fits);

@@ -39,7 +39,7 @@ import { decodeMessage, encodeMessage } from '#mesh/wire/codec/messages.ts';
 import { MESSAGE_TYPE } from '#mesh/wire/message-type.ts';
 import type { Welcome } from '#mesh/wire/message.ts';
 
-/** A ledger as the disk has it. */
+/** A stored log and its state. */
 export interface StoredLedger extends Pick<StoredLog, 'snapshot' | 'entries' | 'hard'> {
   readonly intact: boolean;
 }
@@ -86,7 +86,7 @@ export class LogReplica {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   readonly #hooks: Hooks;
-  /** Of the disk that keeps this node's votes. */
+  /** The fullness of the state disk. */
   #fullness: Fullness = 'ample';
   readonly #queue: LogOutput[] = [];
   #isApplying = false;
@@ -106,7 +106,7 @@ export class LogReplica {
       this.#node.fx.persist(write.kind === 'append' ? { ...write, kind: 'ledger' } : { kind: 'ledger-rewrite', records: write.records });
     for (const { to, message } of output.send) this.send(to, isLogMessage(message) ? encodeLogMessage(message) : encodeConsensusMessage(message));
     this.#queue.push(output);
-    // What an entry means may lead to the next decision: that one is applied after all that came before it.
+    // Applying an entry may propose another, which must be applied after all queued outputs.
     if (this.#isApplying) return;
     this.#isApplying = true;
     for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) this.#apply(next);
@@ -134,7 +134,7 @@ export class LogReplica {
       const { decided, approvals, refused: why } = again ? mesh.skip(sealed) : mesh.apply(sealed);
       if (mesh.ledger.halted !== null) continue;
       if (sealed.entry.kind === VERSION_ENTRY) this.#node.event('MESH_UPGRADED', 'notice', `the mesh is at version ${mesh.version} now`, null, null);
-      // Who gets the log sent, or votes, answers more often than a newcomer may.
+      // Voters and learners need a higher rate limit than newcomers.
       if (sealed.entry.kind === ENTRY_KINDS.config) {
         for (const peer of this.#node.peers.values()) this.#deps.access.applyLevel(peer);
         this.votersChanged.emit();
@@ -158,7 +158,7 @@ export class LogReplica {
     if (this.#node.mesh !== null) this.advanced.emit(this.#node.mesh);
   }
 
-  /** This node was away for so long that it got a snapshot in the place of what was decided meanwhile. */
+  /** Handles a snapshot that replaces the entries this node missed. */
   #onRestored(state: LogState): void {
     const { mesh } = this.#node;
     if (mesh === null) return;
@@ -170,17 +170,17 @@ export class LogReplica {
     });
   }
 
-  /** The mesh as it would be by another log; nothing is changed. */
+  /** The mesh state that another log would give. Changes nothing. */
   preview({ mesh, ownRecord }: MeshState, { snapshot, entries }: WholeLog): MeshState {
     return new MeshState(this.#node.crypto, { mesh, ownRecord, log: this.#logOf(mesh, { snapshot, entries, hard: null, intact: true }) });
   }
 
-  /** That log takes the place of this node's, on the disk in one piece. */
+  /** Replaces this node's log atomically. */
   exchange(mesh: MeshState, { snapshot, entries }: WholeLog): void {
     const { self, now } = this.#node;
     const log = { snapshot, entries };
     const { config } = this.#logOf(mesh.mesh, { ...log, hard: null, intact: true });
-    // One of several voters there does not know what it has confirmed to them (C-22).
+    // As one of several voters in that log, this node no longer knows what it has acknowledged (C-22).
     const hasForgotten = config.voters.length > 1 && config.voters.includes(self.text);
     const hard = hardStateFor(log, mesh.log.stored.hard, hasForgotten ? self.boot.incarnation : null);
     const before = mesh.registry;
@@ -202,7 +202,7 @@ export class LogReplica {
     for (const member of state.members()) this.#deps.members.watch(member.aid);
   }
 
-  /** What a log of this mesh is judged by, and its times. */
+  /** The verification options and timing for this mesh's log. */
   rulesOf(mesh: Mesh): CopyOptions & { readonly timing: Timing } {
     const { crypto, options } = this.#node;
     const timing = TIMING_PROFILES[options.timing ?? mesh.genesis.timing];
@@ -247,7 +247,7 @@ export class LogReplica {
         return session == null ? undefined : this.#node.messageBytesMax(session);
       },
       ...(options.snapshots === undefined ? {} : { snapshots: options.snapshots }),
-      // A leader that has rotated its key signs with one that nobody finds in the log yet.
+      // A new leader first commits its own key rotation, so that others can verify its entries.
       opening: () => {
         const seal = this.#node.mesh === null ? undefined : decideSeal(this.#node.mesh.registry, self.established);
         return seal === undefined ? null : encodeChange(seal);
@@ -261,13 +261,13 @@ export class LogReplica {
     return mesh === null ? [] : vouchersOf(mesh.ledger.approvers);
   }
 
-  /** A member that could vote by now, as far as this node has come to know it. */
+  /** Whether this node trusts the member enough for it to be a voter. */
   #isTrusted(text: string): boolean {
     const peer = this.#node.mesh?.member(text) === undefined ? undefined : this.#node.peers.get(text);
     return peer !== undefined && this.#deps.access.levelOf(peer) >= 2;
   }
 
-  /** Keys that a voter has had, newest first: a link proves a new one before the log has heard of it, and votes are kept for longer. */
+  /** A voter's keys, newest first. A link may prove a key before the log has it, and stored votes may use older ones. */
   #keysOf(voter: string): readonly Uint8Array[] {
     const { mesh, peers, self } = this.#node;
     const proven = voter === self.text ? self.established.signKeys : (peers.get(voter)?.established?.signKeys ?? []);
@@ -284,7 +284,7 @@ export class LogReplica {
     let intact = broken === null && !options.degraded.some((what) => what.startsWith('ledger.journal'));
     if (broken !== null) {
       this.#lost(`the stored ledger breaks at ${broken.what}; the rest is fetched again`);
-      // What comes back is appended behind the last good entry, not behind the damage.
+      // Cut the journal, so that refetched entries follow the last valid one.
       this.#node.fx.persist({ kind: 'ledger-rewrite', records: options.ledger.slice(0, broken.record) });
     }
     const last = stored.entries.at(-1)?.entry.index ?? stored.snapshot?.stored.base.index ?? 0;
@@ -294,7 +294,7 @@ export class LogReplica {
     if (last < expected) this.#lost(`the stored ledger ends at entry ${last}, but this node had ${expected}; the rest is fetched again`);
   }
 
-  /** The ledger begins with the genesis and lists its members: a membership that cannot be read is written again from it. */
+  /** Rebuilds an unreadable membership record from the log. */
   #recoverMembership(): void {
     const genesis = genesisIn(this.#node.crypto, this.#node.options.ledger)?.entry;
     if (genesis === undefined || genesis.kind !== 'genesis') return;
@@ -308,7 +308,7 @@ export class LogReplica {
       return;
     }
     mesh.ownRecord = self.record;
-    // A founding that the power cut short ends like this, too: nothing is lost.
+    // This also follows a power cut during `init`. Nothing is lost.
     this.#node.event('STATE_TAIL_REPAIRED', 'notice', 'the stored membership was gone; it was written again from the ledger', this.#node.self.text, null);
     this.#node.fx.persist({
       kind: 'document',
@@ -342,7 +342,7 @@ function isLogMessage(message: LogMessage | ConsensusMessage): message is LogMes
   return LOG_MESSAGES.some((kind) => kind === message.kind);
 }
 
-/** A clock that runs faster than the world lets the network and the disk as much time as before. */
+/** Scales the timeouts for a sped-up clock, so that network and disk get the same real time. */
 function scaled(timing: Timing, rate: number): Timing {
   const { heartbeatMs, electionMsMin, electionMsMax, leaseMs, probeMs } = timing;
   return {

@@ -28,7 +28,7 @@ export class MembershipChanges {
     deps.replica.changed.on((effect, index) => this.#onDecision(index, effect));
   }
 
-  /** The ledger is another one, without the entries that led there having come one by one. */
+  /** Handles a ledger that was replaced as a whole, without its entries being applied one by one. */
   #onLeap(before: Registry, mesh: MeshState): void {
     const { self } = this.#node;
     const { members, removed } = mesh.registry;
@@ -95,7 +95,7 @@ export class MembershipChanges {
         if (effect.member?.text === this.#node.self.text) this.#node.health.clearRefusal();
         return;
       case 'void':
-        // The genesis is what a registry begins with; it has nothing to add.
+        // The registry starts from the genesis, so that entry never has an effect.
         if (index === 1) return;
         return this.#node.event('LEDGER_IGNORED', 'warning', `log entry ${index} (${effect.change}) had no effect: ${effect.why}`, null, null);
       case 'setting':

@@ -30,7 +30,7 @@ export class NameSync {
     });
   }
 
-  /** The voter keeps the name that a machine's host has; one entry in the log per change, and not often. */
+  /** On the leader, commits a member's new host name, within a rate limit. */
   maybeRename(aid: Aid, wanted: string): void {
     const mesh = this.#node.mesh;
     const member = mesh?.registry.members.get(aidText(aid));
@@ -44,7 +44,7 @@ export class NameSync {
     this.#deps.proposals.commit({ kind: 'rename', aid, name });
   }
 
-  /** Who came while the former one was still a member bears the name with a suffix until now. */
+  /** A successor that joined before its predecessor was closed has a suffixed name until now. */
   #passNameOn({ successor }: RemovedIdentity): void {
     const peer = successor === null ? undefined : this.#node.peers.get(aidText(successor));
     if (peer?.name != null) this.maybeRename(peer.aid, peer.name);

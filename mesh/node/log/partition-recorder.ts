@@ -13,10 +13,10 @@ import type { LogReplica } from './log-replica.ts';
 import { decodeSplitAccount, type Deed, encodeSplitAccount, SPLIT_METHOD, type SplitAccount, withDeed } from './split-account.ts';
 
 interface Away {
-  /** When it was heard last, by our wall clock. */
+  /** When it was last heard, by the local wall clock. */
   readonly since: Millis;
   readonly incarnation: number;
-  /** How far our log was decided then: a quorum goes on before anybody is taken for dead. */
+  /** The commit index at that time. A quorum may commit more before the member is declared down. */
   readonly index: number;
 }
 
@@ -29,12 +29,12 @@ interface Dependencies {
 export class PartitionRecorder {
   readonly #node: NodeContext;
   readonly #away = new Map<AidText, Away>();
-  /** Commands that could not be decided, the newest; those of a split are picked when it is over. */
+  /** The latest commands refused for lack of a quorum. A partition's are selected when it ends. */
   #refused: readonly Deed[] = [];
-  /** Entries that gave way to others, the newest, and when that was: it can come before anybody is seen to return. */
+  /** The latest overwritten entries, with when they were dropped. That can precede the return of any member. */
   #dropped: readonly { readonly deed: Deed; readonly droppedAt: Millis }[] = [];
   #account: SplitAccount | null = null;
-  /** When the account is complete: nobody returned for a while, and what was to be dropped is. */
+  /** When the record is complete: no member has returned for a while, and conflicting entries have been dropped. */
   #settlesAt: Millis = NEVER;
 
   constructor(node: NodeContext, deps: Dependencies) {
@@ -50,12 +50,12 @@ export class PartitionRecorder {
     deps.replica.discarded.on((sealed) => this.#onDropped(sealed));
   }
 
-  /** What this node did in the newest one; null where it has lived through none. */
+  /** This node's record of the latest partition; null if it has seen none. */
   get account(): SplitAccount | null {
     return this.#account;
   }
 
-  /** A member cannot be reached any more; in which life it was. */
+  /** Records that a member became unreachable, and its incarnation. */
   #onGone(id: AidText, incarnation: number): void {
     if (this.#away.has(id)) return;
     const peer = this.#node.peers.get(id);
@@ -75,12 +75,12 @@ export class PartitionRecorder {
     this.#settlesAt = now.mono + LIMITS.splitSettlesMs;
   }
 
-  /** A command was refused because nothing can be decided here. */
+  /** Records a command refused for lack of a quorum. */
   onRefused(what: string): void {
     this.#refused = [...this.#refused, { what, at: this.#node.now.wall, index: null }].slice(-LIMITS.deedsMax);
   }
 
-  /** An entry of the log was never committed, and is gone. */
+  /** Records an uncommitted entry that was overwritten. */
   #onDropped({ entry }: SealedEntry): void {
     const deed = deedOf(entry.kind, entry.body, entry.at, entry.index);
     if (deed === undefined) return;
@@ -109,7 +109,7 @@ export class PartitionRecorder {
     );
   }
 
-  /** What there was here, before those who return have told anything. */
+  /** Starts the record from local state, before returning members send anything. */
   #begin({ since, index }: Away): SplitAccount {
     const { self, now, mesh } = this.#node;
     const members = mesh?.members().map(({ text }) => text) ?? [];
@@ -117,7 +117,7 @@ export class PartitionRecorder {
     const voters = mesh?.log.config.voters ?? [];
     const reached = voters.filter((text) => together.includes(text)).length;
     const quorum = mesh?.log.quorum ?? 1;
-    // Without a quorum nothing is decided: what ended up in the log last was, with the others.
+    // A side without a quorum decided nothing. Its last entries were committed before the partition.
     const entries = reached < quorum ? [] : (mesh?.log.committed.filter(({ entry }) => entry.index > index) ?? []);
     const decided = entries.flatMap(({ entry }) => deedOf(entry.kind, entry.body, entry.at, entry.index) ?? []);
     const refused = this.#refused.filter(({ at }) => at >= since);
@@ -138,7 +138,7 @@ export class PartitionRecorder {
   }
 }
 
-/** A decision worth telling of; the log also holds marks of its own. */
+/** Describes an entry for the report; undefined for the log's internal entries. */
 function deedOf(kind: string, body: Uint8Array, at: Millis, index: number): Deed | undefined {
   const isDecision = kind === ENTRY_KINDS.config || decodeChange(kind, body) !== undefined;
   return isDecision ? { what: kind, at, index } : undefined;

@@ -18,7 +18,7 @@ import type { Refusal } from '#mesh/node/state/step.ts';
 import type { LogReplica } from './log-replica.ts';
 import type { RepairFence } from './repair-fence.ts';
 
-/** Hears why it was not decided; nothing where it was. */
+/** Receives the refusal, or undefined on success. */
 type Done = (failed: Refusal | undefined) => void;
 
 interface EntryText {
@@ -36,7 +36,7 @@ interface Waiting {
 const undecided = (text: string): Refusal => ({ code: 'RN-MESH-019', text });
 const forbidden = (text: string): Refusal => ({ code: 'RN-MESH-030', text });
 
-/** Where no snapshot can be taken the log grows, and what others can make it grow by must never keep a node from starting. */
+/** Refuses entries when the log cannot be compacted, so that peers cannot grow it until a node fails to start. */
 function fullness(mesh: MeshState | null, kind: string): Refusal | undefined {
   const { bytes } = mesh?.log ?? { bytes: 0 };
   const isFederation = kind.startsWith('site-');
@@ -66,7 +66,7 @@ export class Proposals {
   #request = 0;
   readonly #waiting = new Map<string, Waiting>();
   #lookedAt: Millis = Number.NEGATIVE_INFINITY;
-  /** The key that the next proposal goes under: that of the member for which a command is carried out. */
+  /** The key for the next proposal, when it is made for another member's command. */
   #borrowed: ProposalKey | null = null;
 
   constructor(node: NodeContext, deps: Dependencies, hooks: Hooks) {
@@ -84,31 +84,31 @@ export class Proposals {
     for (;;) {
       this.#request += 1;
       const key = { aid: self.aid, incarnation: self.boot.incarnation, request: this.#request };
-      // A copy of this card, or the card before it was put back, may have had the same incarnation (C-66).
+      // A cloned or restored card may have used the same incarnation (C-66).
       if (mesh?.log.indexOf(key) === undefined) return key;
     }
   }
 
-  /** Propose a decision; `done` hears why it was not taken, or nothing, at once where this node is the only voter. */
+  /** Proposes a change. On a sole voter, `done` is called at once. */
   commit(change: LedgerChange, done: Done = () => undefined): void {
-    // Which machine is the original is for the owner alone to say, and the owner says it at the one that is to stay.
+    // The owner resolves a conflict on the machine that stays, so a voter in conflict may propose that.
     const isOwnCase = change.kind === 'settle' && bytesEqual(change.aid, this.#node.self.aid);
     this.enter(encodeChange(change), done, change.kind === 'rotate' || isOwnCase);
   }
 
-  /** The same for an entry that is none of admission; `despiteConflict`: also while this voter is on two machines. */
+  /** Proposes an entry of any kind. `despiteConflict`: even while this voter is in an identity conflict. */
   enter(entry: EntryText, done: Done, despiteConflict = false): void {
     const { mesh } = this.#node;
     const fault =
       this.#fault(mesh, despiteConflict) ?? fullness(mesh, entry.kind) ?? versionRefusal(mesh?.version ?? 1, entryVersion(entry.kind) ?? 1, `"${entry.kind}"`);
     if (mesh === null || fault !== undefined) return done(fault);
-    // Our own rotation first: others verify what we sign by the key that it brings in.
+    // Commit this node's rotation first, because others verify its entries with the new key.
     const seal = entry.kind === 'rotate' ? undefined : decideSeal(mesh.registry, this.#node.self.established);
     if (seal !== undefined) this.#propose(mesh, encodeChange(seal), this.nextKey(), () => undefined);
     this.#propose(mesh, entry, this.#takeKey(), done);
   }
 
-  /** The same for who votes. */
+  /** Proposes a configuration change. */
   change(change: ConfigChange, done: Done): void {
     const { mesh } = this.#node;
     const fault = this.#fault(mesh, false) ?? (mesh?.log.decides === true ? undefined : undecided(mesh === null ? '' : this.noLeaderWords(mesh)));
@@ -118,14 +118,14 @@ export class Proposals {
     this.#deps.replica.onLog(mesh.log.change(key, change, this.#node.now));
   }
 
-  /** The first decision that comes of the action goes under this key. */
+  /** Runs `action`, whose first proposal uses this key. */
   under(key: ProposalKey, action: () => void): void {
     this.#borrowed = key;
     action();
     this.#borrowed = null;
   }
 
-  /** Whether something was proposed here under this key, and is not settled. */
+  /** Whether a local proposal with this key is pending. */
   isWaiting(key: ProposalKey): boolean {
     return this.#waiting.has(proposalText(key));
   }
@@ -159,9 +159,8 @@ export class Proposals {
   }
 
   /**
-   * An only voter whose ledger lost its end (a restored card) must not decide before those who hold the end had time to give
-   * it back: it would sign a second entry at one index. For a while only, so that a liar cannot keep it from deciding. Of
-   * several voters each asks the others by itself (C-20, C-22).
+   * A sole voter that has lost the end of its log (a restored card) waits for peers to return it, or it would sign a second entry at one index. The wait is
+   * bounded, so that a dishonest peer cannot block it. Several voters use vote recovery instead (C-20, C-22).
    */
   #behind(mesh: MeshState): string | undefined {
     if (mesh.log.config.voters.length > 1) return undefined;
@@ -192,7 +191,7 @@ export class Proposals {
     return mesh.log.config.voters.filter((text) => text === self.text || isUp(text)).length;
   }
 
-  /** Why nothing can be decided here: how many voters can be reached, and how many it takes. */
+  /** Explains why there is no leader, with the reachable and required numbers of voters. */
   noLeaderWords(mesh: MeshState): string {
     if (!this.hasQuorum(mesh)) return `read-only: ${this.#votersUp(mesh)} of ${mesh.log.config.voters.length}, need ${mesh.log.quorum}`;
     const { leader } = mesh.log;
@@ -201,7 +200,6 @@ export class Proposals {
       : `only ${this.#node.nameOf(leader)} can commit this change`;
   }
 
-  // ---- what became of it -----------------------------------------------------------------------------------------------
 
   #onCommitted({ key, term }: LogEntry, refused: string | undefined): void {
     if (this.#waiting.size === 0) return;
@@ -220,7 +218,7 @@ export class Proposals {
         const { code, why } = answer.refusal;
         return this.#settle(answer.key, undecided(code === 'not-leader' && mesh !== null ? this.noLeaderWords(mesh) : why));
       }
-      // The log will tell.
+      // The log will show the result.
       case 'unknown':
       case 'readable':
       case 'unreadable':
@@ -237,13 +235,13 @@ export class Proposals {
   get wakeAt(): Millis {
     let earliest = NEVER;
     for (const { until } of this.#waiting.values()) earliest = Math.min(earliest, until);
-    // Without a leader it may turn out at any moment that nobody is left to decide.
+    // Without a leader, poll, because the quorum may be found lost at any time.
     return earliest === NEVER || this.#node.mesh?.log.leader !== null ? earliest : Math.min(earliest, this.#lookedAt + LIMITS.forwardRetryMs);
   }
 
   tick(): void {
     const { mesh, now } = this.#node;
-    // Learners get nothing from a voter that sleeps; it may wake when nobody gives it back what it has forgotten.
+    // Learners receive nothing until the sole voter's machine starts, which it may once it is not waiting for lost entries.
     if (mesh?.log.isDormant === true && this.#fault(mesh, false) === undefined) this.#deps.replica.onLog(mesh.log.wake(now));
     if (this.#waiting.size === 0) return;
     this.#lookedAt = now.mono;
@@ -253,7 +251,7 @@ export class Proposals {
       if (isHopeless || now.mono >= until) this.#settle(key, { code: 'RN-MESH-037', text: `the outcome is unknown (${words}); check before you try again` });
   }
 
-  /** Commit and answer. */
+  /** Proposes a change and replies to the command. */
   decide(id: number, change: LedgerChange, value: unknown): void {
     this.commit(change, (failed) => {
       if (failed !== undefined) this.#node.refuse(id, failed.code, failed.text);
@@ -261,7 +259,7 @@ export class Proposals {
     });
   }
 
-  /** The log learns the keys of a member, so that everybody can judge what it signs. */
+  /** Commits a member's key log, so that every node can verify its signatures. */
   introduce(aid: Aid, mesh: MeshState, done: (failed: Refusal | undefined) => void): void {
     const text = aidText(aid);
     const established = text === this.#node.self.text ? this.#node.self.established : this.#node.peers.get(text)?.established;

@@ -49,7 +49,7 @@ export class RepairFence {
   readonly #deps: Dependencies;
   readonly #hooks: Hooks;
   readonly #fragments = new Reassembler();
-  /** Of everybody linked the repair that it goes by: none, until it says so. */
+  /** The repair that each linked peer follows; null until it reports one. */
   readonly #marks = new Map<AidText, RepairMark | null>();
   readonly #surveys = new Set<Survey>();
 
@@ -74,7 +74,7 @@ export class RepairFence {
     this.#step({ kind: 'unlinked', peer });
   }
 
-  /** This node has another log. */
+  /** Handles the replacement of the local log. */
   #onExchanged(): void {
     for (const peer of this.#marks.keys()) {
       this.#tell(peer, true);
@@ -86,7 +86,7 @@ export class RepairFence {
     if (message.kind === 'standing') return this.#onStanding(from, message);
     if ((message.kind === 'append' || message.kind === 'snapshot') && this.#hooks.takeCopy(from, message)) return;
     if (this.isApart(from) && message.kind !== 'fetch' && message.kind !== 'fetch-snapshot') return;
-    // Which of two machines votes, nobody can say; what was signed may still be told.
+    // A server in an identity conflict may not vote, but may still exchange signed entries.
     const isDisputed = this.#hooks.isDisputed(from) && message.kind !== 'fetch' && message.kind !== 'append';
     if (!isDisputed && !this.#hooks.isIgnored(from)) this.#step({ kind: 'receive', from, message, bytesMax });
   }
@@ -99,7 +99,7 @@ export class RepairFence {
     const isApart = this.isApart(peer);
     if (standing.asks) this.#tell(peer, false);
     if (isApart !== wasApart) {
-      // What it has said so far was about another log.
+      // Its earlier messages were about a different log.
       this.#step({ kind: 'unlinked', peer });
       this.#step({ kind: 'linked', peer, commit: isApart ? 0 : standing.commit });
     } else if (standing.asks && !isApart) this.#deps.replica.onLog(mesh.log.remind(peer));
@@ -108,19 +108,19 @@ export class RepairFence {
     this.tick();
   }
 
-  /** Whether a linked member goes by another repair than this node. */
+  /** Whether a linked member follows a different repair than this node. */
   isApart(peer: AidText): boolean {
     const [theirs, ours] = [this.#marks.get(peer), this.#node.mesh?.log.repairs.at(-1)];
     if (theirs === undefined) return false;
     return theirs === null ? ours !== undefined : ours === undefined || !bytesEqual(theirs.digest, ours.digest);
   }
 
-  /** All of those, each with its repair. */
+  /** The linked members that follow a different repair. */
   apart(): readonly { readonly peer: AidText; readonly repair: Standing['repair'] }[] {
     return [...this.#marks].flatMap(([peer, repair]) => (this.isApart(peer) ? [{ peer, repair }] : []));
   }
 
-  /** Ask those of these that are linked where they stand; `done` hears of those that have answered in time. */
+  /** Requests the log position of those peers that are linked. `done` receives the answers that arrive in time. */
   survey(peers: readonly AidText[], done: Survey['done']): void {
     const { mesh, now } = this.#node;
     const asked = peers.filter((peer) => this.#marks.has(peer));

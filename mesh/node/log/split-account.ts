@@ -1,7 +1,4 @@
-/**
- * What a node did while it was apart from others: its own account, as it is kept, told to members that ask, and put together
- * with theirs into a report (`heal-report`).
- */
+/** A node's record of a network partition. It is stored, served to members, and merged for `heal-report`. */
 import { decodeRmp } from '#core/msgpack/decode.ts';
 import { encodeRmp } from '#core/msgpack/encode.ts';
 import { intField, intOf, listField, listOf, mapField, mapOf, strOf } from '#core/msgpack/fields.ts';
@@ -10,20 +7,20 @@ import type { Millis } from '#core/time/time.ts';
 import { type AidText, aidText, parseAid } from '#mesh/hcth/identity-text.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
 
-/** The verb under which a member asks another one for its account of the last split; an empty answer where there was none. */
+/** The RPC method that returns a member's record of the last partition, or an empty body. */
 export const SPLIT_METHOD = 'mesh.split';
 
 /** Something that was decided, refused or dropped. */
 export interface Deed {
   /** The kind of a decision (`token`, `admit`, …) or of a command (`invite`, …). */
   readonly what: string;
-  /** By the clock of whoever did it. */
+  /** By the clock of the node that did it. */
   readonly at: Millis;
-  /** Its place in the log; null for what never got one. */
+  /** Its log index; null if it was never appended. */
   readonly index: number | null;
 }
 
-/** Deeds of one kind: how many, and the newest of them. */
+/** The total count, and the latest items. */
 export interface Deeds {
   readonly count: number;
   readonly newest: readonly Deed[];
@@ -33,21 +30,21 @@ export interface Deeds {
 export interface SplitAccount {
   readonly from: Millis;
   readonly until: Millis;
-  /** Those it could reach meanwhile, itself included, and those that it could not and that lived on. */
+  /** `together`: the reachable members, including this node. `apart`: the unreachable ones that kept running. */
   readonly together: readonly AidText[];
   readonly apart: readonly AidText[];
   readonly term: number;
   readonly leader: AidText | null;
-  /** Voters within reach, all of them, and how many must agree. */
+  /** The reachable voters, all voters, and the quorum. */
   readonly voters: { readonly reached: number; readonly all: number; readonly quorum: number };
   readonly decided: Deeds;
-  /** Commands that were refused because nothing could be decided. */
+  /** Commands refused for lack of a quorum. */
   readonly refused: Deeds;
-  /** Entries that were written here, never committed, and gave way to those of the other side. */
+  /** Uncommitted local entries that the other side overwrote. */
   readonly dropped: Deeds;
 }
 
-/** One deed more; the oldest goes where there are too many. */
+/** Adds an item, dropping the oldest beyond the limit. */
 export function withDeed({ count, newest }: Deeds, deed: Deed): Deeds {
   return { count: count + 1, newest: [...newest, deed].slice(-LIMITS.deedsMax) };
 }
@@ -71,7 +68,6 @@ export function encodeSplitAccount(account: SplitAccount): Uint8Array {
   });
 }
 
-/** The counterpart of {@link encodeSplitAccount}; undefined for anything else. */
 export function decodeSplitAccount(bytes: Uint8Array): SplitAccount | undefined {
   const decoded = decodeRmp(bytes);
   const map = decoded.kind === 'ok' ? mapOf(decoded.value) : undefined;

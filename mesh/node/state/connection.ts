@@ -1,4 +1,4 @@
-/** One connection as the node sees it: the session, and what the components note beside it. */
+/** A connection: its session, and the state that the node's components keep for it. */
 import type { Millis } from '#core/time/time.ts';
 import type { DialTarget } from '#mesh/membership/dial-plan.ts';
 import type { Address } from '#mesh/membership/address-policy.ts';
@@ -6,16 +6,15 @@ import type { PeerIdentity } from '#mesh/session/host.ts';
 import type { Session } from '#mesh/session/session.ts';
 import type { HandshakePayload, ResumeBlock } from '#mesh/wire/message.ts';
 
-/** The two ends of a connection. */
 export interface Ends {
   readonly remote: Address;
-  /** Our side of it; null where the runner does not say. */
+  /** The local address; null if the runner does not report it. */
   readonly local: Address | null;
   /** Hardware address of the remote end, where the neighbour table knows it. */
   readonly mac: string | null;
 }
 
-/** What a judgement goes on with once our own record has been read again. */
+/** The handshake state that is kept while the stored peer record is reread. */
 export interface Recheck {
   readonly peer: PeerIdentity;
   readonly block: ResumeBlock | null;
@@ -34,9 +33,9 @@ export interface Connection {
   ourBlock: ResumeBlock | null;
   lobby: 'guest' | 'host' | null;
   counted: 'half-open' | 'open' | 'no';
-  /** The peer waits until its earlier session has answered, or has not answered, this very question. */
+  /** Set while the handshake waits for the peer's earlier session to answer this probe. */
   probe: { readonly until: Millis; readonly peer: PeerIdentity; readonly block: ResumeBlock | null; readonly question: number | null } | null;
-  /** The peer waits until our own record of it has been read again (R6). */
+  /** Set while the handshake waits for the stored peer record to be reread (R6). */
   recheck: Recheck | null;
   pings: Map<number, { readonly at: Millis; readonly command: number | null }>;
   /** Bytes of its unfinished frame, as counted in the sum over all connections. */
@@ -44,15 +43,15 @@ export interface Connection {
   /** The machine it came from: its hardware address where that is known, else its source address. */
   readonly machine: string;
   readonly mac: string | null;
-  /** The address on our side of it; null where the runner does not say. */
+  /** The local address; null if the runner does not report it. */
   readonly local: Address | null;
-  /** Why somebody seems to stand in between; null where nothing says so. */
+  /** Why the connection appears to be relayed; otherwise null. */
   relayed: string | null;
   paused: boolean;
   pausedUntil: Millis;
-  /** Something was asked over it: the link is given up when nothing is heard by then. */
+  /** The link is closed if nothing is received by this time after a probe. */
   aliveBy: Millis;
-  /** The peer may send larger frames than it was told: a new session says so, when no call is under way. */
+  /** Renew the session when no call is in progress, to advertise a larger frame size. */
   renewWanted: boolean;
   /** What our ACCEPT said the peer may send in one frame. */
   payloadBytesMaxAdvertised: number;

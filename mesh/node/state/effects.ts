@@ -1,14 +1,14 @@
-/** Collects what one step asks of the world; the common case of "nothing" costs nothing. */
+/** Collects the effects of one step. A step without effects allocates nothing. */
 import type { Address } from '#mesh/membership/address-policy.ts';
 import type { ConnectionId, IncomingResponse, IncomingCall, Persist, Reply, SwarmEffects } from './step.ts';
 import type { EventRecord } from './views.ts';
 
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
 
-/** Every list of which nothing was asked; most of them, in most steps. */
+/** The shared empty list. */
 const NONE: readonly never[] = [];
 
-/** Nothing asked for yet. */
+/** An empty set of effects. */
 const nothing = (): Mutable<SwarmEffects> => ({
   persist: NONE,
   send: NONE,
@@ -25,7 +25,7 @@ const nothing = (): Mutable<SwarmEffects> => ({
   flushWanted: false,
 });
 
-/** The list with one item more. */
+/** Appends an item, allocating the list on first use. */
 function and<Item>(list: readonly Item[], item: Item): readonly Item[] {
   if (list === NONE) return [item];
   (list as Item[]).push(item); // not NONE, so it was made here
@@ -35,7 +35,7 @@ function and<Item>(list: readonly Item[], item: Item): readonly Item[] {
 const QUIET: SwarmEffects = nothing();
 const QUIET_FLUSH: SwarmEffects = { ...QUIET, flushWanted: true };
 
-/** Whether a step asked for nothing but a flush: the common case, told without looking at each list. */
+/** Whether a step has no effect besides a flush. Compares by identity, for speed. */
 export function isQuiet(effects: SwarmEffects): boolean {
   return effects === QUIET || effects === QUIET_FLUSH;
 }
@@ -44,7 +44,7 @@ export function isQuiet(effects: SwarmEffects): boolean {
 export class EffectCollector {
   #effects: Mutable<SwarmEffects> | null = null;
   flushWanted = false;
-  /** Answers to commands that run here for other members: their numbers are negative. */
+  /** Replies to commands run for other members, whose ids are negative. */
   served: Reply[] = [];
 
   send(connection: ConnectionId, bytes: Uint8Array): void {
@@ -57,7 +57,7 @@ export class EffectCollector {
     now.close = and(now.close, { connection });
   }
 
-  /** Close at once: nobody is waited for. */
+  /** Closes the connection without a graceful shutdown. */
   abort(connection: ConnectionId): void {
     const now = this.#now();
     now.close = and(now.close, { connection, abort: true });

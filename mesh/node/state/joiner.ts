@@ -1,6 +1,6 @@
 /**
- * How this node gets into a mesh: what it was told (an invitation, or a request), whom it may believe, when it gives up
- * reporting. The intent is stored, so that a machine with an invitation on its card goes on trying after every boot.
+ * The state of a join: the invitation or request, the expected member, and the deadline for replying. The intent is stored, so a machine with an invitation on
+ * its card keeps trying after every boot.
  */
 import { bytesEqual, fromHex, hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -16,7 +16,7 @@ import { SWARM_LIMITS as LIMITS } from './limits.ts';
 import type { Refusal } from './step.ts';
 import type { JoinOptions } from './views.ts';
 
-/** What this node was told about the way in. */
+/** The parsed join options. */
 export interface Intent {
   readonly options: JoinOptions;
   readonly token: Token | null;
@@ -24,13 +24,13 @@ export interface Intent {
   /** Tag of the mesh to join; null for "by name" or "whichever". */
   readonly meshTag: Uint8Array | null;
   readonly meshName: string | null;
-  /** Fingerprint of the member to be believed; null for trust on first use. */
+  /** The expected member's fingerprint; null for trust on first use. */
   readonly expect: string | null;
 }
 
 const ANY_MESH = new Uint8Array(8);
 
-/** Understand a person's wish, or say what is wrong with it. */
+/** Validates and parses join options. */
 export function readIntent(
   crypto: CryptoPort,
   options: JoinOptions,
@@ -58,7 +58,6 @@ export function encodeIntent(options: JoinOptions): Uint8Array {
     : encodeRmp({ e: options.expect, m: 'request', n: options.mesh, p: [...options.peers] });
 }
 
-/** The counterpart of {@link encodeIntent}. */
 export function decodeIntent(bytes: Uint8Array): JoinOptions | undefined {
   const decoded = decodeRmp(bytes);
   const map = decoded.kind === 'ok' ? mapOf(decoded.value) : undefined;
@@ -69,25 +68,25 @@ export function decodeIntent(bytes: Uint8Array): JoinOptions | undefined {
   return map.get('m') === 'request' ? { mode: 'request', mesh: strField(map, 'n', 64) ?? null, expect: strField(map, 'e', 19) ?? null, peers } : undefined;
 }
 
-/** The attempt under way. Owned by the swarm. */
+/** The join in progress. */
 export class Joiner {
   readonly intent: Intent;
-  /** The command that waits for an answer; null after it was answered, and for an intent taken up at start. */
+  /** The command that awaits a reply; null once answered, and for a join resumed at start. */
   command: number | null;
   until: Millis;
   readonly #untilMax: Millis;
   readonly #sighted = new Set<string>();
-  /** The most telling refusal so far, for the report at the end. */
+  /** The most informative refusal so far. */
   refusal: Refusal | null = null;
-  /** {@link refusal} is for good, as far as whoever said it is to be believed: only another member's yes counts more. */
+  /** {@link refusal} claims to be final. Only another member's acceptance overrides it. */
   isRefusalFinal = false;
-  /** Addresses where somebody answers who cannot decide. */
+  /** Addresses of members that answered but cannot admit. */
   readonly undecided = new Set<string>();
-  /** Standing in a lobby, by connection. */
+  /** The connection on which this node waits in a lobby. */
   lobby: number | null = null;
-  /** Addresses that turned out to be somebody else; not asked again. */
+  /** Addresses that are not the expected member, and are not dialled again. */
   readonly rejected = new Set<string>();
-  /** Tags of meshes in sight. */
+  /** The tags of discovered meshes. */
   readonly tags = new Set<string>();
 
   constructor(intent: Intent, command: number | null, until: Millis) {
@@ -135,7 +134,7 @@ export class Joiner {
     return this.intent.meshTag === null ? meshTag.some((byte) => byte !== 0) : bytesEqual(meshTag, this.intent.meshTag);
   }
 
-  /** Several meshes are in sight and nothing says which: a person has to choose. */
+  /** Whether several meshes were discovered and the user must choose one. */
   get isAmbiguous(): boolean {
     return (
       this.intent.token === null &&

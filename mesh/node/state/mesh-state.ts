@@ -1,6 +1,6 @@
 /**
- * The mesh this node belongs to: its log, and the ledger that the log folds into. Also the few members known by their
- * signed record alone, because our log has not caught up with the decision that admitted them.
+ * This node's mesh: the log, the ledger derived from it, and provisional members, which are known only by a signed record until the local log has their
+ * admission.
  */
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { assert } from '#core/errors/assert.ts';
@@ -67,7 +67,7 @@ export class MeshState {
     return this.#ledger.registry;
   }
 
-  /** Where high-risk commands stand. */
+  /** The state of high-risk commands. */
   get approvals(): Approvals {
     return this.#ledger.approvals;
   }
@@ -90,7 +90,7 @@ export class MeshState {
     return this.mesh.id;
   }
 
-  /** Fold one committed entry; what it did. */
+  /** Applies a committed entry and returns its effects. */
   apply(sealed: SealedEntry): AppliedLedger {
     const applied = applyToLedger(this.#crypto, this.#ledger, sealed.entry);
     applyToStore(this.#crypto, this.#store, sealed.entry, applied);
@@ -99,25 +99,25 @@ export class MeshState {
     return applied;
   }
 
-  /** Of whom the log speaks by now, nobody's record counts any more. */
+  /** Drops the provisional members that the log now covers. */
   #forgetProvisional(): void {
     const { members, removed } = this.registry;
     for (const text of this.#provisional.keys()) if (members.has(text) || removed.has(text)) this.#provisional.delete(text);
   }
 
-  /** Go back to what the first entries say: others are to follow. */
+  /** Resets the state to that after the first `count` entries. */
   rewind(count: number): void {
     ({ ledger: this.#ledger, store: this.#store } = this.#fold(count));
   }
 
-  /** Begin anew with another log. */
+  /** Replaces the log and rebuilds the state. */
   exchange(log: MeshLog): void {
     this.#log = log;
     ({ ledger: this.#ledger, store: this.#store } = this.#fold(log.commitIndex));
     this.#provisional.clear();
   }
 
-  /** Begin anew with what a snapshot says; the log has made sure that it can be read. */
+  /** Resets the state to a snapshot, which the log has already validated. */
   restore({ state }: LogState): void {
     const ledger = decodeLedger(this.mesh, state);
     assert(ledger !== undefined, 'a snapshot is taken over only when its state is understood');
@@ -125,12 +125,12 @@ export class MeshState {
     this.#forgetProvisional();
   }
 
-  /** What the mesh would be if these entries followed the first ones. */
+  /** The registry that results if `entries` follow the first `count` entries. */
   folded(count: number, entries: readonly SealedEntry[]): Registry {
     return this.#fold(count, entries).ledger.registry;
   }
 
-  /** From the newest snapshot on, where that is not behind what is asked for. */
+  /** Replays the log, from the newest snapshot if that is not after `count`. */
   #fold(count: number, more: readonly SealedEntry[] = []): ReturnType<typeof detachStore> {
     const { state } = this.log;
     const base = state !== null && state.index <= count ? state : null;
@@ -149,7 +149,7 @@ export class MeshState {
     return { ledger, store };
   }
 
-  /** A proposal that was committed before, under the same key: counted, and not applied again. */
+  /** Advances past a repeated proposal without applying it. */
   skip(sealed: SealedEntry): AppliedLedger {
     const applied = skipInLedger(this.#crypto, this.#ledger, sealed.entry);
     this.#ledger = applied.ledger;
@@ -164,7 +164,7 @@ export class MeshState {
     return this.registry.removed.get(text);
   }
 
-  /** Everybody believed to be a member, the provisional ones last. */
+  /** All members, the provisional ones last. */
   members(): readonly Member[] {
     return [...this.registry.members.values(), ...this.#provisional.values()];
   }
@@ -177,7 +177,7 @@ export class MeshState {
     return this.registry.members.get(text)?.voter ?? false;
   }
 
-  /** Believe a voter's signed record until the log says the same. */
+  /** Adds a provisional member from a voter's signed record. */
   believe(record: MembershipRecord, bytes: Uint8Array | null): void {
     const text = aidText(record.aid);
     if (this.#provisional.size >= PROVISIONAL_MAX || this.member(text) !== undefined) return;
@@ -203,13 +203,13 @@ export class MeshState {
     });
   }
 
-  /** Whoever let us in is a member, although our log, which has only begun, does not say so yet. */
+  /** Adds the voter that admitted this node as a provisional member, until the log arrives. */
   believeHost(aid: Aid, establishment: Uint8Array, at: Millis): void {
     const [meshId, voter] = [this.mesh.id, aid];
     this.believe({ meshId, aid, establishment, role: 'member', name: fingerprintOf(aid), way: { kind: 'open' }, voter, at, basis: 0 }, null);
   }
 
-  /** What a founder keeps in the place of a WELCOME: the genesis proves it. */
+  /** The record that a founder stores instead of a WELCOME. The genesis proves its membership. */
   founderWelcome(): Uint8Array {
     return encodeMessage({ kind: 'welcome', meshId: this.mesh.id, role: 'voter', genesis: this.mesh.bytes, record: new Uint8Array(0) });
   }
@@ -222,5 +222,5 @@ export class MeshState {
   }
 }
 
-/** Members known by their record alone. */
+/** The most provisional members kept. */
 const PROVISIONAL_MAX = 64;

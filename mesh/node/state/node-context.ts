@@ -30,13 +30,13 @@ import { Peer } from './peer.ts';
 import type { CachedAddress, ConnectionId, SelfFacts, StoredEvidence } from './step.ts';
 import type { EventRecord, TrustLevel } from './views.ts';
 
-/** What a node is started with; everything from disk has been read, nothing has been sent yet. */
+/** A node's start options, including all state read from disk. */
 export interface SwarmOptions {
   readonly crypto: CryptoPort;
   readonly entropy: Entropy;
   readonly rng: Rng;
   readonly identity: LocalIdentity;
-  /** Identities shown in `status`. */
+  /** Why the node started, as shown in `status`. */
   readonly startReason: string;
   readonly degraded: readonly string[];
   readonly facts: SelfFacts;
@@ -46,16 +46,16 @@ export interface SwarmOptions {
   readonly peers: readonly Uint8Array[];
   /** Records of `statements.journal`: own boot events and statements, oldest first. */
   readonly statements?: readonly Uint8Array[];
-  /** How many of them precede bytes of the file whose checksum does not hold; absent for a file that reads well. */
+  /** The number of records before the first bad checksum; absent for an intact file. */
   readonly statementsUnreadableAt?: number;
   readonly documents: {
     readonly membership: Uint8Array | null;
     readonly intent: Uint8Array | null;
     readonly tokenSecrets: Uint8Array | null;
     readonly peerCache: readonly CachedAddress[];
-    /** The newest turn that this machine took in a high-risk command. */
+    /** This node's latest rollout step. */
     readonly turn?: Uint8Array | null;
-    /** What this node did in the last split of the network. */
+    /** This node's record of the last partition. */
     readonly split?: Uint8Array | null;
   };
   /** The evidence store. */
@@ -63,33 +63,33 @@ export interface SwarmOptions {
   /** Digests of the boot events that this machine signed before this run, as far as it remembers. */
   readonly ownBoots: readonly Uint8Array[];
   readonly rates?: readonly LevelRate[];
-  /** Rights of every member are at least those of this level: for laboratories and benchmarks. */
+  /** The minimum trust level of every member, for tests and benchmarks. */
   readonly levelFloor?: TrustLevel;
   /** Who may call a method that this node serves; `work` where absent. */
   readonly accessOf?: (method: string) => Access;
   readonly handshakesPerSecond: number;
-  /** How much faster than the world this node's clock runs: for laboratories; 1 where absent. */
+  /** The speed of this node's clock relative to real time, for tests. Default: 1. */
   readonly clockRate?: number;
-  /** Times that consensus goes by: for laboratories; the trust profile says which where absent. */
+  /** Overrides the trust profile's Raft timing, for tests. */
   readonly timing?: TimingProfile;
-  /** False where the mesh neither puts scores into its log nor gives votes by itself: for laboratories. */
+  /** False disables score reports and automatic voter selection, for tests. */
   readonly choosesVoters?: boolean;
-  /** When snapshots of the log are taken: for laboratories; every 1 000 entries where absent. */
+  /** Overrides the snapshot interval of 1,000 entries, for tests. */
   readonly snapshots?: SnapshotPace;
   /** The mesh version that this node advertises and founds meshes at: for simulating other releases. */
   readonly supportedVersion?: number;
   /** The runner syncs store entries in the background and answers with `persisted`. */
   readonly groupCommit?: boolean;
-  /** Unfinished frames of all connections together: for laboratories; 64 MiB where absent. */
+  /** Overrides the 64 MiB limit on all incomplete frames, for tests. */
   readonly inboundBytesMax?: number;
 }
 
-/** Whatever a peer put into a text, the screen that shows it is not commanded by it. */
+/** Replaces control characters, so that a peer's text cannot control a terminal. */
 function printable(text: string): string {
   return text.replace(/[\u0000-\u001f\u007f-\u009f]/g, '\ufffd');
 }
 
-/** What a waiting machine may send. */
+/** The rate limit of a lobby link. */
 export const LOBBY_RATE: LevelRate = { framesPerSecond: 2, bytesPerSecond: 8_192 };
 
 export class NodeContext {
@@ -104,7 +104,7 @@ export class NodeContext {
   readonly dials: DialPlan;
   readonly contexts = new Map<ConnectionId, Connection>();
   readonly peers = new Map<AidText, Peer>();
-  /** Our directions towards those who were members in this run and may be again. */
+  /** The sending chains to members that were removed in this run and may return. */
   readonly formerSending = new Map<AidText, LinkChain>();
   readonly touched = new Set<Session>();
   #mesh: MeshState | null = null;
@@ -132,7 +132,7 @@ export class NodeContext {
     return this.options.supportedVersion ?? MESH_VERSION;
   }
 
-  /** Whether members were last seen at this very address; its network would take in every stranger on the LAN. */
+  /** Whether a member was last seen at this exact host. Matching its subnet would include every stranger on the LAN. */
   isKnownHost(host: string): boolean {
     for (const peer of this.peers.values()) {
       for (const address of this.dials.addressesOf(peer.text)) if (address.host === host) return true;
@@ -161,7 +161,7 @@ export class NodeContext {
     return peer;
   }
 
-  /** What is remembered of a peer goes to the disk, under our signature. */
+  /** Signs and persists a peer's record. */
   storePeer(peer: Peer, urgent: boolean): void {
     peer.changed = false;
     this.fx.persist({ kind: 'peer', key: peer.text, record: sealRecord(this.crypto, this.self.signKey, peer.record()), urgent });
@@ -186,7 +186,7 @@ export class NodeContext {
     this.fx.event({ at: Math.floor(this.now.wall), code, severity, text: printable(text), aid, source, data });
   }
 
-  /** An event that remote input can cause at will: limited per source, the rest is counted. */
+  /** Records an event that remote input can trigger. It is rate-limited per source, and suppressed ones are counted. */
   incident(code: string, severity: EventRecord['severity'], text: string, source: string, aid: string | null, data: EventRecord['data'] = {}): void {
     const swallowed = this.gate.mayLog(source, this.now.mono);
     if (swallowed === undefined) return;

@@ -1,7 +1,4 @@
-/**
- * What this node knows of one other member: who it is, where our shared history stands, what it says of itself. The part
- * that must survive a restart goes into a peer record; the rest is told again.
- */
+/** This node's state for one other member: identity, shared history and gossiped facts. What must survive a restart is stored in a peer record. */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -24,7 +21,6 @@ import type { BreakClass } from '#mesh/hcth/breaks.ts';
 import { noTraffic, type Restriction, type Traffic } from './traffic.ts';
 import type { Capabilities, Condition } from './views.ts';
 
-/** Mutable state, owned by the swarm. */
 export class Peer {
   readonly aid: Aid;
   readonly text: AidText;
@@ -35,7 +31,7 @@ export class Peer {
   boot: Boot | null = null;
   /** Chains of this run; null until the first session of this run. */
   link: Link | null = null;
-  /** Our direction of an earlier membership in this run: it goes on, or we would sign a second thing in its places. */
+  /** The sending chain of an earlier membership in this run. It must continue, or this node would sign twice at one position. */
   formerSending: LinkChain | null = null;
   /** The highest mesh version it advertised on its latest link; 1 before the first. */
   version = 1;
@@ -43,51 +39,51 @@ export class Peer {
   versionSince: Millis = 0;
   /** The open session, if any. */
   session: Session | null = null;
-  /** The connection whose place in the history was decided last: only that one may open (H-39). */
+  /** The connection whose resume position was decided last. Only that one may open (H-39). */
   judged: Session | null = null;
   /** When the newest link opened, on the monotonic clock. */
   linkedAt: Millis = Number.NEGATIVE_INFINITY;
   /** When the link was last opened or used for a call, on the monotonic clock. */
   usedAt: Millis = 0;
-  /** Turned away until then: it broke the protocol. */
+  /** The peer is refused until then, after a protocol violation. */
   pausedUntil: Millis = 0;
-  /** Violations since the first of a day, and when that was. */
+  /** The violations within a day of the first, and the time of the first. */
   violations = { since: 0, count: 0 };
   #theirsForgotten = false;
-  /** Our account of its place does not hold: its own one counts (R6, R7). */
+  /** The local record of its position was wrong, so the peer's applies (R6, R7). */
   #placeForgotten = false;
-  /** It claimed to have received what we had not sent, once; it may have been its own record. */
+  /** It has once claimed to have received frames that were never sent. Its own record may be damaged. */
   mismatched = false;
   /** Positions of an earlier run. */
   storedReceived: Position | null = null;
   ownCheckpoints: readonly SignedObject[] = [];
   peerCheckpoints: readonly SignedObject[] = [];
-  /** Its newest statement, kept so that it can be told what it had said (H-13). */
+  /** Its newest statement, kept to return to it if it loses it (H-13). */
   statement: SignedObject | null = null;
   /** Checkpoints of it that were verified in this run, oldest first. */
   remembered: readonly OpenedCheckpoint[] = [];
   lastCheckpointAt: Millis | null = null;
   heardWall: Millis | null = null;
-  /** When membership was last told that something came from it; monotonic. */
+  /** When the failure detector was last told of a frame from it (monotonic). */
   heardAt: Millis = Number.NEGATIVE_INFINITY;
-  /** How far the mesh's log was decided then, as known here. */
+  /** The local commit index at that time. */
   heardCommit = 0;
-  /** Where the other end of the last link with it was. */
+  /** The remote host of the last link. */
   linkedHost: string | null = null;
   /** The last round trip over a link with it. */
   rttMs: Millis | null = null;
-  /** What is left of the commands that it may have carried out here; null before the first. */
+  /** The rate limit of its forwarded commands; null before the first. */
   commands: TokenBucket | null = null;
-  /** Calls of it that handlers work on now. */
+  /** The number of its calls being served. */
   served = 0;
   traffic: Traffic = noTraffic();
   restriction: Restriction | null = null;
   name: string | null = null;
   capabilities: Capabilities | null = null;
   conditions: readonly Condition[] = [];
-  /** What its boot event does not name, until its first word explains it or it is held against it (R8). */
+  /** A gap in its boot history, until its first message explains it or it is penalized (R8). */
   unexplained: { readonly held: SignedObject; readonly shown: SignedObject } | null = null;
-  /** It was met for the first time on the present link: what it reports of its past was before our time. */
+  /** The current link is the first with it, so the damage that it reports predates the shared history. */
   newcomer = false;
   /** A declared loss was recorded when the present link was resumed. */
   lossDeclared = false;
@@ -95,9 +91,9 @@ export class Peer {
   lastRefused: string | null = null;
   /** Frames received when the record was last written. */
   flushedSequence = 0;
-  /** The disk has a record of it. */
+  /** Whether its record has been stored. */
   stored = false;
-  /** Something of the record has changed since it was last offered to the disk. */
+  /** The record has changed since it was last stored. */
   changed = false;
   /** Commit index the peer told when it connected. */
   commit = 0;
@@ -109,7 +105,7 @@ export class Peer {
     this.meter = meter;
   }
 
-  /** Settle the slots that are over; true when the level changed. */
+  /** Credits the finished slots. Returns whether the level changed. */
   advanceTrust(mono: Millis): boolean {
     let changed = false;
     for (const event of this.meter.advance(mono)) {
@@ -119,7 +115,7 @@ export class Peer {
     return changed;
   }
 
-  /** An authenticated break; true when the level changed. */
+  /** Records an authenticated break. Returns whether the level changed. */
   broke(breakClass: BreakClass, why: string, mono: Millis, wall: Millis): boolean {
     this.advanceTrust(mono);
     this.meter.onBreak();
@@ -127,7 +123,7 @@ export class Peer {
     return this.trust.record({ kind: 'break', class: breakClass, at: Math.floor(wall), why: why.slice(0, 160) });
   }
 
-  /** Our direction, as far as it has come in this run. */
+  /** The sending chain of this run. */
   get sending(): LinkChain | null {
     return this.link?.sending ?? this.formerSending;
   }
@@ -138,10 +134,7 @@ export class Peer {
     return this.link?.receiving.position ?? this.storedReceived;
   }
 
-  /**
-   * What we hold of its side was signed by a copy: its next words are the first. Our own side goes on, so that nothing is
-   * signed twice.
-   */
+  /** Discards the peer's side of the history, which a copy signed. The sending chain continues, so that nothing is signed twice. */
   forgetTheirSide(): void {
     this.#theirsForgotten = true;
     this.boot = null;
@@ -151,7 +144,7 @@ export class Peer {
     this.changed = true;
   }
 
-  /** Its side contradicts itself under a former key: all of it goes. False where there is nothing left to forget. */
+  /** Discards the peer's side after a contradiction under a former key. Returns false if there was nothing to discard. */
   forgetContradiction(): boolean {
     if (this.remembered.length === 0 && this.peerCheckpoints.length === 0) return false;
     this.forgetTheirSide();
@@ -166,7 +159,7 @@ export class Peer {
     this.changed = true;
   }
 
-  /** A session works on this link now. */
+  /** Records that a session has opened on this link. */
   opened(link: Link): void {
     this.link = link;
     this.#theirsForgotten = false;
@@ -194,7 +187,7 @@ export class Peer {
     this.remember(kept);
   }
 
-  /** Remember a checkpoint of the peer whose signature has been verified: what it signs later must not contradict it. */
+  /** Stores a verified checkpoint of the peer, to detect later contradictions. */
   remember(object: SignedObject): void {
     const checkpoint = decodeCheckpoint(object.body);
     if (checkpoint === undefined || this.remembered.some((known) => bytesEqual(known.object.sig, object.sig))) return;
@@ -233,7 +226,7 @@ export class Peer {
     });
   }
 
-  /** Take over what an earlier run remembered. */
+  /** Restores the state from a stored record. */
   restore(crypto: CryptoPort, record: PeerRecord): void {
     const verdict = record.establishment.length === 0 ? undefined : verifyEstablishment(crypto, record.establishment);
     if (verdict?.kind === 'valid') this.established = verdict.established;

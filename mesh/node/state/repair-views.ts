@@ -1,49 +1,49 @@
-/** The repair of a lost quorum as people see it. Plain data, safe to print. */
+/** Quorum repair for display. Plain data, safe to print. */
 
 /** What `robonet voters repair` would do at this node, or has done. */
 export interface RepairPlan {
-  /** Names the plan: another one where others are lost. */
+  /** The plan's id. It changes with the set of lost voters. */
   readonly id: string;
-  /** Why nothing can be decided. */
+  /** Why the mesh has no quorum. */
   readonly why: string;
   /** This node: the only voter afterwards. */
   readonly heir: string;
   /** Voters that cannot be reached. */
   readonly lost: readonly string[];
-  /** Members that have answered, and this one; the newest log first. */
+  /** The members that answered, including this one; newest log first. */
   readonly survivors: readonly { readonly name: string; readonly voter: boolean; readonly entries: number; readonly term: number }[];
-  /** Other members, which have not. */
+  /** The members that did not answer. */
   readonly silent: readonly string[];
-  /** Entries that stay, and how many of them were not known to be decided. */
+  /** The entries that are kept, and how many of them were not known to be committed. */
   readonly entries: number;
   readonly undecided: number;
-  /** Commands that wait or run, and are stopped. */
+  /** The pending and running commands that the repair stops. */
   readonly stopped: readonly string[];
-  /** Its number in `robonet audit`; null as long as it is a plan. */
+  /** Its id in `robonet audit`; null for a plan that has not run. */
   readonly repair: string | null;
 }
 
 /** What `robonet voters follow` would do at this node, or has done. */
 export interface FollowPlan {
-  /** Names the plan: another one for another member or repair. */
+  /** The plan's id. It changes with the member or the repair. */
   readonly id: string;
   readonly from: string;
   /** The newest repair in that log, verified; null where it has none. */
   readonly repair: { readonly id: string; readonly heir: string; readonly at: number; readonly reason: string } | null;
   readonly voters: readonly string[];
   readonly entries: number;
-  /** What is different by that log, in words. */
+  /** Descriptions of what that log would change. */
   readonly differences: readonly string[];
-  /** The voters that this node goes by until now can still be reached. */
+  /** This node's current voters still have a quorum. */
   readonly hasQuorum: boolean;
   readonly done: boolean;
 }
 
-/** What waits for the owner's word. */
+/** A repair decision that the owner must make. */
 export interface RepairAdvice {
-  /** `stalled`: voters elect nobody. `offered`: others go by a repair that this node lacks. `unfollowed`: the reverse. `forked`: C-59. */
+  /** `stalled`: no leader can be elected. `offered`: others follow a repair that this node lacks. `unfollowed`: the reverse. `forked`: C-59. */
   readonly kind: 'stalled' | 'offered' | 'unfollowed' | 'forked';
-  /** Those others. */
+  /** The other nodes concerned. */
   readonly nodes: readonly string[];
   readonly text: string;
   readonly next: string;

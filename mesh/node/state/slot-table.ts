@@ -1,9 +1,9 @@
 /**
- * Numbered things that come and go quickly, such as calls under way: a ring of slots instead of a map, because numbers
- * are given in order and taken back in almost the same order. A number is used again only after all others were.
+ * A table of short-lived items with generated ids, such as calls in progress. A ring is faster than a map here, because ids are released in nearly the order of
+ * their allocation. An id is reused only after all others.
  */
 
-/** Largest number given; it fits a small integer and, as a message id, five bytes. */
+/** The largest id. It fits a V8 small integer, and five bytes on the wire. */
 const NUMBER_MAX = 0x3fff_ffff;
 const SLOTS_MIN = 64;
 
@@ -17,16 +17,15 @@ export class SlotTable<Item> {
   #next = 1;
   #size = 0;
 
-  /** How many there are. */
   get size(): number {
     return this.#size;
   }
 
-  /** Keep an item; its number, 1 or more. */
+  /** Stores an item and returns its id, which is at least 1. */
   add(item: Item): number {
     if (this.#size * 2 >= this.#numbers.length) this.#grow();
     const mask = this.#numbers.length - 1;
-    // A slot is free among any number of slots, as at most half are taken: something old is stepped over.
+    // Skip slots still held by old items. At most half are taken, so one is free.
     while (this.#numbers[this.#next & mask] !== 0) this.#advance();
     const number = this.#next;
     this.#numbers[number & mask] = number;
@@ -36,13 +35,11 @@ export class SlotTable<Item> {
     return number;
   }
 
-  /** The item of a number. */
   get(number: number): Item | undefined {
     const slot = number & (this.#numbers.length - 1);
     return number > 0 && this.#numbers[slot] === number ? this.#items[slot] : undefined;
   }
 
-  /** Take an item out. */
   take(number: number): Item | undefined {
     const item = this.get(number);
     if (item === undefined) return undefined;
@@ -58,7 +55,7 @@ export class SlotTable<Item> {
     return this.#items.filter((item) => item !== undefined);
   }
 
-  /** Take all of them out. */
+  /** Removes and returns all items. */
   takeAll(): readonly Item[] {
     const items = this.values();
     this.#items.fill(undefined);

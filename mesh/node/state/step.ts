@@ -1,7 +1,6 @@
 /**
- * What goes into one node and what comes out: the whole contract between the pure swarm and whatever runs it (the
- * driver with sockets and disk, the simulator with neither). Effects are performed in this order: persist, send,
- * publish, set the alarm. Connections are numbered by the runner; the swarm never sees a socket.
+ * The inputs and effects of a node: the whole interface between the pure swarm and its runner, the driver or the simulator. Effects are performed in this
+ * order: persist, send, publish, set the timer. The runner numbers connections; the swarm never sees a socket.
  */
 import type { PushedRelease } from '#mesh/ledger/push-args.ts';
 import type { FaultCode } from '#core/errors/fault.ts';
@@ -20,7 +19,6 @@ import type { StoreRequest } from '#mesh/store/host.ts';
 import type { Restriction } from './traffic.ts';
 import type { AdmissionMode, Capabilities, Condition, EventRecord, FoundOptions, InviteOptions, JoinOptions } from './views.ts';
 
-/** Number of a connection, unique within one run. */
 export type ConnectionId = number;
 
 /** Facts a node tells about itself. */
@@ -30,7 +28,7 @@ export interface SelfFacts {
   readonly conditions: readonly Condition[];
 }
 
-/** Things a person or a program asks of this node; each is answered by exactly one reply with the same number. */
+/** A command to this node. Each gets exactly one reply with the same id. */
 export type Command = BasicCommand | { readonly kind: 'dry-run'; readonly command: HighRiskCommand };
 
 /** Commands whose only effect is one request for approval. */
@@ -60,7 +58,7 @@ export type HighRiskCommand = Extract<
 type BasicCommand =
   | { readonly kind: 'found'; readonly options: FoundOptions }
   | { readonly kind: 'join'; readonly options: JoinOptions }
-  /** `votersLost`: the owner says that the voters that are missing will not come back. */
+  /** `votersLost`: the owner states that the missing voters will not return. */
   | { readonly kind: 'leave'; readonly votersLost?: boolean }
   | { readonly kind: 'invite'; readonly options: InviteOptions }
   | { readonly kind: 'invitations' }
@@ -75,19 +73,19 @@ type BasicCommand =
   | { readonly kind: 'identity-document'; readonly who: string | null }
   | { readonly kind: 'bar'; readonly who: string; readonly reason: string }
   | { readonly kind: 'unbar'; readonly who: string }
-  /** Which machine of a contested identity is the copy; null: none, a frozen history is one machine's. */
+  /** Resolves an identity conflict. `copy` names the copy; null unfreezes a single machine's history. */
   | { readonly kind: 'settle'; readonly who: string; readonly copy: string | null }
-  /** Give a member a vote, as soon as it has caught up with the log; take one away. */
-  | { readonly kind: 'add-voter'; readonly who: string; /** It is to vote only. */ readonly witness: boolean }
+  /** Adds a voter, once it has caught up with the log, or removes one. */
+  | { readonly kind: 'add-voter'; readonly who: string; /** It will be a witness. */ readonly witness: boolean }
   | { readonly kind: 'remove-voter'; readonly who: string }
-  /** This node becomes the only voter; it takes the log of another one for its own. Without the id of the plan, only that is made. Never passed on. */
+  /** Makes this node the only voter, or adopts another member's log. Without a plan id, only returns the plan. Never forwarded. */
   | { readonly kind: 'repair-quorum'; readonly reason: string; readonly plan: string | null }
   | { readonly kind: 'follow'; readonly who: string; readonly plan: string | null }
-  /** Machines take their turns: in a drill nothing changes, but what takes approval can be tried out; else they go out of service, or come back. */
+  /** Rollouts: a drill changes nothing and tests the approval process; the others take nodes out of service or back. */
   | { readonly kind: 'drill' | 'drain' | 'undrain'; readonly targets: readonly string[]; readonly reason: string }
-  /** Members install another agent, one after the other. */
+  /** Installs a release on members, one at a time. */
   | { readonly kind: 'push-agent'; readonly targets: readonly string[]; readonly release: PushedRelease }
-  /** Machines do something else, one after the other; the words are the command's own. */
+  /** Runs any other operation on its targets, one at a time. `words` are its arguments. */
   | {
       readonly kind: 'act';
       readonly operation: OperationName;
@@ -98,13 +96,13 @@ type BasicCommand =
       readonly unattended?: boolean | undefined;
     }
   | { readonly kind: 'set-admission'; readonly admission: AdmissionMode }
-  /** How many must approve a command or a class of commands, or agree to a decision; null for as many as the mesh asks for by itself. */
+  /** Sets the quorum of a command, a class or the log; null restores the default. */
   | { readonly kind: 'set-quorum'; readonly command: string; readonly quorum: number | null }
-  /** A person says yes or no to a request that waits, by its number. */
+  /** A user approves or denies a pending request. */
   | { readonly kind: 'answer'; readonly request: string; readonly approves: boolean; readonly reason: string }
   /** Begin, change or end a federation with another mesh. */
   | { readonly kind: 'federate' | 'unfederate'; readonly site: SiteOrder }
-  /** What the gateway writes down about other meshes; only where this node leads. */
+  /** A federation entry from the gateway. Only on the leader. */
   | { readonly kind: 'site'; readonly change: SiteChange }
   /** Requests any operation of the catalogue, with encoded arguments. */
   | { readonly kind: 'order'; readonly operation: OperationName; readonly args: Uint8Array; readonly targets: readonly string[]; readonly reason: string }
@@ -119,16 +117,15 @@ type BasicCommand =
   | { readonly kind: 'explain-trust'; readonly who: string }
   | { readonly kind: 'ping'; readonly who: string };
 
-/** Causes. */
 export type SwarmInput =
   | { readonly kind: 'tick' }
-  | { readonly kind: 'connected'; readonly connection: ConnectionId; readonly remote: Address; /** Our side of it. */ readonly local?: Address }
+  | { readonly kind: 'connected'; readonly connection: ConnectionId; readonly remote: Address; /** The local address. */ readonly local?: Address }
   | { readonly kind: 'dial-failed'; readonly connection: ConnectionId; readonly why: string }
   | {
       readonly kind: 'accepted';
       readonly connection: ConnectionId;
       readonly remote: Address;
-      /** Our side of it. */
+      /** The local address. */
       readonly local?: Address;
       /** Hardware address of `remote`, where the machine's neighbour table knows it. */
       readonly mac?: string | null;
@@ -141,7 +138,7 @@ export type SwarmInput =
   | { readonly kind: 'command'; readonly id: number; readonly command: Command }
   /** Several, in this order, with one write for all of them (C-79). */
   | { readonly kind: 'commands'; readonly commands: readonly { readonly id: number; readonly command: Command }[] }
-  /** A question to a peer; the reply bears its number. */
+  /** A request to a peer. The reply has the same id. */
   | {
       readonly kind: 'ask';
       readonly id: number;
@@ -150,7 +147,7 @@ export type SwarmInput =
       readonly question: unknown;
       readonly timeoutMs: Millis;
     }
-  /** What a handler says to an incoming call. */
+  /** A handler's response to an incoming call. */
   | { readonly kind: 'answer'; readonly call: number; readonly shape: Shape<unknown>; readonly answer: unknown }
   | { readonly kind: 'refuse'; readonly call: number; readonly code: string; readonly text: string }
   | { readonly kind: 'announce-self'; readonly facts: SelfFacts }
@@ -159,12 +156,12 @@ export type SwarmInput =
   /** An interface came or went. */
   | { readonly kind: 'network-changed' }
   | { readonly kind: 'restrict'; readonly restrictions: ReadonlyMap<string, Restriction> }
-  /** The hardware behind an address, as asked for. */
+  /** The result of a MAC address lookup. */
   | { readonly kind: 'neighbour'; readonly host: string; readonly mac: string }
   /** A peer's record as the disk has it now; null where it has none. */
   | { readonly kind: 'stored-record'; readonly key: string; readonly record: Uint8Array | null }
-  /** Our own event loop stood still. */
-  /** How full the disk is that keeps this node's votes. */
+  /** The local event loop stalled. */
+  /** How full the state disk is. */
   | { readonly kind: 'storage'; readonly fullness: Fullness }
   /** The log cannot be written for the rest of this incarnation. */
   | { readonly kind: 'pause-log' }
@@ -173,8 +170,8 @@ export type SwarmInput =
   | { readonly kind: 'stalled'; readonly lagMs: Millis }
   /** End of the runner's turn: everything collected for one connection goes out as one frame. */
   | { readonly kind: 'flush' }
-  /** This node's key was rotated, durably: tell everybody; the run ends with it, the next one uses the new key. */
-  | { readonly kind: 'rotated'; readonly event: SignedObject; /** Which rotation. */ readonly number: number }
+  /** This node's key rotation is persisted. It is announced and the run ends; the next one uses the new key. */
+  | { readonly kind: 'rotated'; readonly event: SignedObject; /** The rotation's number. */ readonly number: number }
   | { readonly kind: 'stop' }
   /** Comes before a `stop` that was planned: a leader hands over (C-61). */
   | { readonly kind: 'give-way' };
@@ -197,19 +194,16 @@ export type Persist =
   | { readonly kind: 'ledger-rewrite'; readonly records: readonly Uint8Array[] }
   | { readonly kind: 'peer'; readonly key: string; readonly record: Uint8Array | null; readonly urgent: boolean }
   | { readonly kind: 'statement'; readonly record: Uint8Array; readonly durable: boolean }
-  /** The own statement log is damaged: the file as it is found is kept aside, and these records take its place. */
+  /** Sets the damaged statement log aside, and replaces it with these records. */
   | { readonly kind: 'statements-rewrite'; readonly records: readonly Uint8Array[] }
   /** Null removes it. */
   | { readonly kind: 'evidence'; readonly name: string; readonly record: Uint8Array | null }
   /** A small whole document, replaced atomically; null removes it. */
   | { readonly kind: 'document'; readonly name: DocumentName; readonly record: Uint8Array | null }
-  /**
-   * All that belongs to the mesh goes: ledger, peers, documents; the runner then makes a new identity. `aside`: the old
-   * identity and what it has said are kept under this word, to be looked at.
-   */
+  /** Deletes all mesh state; the runner then creates a new identity. With `aside`, the old identity and its statements are kept for inspection. */
   | { readonly kind: 'forget-mesh'; readonly aside?: AsideReason };
 
-/** Why an identity is kept aside: it was a copy's, or the history in which it was admitted does not count. */
+/** Why an identity is set aside: this machine was a copy, or was admitted only in a history that lost. */
 export type AsideReason = 'copy' | 'dropped';
 
 /** A file of the evidence store. */
@@ -228,7 +222,7 @@ export interface CachedAddress {
 /** Small documents a node keeps besides its journals. */
 export type DocumentName = 'membership' | 'intent' | 'token-secrets' | 'peer-cache' | 'turn' | 'split' | 'seat';
 
-/** A call from a peer, for a handler of the layer above; what is asked lies in the record from `start` to `end`. */
+/** A peer's call for a handler above. The request is in `record` from `start` to `end`. */
 export interface IncomingCall {
   readonly call: number;
   readonly from: string;
@@ -238,13 +232,13 @@ export interface IncomingCall {
   readonly end: number;
 }
 
-/** A handler's no. */
+/** A handler's error response. */
 export interface CallRefusal {
   readonly code: string;
   readonly text: string;
 }
 
-/** What a peer answered to a call of ours; it lies in the record from `start` to `end`. */
+/** A peer's response. It is in `record` from `start` to `end`. */
 export interface IncomingResponse {
   readonly id: number;
   readonly record: Uint8Array;
@@ -252,11 +246,11 @@ export interface IncomingResponse {
   readonly end: number;
 }
 
-/** Everything one step asks of the world. Shared constants are returned where there is nothing to do: do not mutate. */
+/** The effects of one step. Empty results are shared constants: do not mutate. */
 export interface SwarmEffects {
   readonly persist: readonly Persist[];
   readonly send: readonly { readonly connection: ConnectionId; readonly bytes: Uint8Array }[];
-  /** After what was sent before; a peer gets a last chance to read. `abort`: nobody is waited for, a flood must not hold descriptors. */
+  /** Close after the queued data is sent. `abort` closes at once, so that a flood cannot hold descriptors. */
   readonly close: readonly { readonly connection: ConnectionId; readonly abort?: true }[];
   readonly dial: readonly { readonly connection: ConnectionId; readonly address: Address }[];
   /** Stop or go on reading from a connection (back-pressure). */
@@ -269,8 +263,8 @@ export interface SwarmEffects {
   readonly neighbours: readonly string[];
   /** Peers whose record is to be read from the disk again, by their key; the answer is the input `stored-record`. */
   readonly recheck: readonly string[];
-  /** This run is over: start again with an incarnation of at least this, for this reason. */
+  /** Restart with at least this incarnation. */
   readonly reincarnate: { readonly atLeast: number; readonly why: 'restore' } | null;
-  /** Something waits for the end of the turn. */
+  /** A flush is needed at the end of the event-loop turn. */
   readonly flushWanted: boolean;
 }

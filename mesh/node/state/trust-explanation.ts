@@ -7,11 +7,11 @@ export interface TrustAccount {
   /** Where the listed events begin, in a sentence. */
   readonly beginning: string;
   readonly steps: readonly TrustStep[];
-  /** What the number consists of, the number, and what it permits. */
+  /** Sentences on the score's components, its value, and the rights it gives. */
   readonly result: readonly string[];
   /** All of it as sentences. */
   readonly lines: readonly string[];
-  /** What is kept on this disk about its breaks; convictions are in the export. */
+  /** The stored evidence of its breaks. Convictions are in the export. */
   readonly evidence: readonly KeptEvidence[];
   /** Null for a peer that never proved its identity here. */
   readonly exported: JsonDocument | null;

@@ -1,7 +1,4 @@
-/**
- * What the mesh shows of itself: plain data for the layers above (agent API, command line, tests). Everything here is
- * safe to print; secrets never appear.
- */
+/** Views of the mesh for the agent's API, the command line and tests. Plain data without secrets. */
 import type { Millis } from '#core/time/time.ts';
 import type { TimingProfile } from '#mesh/consensus/config/timing.ts';
 import type { BreakClass } from '#mesh/hcth/breaks.ts';
@@ -11,13 +8,13 @@ import type { Rights, SuspensionCause } from '#mesh/trust/rights.ts';
 import type { AdmissionKind, Grant } from '#mesh/wire/access-names.ts';
 import type { RepairAdvice } from './repair-views.ts';
 
-/** How the mesh sees a member, as far as this node has heard; `stopped` and `left` are the member's own words. */
+/** A member's liveness, as known here. `stopped` and `left` are announced by the member itself. */
 export type Liveness = 'up' | 'suspect' | 'down' | 'stopped' | 'left';
 
 /** `failing`: a link is wanted and cannot be had, whoever else may reach the member; `none`: none is kept. */
 export type LinkState = 'open' | 'failing' | 'none';
 
-/** Where this node stands in the life of a machine. */
+/** This node's membership state. */
 export type NodeState = 'unjoined' | 'joining' | 'lobby' | 'member' | 'contested' | 'refused';
 
 /** T0 stranger … T4 node. */
@@ -42,22 +39,22 @@ export interface Capabilities {
   readonly skills: readonly string[];
   /** MAC addresses of permanent interfaces, sorted, lower case with colons. */
   readonly macs: readonly string[];
-  /** Words of its owner about it (`labels` in its configuration), e.g. `place: attic`. */
+  /** The `labels` of its configuration, such as `place: attic`. */
   readonly labels?: Readonly<Record<string, string>>;
-  /** Its owner takes it out of service. */
+  /** Set while the node is drained. */
   readonly drain?: DrainStage;
   /** It has a battery or has been suspended, so the mesh prefers other voters. */
   readonly sleeps?: true;
 }
 
-/** What a node that is taken out of service still has to give away: work and results first, then its vote; `done`: it may be unplugged. */
+/** What a draining node still has to hand over: tasks and results, then its vote. `done`: it may be unplugged. */
 export const DRAIN_STAGES = ['tasks', 'vote', 'done'] as const;
 export type DrainStage = (typeof DRAIN_STAGES)[number];
 
 export type ConditionKind =
   'under-voltage' | 'throttled' | 'hot' | 'storage-read-only' | 'storage-worn' | 'storage-filling' | 'memory-low' | 'clock-unsynchronised' | 'hardware-changed';
 
-/** Something is wrong with a node now, or was. */
+/** A current or past hardware problem of a node. */
 export interface Condition {
   readonly kind: ConditionKind;
   readonly severity: 'notice' | 'warning' | 'critical';
@@ -86,7 +83,7 @@ export interface ConflictView {
   readonly text: string;
 }
 
-/** An identity that may never come back. */
+/** A banned identity. */
 export interface BannedView {
   readonly aid: string;
   readonly fingerprint: string;
@@ -110,11 +107,11 @@ export interface NodeView {
   readonly self: boolean;
   readonly role: string;
   readonly voter: boolean;
-  /** It is to vote only, and leads where nobody else can. */
+  /** A voter that leads only if no other can. */
   readonly witness: boolean;
   readonly leader: boolean;
   readonly liveness: Liveness;
-  /** It comes and goes; told once, not each time. */
+  /** It is flapping, which is reported only once. */
   readonly unstable: boolean;
   /** The link between this node and it. */
   readonly link: LinkState;
@@ -132,7 +129,7 @@ export interface NodeView {
   readonly capabilities: Capabilities | null;
   readonly conditions: readonly Condition[];
   readonly joinedAt: Millis | null;
-  /** Its identity lives on two machines; null for nearly everybody. */
+  /** Its identity conflict; normally null. */
   readonly contest: ConflictView | null;
 }
 
@@ -164,11 +161,11 @@ export interface TrustView {
   readonly sent: { readonly incarnation: number; readonly sequence: number };
   readonly received: { readonly incarnation: number; readonly sequence: number };
   readonly lastCheckpointAt: Millis | null;
-  /** What it may do here now, by its admission, level and role: `voter` among it where it may become one. */
+  /** What it may do here, given its admission, level and role. Includes `voter` if it is eligible to become one. */
   readonly may: readonly TrustAction[];
 }
 
-/** A piece of the evidence store that convicts nobody: both halves, as far as this node has them. */
+/** Stored evidence that does not convict, with both conflicting objects if this node has them. */
 export interface KeptEvidence {
   /** File in the folder `evidence`. */
   readonly name: string;
@@ -190,7 +187,7 @@ export interface AdmissionRequest {
   readonly capabilities: Capabilities | null;
 }
 
-/** What a command that takes approval answers once it stands in the log: its request, and whom or what it is about. */
+/** The reply to a high-risk command once it is in the log: the request id, and the command's subject. */
 export interface Ordered<Value> {
   /** Null where the only voter has decided it at once. */
   readonly request: string | null;
@@ -216,22 +213,22 @@ export interface MeshView {
   readonly version?: number;
   /** Why this agent has stopped applying the log; null normally. */
   readonly upgradeRequired?: string | null;
-  /** Another history of the mesh that a member holds; null for nearly everybody. */
+  /** A member's divergent history; normally null. */
   readonly parting: PartingView | null;
-  /** What the owner has to say about a lost quorum; empty for nearly everybody. */
+  /** Repair decisions that the owner must make; normally empty. */
   readonly repairs: readonly RepairAdvice[];
 }
 
-/** Two histories of one mesh, both signed by its only voter: the owner has to say which counts. */
+/** Two histories signed by the mesh's sole voter. The owner must choose one. */
 export interface PartingView {
   /** Who holds the other one. */
   readonly with: string;
   /** First entry that differs. */
   readonly entry: number;
-  /** Entries from there on, there and here. */
+  /** The number of entries from there on, in each history. */
   readonly theirs: number;
   readonly ours: number;
-  /** What would be different by that one, in words. */
+  /** Descriptions of what the other history would change. */
   readonly differences: readonly string[];
   readonly text: string;
   /** The command that decides it. */
@@ -256,7 +253,7 @@ export interface StatusView {
   readonly approvals: readonly CommandView[];
   /** Identities that were closed, the newest first; never members again. */
   readonly closed: readonly ClosedView[];
-  /** Machines that came with one strange identity after another, each once. */
+  /** Machines that connected under many unknown identities. */
   readonly strangers: readonly StrangerView[];
   readonly barred: readonly BannedView[];
 }
@@ -268,7 +265,7 @@ export interface ClosedView {
   readonly name: string;
   /** Wall clock of the voter. */
   readonly closedAt: Millis;
-  /** Who has taken its place; null for nobody. */
+  /** Its replacement, if any. */
   readonly successor: { readonly aid: string; readonly fingerprint: string; readonly name: string | null } | null;
 }
 
@@ -287,7 +284,7 @@ export interface EventRecord {
   readonly data: Readonly<Record<string, string | number | boolean | null>>;
 }
 
-/** One machine that has shown many strange identities; times are this node's wall clock. */
+/** A machine that connected under many unknown identities. Times are by the local wall clock. */
 export interface StrangerView {
   /** Hardware address from this node's neighbour table; null where it is not known. */
   readonly mac: string | null;
@@ -326,7 +323,7 @@ export interface Invitation {
   readonly meshId: string;
   readonly meshName: string;
   readonly expiresAt: Millis;
-  /** What is left of them. */
+  /** The remaining uses. */
   readonly uses: number;
   readonly role: string;
   readonly standing: 'open' | 'used' | 'revoked' | 'expired';
@@ -334,7 +331,7 @@ export interface Invitation {
   readonly label: string | null;
   /** Text form of the identities that used it. */
   readonly usedBy: readonly string[];
-  /** It is worth nothing before this request is approved; null where it is good at once. */
+  /** The request that must be approved before it is valid; null if none is needed. */
   readonly request: string | null;
 }
 

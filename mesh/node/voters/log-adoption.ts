@@ -23,7 +23,7 @@ interface Copying {
   readonly standing: Standing;
   readonly mesh: MeshState;
   readonly copy: LogCopy;
-  /** Null at a newcomer. */
+  /** Null when a joining node adopts the log automatically. */
   readonly command: { readonly id: number; readonly plan: string | null } | null;
   tries: number;
   until: Millis;
@@ -40,7 +40,7 @@ export class LogAdoption {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   #copying: Copying | null = null;
-  /** Members whose repair was told of: once each, however many it makes up. */
+  /** Members whose repair has been reported. Once each, so that a member cannot flood the events. */
   readonly #told = new Set<AidText>();
 
   constructor(node: NodeContext, deps: Dependencies) {
@@ -67,7 +67,7 @@ export class LogAdoption {
     });
   }
 
-  /** A member goes by another repair than this node. */
+  /** Handles a member that follows a different repair. */
   #onApart(from: AidText, standing: Standing, mesh: MeshState): void {
     const { repair } = standing;
     if (repair === null || mesh.log.repairs.some(({ digest }) => bytesEqual(digest, repair.digest))) return;
@@ -79,7 +79,7 @@ export class LogAdoption {
     this.#node.event('REPAIR_OFFERED', 'warning', text, from, null);
   }
 
-  /** The voter that has let this node in, as long as its log has not come as far as that. */
+  /** The voter that admitted this node, until the local log has that admission. */
   #hostOf({ ownRecord, registry }: MeshState): AidText | undefined {
     const { text } = this.#node.self;
     const record = ownRecord === null || registry.members.has(text) || registry.removed.has(text) ? undefined : recordClaimed(ownRecord);
@@ -157,7 +157,7 @@ export class LogAdoption {
 
   #plan({ from, mesh }: Copying, next: MeshState): FollowPlan {
     const { crypto, now } = this.#node;
-    // By the names that the owner knows: that log could call anybody anything.
+    // Prefer the locally known names, because the other log could assign any.
     const name = (text: AidText): string => mesh.member(text)?.name ?? `${next.member(text)?.name ?? text} (not known here)`;
     const newest = next.log.repairs.at(-1);
     return {

@@ -52,7 +52,7 @@ export class QuorumRepair {
       const lost = mesh.log.appended.voters.filter((voter) => this.#isLost(voter, answers));
       const alive = this.#signOfLife(mesh, lost, answers);
       if (alive !== undefined) return node.refuse(id, 'RN-MESH-053', alive);
-      // What is on the disk and not known to be decided may have been, by those who are lost: it stays.
+      // Keep uncommitted entries on disk, because the lost voters may have committed them.
       const { stored } = mesh.log;
       const { ledger } = this.#deps.replica.preview(mesh, stored);
       const entry = this.#entry(mesh, lost, reason);
@@ -72,7 +72,7 @@ export class QuorumRepair {
     });
   }
 
-  /** Neither it nor anybody who reaches it is heard; or it is, and cannot count. */
+  /** Whether a voter is lost: neither this node nor a responding member reaches it, or it cannot count towards a quorum. */
   #isLost(voter: AidText, answers: Answers): boolean {
     const { self, peers } = this.#node;
     if (voter === self.text) return false;
@@ -80,7 +80,7 @@ export class QuorumRepair {
     return !answers.has(voter) && !['up', 'suspect'].includes(this.#deps.presence.livenessOf(voter));
   }
 
-  /** Why the quorum is not taken for lost; undefined where it is. */
+  /** Why the quorum is not considered lost; undefined if it is. */
   #signOfLife(mesh: MeshState, lost: readonly AidText[], answers: Answers): string | undefined {
     const { now, startedAt } = this.#node;
     const { appended, commitIndex } = mesh.log;
@@ -170,7 +170,7 @@ export class QuorumRepair {
     return [...advice, ...(this.#isStalled(mesh) ? this.#whyStalled(mesh) : [])];
   }
 
-  /** Only what the margin of the quorum does not show, which counts the voters that are committed. */
+  /** Reports only stalls that the quorum margin, which counts committed voters, does not show. */
   #whyStalled({ log: { appended, config } }: MeshState): readonly RepairAdvice[] {
     const lostOf = ({ voters }: Configuration): readonly AidText[] => voters.filter((voter) => this.#isLost(voter, new Map()));
     const hasQuorum = (by: Configuration): boolean => by.voters.length - lostOf(by).length >= quorumOf(by);

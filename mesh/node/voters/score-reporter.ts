@@ -39,7 +39,7 @@ export class ScoreReporter {
     this.#deps.proposals.commit({ kind: 'scores', report: makeScoreReport(crypto, self.signKey, report) });
   }
 
-  /** Those that the log has otherwise; the largest changes where there are too many for one entry. */
+  /** The scores that differ from the log's. If they exceed one entry, the largest changes. */
   #news(mesh: MeshState): readonly { readonly aid: Uint8Array; readonly score: number }[] {
     const logged = mesh.registry.scores.reports.get(this.#node.self.text)?.scores;
     const moved = [...mesh.registry.members.values()].flatMap(({ aid, text }) => {

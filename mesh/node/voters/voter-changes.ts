@@ -49,7 +49,7 @@ export class VoterChanges {
     deps.replica.consensusEvent.on((event) => this.#onEvent(event));
   }
 
-  /** Once that is approved, whoever leads gives it the log, and promotes it when it has caught up (C-17). */
+  /** Requests a vote for a member. After approval, the leader adds it as a learner and promotes it when it has caught up (C-17). */
   add(id: number, who: string, witness: boolean, mesh: MeshState): void {
     const member = mesh.find(who);
     if (member === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
@@ -80,7 +80,7 @@ export class VoterChanges {
         `${member.name} is the only voter: the mesh would be read-only without it`,
         'First run `robonet voters add NODE`.',
       );
-    // A person takes it for good: the mesh does not give it back by itself (C-39).
+    // A user's removal is permanent: automatic selection does not undo it (C-39).
     this.#order(id, 'voter-remove', writeVoteArgs(true), member);
   }
 
@@ -88,9 +88,8 @@ export class VoterChanges {
     this.#deps.requests.order(id, { operation, args, targets: [aid] }, { aid: text, name, fingerprint });
   }
 
-  // ---- what was approved, in the configuration of the log ----------------------------------------------------------------
 
-  /** Votes were given or taken: whoever leads changes the configuration. */
+  /** After an approved voter change, the leader updates the Raft configuration. */
   #onApproved(effects: readonly ApprovalEffect[]): void {
     const isOurs = effects.some((effect) => effect.kind === 'done' && OURS.has(effect.state.order.operation));
     if (isOurs) this.#wakeAt = this.#node.now.mono;
@@ -100,7 +99,7 @@ export class VoterChanges {
     return this.#wakeAt;
   }
 
-  /** One change at a time, again until the configuration is as was approved: who led may have lost its power over it. */
+  /** Applies one change at a time until the configuration matches the approved voters. This also resumes a failed leader's work. */
   tick(): void {
     const { mesh, now } = this.#node;
     if (now.mono < this.#wakeAt) return;
@@ -119,14 +118,14 @@ export class VoterChanges {
     });
   }
 
-  /** What the log's servers find out. */
+  /** Handles a Raft event. */
   #onEvent(event: ConsensusEvent): void {
     const name = (text: string): string => this.#node.nameOf(text);
     switch (event.kind) {
       case 'leader-changed': {
         const { leader, term } = event;
         this.#wakeAt = this.#node.now.mono;
-        // A mesh of one elects nobody worth telling of.
+        // A sole voter's elections are not reported.
         if (leader === null || this.#node.mesh?.log.config.voters.length === 1) return;
         if (leader === this.#node.self.text) {
           this.#deps.rotations.sealKnown();
@@ -215,14 +214,14 @@ export class VoterChanges {
     }
   }
 
-  /** A leader offers it again with every heartbeat; it is told once. */
+  /** Reports a refused snapshot once, although the leader offers it with every heartbeat. */
   #onSnapshotRefused(entry: number, why: string): void {
     const text = `a snapshot of the mesh log at entry ${entry} was rejected: ${why}`;
     if (text !== this.#lastRefusal) this.#node.event('SNAPSHOT_REFUSED', 'warning', text, null, null, { entry });
     this.#lastRefusal = text;
   }
 
-  /** Two votes of one life and one term are a contradiction like any other, and prove themselves (C-21, H-38). */
+  /** Two votes in one incarnation and term are a proof of equivocation (C-21, H-38). */
   #onVotedTwice(voter: ServerId, [first, second]: readonly [SignedVote, SignedVote]): void {
     if (this.#deps.evidence.proofOf(voter) !== undefined) return;
     const established = this.#node.peers.get(voter)?.established;
@@ -233,7 +232,7 @@ export class VoterChanges {
   }
 }
 
-/** What is left to do until the configuration is as the mesh has approved it. */
+/** The next change that brings the configuration towards the approved one. */
 function nextChange({ ledger, log }: MeshState): ConfigChange | null {
   const { config } = log;
   const { granted, witnesses } = ledger.approvers;

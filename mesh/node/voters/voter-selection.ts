@@ -21,7 +21,7 @@ import type { Capabilities, ConditionKind } from '#mesh/node/state/views.ts';
 import { TRUST_PROFILES } from '#mesh/trust/profiles.ts';
 import { thetaEffective } from '#mesh/trust/young-mesh.ts';
 
-/** What a voter must not have: it has to remember, and to be there. */
+/** Conditions that disqualify a voter, which needs reliable storage and power. */
 const UNSOUND: ReadonlySet<ConditionKind> = new Set(['under-voltage', 'storage-read-only', 'storage-worn', 'storage-filling']);
 
 interface Dependencies {
@@ -35,7 +35,7 @@ export class VoterSelection {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   #nextAt: Millis;
-  /** Since when a member is there, or is not. */
+  /** Since when each member has been online or offline. */
   readonly #seen = new Map<AidText, { readonly isUp: boolean; readonly since: Millis }>();
 
   constructor(node: NodeContext, deps: Dependencies) {
@@ -58,7 +58,7 @@ export class VoterSelection {
     const members = [...mesh.registry.members.values()];
     this.#look(members);
     if (!(mesh.log.decides || this.#resigns(self.text)) || this.#node.options.choosesVoters === false) return;
-    // What was asked for is settled first, whoever asked.
+    // Wait until pending voter requests have finished.
     if (openRequests(mesh.approvals).some(({ order }) => order.operation.startsWith('voter-'))) return;
     const { voters, quorum } = mesh.log.config;
     if (voters.some((text) => !mesh.ledger.approvers.granted.has(text))) return;
@@ -76,7 +76,7 @@ export class VoterSelection {
       },
     );
     if (step === null) return;
-    // Who is still there is put out by nobody else: it asks for that itself (Q-15).
+    // An online voter is not removed by others. It requests that itself (Q-15).
     const [first] = step.ids;
     const isFarewell = step.kind === 'take' && first !== undefined && this.#seen.get(first)?.isUp === true && this.#resigns(first);
     if (isFarewell ? first !== self.text : !mesh.log.decides) return;
@@ -103,12 +103,12 @@ export class VoterSelection {
   #told({ text, name }: Member, { kind, why }: NonNullable<VoterStep>, failed: Refusal | undefined, dayMs: Millis): void {
     const what = kind === 'give' ? 'becomes a voter' : 'is no longer a voter';
     if (failed === undefined) return this.#node.event('VOTERS_CHOSEN', 'notice', `${name} ${what}: ${why}`, text, null);
-    // Who said no is not asked again at once.
+    // Back off after a denial.
     this.#nextAt = this.#node.now.mono + (failed.code === 'RN-MESH-072' ? dayMs / 24 : 2 * LIMITS.growthMs);
     this.#node.event('VOTERS_WAIT', 'notice', `the voter change for ${name} is postponed (${why}): ${failed.text}`, text, null);
   }
 
-  /** Whether this voter would give a member a vote without a person's word. */
+  /** Whether this voter would approve a member's vote automatically. */
   mayVote(text: AidText): boolean {
     const { mesh } = this.#node;
     const member = mesh?.registry.members.get(text);
@@ -146,7 +146,7 @@ export class VoterSelection {
     const peer = peers.get(text);
     const { isUp, since } = this.#seen.get(text) ?? { isUp: false, since: now.mono };
     const logged = meshScoreOf(mesh.registry, text) ?? 0;
-    // The log has scores in steps; within one the leader's own word counts.
+    // The log stores scores in steps, so within one step the leader's own score decides.
     const isNear = logged < scoreMin && logged + ADMISSION_LIMITS.scoreStep > scoreMin && (peer?.trust.score ?? 0) >= scoreMin;
     const { capabilities, conditions } = text === self.text ? facts : { capabilities: peer?.capabilities ?? null, conditions: peer?.conditions ?? [] };
     return {
@@ -170,7 +170,7 @@ export class VoterSelection {
   }
 }
 
-/** What a person says about where it stands; machines of one place lose power or network together. */
+/** A node's failure domain, from its labels. */
 function placeOf(capabilities: Capabilities | null): string | null {
   const { place, power, network } = capabilities?.labels ?? {};
   return place ?? power ?? network ?? null;
