@@ -1,7 +1,4 @@
-/**
- * Byte strings without Node: joining, comparing, numbers in network order, and the text forms that people see.
- * Pure; works on plain `Uint8Array` so that the deciding code never needs `Buffer`.
- */
+/** Byte string helpers: joining, comparing, big-endian numbers and text encodings. They use `Uint8Array`, so that pure code needs no `Buffer`. */
 
 // The one global that the ECMAScript library lacks and every engine has (see tsconfig.pure.json).
 declare class TextEncoder {
@@ -21,7 +18,7 @@ export function utf8(text: string): Uint8Array {
   return encoder.encode(text);
 }
 
-/** Write the UTF-8 bytes of a text at the start of `target`, which has room for them; how many they are. */
+/** Writes a text as UTF-8 at the start of `target`, which must be large enough. Returns the byte count. */
 export function utf8Into(text: string, target: Uint8Array): number {
   return encoder.encodeInto(text, target).written;
 }
@@ -100,7 +97,7 @@ export function fromHex(text: string): Uint8Array | undefined {
 }
 
 const BASE32 = 'abcdefghijklmnopqrstuvwxyz234567';
-/** Two digits for ten bits at once: texts of identities are made all the time. */
+/** Encodes ten bits per lookup, because identities are encoded often. */
 const BASE32_PAIRS: readonly string[] = Array.from({ length: 1_024 }, (_, value) => BASE32.charAt(value >> 5) + BASE32.charAt(value & 31));
 /** Value of a digit by its character code. */
 const BASE32_VALUES: readonly number[] = Array.from({ length: 128 }, (_, code) => BASE32.indexOf(String.fromCharCode(code)));

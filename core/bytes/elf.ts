@@ -1,6 +1,6 @@
-/** What the head of an executable for Linux says (System V ABI, "ELF Header"). */
+/** Reads the header of a Linux executable (System V ABI, "ELF Header"). */
 
-/** So many bytes of its beginning are needed. */
+/** The bytes of the header that are needed. */
 export const ELF_HEAD_BYTES = 20;
 
 const MACHINES: ReadonlyMap<number, string> = new Map([
@@ -10,7 +10,7 @@ const MACHINES: ReadonlyMap<number, string> = new Map([
   [40, '32-bit ARM'],
 ]);
 
-/** The processor that it is for, by Node's name where the agent runs on it, else in words; undefined for what is no such executable. */
+/** The executable's processor type: Node's name for a supported one, otherwise a description. Undefined if it is not an ELF file. */
 export function processorOf(head: Uint8Array): string | undefined {
   const view = new DataView(head.buffer, head.byteOffset, head.byteLength);
   if (head.length < ELF_HEAD_BYTES || view.getUint32(0) !== 0x7f454c46) return undefined;

@@ -1,6 +1,4 @@
-/**
- * Assertions are for our own mistakes only. Input from a peer, a file or a person never reaches one.
- */
+/** Assertions check our own invariants. Input from a peer, a file or a user must never trigger one. */
 
 /** Thrown by {@link assert}: a bug of ours; the process ends and the service manager restarts it. */
 export class AssertionFailure extends Error {

@@ -1,7 +1,4 @@
-/**
- * Every fault code of the product in one place; one file per area, so that an area's codes are read together.
- * A code is never reused for another meaning.
- */
+/** All fault codes, with one file per area. A code is never reused for another meaning. */
 import { actionFaults } from '#core/errors/action-faults.ts';
 import { agentFaults } from '#core/errors/agent-faults.ts';
 import { commandLineFaults } from '#core/errors/command-line-faults.ts';

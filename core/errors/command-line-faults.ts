@@ -1,4 +1,3 @@
-/** Faults of the command lines of both programs (codes `RN-CLI-…`). */
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { FaultEntry } from '#core/errors/fault-entry.ts';
 

@@ -1,7 +1,6 @@
-/** The shape of one line of the fault catalogue. */
 import type { ExitCode } from '#core/errors/exit-codes.ts';
 
-/** What the catalogue knows about a code before anything has happened. */
+/** The description of a fault code. */
 export interface FaultEntry {
   /** One line, lower case, without particulars: "the host key has changed". */
   readonly title: string;
@@ -9,7 +8,7 @@ export interface FaultEntry {
   readonly why: string;
   /** What was, and was not, changed when it is reported. */
   readonly effect: string;
-  /** What the person should do next. */
+  /** What the user should do next. */
   readonly next: string;
   readonly retry: 'never' | 'later' | 'now';
   readonly exit: ExitCode;

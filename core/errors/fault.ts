@@ -1,6 +1,6 @@
 /**
- * Faults: the world misbehaved, and somebody must be told. One class and one catalogue; codes and `effect` are API,
- * texts are not (docs/reference/errors.md is generated from the catalogue, `robonet explain CODE` prints it).
+ * Faults are expected errors that are reported to the user. Codes and `effect` are stable API; messages are not. docs/reference/errors.md and `robonet explain
+ * CODE` are generated from the catalogue.
  */
 import { catalogue } from '#core/errors/catalogue.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
@@ -17,7 +17,7 @@ export function defineErrors<Code extends DeclaredError['code']>(entries: Readon
   return Object.fromEntries(Object.entries<FaultEntry>(entries).map(([code, entry]) => [code, { ...entry, code }])) as Record<Code, DeclaredError>;
 }
 
-/** Thrown in shell code only; deciding code returns outcomes. */
+/** Thrown only by code that does I/O. Pure code returns its failures. */
 export class Fault extends Error {
   override readonly name = 'Fault';
   readonly code: DeclaredError['code'];
@@ -49,7 +49,7 @@ export class Fault extends Error {
   }
 }
 
-/** Whether a word, which may come from anywhere, is a code of the catalogue. */
+/** Whether an untrusted string is a code of the catalogue. */
 export function isFaultCode(code: string): code is FaultCode {
   return Object.hasOwn(catalogue, code);
 }

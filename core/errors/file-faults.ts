@@ -1,4 +1,3 @@
-/** Faults of files that go from node to node (codes `RN-FILE-…`). */
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { FaultEntry } from '#core/errors/fault-entry.ts';
 

@@ -1,4 +1,3 @@
-/** Faults of the hardware readers and the hardware binding (codes `RN-AGENT-060` to `RN-AGENT-069`). */
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { FaultEntry } from '#core/errors/fault-entry.ts';
 

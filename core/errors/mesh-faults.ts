@@ -1,4 +1,3 @@
-/** Faults of the mesh between nodes (codes `RN-MESH-…`): what a person is told when the mesh cannot do what they asked. */
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { FaultEntry } from '#core/errors/fault-entry.ts';
 

@@ -1,4 +1,3 @@
-/** Faults of the replicated key-value store (codes `RN-STORE-…`). */
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { FaultEntry } from '#core/errors/fault-entry.ts';
 

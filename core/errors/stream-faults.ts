@@ -1,4 +1,3 @@
-/** Faults of streams between members. */
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { FaultEntry } from '#core/errors/fault-entry.ts';
 

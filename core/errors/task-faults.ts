@@ -1,4 +1,3 @@
-/** Faults of work that nodes do for each other (codes `RN-TASK-…`). */
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { FaultEntry } from '#core/errors/fault-entry.ts';
 

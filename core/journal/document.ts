@@ -1,7 +1,4 @@
-/**
- * A small whole document with a checksum behind it, so that a card's flipped bit is noticed where nothing inside the
- * document would notice it.
- */
+/** A small file with a trailing checksum, to detect flipped bits on an SD card. */
 import { concat, u32 } from '#core/bytes/bytes.ts';
 import type { Checksum } from './record.ts';
 
@@ -15,7 +12,7 @@ export function wrapDocument(checksum: Checksum, contents: Uint8Array): Uint8Arr
   return concat(body, u32(checksum.crc32(body)));
 }
 
-/** The contents; undefined where they are not what was written. */
+/** The contents; undefined if the checksum or framing is wrong. */
 export function unwrapDocument(checksum: Checksum, bytes: Uint8Array): Uint8Array | undefined {
   if (bytes.length < TAIL_BYTES) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);

@@ -1,6 +1,5 @@
 /**
- * The framing of journal records: length, CRC-32, payload. The checksum covers the length too, so
- * that a damaged length is noticed and not followed. Pure: where the bytes live is `core/node`'s business.
+ * The framing of journal records: length, CRC-32, payload. The checksum also covers the length, so a damaged length is detected. File access is in `core/node`.
  */
 import { assert } from '#core/errors/assert.ts';
 import { concat, u32 } from '#core/bytes/bytes.ts';
@@ -9,7 +8,7 @@ import { RECORD_BYTES_MAX } from './limits.ts';
 
 /** Bytes in front of every record: u32 length, u32 CRC-32 over length and payload, big-endian. */
 export const RECORD_HEAD_BYTES = 8;
-/** In the length: the payload is a batch, `(u32 length, payload)` again and again, that is there as a whole or not at all. */
+/** Set in the length if the payload is an atomic batch: a sequence of `(u32 length, payload)`. */
 export const BATCH_FLAG = 0x8000_0000;
 
 /** The checksum half of the crypto port. */
@@ -27,8 +26,8 @@ export function encodeRecord(checksum: Checksum, payload: Uint8Array): Uint8Arra
 }
 
 /**
- * Several payloads as the fewest records. A disk may write the end of an unconfirmed append before its beginning; one
- * checksum over all of it makes that a torn tail, and not a damage with good records behind it.
+ * Packs payloads into as few records as possible. A disk may write the end of an unsynced append before its start. With one checksum over all of it, that reads
+ * as a torn tail instead of corruption followed by valid records.
  */
 export function encodeBatches(checksum: Checksum, payloads: readonly Uint8Array[]): readonly Uint8Array[] {
   const records: Uint8Array[] = [];
@@ -55,7 +54,7 @@ function encodeBatch(checksum: Checksum, payloads: readonly Uint8Array[]): Uint8
   return concat(u32(payload.length + BATCH_FLAG), u32(recordChecksum(checksum, payload, BATCH_FLAG)), payload);
 }
 
-/** The payloads of a batch whose checksum was right; undefined where they do not add up. */
+/** Splits a batch with a valid checksum; undefined if its lengths are inconsistent. */
 export function decodeBatch(payload: Uint8Array): readonly Uint8Array[] | undefined {
   const view = new DataView(payload.buffer, payload.byteOffset, payload.length);
   const parts: Uint8Array[] = [];

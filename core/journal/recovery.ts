@@ -1,11 +1,8 @@
-/**
- * Reading a journal back after any accident. A torn tail, what a power cut leaves, is told apart from
- * a corrupt middle, what a dying card leaves: the first is cut off, the second makes the node degraded.
- */
+/** Recovers a journal. A torn tail, left by a power cut, is truncated. Corruption in the middle, left by a failing card, makes the node degraded. */
 import { DAMAGE_SEARCH_BYTES_MAX, RECORD_BYTES_MAX } from './limits.ts';
 import { BATCH_FLAG, type Checksum, decodeBatch, RECORD_HEAD_BYTES, recordChecksum } from './record.ts';
 
-/** What a journal's bytes amount to. */
+/** The result of scanning a journal. */
 export interface Recovery {
   /** Payloads of the valid prefix, as views. */
   readonly records: readonly Uint8Array[];
@@ -32,7 +29,7 @@ export function recoverJournal(checksum: Checksum, bytes: Uint8Array): Recovery 
   return { records, validBytes: offset, state: 'clean' };
 }
 
-/** Whole records behind a damage, oldest first; for owners whose records prove themselves. Bounded like the search for them. */
+/** The valid records after a damaged one, oldest first, for journals whose records are signed. The search is bounded. */
 export function salvageRecords(checksum: Checksum, bytes: Uint8Array, from: number): readonly Uint8Array[] {
   const records: Uint8Array[] = [];
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -70,10 +67,7 @@ function lengthAt(view: DataView, offset: number): { readonly length: number; re
   return word >= BATCH_FLAG ? { length: word - BATCH_FLAG, flag: BATCH_FLAG } : { length: word, flag: 0 };
 }
 
-/**
- * Whether a chain of records that ends exactly where the file ends, or a valid record at all, lies behind the damage. The
- * search is bounded, so that a large damaged file cannot hold up start-up: a wrong answer would only be "torn".
- */
+/** Whether a valid record follows the damage. The search is bounded, so that a large damaged file cannot delay the start; at worst it reports a torn tail. */
 function followedByRecord(checksum: Checksum, bytes: Uint8Array, view: DataView, from: number): boolean {
   let budget = DAMAGE_SEARCH_BYTES_MAX;
   for (let offset = from; offset + RECORD_HEAD_BYTES < bytes.length && budget > 0; offset += 1) {

@@ -1,7 +1,4 @@
-/**
- * A small value kept in two slots (start-up discipline): the newer of the two that is whole counts, and
- * a write goes to the other one, so that an interrupted write always leaves the previous value.
- */
+/** A small value in two slots. The newer valid slot is current and writes go to the other, so an interrupted write leaves the previous value. */
 import { assert } from '#core/errors/assert.ts';
 import { concat, u32 } from '#core/bytes/bytes.ts';
 import { SLOT_BYTES_MAX } from './limits.ts';
@@ -11,12 +8,11 @@ const HEAD_BYTES = 16;
 /** "RNS1". */
 const MAGIC = 0x524e5331;
 
-/** Which of the two. */
 export type SlotName = 'a' | 'b';
 
-/** What stands in the slots. */
+/** The state of both slots. */
 export interface SlotSelection {
-  /** The newest whole value; undefined when neither slot holds one. */
+  /** The newest valid value; undefined if neither slot has one. */
   readonly current: { readonly slot: SlotName; readonly generation: number; readonly payload: Uint8Array } | undefined;
   /** Slots that exist but are damaged. */
   readonly damaged: readonly SlotName[];
@@ -32,7 +28,7 @@ export function encodeSlot(checksum: Checksum, generation: number, payload: Uint
   return concat(head, u32(checksum.crc32(payload, checksum.crc32(head))), payload);
 }
 
-/** The value of one stored slot; undefined when it is not whole. */
+/** Decodes a slot; undefined if it is damaged. */
 export function decodeSlot(checksum: Checksum, bytes: Uint8Array): { readonly generation: number; readonly payload: Uint8Array } | undefined {
   if (bytes.length < HEAD_BYTES || bytes.length > HEAD_BYTES + SLOT_BYTES_MAX) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -42,7 +38,7 @@ export function decodeSlot(checksum: Checksum, bytes: Uint8Array): { readonly ge
   return view.getUint32(12) === checksum.crc32(payload, checksum.crc32(bytes.subarray(0, 12))) ? { generation, payload } : undefined;
 }
 
-/** Judge both slots; undefined bytes stand for "no such file". */
+/** Selects the current slot. Undefined bytes mean that the file does not exist. */
 export function selectSlot(checksum: Checksum, a: Uint8Array | undefined, b: Uint8Array | undefined): SlotSelection {
   const slotA = a === undefined ? undefined : decodeSlot(checksum, a);
   const slotB = b === undefined ? undefined : decodeSlot(checksum, b);

@@ -1,4 +1,4 @@
-/** Logging as a port: what is said, how urgently, and with which data. Deciding code does not log; shells do. */
+/** The logging interface. Pure code does not log. */
 
 /** Most urgent first. */
 export const logLevels = ['error', 'warning', 'notice', 'info', 'debug'] as const;
@@ -8,7 +8,7 @@ export type LogLevel = (typeof logLevels)[number];
 /** Plain values only, and never a secret. */
 export type LogData = Readonly<Record<string, string | number | boolean | null>>;
 
-/** Say one thing: lower case, subject first. */
+/** Logs one message: lower case, subject first. */
 export type Log = (level: LogLevel, text: string, data?: LogData) => void;
 
 /** Priority of syslog(3) and the journal: 3 error … 7 debug. */

@@ -6,7 +6,6 @@ import { Unpackr } from 'msgpackr/unpack';
 import { scanRmp } from './scanner.ts';
 import type { RmpMode, RmpRefused, RmpValue } from './value.ts';
 
-/** One value, or what is wrong with the bytes. */
 export type RmpDecoded = { readonly kind: 'ok'; readonly value: RmpValue } | RmpRefused;
 
 /** Decode bytes that claim to be one RMP value; byte strings in the result are views. */

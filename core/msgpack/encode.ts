@@ -8,14 +8,13 @@ import { DEPTH_MAX, KEY_BYTES_MAX, STR_BYTES_MAX } from './limits.ts';
 import type { RmpInput } from './value.ts';
 import { RmpWriter } from './writer.ts';
 
-/** Nothing of it outlives a call: a buffer for each value, grown as it is written, costs more than the writing. */
+/** Reused by every call, because allocating a buffer costs more than encoding a value. */
 const scratch = new RmpWriter(4_096);
 
-/** Put together once, not for every value. */
+/** Built once, because assertion messages are evaluated on every call. */
 const TOO_LONG = `a string has at most ${String(STR_BYTES_MAX)} bytes`;
 const TOO_DEEP = `values nest at most ${String(DEPTH_MAX)} deep`;
 
-/** The bytes of a value. */
 export function encodeRmp(value: RmpInput): Uint8Array {
   writeRmp(scratch.reset(), value);
   return scratch.copy();

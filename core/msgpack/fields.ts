@@ -6,7 +6,6 @@ import { utf8 } from '#core/bytes/bytes.ts';
 import { STR_BYTES_MAX } from './limits.ts';
 import type { RmpMap, RmpValue } from './value.ts';
 
-/** The value as a map. */
 export function mapOf(value: RmpValue | undefined): RmpMap | undefined {
   return value instanceof Map ? value : undefined;
 }
@@ -26,7 +25,6 @@ export function intOf(value: RmpValue | undefined, min = 0, max = Number.MAX_SAF
   return typeof value === 'number' && Number.isSafeInteger(value) && value >= min && value <= max ? value : undefined;
 }
 
-/** The value as any finite number. */
 export function numberOf(value: RmpValue | undefined): number | undefined {
   return typeof value === 'number' ? value : undefined;
 }
@@ -38,37 +36,31 @@ export function strOf(value: RmpValue | undefined, byteMax: number = STR_BYTES_M
   return value.length * 3 <= byteMax || utf8(value).length <= byteMax ? value : undefined;
 }
 
-/** A map inside a map. */
 export function mapField(map: RmpMap, key: string): RmpMap | undefined {
   return mapOf(map.get(key));
 }
 
-/** A list inside a map. */
 export function listField(map: RmpMap, key: string, countMax?: number): readonly RmpValue[] | undefined {
   return listOf(map.get(key), countMax);
 }
 
-/** Bytes inside a map. */
 export function binField(map: RmpMap, key: string, length?: number): Uint8Array | undefined {
   return binOf(map.get(key), length);
 }
 
-/** An integer inside a map. */
 export function intField(map: RmpMap, key: string, min?: number, max?: number): number | undefined {
   return intOf(map.get(key), min, max);
 }
 
-/** Any finite number inside a map. */
 export function numberField(map: RmpMap, key: string): number | undefined {
   return numberOf(map.get(key));
 }
 
-/** Text inside a map. */
 export function strField(map: RmpMap, key: string, byteMax?: number): string | undefined {
   return strOf(map.get(key), byteMax);
 }
 
-/** Whether every key of the map is one of these: an unknown field is a refusal, not a surprise. */
+/** Whether the map has only these keys. Decoders use it to reject unknown fields. */
 export function hasOnly(map: RmpMap, keys: readonly string[]): boolean {
   for (const key of map.keys()) if (!keys.includes(key)) return false;
   return true;

@@ -1,7 +1,6 @@
 /**
- * The one thing we use of msgpackr, typed as what it is to us. Its own types for this entry point re-export a path that
- * does not resolve, so that everything from it would silently be untyped; and its main entry point looks for a native
- * add-on, which a single executable must not do.
+ * Types for the parts of msgpackr that we use. Its own types for this entry point re-export a path that does not resolve, and its main entry point loads a
+ * native add-on, which a single executable cannot.
  */
 declare module 'msgpackr/unpack' {
   /** A decoder of msgpack. */

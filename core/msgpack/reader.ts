@@ -1,7 +1,6 @@
 /**
- * Reading msgpack by position: the counterpart of `RmpWriter` for known shapes. It accepts exactly the shortest forms
- * that the scanner accepts, one value at a time, and allocates only what it returns. Every verb answers `undefined` when
- * the next value is not what was asked for; the reader is then stuck there and the message is refused as a whole.
+ * A positional MessagePack reader, the counterpart of `RmpWriter`. Like the scanner, it accepts only shortest forms, and it allocates only what it returns. A
+ * method returns `undefined` without advancing if the next value has another type.
  */
 import { textOf } from '#core/bytes/bytes.ts';
 
@@ -15,8 +14,8 @@ export interface KnownText {
 }
 
 /**
- * A cursor over bytes that should be RMP values: all of them, or those from `at` to `end`. A part is read in place, as a view
- * would cost more than most messages do. Who reads over its end gets what stands there, and is then never {@link atEnd}.
+ * A cursor over RMP values, from `at` to `end`. It reads in place, because a view costs more than most messages. A read past `end` is not detected, but {@link
+ * atEnd} is then false.
  */
 export class RmpReader {
   readonly #bytes: Uint8Array;
@@ -29,12 +28,12 @@ export class RmpReader {
     this.#at = at;
   }
 
-  /** Whether everything has been read, and nothing behind it. */
+  /** Whether exactly all bytes have been read. */
   get atEnd(): boolean {
     return this.#at === this.#end;
   }
 
-  /** How many bytes there are still. */
+  /** The number of unread bytes. */
   get bytesLeft(): number {
     return this.#end - this.#at;
   }
@@ -51,7 +50,6 @@ export class RmpReader {
     return true;
   }
 
-  /** Yes or no. */
   flag(): boolean | undefined {
     const head = this.#bytes[this.#at];
     if (head !== 0xc2 && head !== 0xc3) return undefined;
@@ -73,7 +71,7 @@ export class RmpReader {
   /** A non-negative integer up to `max`. */
   uint(max: number = Number.MAX_SAFE_INTEGER): number | undefined {
     const head = this.#bytes[this.#at];
-    // Kept small: it disappears into its caller.
+    // Kept small so that V8 inlines it.
     if (head === undefined || head >= 0x80) return this.#longUint(max);
     if (head > max) return undefined;
     this.#at += 1;
@@ -84,7 +82,7 @@ export class RmpReader {
     const bytes = this.#bytes;
     const at = this.#at;
     const head = bytes[at];
-    // Each size returns by itself: small numbers are then never widened to what the largest need.
+    // Each size returns separately, so that V8 keeps small values as small integers.
     if (head === 0xcd) {
       const value = ((bytes[at + 1] ?? 0) << 8) | (bytes[at + 2] ?? 0);
       // Bytes behind the end read as zeros above; here they are refused.
@@ -124,7 +122,7 @@ export class RmpReader {
     return this.#bytes.subarray(this.#at - size, this.#at);
   }
 
-  /** Pass over bytes; how many they are. */
+  /** Skips a byte string and returns its length. */
   skipBin(): number | undefined {
     const start = this.#at;
     const head = this.#bytes[start];
@@ -144,7 +142,7 @@ export class RmpReader {
     return this.#bytes.subarray(start, this.#end);
   }
 
-  /** Text of at most `byteMax` UTF-8 bytes. Where it is the `likely` one, that very string is returned, and none is made. */
+  /** A string of at most `byteMax` UTF-8 bytes. Returns `likely.text` without allocating if the bytes match. */
   str(byteMax: number, likely?: KnownText): string | undefined {
     const start = this.#at;
     const size = this.#strHead();
@@ -193,12 +191,12 @@ export class RmpReader {
   }
 }
 
-/** The big-endian 32 bits of four bytes, signed: as such no number takes memory. Bytes behind the end count as zeros. */
+/** Four big-endian bytes as a signed integer, which V8 does not box. Bytes past the end read as zero. */
 function wordAt(bytes: Uint8Array, at: number): number {
   return ((bytes[at] ?? 0) << 24) | ((bytes[at + 1] ?? 0) << 16) | ((bytes[at + 2] ?? 0) << 8) | (bytes[at + 3] ?? 0);
 }
 
-/** Whether these bytes stand there. */
+/** Whether `wanted` occurs at this offset. */
 function stands(wanted: Uint8Array, bytes: Uint8Array, at: number): boolean {
   for (let index = 0; index < wanted.length; index += 1) if (bytes[at + index] !== wanted[index]) return false;
   return true;

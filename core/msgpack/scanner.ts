@@ -1,13 +1,11 @@
 /**
- * The strict scanner in front of every msgpack decoder: one pass over the bytes, no allocation
- * that depends on them, every limit checked before it could matter. What passes has exactly one meaning and one spelling.
- * Must never read outside the given bytes and never throw.
+ * Validates MessagePack before any decoder sees it, in one pass and without input-dependent allocation. Valid input has exactly one encoding and one meaning.
+ * Never reads out of bounds and never throws.
  */
 import { DEPTH_MAX, KEY_BYTES_MAX, NODES_MAX, STR_BYTES_MAX } from './limits.ts';
 import { malformedUtf8At } from './utf8.ts';
 import type { RmpError, RmpMode, RmpRefused } from './value.ts';
 
-/** The verdict on some bytes. */
 export type RmpScan = { readonly kind: 'ok' } | RmpRefused;
 
 const OK: RmpScan = Object.freeze({ kind: 'ok' });
@@ -15,7 +13,7 @@ const UINT32 = 0x1_0000_0000;
 /** High 32 bits of an integer's magnitude must stay below this for |n| < 2^53. */
 const HIGH_WORD_MAX = 0x20_0000;
 
-/** Look at bytes that claim to be one RMP value. */
+/** Checks that the bytes are exactly one RMP value. */
 export function scanRmp(bytes: Uint8Array, mode: RmpMode = 'open'): RmpScan {
   const scan = new Scan(bytes, mode === 'open');
   const end = scan.value(0, 0);
@@ -23,7 +21,7 @@ export function scanRmp(bytes: Uint8Array, mode: RmpMode = 'open'): RmpScan {
   return end === bytes.length ? OK : { kind: 'refused', error: 'trailing-bytes', offset: end };
 }
 
-/** One pass. Offsets go down and come back as numbers; -1 means refused, with `error` saying why. */
+/** The state of one scan. Methods take and return offsets; -1 means invalid, with the reason in `error`. */
 class Scan {
   readonly #bytes: Uint8Array;
   readonly #floats: boolean;
@@ -158,7 +156,7 @@ class Scan {
     if (at + 8 >= this.#bytes.length) return this.#refuse('truncated', this.#bytes.length);
     const value = new DataView(this.#bytes.buffer, this.#bytes.byteOffset + at + 1, 8).getFloat64(0);
     if (!Number.isFinite(value)) return this.#refuse('float', at);
-    // A whole number has one spelling, and that is an integer's; so has minus zero.
+    // Whole numbers, including minus zero, must be encoded as integers.
     return Number.isSafeInteger(value) ? this.#refuse('not-shortest', at) : at + 9;
   }
 

@@ -1,6 +1,6 @@
 /**
- * Shapes: what both ends know, so that neither names nor types travel, only values by position. Hand-written, a line per
- * field; a compiler of them could not be faster, as the verbs of writer and reader are what costs.
+ * Codecs for types that both ends know, so only values are sent, by position. They are written by hand; generating them would be no faster, because the time is
+ * spent in the reader and writer.
  */
 import type { RmpReader } from './reader.ts';
 import type { RmpWriter } from './writer.ts';
@@ -18,7 +18,7 @@ export const BYTES: Shape<Uint8Array> = {
   read: (reader) => reader.rest(),
 };
 
-/** A list of at most `countMax` items. It takes no more memory than it has items, and what a count merely claims takes none. */
+/** A list of at most `countMax` items. Memory is allocated per item read, never from the claimed count. */
 export function readList<Item>(reader: RmpReader, countMax: number, read: (reader: RmpReader) => Item | undefined): readonly Item[] | undefined {
   const count = reader.arrayHead();
   if (count === undefined || count > countMax || count > reader.bytesLeft) return undefined;

@@ -1,20 +1,19 @@
 /**
- * Whole values of ours as bytes, and back: objects, arrays, `Map`s and `Set`s of them, whatever their shape. Equal values give
- * equal bytes: keys of objects are sorted, maps and sets keep their order, which is part of what they say. For state that
- * this program wrote itself and that a digest vouches for; whatever strangers send has a shape of its own (shape.ts).
+ * Encodes arbitrary objects, arrays, `Map`s and `Set`s deterministically: object keys are sorted, and maps and sets keep their order. Only for state that this
+ * program wrote and a digest protects. Untrusted input needs a codec (shape.ts).
  */
 import { RmpReader } from './reader.ts';
 import { RmpWriter } from './writer.ts';
 
-/** First element of every array: what the rest of it is. */
+/** The type tag, which is the first element of every encoded array. */
 const [ARRAY, OBJECT, MAP, SET, FRACTION] = [0, 1, 2, 3, 4] as const;
-/** Values in values; ours go a few deep. */
+/** The nesting limit. Real state is only a few levels deep. */
 const DEPTH_MAX = 32;
 const TEXT_BYTES_MAX = 65_535;
-/** Nothing of it outlives a call. */
+/** Reused by every call. */
 const scratch = new RmpWriter(16_384);
 
-/** All of it; an `undefined` member of an object is left out. */
+/** Properties whose value is `undefined` are omitted. */
 export function encodeStructure(value: unknown): Uint8Array {
   const writer = scratch.reset();
   write(writer, value);
@@ -52,14 +51,14 @@ function writeNumber(writer: RmpWriter, value: number): void {
   writer.str(String(value));
 }
 
-/** The counterpart of {@link encodeStructure}; `undefined` where it is none. Nothing of it lies in `bytes`. */
+/** Undefined if malformed. The result shares no memory with `bytes`. */
 export function decodeStructure(bytes: Uint8Array): unknown {
   const reader = new RmpReader(bytes);
   const value = read(reader, 0);
   return reader.atEnd ? value : undefined;
 }
 
-/** `undefined` is no value, so it says that there is none. */
+/** Returns `undefined`, which is never an encoded value, on failure. */
 function read(reader: RmpReader, depth: number): unknown {
   if (reader.nil()) return null;
   const flag = reader.flag();

@@ -10,7 +10,7 @@ const UINT32 = 0x1_0000_0000;
 const INT_BYTES_MAX = 9;
 /** One UTF-16 unit is at most three bytes of UTF-8 (a pair of them four). */
 const UTF8_BYTES_PER_UNIT_MAX = 3;
-/** Where a fraction becomes bytes. */
+/** Scratch space for encoding floats. */
 const floatBytes = new Uint8Array(8);
 const float = new DataView(floatBytes.buffer);
 
@@ -41,7 +41,7 @@ export class RmpWriter {
     return this.#bytes.slice(0, this.#length);
   }
 
-  /** Forget everything behind `length`; the writer itself. */
+  /** Truncates the buffer to `length`. */
   reset(length = 0): this {
     assert(length <= this.#length, 'a writer is only ever cut back');
     this.#length = length;
@@ -56,7 +56,7 @@ export class RmpWriter {
     this.#byte(value ? 0xc3 : 0xc2);
   }
 
-  // Kept small: it disappears into its caller, and a whole number never becomes an object on the way.
+  // Kept small so that V8 inlines it and does not box the number.
   int(value: number): void {
     const word = value >>> 0;
     if (word === value) this.#word(word);
@@ -103,14 +103,14 @@ export class RmpWriter {
   }
 
   /**
-   * Begin a bin whose content is written by other verbs and whose length is about `guess`; answers where it begins, for
-   * {@link closeBin}. A good guess saves moving the content.
+   * Starts a byte string whose content other methods write, and returns its offset for {@link closeBin}. A good `guess` of the length avoids moving the
+   * content.
    */
   openBin(guess: number): number {
     return this.#reserve(binHeadBytes(guess)) + binHeadBytes(guess);
   }
 
-  /** End the bin whose content begins at `start`; answers where it begins now. */
+  /** Ends the byte string whose content starts at `start`, and returns the content's new offset. */
   closeBin(start: number, guess: number): number {
     const length = this.#length - start;
     const head = start - binHeadBytes(guess);

@@ -16,7 +16,6 @@ export interface BuildIdentity {
   readonly packaged: boolean;
 }
 
-/** The identity of this process's program. */
 export const buildIdentity: BuildIdentity =
   typeof ROBONET_VERSION === 'string' && typeof ROBONET_BUILD === 'string'
     ? { version: ROBONET_VERSION, build: ROBONET_BUILD, packaged: true }

@@ -69,7 +69,7 @@ export function createNodeCrypto(): CryptoPort {
       if (parts.length === 1 && first !== undefined) return digestOf(first);
       let length = 0;
       for (const part of parts) length += part.length;
-      // Joining what is short costs less than a hash object; joining what is long costs more.
+      // For short input, concatenating is cheaper than a hash object.
       if (length <= SHORT_BYTES_MAX) return digestOf(joinedIn(scratch, parts, length));
       const digest = createHash('sha256');
       for (const part of parts) digest.update(part);
@@ -92,7 +92,7 @@ export function createNodeCrypto(): CryptoPort {
       cipher.setAAD(aad, { plaintextLength: plaintext.length });
       const body = cipher.update(plaintext);
       cipher.final();
-      // Small ones are cut from Node's pool: what is sealed is sent and forgotten soon.
+      // Small buffers come from Node's pool, which suits data that is sent and released at once.
       const sealed = Buffer.allocUnsafe(headroom + body.length + TAG_BYTES);
       sealed.fill(0, 0, headroom);
       sealed.set(body, headroom);
@@ -112,7 +112,7 @@ export function createNodeCrypto(): CryptoPort {
         if (error instanceof Error) return undefined; // the tag does not fit: an expected outcome
         throw error;
       }
-      // A plain array: views into it, of which there is one per message, cost a third of those into a Buffer.
+      // Return a plain array. Each message takes a view of it, which costs a third of a view of a Buffer.
       return new Uint8Array(plaintext.buffer, plaintext.byteOffset, plaintext.byteLength);
     },
     signKey(seed) {
@@ -152,7 +152,7 @@ export function createNodeCrypto(): CryptoPort {
   };
 }
 
-/** One-shot, and by way of a string: a Buffer of Node's own costs as much as the hash of a short message. */
+/** One-shot hashing through a string, because allocating a Buffer costs as much as hashing a short message. */
 function digestOf(bytes: Uint8Array): Uint8Array {
   const text = hash('sha256', bytes, 'binary');
   const digest = new Uint8Array(DIGEST_BYTES);

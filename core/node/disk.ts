@@ -1,21 +1,16 @@
 /**
- * Durable files: a write counts only once it has been confirmed by the disk and read back, and
- * an interrupted one leaves the previous contents. Runs as root on machines of other people, so it follows no links and
- * writes to nothing but plain files.
- * Must never retry after a failed fsync: the kernel has then dropped the data and says "fine" the second time.
+ * Durable files. A write succeeds only once it is synced and read back, and an interrupted one leaves the previous contents. It runs as root, so it follows no
+ * links and writes only to regular files. Never retry a failed fsync: the kernel has dropped the data, and the second call succeeds.
  */
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import { Fault, type FaultCode, isFault } from '#core/errors/fault.ts';
 
-/** What is asked about a file. */
+/** The fields of `fs.Stats` that are used. */
 export type FileStat = Pick<fs.Stats, 'size' | 'mtimeMs' | 'isFile' | 'isDirectory'>;
 
-/**
- * The system calls in use, by the names that Node gives them: everything that a state folder goes through. Tests put
- * recording and failing ones in their place.
- */
+/** The system calls used on a state folder. Tests substitute recording and failing ones. */
 export interface DiskCalls {
   openSync(path: string, flags: number, mode?: number): number;
   closeSync(descriptor: number): void;
@@ -50,7 +45,7 @@ export function ensureDirectory(path: string, mode: number = STATE_FOLDER_MODE, 
   });
 }
 
-/** Whether there is a folder; a link or file in its place is a fault, for what it should hold would be forgotten without a word. */
+/** Whether the folder exists. A link or file in its place is a fault, because treating it as empty would silently lose state. */
 export function isFolder(path: string, calls: DiskCalls = fs): boolean {
   return attempt('read', path, () => {
     const found = lstatOrNothing(path, calls);
@@ -72,7 +67,7 @@ export function readWholeFile(path: string, bytesMax: number, calls: DiskCalls =
   });
 }
 
-/** Put new contents in place of the old ones, all or nothing, and confirmed by the disk. */
+/** Replaces a file's contents atomically and durably. */
 export function replaceFile(path: string, contents: Uint8Array, mode: number = STATE_FILE_MODE, calls: DiskCalls = fs): void {
   attempt('write', path, () => {
     refuseUnlessPlain(path, calls);
@@ -112,7 +107,7 @@ export function moveAside(path: string, newPath: string, calls: DiskCalls = fs):
   });
 }
 
-/** Add to the end of a plain file, making it where it does not exist. Nothing is confirmed by the disk: for diaries only. */
+/** Appends to a regular file, creating it if necessary. Not synced, so only for logs. */
 export function appendToFile(path: string, contents: Uint8Array, calls: DiskCalls = fs): void {
   attempt('write', path, () => {
     refuseUnlessPlain(path, calls);
@@ -158,7 +153,7 @@ export function writeAll(descriptor: number, bytes: Uint8Array, calls: DiskCalls
   }
 }
 
-/** Turn a failed system call into the fault that a person can act on. */
+/** Converts a failed system call to a fault with a next step. */
 export function attempt<T>(verb: 'read' | 'write', path: string, action: () => T): T {
   try {
     return action();

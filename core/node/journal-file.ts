@@ -1,7 +1,6 @@
 /**
- * An append-only journal on disk: framing and recovery come from `core/journal`, this file moves the
- * bytes. Appends reach the kernel at once and the disk when the caller says so.
- * Must never go on after a failed write or fsync: from then on every call is the same fault.
+ * An append-only journal file; framing and recovery are in `core/journal`. Appends reach the kernel at once, and are synced on request. After a failed write or
+ * fsync, every call throws the same fault.
  */
 import * as fs from 'node:fs';
 import { JOURNAL_BYTES_MAX, JOURNALS_ASIDE_MAX } from '#core/journal/limits.ts';
@@ -26,13 +25,13 @@ export interface JournalOpened {
   readonly bytesLost: number;
   /** Where the damaged file went, when the state is `corrupt`. */
   readonly movedTo: string | null;
-  /** Where records from behind the damage were salvaged: how many precede it; else null. */
+  /** The number of records before the damage, if later ones were salvaged; otherwise null. */
   readonly unreadableAt: number | null;
 }
 
 /**
- * Open or create a journal, repairing what can be repaired.
- * @param salvage also take the whole records behind a damage: for records that prove themselves one by one
+ * Opens or creates a journal, and repairs it if possible.
+ * @param salvage also return the valid records after a damaged one; only for records that are signed individually
  */
 export function openJournal(path: string, checksum: Checksum, calls: DiskCalls = fs, salvage = false): JournalOpened {
   const descriptor = openForAppend(path, calls);
@@ -169,7 +168,7 @@ export class JournalFile {
     });
   }
 
-  /** The same, where the file as it stands is to be looked at later: it is kept beside first. */
+  /** Like {@link rewrite}, but first keeps a copy of the current file for inspection. */
   rewriteKeeping(payloads: readonly Uint8Array[]): void {
     this.#guard(() => {
       const bytes = readWholeFile(this.path, JOURNAL_BYTES_MAX, this.#calls);

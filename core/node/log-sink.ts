@@ -1,6 +1,6 @@
 /**
- * Where log records go: one line each on stderr. Under the journal as JSON with a `<N>` priority prefix, on a terminal as
- * text for people, elsewhere as JSON. Synchronous, so that the last words before a crash are not lost.
+ * Writes log records to stderr, one per line: JSON with a `<N>` priority prefix under the journal, text on a terminal, otherwise JSON. Writes are synchronous,
+ * so that the last lines before a crash are kept.
  */
 import { writeSync } from 'node:fs';
 import { printable } from '#core/terminal/table.ts';
@@ -36,6 +36,6 @@ function writeStderr(line: string): void {
   try {
     writeSync(2, line);
   } catch (error) {
-    if (!(error instanceof Error)) throw error; // EAGAIN, EPIPE, ENOSPC: nowhere left to complain
+    if (!(error instanceof Error)) throw error; // EAGAIN, EPIPE or ENOSPC, which cannot be reported anywhere
   }
 }

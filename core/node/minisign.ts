@@ -5,18 +5,18 @@
 import { createPublicKey, type KeyObject, verify } from 'node:crypto';
 import { base64url } from '#core/bytes/bytes.ts';
 
-/** A key whose signatures count. */
+/** A trusted signing key. */
 export interface ReleaseKey {
   /** As minisign prints it. */
   readonly id: string;
   readonly key: KeyObject;
 }
 
-/** What stands in a `.minisig` file. */
+/** The contents of a `.minisig` file. */
 export interface FileSignature {
   readonly keyId: string;
   readonly signature: Uint8Array;
-  /** Signed with the file, so it can be believed once the signature holds. */
+  /** The trusted comment, which the signature covers. */
   readonly comment: string;
   readonly commentSignature: Uint8Array;
 }
@@ -40,7 +40,7 @@ export function readPublicKeys(text: string): readonly ReleaseKey[] {
   });
 }
 
-/** The parts of a signature file; a text where it is none. */
+/** Parses a signature file. Returns the reason if it is malformed. */
 export function readSignature(text: string): FileSignature | string {
   const [, first = '', comment = '', last = ''] = text.split(/\r?\n/);
   const bytes = decoded(first, SIGNATURE_BYTES);
@@ -51,7 +51,7 @@ export function readSignature(text: string): FileSignature | string {
   return { keyId: idOf(bytes), signature: bytes.subarray(CONTENT_AT), comment: comment.slice(COMMENT.length), commentSignature };
 }
 
-/** Why a signature does not hold for a file of this digest; undefined where it does. */
+/** Why the signature is invalid for a file with this digest; undefined if it is valid. */
 export function signatureFault(keys: readonly ReleaseKey[], signature: FileSignature, digest: Uint8Array): string | undefined {
   const key = keys.find(({ id }) => id === signature.keyId)?.key;
   if (key === undefined) return `it was made with the key ${signature.keyId}, but the trusted key is ${keys.map(({ id }) => id).join(', ')}`;
@@ -60,7 +60,7 @@ export function signatureFault(keys: readonly ReleaseKey[], signature: FileSigna
   return verify(null, said, key, signature.commentSignature) ? undefined : 'its comment was altered';
 }
 
-/** The number is stored with its lowest byte first, and shown as the tool shows it: without zeros in front. */
+/** The key id is stored little-endian, and shown without leading zeros as minisign does. */
 function idOf(bytes: Buffer): string {
   return bytes.subarray(ID_AT, CONTENT_AT).readBigUInt64LE().toString(16).toUpperCase();
 }

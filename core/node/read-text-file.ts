@@ -1,7 +1,4 @@
-/**
- * Files that people name on a command line: read up to a bound whatever they turn out to be (a device that never ends, a
- * folder, nothing), with the reason in words when they cannot be used.
- */
+/** Reads files named on a command line, up to a size limit. Endless devices, folders and missing files give a readable reason. */
 import { closeSync, openSync, readSync } from 'node:fs';
 import { formatBytes } from '#core/terminal/size.ts';
 import { decodeText } from './text-encoding.ts';
@@ -18,7 +15,7 @@ const reasons: ReadonlyMap<string, string> = new Map([
   ['ENAMETOOLONG', 'the name is too long'],
 ]);
 
-/** Why a file cannot be used, in words, from what the system says. */
+/** Describes a system error for a file. */
 export function fileTrouble(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   return ('code' in error ? reasons.get(String(error.code)) : undefined) ?? error.message;
@@ -40,7 +37,7 @@ export function readTextFile(path: string, bytesMax: number): TextFile {
     }
   } catch (error) {
     if (!(error instanceof Error) || !('code' in error)) throw error;
-    // Standard input that was closed before we came, as `command <&-` leaves it.
+    // Standard input was closed, as by `command <&-`.
     if (error.code === 'EBADF' || error.code === 'EAGAIN') return { kind: 'problem', why: 'it cannot be read', missing: false };
     return { kind: 'problem', why: fileTrouble(error), missing: error.code === 'ENOENT' };
   } finally {

@@ -1,6 +1,5 @@
 /**
- * A small value in two files, A and B: the durable memory of the incarnation. Each write goes to the
- * older slot and is confirmed before it counts, so a power cut at any moment leaves the value before or the value after.
+ * A small value in two files, used for the incarnation. Each write goes to the older slot and is synced, so a power cut leaves either the old or the new value.
  */
 import * as fs from 'node:fs';
 import { SLOT_BYTES_MAX } from '#core/journal/limits.ts';
@@ -11,7 +10,6 @@ import { type DiskCalls, readWholeFile, replaceFile } from './disk.ts';
 /** Room for the slot's own head. */
 const SLOT_FILE_BYTES_MAX = SLOT_BYTES_MAX + 64;
 
-/** An open pair of slots. */
 export interface TwoSlotFile {
   /** The newest whole value when it was opened, or what was written since; undefined when there was none. */
   readonly value: Uint8Array | undefined;

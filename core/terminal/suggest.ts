@@ -3,10 +3,10 @@
 const DISTANCE_MAX = 3;
 const SIMILARITY_MIN = 0.4;
 
-/** Shortest beginning of a word that is taken for the whole of a longer one, as in `--token` for `--token-file`. */
+/** The shortest prefix that is completed to a candidate, as in `--token` for `--token-file`. */
 const BEGINNING_CHARACTERS_MIN = 4;
 
-/** The only candidate that `word` begins, or else the one with the fewest typing slips; `undefined` where the nearest is too far away. */
+/** The only candidate that starts with `word`, or else the one with the smallest edit distance; undefined if none is close. */
 export function nearest(word: string, candidates: Iterable<string>): string | undefined {
   const all = [...candidates];
   const begun = word.length < BEGINNING_CHARACTERS_MIN ? [] : all.filter((candidate) => candidate.toLowerCase().startsWith(word.toLowerCase()));

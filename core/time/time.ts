@@ -1,6 +1,4 @@
-/**
- * Time as data. Deciding code never reads a clock: the driver hands it the present as an `Instant`.
- */
+/** Time types. Pure code reads no clock; the driver passes it the current `Instant`. */
 
 declare const millisBrand: unique symbol;
 /** Milliseconds; a point on one of the two clocks of an {@link Instant}, or a span between two of them. */
@@ -9,7 +7,7 @@ export type Millis = number & { readonly [millisBrand]?: never };
 /** "Nothing pending": later than every real deadline. */
 export const NEVER: Millis = Number.POSITIVE_INFINITY;
 
-/** The present, as the driver saw it when it delivered an input. */
+/** The current time, as read by the driver for an input. */
 export interface Instant {
   /** Monotonic milliseconds since an arbitrary start; all deadlines and trust credit use this one. */
   readonly mono: Millis;

@@ -1,19 +1,15 @@
-/**
- * The one timer of a node: set to the swarm's earliest deadline, reviewed when deadlines may have moved. It also notices
- * what only a timer can: our own event loop standing still, and the wall clock jumping against the monotonic one.
- */
+/** A node's only timer, set to the swarm's earliest deadline. It also detects event-loop stalls, and jumps of the wall clock against the monotonic one. */
 import { type Instant, type Millis, NEVER, SECOND } from '#core/time/time.ts';
 import { isClockJump } from '#mesh/hcth/incarnation.ts';
 import { type DriverClock, JumpDetector } from './clock.ts';
 import { DRIVER_LIMITS as LIMITS } from './limits.ts';
 
-/** What the alarm asks and tells. */
 export interface AlarmHost {
   /** The earliest deadline, or undefined while there is nothing to wake. */
   wakeAt(): Millis | undefined;
-  /** Our event loop stood still. */
+  /** The event loop stalled. */
   stalled(lagMs: Millis): void;
-  /** Wall against monotonic clock, in real milliseconds. */
+  /** The wall clock jumped against the monotonic clock, by this many real milliseconds. */
   jumped(jumpMs: Millis): void;
   ring(now: Instant): void;
 }
@@ -39,7 +35,7 @@ export class Alarm {
     this.#jumps = new JumpDetector(clock.now());
   }
 
-  /** Set it to the earliest deadline as it is now. */
+  /** Sets the timer to the current earliest deadline. */
   set(): void {
     const wakeAt = this.#host.wakeAt();
     if (wakeAt === undefined) return;
@@ -51,10 +47,7 @@ export class Alarm {
     this.#timer = setTimeout(this.#onTimer, Math.max(0, Math.ceil(this.#clock.realDelay(at - now))));
   }
 
-  /**
-   * New deadlines are looked for once per slack instead of once per turn: what the last turns of a burst set is found by a
-   * timer. `now` is the present of the turn that ends.
-   */
+  /** Checks for new deadlines at most once per slack interval; a timer covers the end of a burst. `now` is the time of the event-loop turn that is ending. */
   review(now: Millis): void {
     if (this.#at - now <= ALARM_SLACK_MS || this.#reviewTimer !== null) return;
     if (now >= this.#reviewAt) {
@@ -64,7 +57,7 @@ export class Alarm {
     this.#reviewTimer = setTimeout(this.#onReview, this.#clock.realDelay(ALARM_SLACK_MS));
   }
 
-  /** No more ringing. */
+  /** Cancels both timers. */
   stop(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
     if (this.#reviewTimer !== null) clearTimeout(this.#reviewTimer);

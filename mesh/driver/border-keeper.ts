@@ -1,6 +1,6 @@
 /**
- * The border of the mesh, as far as it is this machine's business: at the gateway the border itself (mesh/border) on real
- * connections, at every other member a door that leads to the gateway. A mesh without an identity outside listens for nothing.
+ * This node's part in federation. The gateway runs the border (mesh/border) on real connections; every other member proxies connections to the gateway. A mesh
+ * without a federation identity opens no port.
  */
 import type { Stand } from '#mesh/federation/backing.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -21,15 +21,15 @@ import { DRIVER_LIMITS as LIMITS } from './limits.ts';
 import { SiteSigner } from './site-signer.ts';
 import { summaryOf } from './site-summary.ts';
 
-/** What a job is told of the request besides its arguments. */
+/** The context of an inbound request. */
 export interface SiteRequest {
-  /** Of the request, drawn by the mesh that asks; for each of them another one. */
+  /** The request's unique id, chosen by the requesting mesh. */
   readonly id: Uint8Array;
-  /** It was begun before, by this gateway or by the last one, and its end did not reach the log. */
+  /** This or an earlier gateway may have started it, without its result reaching the log. */
   readonly mayHaveBegun: boolean;
 }
 
-/** Something that one of our machines does for another mesh: its result, or why there is none. */
+/** A job that this mesh runs for another. Returns its result, or why there is none. */
 export type SiteJob = (body: Uint8Array, inbound: SiteRequest) => Promise<Uint8Array | 'failed' | 'unknown-outcome'>;
 
 export class BorderKeeper {
@@ -41,19 +41,19 @@ export class BorderKeeper {
   #border: Border | null = null;
   #seen: { readonly sites: Sites | null; readonly leads: boolean } = { sites: null, leads: false };
   readonly #working = new Set<string>();
-  /** Requests that this gateway has begun, and those that the one before had not answered: they may have been begun. */
+  /** Requests that may have been started: by this gateway, or unanswered by the previous one. */
   #begun = new Set<string>();
-  /** Connections that are led elsewhere. */
+  /** The number of proxied connections. */
   #led = 0;
-  /** Those that have got there, each with the member that was the gateway then. */
+  /** Established proxy connections, each with the gateway that it leads to. */
   readonly #passages = new Set<{ readonly to: string; readonly ends: readonly Connection[] }>();
-  /** The voters for whom this was seen to last. */
+  /** The voters for which the site signing keys were last updated. */
   #seated: readonly string[] | null = null;
-  /** It is being seen to, or has just failed; the first look after that goes on. */
+  /** A key update is in progress, or has just failed and awaits a retry. */
   #isSeating = false;
   #siteKeyRetryMs: Millis = LIMITS.siteKeyRetryMsMin;
   #toldAt: Millis = 0;
-  /** What has come since the lease was found missing; null while it is not. */
+  /** Inputs held since the lease was lost; null while it is held. */
   #held: BorderInput[] | null = null;
 
   constructor(port: BorderPort) {
@@ -65,7 +65,7 @@ export class BorderKeeper {
       jumped: () => undefined,
       ring: (now) => {
         this.#input({ kind: 'tick' });
-        // What machines can do changes without the log.
+        // Capabilities change without a log entry.
         if (now.mono >= this.#toldAt + LIMITS.summaryMs) this.tellHome();
       },
     });
@@ -76,10 +76,10 @@ export class BorderKeeper {
     return this.#border;
   }
 
-  /** Something may have changed: called often, and quick where nothing has. */
+  /** Reacts to changes of the log or leadership. Called often, and cheap if nothing changed. */
   look(): void {
     const sites = this.#port.sites();
-    // Without an identity outside it does not matter who leads, and most turns of most nodes end here.
+    // Without a federation identity the leader is irrelevant. This is the common case.
     if (sites === this.#seen.sites && (sites === null || !isOutside(sites))) return;
     if (this.#passages.size > 0) this.#endPassages();
     const leads = this.#port.leads();
@@ -99,7 +99,7 @@ export class BorderKeeper {
     if (leads) this.#workAll(sites);
   }
 
-  /** Where voters have come or gone, those of today have to speak for the mesh; all of them are needed for that (F-13). */
+  /** Updates the site signing keys after the voters have changed, which needs all of them (F-13). */
   #seat(): void {
     const voters = this.#port.voters();
     if (voters === this.#seated || this.#isSeating) return;
@@ -123,7 +123,7 @@ export class BorderKeeper {
       );
   }
 
-  /** The gateway's border is told what the log says, and what the mesh can do in all. */
+  /** Passes the federation state and the capability summary to the border. */
   tellHome(): void {
     this.#toldAt = this.#port.clock.now().mono;
     const mesh = this.#port.mesh();
@@ -132,7 +132,6 @@ export class BorderKeeper {
     this.#input({ kind: 'home', home });
   }
 
-  // ---- connections ---------------------------------------------------------------------------------------------------
 
   #open(): void {
     const { transport, listenHosts, port } = this.#port;
@@ -144,7 +143,7 @@ export class BorderKeeper {
     });
   }
 
-  /** Where the border is elsewhere, whoever knocks here is led there. */
+  /** Wraps the transport so that a non-gateway proxies incoming connections to the gateway. */
   #withEndpoint(transport: Transport): Transport {
     return {
       dial: (address, events) => transport.dial(address, events),
@@ -186,7 +185,7 @@ export class BorderKeeper {
     );
   }
 
-  /** A gateway that is dead or stands still closes nothing: the door does, as soon as it knows of the next one (F-12). */
+  /** Closes proxy connections to a former gateway, which may be dead or hung and close nothing itself (F-12). */
   #endPassages(): void {
     const leader = this.#port.leader();
     for (const passage of this.#passages) {
@@ -196,7 +195,7 @@ export class BorderKeeper {
     }
   }
 
-  /** Everything is let go; until there is a reason to listen again. */
+  /** Closes the listener and all connections. */
   close(): void {
     this.#end();
     const pool = this.#pool;
@@ -234,7 +233,7 @@ export class BorderKeeper {
 
   // ---- under the lease (C-60) ----------------------------------------------------------------------------------------
 
-  /** Without a lease the border stands still. Its lines stay: mostly the next heartbeat brings the lease back. */
+  /** The border pauses without a lease. Its connections stay open, because the next heartbeat usually restores the lease. */
   #mayAct(): boolean {
     if (this.#held === null && !this.#port.hasLease()) this.#held = [];
     return this.#held === null;
@@ -243,7 +242,7 @@ export class BorderKeeper {
   #input(input: BorderInput): void {
     if (this.#border === null) return;
     if (this.#mayAct()) return this.#step(input);
-    // Both are told anew when it goes on.
+    // Both inputs are repeated when the border resumes.
     if (input.kind === 'tick' || input.kind === 'home') return;
     if (input.kind === 'received') this.#pool?.pause(input.connection, true);
     this.#held?.push(input.kind === 'received' ? { ...input, bytes: new Uint8Array(input.bytes) } : input);
@@ -265,7 +264,7 @@ export class BorderKeeper {
     for (const { connection } of effects.close) pool.close(connection, false);
     for (const { connection, address } of effects.dial) pool.dial(connection, address);
     for (const { connection, stand } of effects.stands) void this.#stand(border, connection, stand);
-    // What could not be written down is offered again by whoever sent it.
+    // If an entry cannot be committed, its sender repeats it.
     for (const change of effects.enter) this.#port.enter(change).catch(() => undefined);
     for (const event of effects.events) this.#port.event(event);
     this.#alarm.set();
@@ -276,14 +275,13 @@ export class BorderKeeper {
     if (this.#border === border) this.#input({ kind: 'stood', connection, words });
   }
 
-  // ---- what other meshes ask for -------------------------------------------------------------------------------------
 
-  /** As many at one time as there are machines: each has room for more, and that is for those inside. The others wait in the log. */
+  /** Runs at most one inbound request per node at a time, leaving capacity for local work. The others wait in the log. */
   #workAll({ inboundRequests }: Sites): void {
     for (const inbound of inboundRequests.values()) this.#work(inbound);
   }
 
-  /** One of our machines does it; which one stays inside, as does why it could not. */
+  /** Runs an inbound request. The other mesh learns neither which node ran it nor why it failed. */
   #work({ from, letter }: InboundRequest): void {
     const key = inboundRequestKey(from, letter.id);
     const site = parseAid(from);
@@ -312,18 +310,18 @@ export class BorderKeeper {
           const sites = this.#port.sites();
           if (sites !== null && this.#border !== null) this.#workAll(sites);
         },
-        // What could not be written down is looked for when the log goes on.
+        // An uncommitted result is retried when the log advances.
         () => this.#working.delete(key),
       );
   }
 }
 
-/** Whether others know this mesh, or are to know it: somebody has asked for its card, or has added another mesh. */
+/** Whether the mesh takes part in federation: a user has requested its card or added another mesh. */
 function isOutside({ seats, known }: Sites): boolean {
   return seats !== null || known.size > 0;
 }
 
-/** Whatever comes from one goes to the other. */
+/** Pipes one connection into another. */
 function join(from: Connection, to: Connection, ended: () => void): void {
   from.listen({
     bytes: (chunk) => {

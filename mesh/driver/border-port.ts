@@ -17,25 +17,25 @@ export interface BorderPort {
   readonly transport: Transport;
   readonly handshakesPerSecond: number;
   readonly listenHosts: readonly string[] | undefined;
-  /** Where borders of other meshes are listened for. */
+  /** The port for other meshes. */
   readonly port: number;
   /** Other meshes, as the log knows them; null while this node belongs to no mesh. */
   sites(): Sites | null;
-  /** Who votes: the very same list until the configuration changes. */
+  /** The voters. Returns the same array until the configuration changes. */
   voters(): readonly string[];
   /** Who is the gateway, as far as that is known here. */
   leader(): string | null;
   /** Whether this node is the gateway now. */
   leads(): boolean;
-  /** Whether no other one can be, by the clock of this very moment (C-60). */
+  /** Whether this node holds the leader lease at this instant (C-60). */
   hasLease(): boolean;
   nodes(): readonly NodeView[];
   mesh(): Pick<Home, 'name' | 'profile'> | null;
   /** This node's own identity and key, which never cross the border. */
   self(): { readonly aid: Aid; readonly signKey: SignKey } | null;
-  /** The secret of this node's seat, made when it is first needed, and kept. */
+  /** The seed of this node's site signing key, created and stored on first use. */
   siteKeySeed(): Uint8Array;
-  /** Write something into the log; rejects where that does not come about. */
+  /** Commits a change to the log; rejects if that fails. */
   enter(change: SiteChange): Promise<void>;
   call(who: string, verb: string, body: Uint8Array, timeoutMs: Millis): Promise<Uint8Array>;
   event(event: BorderEvent): void;

@@ -1,4 +1,4 @@
-/** A running node gets a new key, or becomes an identity whose own device is gone. */
+/** Rotates a running node's key, or recovers an identity whose device is lost. */
 import { Fault } from '#core/errors/fault.ts';
 import type { ReadIdentity } from '#mesh/hcth/identity-document.ts';
 import { aidText, fingerprintOf } from '#mesh/hcth/identity-text.ts';
@@ -17,13 +17,13 @@ export interface KeyOwner {
   status(): StatusView;
   event(code: string, severity: EventRecord['severity'], text: string, data: EventRecord['data']): void;
   input(input: SwarmInput): void;
-  /** A new incarnation, with the new key; resolves when it has begun. */
+  /** Starts a new incarnation with the new key. */
   restart(): Promise<void>;
   /** Addresses to try, `host:port`. */
   tryPeers(peers: readonly string[]): void;
 }
 
-/** Which identity has which key now, or would have. */
+/** The identity and its rotation count after the operation or dry run. */
 export interface Rotated {
   readonly rotation: number;
   readonly aid: string;
@@ -34,7 +34,7 @@ export async function changeKey(node: KeyOwner, order: RotationOrder): Promise<R
   const { document, nextKey } = order;
   const ours = document !== null && aidText(document.established.aid) === swarm.self.text;
   if (document !== null && (!ours || (node.status().mesh === null && keeper.holds(nextKey)))) return takeOver(node, document, order);
-  // A document that is ahead of us shows every rotation there was; without one, a member must have judged our log.
+  // A newer identity document lists all rotations. Without one, a member must have confirmed that the local key log is current.
   const log = keeper.newer(document?.established ?? null);
   const fault = log === null ? swarm.rotationFault() : undefined;
   if (fault !== undefined) throw new Fault('RN-MESH-062', fault);
@@ -50,7 +50,7 @@ export async function changeKey(node: KeyOwner, order: RotationOrder): Promise<R
   return answer;
 }
 
-/** Recovery on another device: from now on this one is that identity, and a member where that was one. */
+/** Recovers an identity, and its membership, on this device. */
 async function takeOver(node: KeyOwner, document: ReadIdentity, { nextKey, dryRun }: RotationOrder): Promise<Rotated> {
   const { keeper, state } = node;
   const { established } = document;
@@ -61,7 +61,7 @@ async function takeOver(node: KeyOwner, document: ReadIdentity, { nextKey, dryRu
   if (!begun) keeper.plan(nextKey, established);
   const answer = { rotation: established.rotations + 1, aid: aidText(established.aid) };
   if (dryRun) return answer;
-  // The power may have gone between identity and membership: the second attempt finishes the first.
+  // A power cut may have separated the identity and membership writes. A second attempt completes the first.
   if (!begun) await keeper.rotate(established, nextKey, true);
   state.forgetStatements();
   state.persist([

@@ -1,11 +1,10 @@
 /**
- * The real clock of a node: monotonic and wall time together, optionally at another rate for laboratories. The
- * monotonic one stands still while a machine sleeps; a jump between the two is how that is noticed.
+ * A node's real clock: monotonic and wall time, optionally sped up for tests. The monotonic clock stops during suspend, which shows as a jump between the two.
  */
 import { performance } from 'node:perf_hooks';
 import type { Instant, Millis } from '#core/time/time.ts';
 
-/** Where the driver reads the present and how it waits. */
+/** The driver's source of time. */
 export interface DriverClock {
   now(): Instant;
   /** Real milliseconds to wait for a span of this clock. */
@@ -28,7 +27,7 @@ export function createSystemClock(rate = 1): DriverClock {
   };
 }
 
-/** Wall against monotonic time: tells how far they drifted apart between two looks (suspend, snapshot, clock step). */
+/** Measures how far the wall clock has moved against the monotonic one between two readings: suspend, VM snapshot or clock step. */
 export class JumpDetector {
   #last: Instant;
 

@@ -1,11 +1,11 @@
-/** Asks the members that took part in a split for their accounts of it. */
+/** Collects the members' records of a network partition. */
 import { isFault } from '#core/errors/fault.ts';
 import { type HealReport, healReport, type Witness } from '#mesh/node/log/heal-report.ts';
 import { decodeSplitAccount, SPLIT_METHOD, type SplitAccount } from '#mesh/node/log/split-account.ts';
 import { DRIVER_LIMITS as LIMITS } from './limits.ts';
 import type { MeshNode } from './mesh-node.ts';
 
-/** Everybody at once; who does not answer is named in the report. */
+/** Asks all members in parallel. The report names those that do not answer. */
 export async function collectHealReport(node: Pick<MeshNode, 'status' | 'request'>, account: SplitAccount): Promise<HealReport> {
   const { self, nodes } = node.status();
   const nameOf = (aid: string): string => nodes.find((view) => view.aid === aid)?.name ?? aid;

@@ -1,7 +1,4 @@
-/**
- * The node's connections by number: those that came in, those that were dialled, those being dialled. Turns what the
- * transport reports into inputs of the swarm; moves bytes and understands none.
- */
+/** The node's connections by number: accepted, dialled and being dialled. Converts transport events to swarm inputs, without interpreting the bytes. */
 import { isFault } from '#core/errors/fault.ts';
 import type { SwarmInput } from '#mesh/node/state/step.ts';
 import type { Address, Connection, ConnectionEvents, Dialling, Listener, Transport } from '#mesh/transport/transport.ts';
@@ -35,7 +32,7 @@ export class ConnectionPool {
     return this.#listeners[0]?.address.port ?? 0;
   }
 
-  /** The hardware behind an address on this link, where the kernel knows it. */
+  /** The MAC address of a host on this link, if the kernel knows it. */
   macOf(host: string): string | null {
     return this.#neighbours.macOf(host);
   }
@@ -103,7 +100,7 @@ export class ConnectionPool {
     else endSoon(connection);
   }
 
-  /** Reach out; answered by `connected` or `dial-failed`. */
+  /** Dials an address. Results in `connected` or `dial-failed`. */
   dial(id: number, address: Address): void {
     const done = (): boolean => {
       const entry = this.#dialling.get(id);
@@ -128,14 +125,14 @@ export class ConnectionPool {
     this.#dialling.set(id, { dialling, timer });
   }
 
-  /** A new run of the swarm begins: it is told nothing more of the connections of the last one. */
+  /** Closes all connections without notifying the swarm, when a new incarnation starts. */
   drop(): void {
     for (const connection of this.#connections.values()) endSoon(connection);
     this.#connections.clear();
     this.#cancelDials();
   }
 
-  /** Everything written is sent, or the time for it is over. */
+  /** Waits until all written data is sent, or the timeout passes. */
   async drain(): Promise<void> {
     const until = Date.now() + LIMITS.stopMsMax;
     for (const connection of this.#connections.values()) connection.end();
@@ -191,7 +188,7 @@ export class ConnectionPool {
   }
 }
 
-/** A peer that never closes its half would keep the socket for ever. */
+/** Closes gracefully, with a timeout in case the peer never closes its half. */
 function endSoon(connection: Connection): void {
   connection.end();
   setTimeout(() => {

@@ -60,7 +60,7 @@ function borderPortOf(env: Environment, lifecycle: NodeLifecycle, node: Member):
   };
 }
 
-/** Known to this machine alone; a new one only costs the mesh a new list of who speaks for it. */
+/** The seed never leaves this machine. If it is lost, the mesh only has to update its list of site signing keys. */
 function signingSeed(env: Environment, lifecycle: NodeLifecycle): Uint8Array {
   const stored = lifecycle.storage.state?.document('seat');
   if (stored?.length === 32) return stored;

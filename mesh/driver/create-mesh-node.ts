@@ -150,7 +150,7 @@ class RunningNode extends MeshCommands implements MeshNode {
 
   leaseMs(): Millis {
     if (this.#loop.offline !== undefined) return 0;
-    // Not the present of the turn: the process may have stood still since that began.
+    // Read the clock anew, because the process may have stalled since the event-loop turn began.
     return this.#env.clock.realDelay(this.#loop.swarm?.leaseMs(this.#env.clock.now()) ?? 0);
   }
 

@@ -18,7 +18,7 @@ import type { NodeEvents } from './node-events.ts';
 import type { StartReason } from './node-storage.ts';
 import { RpcServer } from './rpc-server.ts';
 
-/** A command or a question under way; `verb` says how to read the answer of a peer. */
+/** A pending command or call. `verb` decodes a peer's response. */
 interface Pending {
   readonly verb: RpcMethod<unknown, unknown> | null;
   readonly resolve: (value: never) => void;
@@ -60,7 +60,7 @@ export class EffectLoop {
   readonly #host: LoopHost;
   readonly #pending = new SlotTable<Pending>();
   readonly #commands: Extract<SwarmInput, { kind: 'command' }>[] = [];
-  /** The present of the event-loop turn under way; read once per turn, not once per message. */
+  /** The time of the current event-loop turn, read once per turn. */
   #turn: Instant | null = null;
   #flushScheduled = false;
 
@@ -126,7 +126,7 @@ export class EffectLoop {
     if (effects.persist.length === 0 || this.#host.persist(effects.persist)) this.#carryOut(effects);
   }
 
-  /** All that follows when the disk has confirmed. */
+  /** Performs the effects that follow persistence. */
   #carryOut(effects: SwarmEffects): void {
     for (const { connection, bytes } of effects.send) this.pool.send(connection, bytes);
     for (const { connection, abort } of effects.close) this.pool.close(connection, abort === true);
@@ -151,7 +151,7 @@ export class EffectLoop {
     this.#goOn(effects);
   }
 
-  /** What was said waits for the end of the turn; where nothing was said, this was all of it. */
+  /** Schedules a flush if messages are queued, otherwise ends the turn. */
   #goOn({ flushWanted, replies }: SwarmEffects): void {
     if (flushWanted) this.#scheduleFlush(replies.length > 0);
     else if (!this.#flushScheduled) this.#endTurn();
@@ -186,7 +186,7 @@ export class EffectLoop {
     this.#perform(effects);
   };
 
-  /** What is commanded in one turn is decided together: the disk confirms once for all of it. */
+  /** Runs all commands of one event-loop turn together, with a single sync. */
   readonly #decide = (): void => {
     const swarm = this.swarm;
     const commands = this.#commands.splice(0);
@@ -195,7 +195,7 @@ export class EffectLoop {
       this.input({ kind: 'commands', commands });
       if (commands.some(({ command }) => command.kind !== 'store')) this.alarm.set();
     } catch (error) {
-      // Whoever gave them hears why, and that none of them was carried out.
+      // None of the commands ran, so reject them all.
       for (const { id } of commands) this.#pending.take(id)?.reject(error);
     }
   };
@@ -209,7 +209,7 @@ export class EffectLoop {
     else pending.reject(new Fault('RN-MESH-022', 'the response cannot be read; check that both agents are the same version'));
   }
 
-  /** Calls that came together are answered together: at once where that is all there is, else with what their promises bring. */
+  /** Serves a batch of calls, and flushes the responses together: at once if nothing else is pending, otherwise after the handlers' promises. */
   #serveAll(calls: readonly IncomingCall[], isAll: boolean): void {
     const mayEnd = isAll && !this.#flushScheduled;
     this.#flushScheduled ||= mayEnd;

@@ -1,7 +1,6 @@
 /**
- * The node's own diary: every event as one JSON line, in a file that is rotated before it grows too large. Lines are
- * appended without fsync: a diary may lose its last second, state may not. A full disk never stops the node; the next
- * line that can be written says how many were lost.
+ * The node's event log: one JSON line per event, in a rotated file. Lines are not synced, so a power cut may lose the last ones. A full disk does not stop the
+ * node; the next line written says how many were lost.
  */
 import { join } from 'node:path';
 import { concat, textOf, utf8 } from '#core/bytes/bytes.ts';
@@ -11,7 +10,7 @@ import type { EventRecord } from '#mesh/node/state/views.ts';
 import { DRIVER_LIMITS as LIMITS } from './limits.ts';
 
 const NEWLINE = 10;
-/** A file of this kind is never longer than its limit and one batch; what is longer is not ours. */
+/** A file never exceeds its limit by more than one batch, so a larger one was not written by the agent. */
 const FILE_BYTES_MAX = 2 * LIMITS.eventFileBytesMax;
 
 /** Newest events in memory, all of them (bounded) on disk. */
@@ -23,9 +22,9 @@ export class EventRing {
   readonly #listeners = new Set<(event: EventRecord) => void>();
   #bytes = 0;
   #lost = 0;
-  /** The file ends in the middle of a line: a power cut tore it, and the next line must not be lost with it. */
+  /** The file ends in a torn line, so the next write must start a new one. */
   #torn = false;
-  /** What keeps the diary from being read; it goes on in memory. */
+  /** Why the files could not be read. Events are still kept in memory. */
   readonly problems: string[] = [];
 
   constructor(folder: string, calls?: DiskCalls) {
@@ -40,7 +39,7 @@ export class EventRing {
     }
   }
 
-  /** Append, remember, tell the listeners. */
+  /** Appends events and notifies the listeners. */
   add(events: readonly EventRecord[]): void {
     if (events.length === 0) return;
     let text = '';
@@ -92,13 +91,13 @@ export class EventRing {
       this.#lost = 0;
     } catch (error) {
       if (!isFault(error)) throw error;
-      this.#lost += count; // disk full or gone: the node goes on, the diary says so later
+      this.#lost += count; // the disk is full or gone; a later line reports the loss
       this.#torn = true; // part of it may have been written
     }
   }
 }
 
-// A line torn by a power cut, or made of other bytes than text, is skipped: the diary is for people, nothing is decided by it.
+// Skips torn and undecodable lines. No decision depends on the event log.
 function readEvents(bytes: Uint8Array): EventRecord[] {
   const events: EventRecord[] = [];
   let start = 0;

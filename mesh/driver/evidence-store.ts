@@ -1,6 +1,6 @@
 /**
- * Evidence on disk: one file per piece, named by what it is and its digest. Convictions (`proof-…`) go
- * last when the store is full; what cannot be read is passed over, for every piece is verified again before it counts.
+ * Stores evidence, one file per item, named by kind and digest. When the store is full, convictions (`proof-…`) are evicted last. Unreadable files are skipped,
+ * and every item is verified again before use.
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import type { StoredEvidence } from '#mesh/node/state/step.ts';
 import { DRIVER_LIMITS as LIMITS } from './limits.ts';
 
 const CONVICTION = 'proof-';
-/** Names that we give; anything else in the folder is somebody else's. */
+/** Other files in the folder are ignored. */
 const NAME = /^[a-z]+-[0-9a-z]{16,80}$/;
 
 /** Everything that is kept, oldest first. */

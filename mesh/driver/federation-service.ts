@@ -1,6 +1,4 @@
-/**
- * The agent's door to other meshes, at any member: what the log says is read here, what only the gateway knows is asked there.
- */
+/** The agent's federation interface on any member. It reads the log locally, and asks the gateway for live state. */
 import { hex } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -39,7 +37,6 @@ export class FederationService implements Federation {
     return this.#port.sites() ?? NO_SITES;
   }
 
-  // ---- at the gateway, for any member --------------------------------------------------------------------------------
 
   /** `site.view?` */
   readonly onView = (): Uint8Array => {
@@ -49,7 +46,7 @@ export class FederationService implements Federation {
     return encodeAnswer({ sites, applicants: border.applicants() } satisfies Live);
   };
 
-  /** `site.card`: see to it that the mesh has an identity outside. */
+  /** `site.card`: creates the mesh's federation identity if it has none. */
   readonly onCard = async (): Promise<Uint8Array> => {
     if (!this.#port.leads()) throw new Fault('RN-MESH-019', 'this node does not lead');
     if (!(await this.#keeper.seats.areSeated())) await this.#keeper.seats.seat();
@@ -64,7 +61,7 @@ export class FederationService implements Federation {
     const [to, job, args] = [fields.bytes('t', 32), fields.text('j', 32), fields.blob('b', FEDERATION_LIMITS.messageBodyBytesMax)];
     const [by, way] = [parseAid(from), this.#keeper.border?.wayTo(to)];
     if (!fields.sound || by === undefined || way === undefined) throw new Fault('RN-MESH-082', 'the gateway has no route to that mesh');
-    // The log would refuse it, too, and keep it for ever.
+    // Refuse here, because the log would reject the entry but still store it.
     const next = this.#sites.known.get(aidText(way[1] ?? to));
     if (next !== undefined && next.waiting.length >= FEDERATION_LIMITS.messagesWaitingMax)
       throw new Fault('RN-MESH-084', `${next.waiting.length} messages are already queued for ${next.name}`, { effect: 'Nothing was sent.' });
@@ -79,7 +76,6 @@ export class FederationService implements Federation {
     return gateway.self ? own(body, gateway.aid) : (await this.#port.call(gateway.aid, verb, body, ASK_MS)).slice();
   }
 
-  // ---- at any member -------------------------------------------------------------------------------------------------
 
   async view(): Promise<FederationView> {
     const { seats, known, asked } = this.#sites;

@@ -1,4 +1,4 @@
-/** Other meshes, as the agent sees them: plain data and what can be done, from any member. */
+/** The agent's interface to federated meshes, available on any member. */
 import type { Millis } from '#core/time/time.ts';
 import type { Applicant, SiteReading } from '#mesh/border/step.ts';
 import type { SiteSummary } from '#mesh/border/news.ts';
@@ -7,18 +7,18 @@ import type { SiteOrder } from '#mesh/federation/site-order.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
 import type { SiteJob } from './border-keeper.ts';
 
-/** A mesh that lies behind another one. */
+/** A mesh that is reached through another one. */
 export interface BehindView {
   readonly aid: string;
   readonly name: string;
-  /** Borders on the way there. */
+  /** The number of mesh borders on the route. */
   readonly hops: number;
   readonly capability: SiteSummary | null;
 }
 
 /** What only the gateway knows of another mesh. */
 export interface SiteLive extends Omit<SiteReading, 'aid' | 'news'> {
-  /** What all its machines have together; null where it does not say. */
+  /** Its total capabilities; null if it does not report them. */
   readonly capability: SiteSummary | null;
   readonly behind: readonly BehindView[];
 }
@@ -31,7 +31,7 @@ export interface SiteView {
   readonly doors: readonly string[];
   /** What it may use here. */
   readonly exports: readonly string[];
-  /** Requests and answers on their way to it. */
+  /** The requests and responses queued for it. */
   readonly waiting: number;
   /** Null while the gateway cannot be asked. */
   readonly live: SiteLive | null;
@@ -46,18 +46,18 @@ export interface AskedView {
   readonly by: string;
   readonly at: Millis;
   readonly state: 'waiting' | 'done' | 'refused';
-  /** Of a refused one. */
+  /** The reason, if it was refused. */
   readonly why: string | null;
   readonly answeredAt: Millis | null;
-  /** Of a done one. */
+  /** The result, if it is done. */
   readonly result: Uint8Array | null;
 }
 
 /** Everything `robonet federation` shows. */
 export interface FederationView {
-  /** This mesh, as others see it; null before it has an identity outside. */
+  /** This mesh's federation identity; null if it has none. */
   readonly self: { readonly aid: string; readonly fingerprint: string; readonly seats: number } | null;
-  /** The member that is at the border now; never told outside. */
+  /** The current gateway, which other meshes never learn. */
   readonly gateway: string | null;
   readonly sites: readonly SiteView[];
   readonly applicants: readonly Applicant[];
@@ -68,14 +68,14 @@ export interface Federation {
   view(): Promise<FederationView>;
   /** The card of this mesh, with these addresses of its border on it. */
   card(doors: readonly string[]): Promise<string>;
-  /** A card as somebody typed it, or the fingerprint of a mesh that has asked. */
+  /** Parses a card, or finds the card of an applicant mesh by its fingerprint. */
   read(typed: string): Promise<SiteCard>;
   add(site: SiteOrder): Promise<Ordered<null>>;
   remove(name: string): Promise<Ordered<null>>;
-  /** Ask another mesh for a job; resolves with the number of the request when it stands in the log. */
+  /** Requests a job from another mesh. Resolves with the request id once it is in the log. */
   ask(to: string, job: string, body: Uint8Array): Promise<string>;
-  /** What became of a request, by the beginning of its number. */
+  /** Finds a request by id prefix. */
   asked(id: string): AskedView;
-  /** What this machine does for other meshes, where they may ask for it. */
+  /** Registers a job that permitted meshes may request. */
   offer(job: string, run: SiteJob): void;
 }

@@ -1,7 +1,4 @@
-/**
- * A power cut between two files can leave the membership of an identity that is no longer there. It must not be taken for
- * our own: the mesh knows somebody else under it. Says only whose it is; what cannot be read is nobody's business here.
- */
+/** Detects a stored membership that belongs to a previous identity, as a power cut between two writes can leave. Unreadable records are handled elsewhere. */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { verifyGenesis } from '#mesh/admission/genesis.ts';
@@ -10,7 +7,7 @@ import type { Aid } from '#mesh/hcth/identity-text.ts';
 import { decodeMessage } from '#mesh/wire/codec/messages.ts';
 import { MESSAGE_TYPE } from '#mesh/wire/message-type.ts';
 
-/** The member that a stored membership speaks of, where that is somebody else than `self`. */
+/** The identity in a stored membership, if it is not `self`. */
 export function foreignMembership(crypto: CryptoPort, self: Aid, document: Uint8Array | null): Aid | undefined {
   const decoded = document === null ? undefined : decodeMessage(MESSAGE_TYPE.WELCOME, document);
   if (decoded?.kind !== 'ok' || decoded.message.kind !== 'welcome') return undefined;
@@ -20,7 +17,7 @@ export function foreignMembership(crypto: CryptoPort, self: Aid, document: Uint8
   const { mesh } = verdict;
   if (mesh.founders.some(({ aid }) => bytesEqual(aid, self))) return undefined;
   if (message.record.length === 0) return mesh.founders[0]?.aid;
-  // Whoever signed it: the voter may have rotated since, and the file is our own.
+  // The signature is not checked: the voter may have rotated its key since, and the file is local.
   const owner = recordOwner(message.record);
   return owner === undefined || bytesEqual(owner, self) ? undefined : owner;
 }

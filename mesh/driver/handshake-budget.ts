@@ -1,14 +1,11 @@
-/**
- * How many handshakes of strangers per second this machine can afford: measured at start, so that a small board and a
- * server both spend at most a tenth of one core on whoever knocks.
- */
+/** Measures at start how many handshakes per second this machine can afford, so that any machine spends at most a tenth of a core on unknown peers. */
 import { performance } from 'node:perf_hooks';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { Entropy } from '#core/random/random.ts';
 import { GATE_LIMITS } from '#mesh/session/limits.ts';
 import { DRIVER_LIMITS as LIMITS } from './limits.ts';
 
-/** Samples taken; the fastest counts, the others were disturbed. */
+/** The fastest sample is used, because slower ones were disturbed. */
 const SAMPLES = 3;
 const PER_SECOND_MIN = 2;
 

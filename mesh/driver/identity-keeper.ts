@@ -1,6 +1,6 @@
 /**
- * The identity file of a running node: opening it, rotating its key, letting the next key go. Every change is one file replaced as a whole and confirmed by the disk, so a power cut at any moment leaves
- * the identity before or the identity after; nobody is told of anything that is not on the disk.
+ * Manages a running node's identity file: opening it, rotating its key and deleting the next key. Every change replaces the file atomically and durably before
+ * it is announced.
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -22,7 +22,7 @@ export type NextKeyWhere =
   | { readonly where: 'device'; readonly rotation: number; readonly digest: string }
   | { readonly where: 'away'; readonly rotation: number; readonly digest: string; readonly place: NextKeyPlace | null };
 
-/** A rotation to be told. */
+/** A completed rotation, to be announced. */
 export interface RotationDone {
   readonly event: EstablishmentEvent;
   readonly number: number;
@@ -70,7 +70,7 @@ export class IdentityKeeper {
     return nextKeyText(this.#crypto, established.aid, established.rotations + 1, nextSeed);
   }
 
-  /** Whoever has taken the next key says so, and the copy here goes. `digest`: which key is meant; a later one stays. */
+  /** Deletes the local next key after it has been stored elsewhere. `digest` identifies the key, so that a later one is not deleted. */
   async letNextKeyGo(digest: string, place: NextKeyPlace): Promise<void> {
     if (digest !== this.nextKey.digest)
       throw new Fault('RN-MESH-060', `the key with the digest ${digest.slice(0, 16)}… is not the next key of this device`, {
@@ -80,7 +80,7 @@ export class IdentityKeeper {
     await this.#store({ ...this.#identity, nextSeed: null, nextKeyPlace: place }, 'wipe former');
   }
 
-  /** The rotation that would be made; a fault where none can be. Changes nothing. */
+  /** Validates a rotation without performing it. Throws if it is not possible. */
   plan(given: NextKey | null, log: Established = this.#identity.established): Uint8Array {
     const wrong = given === null ? undefined : nextKeyFault(this.#crypto, log, given);
     if (wrong !== undefined) throw new Fault('RN-MESH-060', wrong);
@@ -89,12 +89,12 @@ export class IdentityKeeper {
     return seed;
   }
 
-  /** Whether this is the key in use now: the rotation that it was for has been made here. */
+  /** Whether the given key is the current key, which means that its rotation has already happened. */
   holds(given: NextKey | null): boolean {
     return given !== null && bytesEqual(this.#crypto.signKey(given.seed).publicKey, this.#identity.signKey.publicKey);
   }
 
-  /** A log of this identity that continues ours; null for any other. */
+  /** Returns `log` if it is this identity's and extends the local one; otherwise null. */
   newer(log: Established | null): Established | null {
     const { established } = this.#identity;
     if (log === null || !bytesEqual(log.aid, established.aid)) return null;
@@ -102,8 +102,8 @@ export class IdentityKeeper {
   }
 
   /**
-   * Rotate, or (recovery) take over, the identity with this log: the new one is on the disk when this returns. What the
-   * device was before, where that was somebody else, is forgotten; its incarnations go on, under the new key they are nobody else's.
+   * Rotates the identity with this key log, or takes it over in a recovery. The result is on disk on return. A different previous identity is discarded, but
+   * its incarnation counter continues.
    */
   async rotate(before: Established, given: NextKey | null, recovery: boolean): Promise<RotationDone> {
     return this.#rotate(before, this.plan(given, before), recovery ? null : this.#identity.signKey);
@@ -116,7 +116,7 @@ export class IdentityKeeper {
     return { event: rotated.event, number: rotated.identity.established.rotations };
   }
 
-  /** `former`: what becomes of the contents that nothing names any more; only a key that must not be here is worth another write. */
+  /** `former`: whether to overwrite the replaced file's contents. That is worth a write only if they hold a key that must leave the device. */
   async #store(identity: Identity, former: 'wipe former' | 'keep former'): Promise<void> {
     const file = readWholeFile(this.#path, IDENTITY_BYTES_MAX, this.#calls);
     const kind = file === undefined ? null : (identityFileBinding(file)?.kind ?? null);
@@ -142,13 +142,13 @@ export class IdentityKeeper {
   }
 }
 
-/** Overwrite the file that nothing names any more. Best effort: a card keeps old cells where it likes (docs/reference/security.md). */
+/** Overwrites an unlinked file. Best effort, because an SD card may keep the old cells (docs/reference/security.md). */
 function wipe(descriptor: number, bytes: number, calls: DiskCalls): void {
   writeAll(descriptor, new Uint8Array(bytes), calls, 0);
   calls.fsyncSync(descriptor);
 }
 
-/** Where it is, as the end of a sentence. */
+/** The next key's location, for a message. */
 function placeWords(next: NextKeyWhere): string {
   if (next.where === 'device') return 'on this device';
   return next.place === null ? 'not on this device' : `not on this device: it was ${next.place.how} (${next.place.place})`;

@@ -1,7 +1,6 @@
 /**
- * The identity on disk and the incarnation of this start. The identity is
- * made here, on the machine, at first start; on other hardware it is not used: a fresh one takes its place and the old
- * file is kept. The incarnation is durable, confirmed and read back before the network opens.
+ * The stored identity and the incarnation. The identity is created on the machine at first start. On other hardware it is set aside and a new one is created.
+ * The incarnation is synced and read back before the network opens.
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -27,7 +26,7 @@ export type BindingSource = HardwareBinding | ((existing: BindingKind | null) =>
 export interface OpenedIdentity {
   readonly identity: Identity;
   readonly origin: 'created' | 'opened' | 'replaced';
-  /** Of an identity sealed on other hardware. */
+  /** Set if the stored identity was sealed on other hardware. */
   readonly mismatch: { readonly aid: Aid; readonly changed: readonly string[] } | null;
 }
 
@@ -58,16 +57,13 @@ export async function openOrCreateIdentity(
       throw new Fault('RN-MESH-002', `${path} cannot be opened: ${outcome.why}`);
     case 'wrong-hardware': {
       moveAside(path, freeName(`${path}.other-hardware`, calls), calls);
-      // The old identity's count goes on: whichever of the two identities a power cut leaves, no number is used twice.
+      // The incarnation counter continues, so no number is used twice whichever identity survives a power cut.
       return { identity: writeNew(path, crypto, entropy, binding, calls), origin: 'replaced', mismatch: { aid: outcome.aid, changed: outcome.changed } };
     }
   }
 }
 
-/**
- * A new identity in the place of one that has left its mesh and is used up. With a word for `aside` the former one is kept
- * under it: a copy that gave way to its original must not lose what it may still be asked about.
- */
+/** Replaces an identity that has left its mesh. With `aside`, the old one is kept under that name, as evidence. */
 export async function replaceIdentity(
   folder: string,
   crypto: CryptoPort,
@@ -89,10 +85,7 @@ function writeNew(path: string, crypto: CryptoPort, entropy: Entropy, binding: H
   return identity;
 }
 
-/**
- * Before an identity there is a count for it: else a power cut between the two would leave an identity without one, which
- * has to be taken for one that may have spoken.
- */
+/** Creates the incarnation counter before the identity. An identity without a counter must be assumed to have signed something. */
 function prepareIncarnation(folder: string, crypto: CryptoPort, calls: DiskCalls): void {
   const slots = openTwoSlot(join(folder, 'incarnation'), crypto, calls);
   if (slots.value === undefined && slots.damaged.length === 0) slots.write(encodeIncarnation({ incarnation: 0, nonce: new Uint8Array(16), why: 'first' }));
@@ -126,7 +119,7 @@ export function startIncarnation(
   const readings: SlotReading[] = slots.damaged.map(() => ({ kind: 'unreadable' as const }));
   if (stored !== undefined) readings.push({ kind: 'stored', stored });
   const own = readOwnStatements(crypto, state.statements);
-  // Without a readable incarnation a large step is taken, and peers that know better prove it (R2).
+  // If the incarnation is unreadable, advance by a large step. Peers that have seen a higher one prove it (R2).
   const decision = decideStart({
     slots: readings,
     spokenBefore: options.spokenBefore,

@@ -1,4 +1,4 @@
-/** What a mesh node is made from. */
+/** The options of a mesh node. */
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { DiskCalls } from '#core/node/disk.ts';
 import type { Log } from '#core/log/log.ts';
@@ -11,7 +11,6 @@ import type { DriverClock } from './clock.ts';
 import type { DiskState } from './disk/disk-state.ts';
 import type { BindingSource } from './identity-store.ts';
 
-/** What a node is made from; everything but the folder and the binding has a sensible default. */
 export interface MeshNodeOptions {
   /** State folder, made with mode 0700 where it does not exist. */
   readonly stateDirectory: string;
@@ -29,7 +28,7 @@ export interface MeshNodeOptions {
   readonly capabilities?: Capabilities;
   /** Typed addresses of members. */
   readonly peers?: readonly string[];
-  /** Accelerated time; refused unless the mesh's trust profile is `lab`. */
+  /** Speeds up the clock. Refused unless the mesh's trust profile is `lab`. */
   readonly clockRate?: number;
   readonly clock?: DriverClock;
   readonly crypto?: CryptoPort;
@@ -39,9 +38,9 @@ export interface MeshNodeOptions {
   readonly disk?: DiskCalls;
   /** What members may send per second by level T0 … T4 (default: `LEVEL_RATES`). */
   readonly rates?: readonly LevelRate[];
-  /** Treat every member as having at least this level: laboratories and benchmarks only. */
+  /** The minimum trust level of every member, for tests and benchmarks. */
   readonly levelFloor?: TrustLevel;
-  /** When snapshots of the mesh's log are taken: laboratories only; all members of a mesh need the same. */
+  /** Overrides the snapshot interval, for tests. All members must use the same value. */
   readonly snapshots?: SnapshotPace;
   readonly log?: Log;
   /** With this listener the node outlasts a full or unwritable disk. Without it, a failed write is fatal. */
@@ -56,7 +55,7 @@ export const MESH_PORT = 7_411;
 /** The default port for other meshes: the only one that has to be reachable from outside. */
 export const BORDER_PORT = 7_412;
 
-/** What is announced before anybody has looked at the machine. */
+/** The capabilities announced until the hardware has been read. */
 export const UNKNOWN_CAPABILITIES: Capabilities = {
   agentVersion: '0.0.0',
   arch: process.arch,

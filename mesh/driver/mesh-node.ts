@@ -1,7 +1,4 @@
-/**
- * The mesh as the agent sees it: one running node. Implemented by the driver (real clock, TCP, disk) around the pure
- * swarm; the agent's API, discovery and command line depend on this interface alone.
- */
+/** The interface of a running node, on which the agent depends. The driver implements it around the pure swarm with a real clock, TCP and disk. */
 import type { Millis } from '#core/time/time.ts';
 import type { OperationName } from '#mesh/approvals/catalogue.ts';
 import type { IdentityDocument, ReadIdentity } from '#mesh/hcth/identity-document.ts';
@@ -44,7 +41,7 @@ import type { Streams } from './streams/streams.ts';
 import type { Topics } from './streams/topics.ts';
 import type { Store } from './store/store.ts';
 
-/** An address somebody claims a node listens on; only ever a hint (mDNS). */
+/** An unverified address of a node, as from mDNS. */
 export interface AddressHint {
   readonly host: string;
   readonly port: number;
@@ -53,11 +50,11 @@ export interface AddressHint {
   readonly origin: 'mdns' | 'typed' | 'cache' | 'gossip';
 }
 
-/** What a rotation is made with. */
+/** The options of a key rotation. */
 export interface RotationOrder {
   /** The next key, where it is not on the device. */
   readonly nextKey: NextKey | null;
-  /** With the next key alone: the current one may be in other hands, or gone. */
+  /** Sign with the next key alone, because the current one may be stolen or lost. */
   readonly recovery: boolean;
   /** Recovery on another device: the identity to take over. */
   readonly document: ReadIdentity | null;
@@ -75,9 +72,9 @@ export interface MeshNode {
   readonly port: number;
 
   status(): StatusView;
-  /** For how long nobody else can be leading: 0 without a lease, without end for the only voter. */
+  /** The remaining leader lease: 0 without one, unlimited for a sole voter. */
   leaseMs(): Millis;
-  /** The address at which the link with a member ends, as this node sees it and whatever the member says; null where there is none. */
+  /** The remote host of the link to a member, as observed by this node; null without a link. */
   linkedHost(aid: string): string | null;
   /** Newest first, at most `limit`. */
   recentEvents(limit: number): readonly EventRecord[];
@@ -86,11 +83,10 @@ export interface MeshNode {
 
   /** Found a mesh of one. Fault when this node already belongs to one. */
   found(options: FoundOptions): Promise<StatusView>;
-  /** Resolves when admitted (token) or when standing in the lobby (request); rejects with a Fault naming the refusal. */
+  /** Resolves when admitted with a token, or when waiting in a lobby. Rejects with the refusal. */
   join(options: JoinOptions): Promise<StatusView>;
   /**
-   * Orderly departure: committed in the mesh's log where it can be reached, then mesh state is removed here. With `votersLost`
-   * also where nothing can be decided any more, and only there.
+   * Leaves the mesh: commits the departure if the log is reachable, then deletes the local mesh state. `votersLost` allows it without a quorum, and only then.
    */
   leave(votersLost?: boolean): Promise<void>;
   invite(options: InviteOptions): Promise<Invitation>;
@@ -122,7 +118,7 @@ export interface MeshNode {
   /** Other meshes. */
   readonly federation: Federation;
 
-  // What takes approval resolves when its request stands in the log; `highRiskRequest` says what becomes of it.
+  // Methods that need approval resolve when their request is in the log; `highRiskRequest` shows its progress.
 
   /** Remove a member that will not come back. */
   forget(aidOrName: string): Promise<Ordered<NodeView>>;
@@ -131,59 +127,59 @@ export interface MeshNode {
 
   /** Rotations of this node's key so far, and where the key of the next one is. */
   identity(): { readonly rotation: number; readonly nextKey: NextKeyWhere };
-  /** What is public of an identity: of a member, or (null) of this node. */
+  /** The public identity document of a member, or of this node (null). */
   identityDocument(aidOrName: string | null): Promise<IdentityDocument>;
-  /** The same of this node with its next key: a secret for paper, escrow or USB. */
+  /** This node's identity document with its next key. A secret, for paper, escrow or a USB stick. */
   exportNextKey(): Promise<IdentityDocument>;
-  /** The next key is in safe hands: the copy here goes. */
+  /** Deletes the local next key, after it has been stored elsewhere. */
   letNextKeyGo(digest: string, place: NextKeyPlace): Promise<void>;
   /** Rotate this node's key, or say whether it could be (`dryRun`). */
   rotate(order: RotationOrder): Promise<{ readonly rotation: number; readonly aid: string }>;
 
   /** The history from which a peer's trust follows, and its offline-checkable export. */
   explainTrust(aidOrName: string): Promise<TrustExplanation>;
-  /** An identity, and where its hardware keeps a secret its machine too, may never come back. */
+  /** Bans an identity, and its machine too if the hardware holds a secret. */
   bar(aidOrName: string, reason: string): Promise<Ordered<NamedIdentity>>;
-  /** Lift a bar; a conviction stays. */
+  /** Lifts a ban. A conviction remains. */
   unbar(aidOrName: string): Promise<Ordered<NamedIdentity>>;
-  /** Give a member a vote as soon as it has caught up with the log; take one away, but never the last. */
-  /** With `witness` it is to vote only, and does not lead while another one can. */
+  /** Adds a voter once it has caught up with the log, or removes one. The last cannot be removed. */
+  /** A `witness` leads only if no other voter can. */
   addVoter(aidOrName: string, witness: boolean): Promise<Ordered<NamedIdentity>>;
   removeVoter(aidOrName: string): Promise<Ordered<NamedIdentity>>;
-  /** The plan by which this node becomes the only voter of a mesh that has lost its quorum; with its id, it is carried out. */
+  /** Plans a repair that makes this node the only voter after a lost quorum. With the plan's id, performs it. */
   repairQuorum(reason: string, plan: string | null): Promise<RepairPlan>;
-  /** The same for taking the log of another member. */
+  /** Plans, or with the plan's id performs, the adoption of another member's log. */
   follow(aidOrName: string, plan: string | null): Promise<FollowPlan>;
-  /** Which machine of a contested identity is the copy: its boot id, address or MAC; null for "it is one machine". */
+  /** Resolves an identity conflict. `copy` is the copy's boot id, address or MAC; null if there is only one machine. */
   settle(aidOrName: string, copy: string | null): Promise<Ordered<unknown>>;
-  /** Members take their turns one after the other, and change nothing: for trying out what takes approval. */
+  /** Runs a rollout that changes nothing, to test the approval process. */
   drill(targets: readonly string[], reason: string): Promise<Ordered<null>>;
-  /** Members go out of service one after the other, or (`isOver`) come back. */
+  /** Drains members one at a time, or with `isOver` returns them to service. */
   drain(targets: readonly string[], isOver: boolean): Promise<Ordered<null>>;
-  /** Members install another agent, one after the other; each tells only when it has proved itself. */
+  /** Installs a release on members one at a time. Each reports after the new agent has passed its health check. */
   pushAgent(targets: readonly string[], release: PushedRelease): Promise<Ordered<null>>;
-  /** Members carry out a command, one after the other; the words are its own. */
+  /** Runs an operation on members one at a time. `words` are its arguments. */
   act(operation: OperationName, words: readonly string[], targets: readonly string[], reason: string, unattended?: boolean): Promise<Ordered<null>>;
   /** Replace the list of sensitive data that a member may receive whatever its trust. */
   grant(aidOrName: string, grants: readonly Grant[]): Promise<Ordered<null>>;
   setRightsPolicy(policy: RightsPolicy): Promise<Ordered<null>>;
   /** Who may join. */
   setAdmission(admission: AdmissionMode): Promise<Ordered<null>>;
-  /** How many must approve a command, or all of a class; null for as many as the mesh asks for by itself. */
+  /** Sets the approval quorum of a command or class; null restores the default. */
   setQuorum(command: string, quorum: number | null): Promise<Ordered<null>>;
-  /** A person at this voter says yes or no to a request, named by the beginning of its number. */
+  /** Approves or denies a request on this voter, by id prefix. */
   answerRequest(request: string, approves: boolean, reason: string): Promise<CommandView>;
-  /** A request, settled or not. */
+  /** Finds a pending or finished request by id prefix. */
   highRiskRequest(typed: string): CommandView;
-  /** What the mesh demands before it lets machines in and lets commands run. */
+  /** The admission and approval policy. */
   policy(): PolicyView;
-  /** The mesh's log, packed, the genesis first: for whoever wants to read it without trusting anybody. */
+  /** The packed log from the genesis, for independent verification. */
   log(): readonly Uint8Array[];
 
-  /** What each side did in the last split of the network, as far as members tell; null where this node has lived through none. */
+  /** The members' report of the last network partition; null if this node has seen none. */
   healReport(): Promise<HealReport | null>;
 
-  /** An event of the agent's own, into the same file and stream as the mesh's. */
+  /** Adds an agent event to the node's event log and stream. */
   record(event: { readonly code: string; readonly severity: EventRecord['severity']; readonly text: string; readonly data?: EventRecord['data'] }): void;
 
   announceSelf(facts: { name: string; capabilities: Capabilities; conditions: readonly Condition[] }): void;
@@ -197,11 +193,11 @@ export interface MeshNode {
   /** Round trip through the authenticated link; used by `doctor` and the benchmarks. */
   ping(aidOrName: string): Promise<{ rttMs: number }>;
   /**
-   * Ask a peer something over its link; resolves with the answer. The question is written before this returns. Byte strings in
-   * the answer are views into the received record: copy what is kept for long.
+   * Calls a method on a peer. The request is encoded before this returns. Byte strings in the response are views into the receive buffer: copy those that are
+   * kept.
    */
   ask<Request, Response>(aidOrName: string, verb: RpcMethod<Request, Response>, question: Request, timeoutMs: Millis): Promise<Response>;
-  /** Answer members that have `access` (default `work`). An answer returned at once is written at once, a promised one when it comes. */
+  /** Serves a method to members that have `access` (default `work`). A synchronous result is sent at once. */
   serve<Request, Response>(
     verb: RpcMethod<Request, Response>,
     handler: (question: Request, from: string) => Promise<Response> | Response,
@@ -209,14 +205,13 @@ export interface MeshNode {
   ): void;
   /** Why a member lacks this access here, with the command that resolves it; null where it has it. */
   accessRefusal(aid: string, access: Access): string | null;
-  /** {@link ask} with bytes that only the two ends understand. */
+  /** {@link ask} with opaque bytes. */
   request(aidOrName: string, verb: string, body: Uint8Array, timeoutMs: Millis): Promise<Uint8Array>;
-  /** {@link serve} with such bytes. */
+  /** {@link serve} with opaque bytes. */
   handle(verb: string, handler: (body: Uint8Array, from: string) => Promise<Uint8Array> | Uint8Array, access?: Access): void;
 }
 
-/** A peer and why it is trusted as it is. */
-/** An identity, as people see it. */
+/** An identity with its name and fingerprint. */
 export interface NamedIdentity {
   readonly aid: string;
   readonly name: string;

@@ -1,13 +1,13 @@
 /**
- * Hardware addresses of neighbours, from the kernel's own table (/proc/net/arp): what is behind a network address on this
- * link. Hearsay, like the address itself; used to count machines, never to trust one. IPv6 neighbours are not in that table.
+ * Reads MAC addresses from the kernel's neighbour table (/proc/net/arp), which has no IPv6 entries. They can be spoofed, so they are used only to count
+ * machines.
  */
 import { readFileSync } from 'node:fs';
 
 const PATH = '/proc/net/arp';
-/** What the table says is believed for so long … */
+/** How long the table is cached. */
 const FRESH_MS = 1_000;
-/** … and for so long that it says nothing: the kernel learns an address just before it is asked about here. */
+/** How long a miss is cached. It is short, because the kernel learns an address just before it is looked up here. */
 const MISS_MS = 10;
 const COMPLETE = 0x2;
 
@@ -27,7 +27,7 @@ export class NeighbourTable {
   #macs: ReadonlyMap<string, string> = new Map();
   #readAt = Number.NEGATIVE_INFINITY;
 
-  /** The hardware address behind a network address; null where nobody knows. */
+  /** The MAC address of a host; null if unknown. */
   macOf(host: string, now = performance.now()): string | null {
     const age = now - this.#readAt;
     if (age >= FRESH_MS || (age >= MISS_MS && !this.#macs.has(host))) {

@@ -43,7 +43,7 @@ export class NodeLifecycle {
   readonly #calls: DiskCalls;
   #facts: SelfFacts;
   #running = false;
-  /** State could not be written: there is nothing in order any more, and nothing more is written. */
+  /** A write has failed, so nothing more is written. */
   #failed = false;
   #handshakesPerSecond = 2;
   #restarting: Promise<void> | null = null;
@@ -95,7 +95,7 @@ export class NodeLifecycle {
       this.#checkClockRate();
       await this.loop.pool.listen(this.#env.options.listenHosts, this.#env.options.port ?? MESH_PORT);
     } catch (error) {
-      // What cannot be closed either is no news: the first fault is the cause.
+      // The first fault is the cause, so an error while closing is only logged.
       await this.#close().catch((reason: unknown) => this.#env.log('warning', `shutdown was incomplete: ${wordsOf(reason)}`));
       throw error;
     }
@@ -121,7 +121,7 @@ export class NodeLifecycle {
   restart(atLeast: number, reason: StartReason, fresh: { readonly aside: string | null } | null): void {
     if (this.#restarting !== null || !this.#running) return;
     this.#replaceSwarm(async () => {
-      await Promise.resolve(); // what this turn still has to say goes out first
+      await Promise.resolve(); // send this turn's queued messages first
       if (fresh === null) this.loop.input({ kind: 'stop' });
       this.#disconnect('the node began a new incarnation before the answer came');
       const state = this.storage.state;
@@ -196,7 +196,7 @@ export class NodeLifecycle {
     throw new Fault('RN-MESH-031', `clock rate ${this.#env.clock.rate} in a mesh of the trust profile ${profile}`);
   }
 
-  /** Everything is let go; resolves when the port is free. */
+  /** Releases all resources. Resolves when the port is free. */
   async #close(): Promise<void> {
     this.#running = false;
     this.#disk.stop();
@@ -293,7 +293,7 @@ export class NodeLifecycle {
     );
   }
 
-  /** The node's memory failed: nothing more is said, the process above decides. */
+  /** Stops the node after a failed write, and leaves recovery to the process. */
   #fail(error: unknown): never {
     this.#env.log('error', `state cannot be written, the node stops: ${wordsOf(error)}`);
     this.loop.swarm = null;

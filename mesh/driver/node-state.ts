@@ -1,7 +1,6 @@
 /**
- * Everything a node keeps on disk, behind one door: what is read at start, and how each kind of
- * record is written. Writes are synchronous and confirmed where the protocol says "before": the driver performs them
- * before anything is sent. A failed write is a fault that ends the incarnation; the node never goes on with a memory it cannot keep.
+ * Reads and writes all of a node's stored state. Where the protocol requires it, writes are synced before anything is sent. A failed write is a fault that ends
+ * the incarnation.
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -32,7 +31,7 @@ const DOCUMENT_FILES: Readonly<Record<DocumentName, string>> = {
   seat: 'seat',
 };
 
-/** For people to read, and nothing is decided by it: no checksum. */
+/** Documents without a checksum: they are readable text, and no decision depends on them. */
 const PLAIN: ReadonlySet<DocumentName> = new Set(['peer-cache']);
 
 /** Something found damaged at start, for the event stream. */
@@ -43,16 +42,16 @@ export interface Repair {
 
 export class NodeState {
   readonly folder: string;
-  /** The disk; the identity beside the records goes through it too. */
+  /** The disk calls, which the identity files use too. */
   readonly calls: DiskCalls;
   /** The identity that runs on this state; null before it does. */
   owner: Uint8Array | null = null;
   readonly repairs: Repair[] = [];
-  /** Seals what is pruned of the statements; nothing is pruned without. */
+  /** Signs the summary of pruned statements. Nothing is pruned without it. */
   sealer: Sealer | null = null;
   /** Hears that a background write of the log is durable, or the fault that prevented it. */
   onDurable: (ticket: WriteTicket, fault: unknown) => void = () => undefined;
-  /** How many statements precede bytes that cannot be read; null where all can. */
+  /** The number of statements before the first unreadable bytes; null if the file is intact. */
   statementsUnreadableAt: number | null;
   readonly #crypto: CryptoPort;
   readonly #ledger: JournalFile;
@@ -82,7 +81,7 @@ export class NodeState {
     };
     const ledger = open('ledger.journal');
     const peers = open('peers.journal');
-    // Each statement proves itself, so what lies behind a damage still counts; a ledger only counts as far as it is whole.
+    // Statements are signed individually, so those after damage are salvaged. The log is valid only up to the damage.
     const statements = open('statements.journal', true);
     this.statementsUnreadableAt = statements.unreadableAt;
     this.#ledger = ledger.journal;
@@ -123,7 +122,7 @@ export class NodeState {
     return text === undefined ? [] : parseCache(text);
   }
 
-  /** The newest record of one peer as the disk has it now, whatever was read or written before; null for none that reads. */
+  /** Rereads a peer's newest record from disk; null if there is no readable one. */
   readPeer(key: string): Uint8Array | null {
     const bytes = readWholeFile(this.#peers.path, JOURNAL_BYTES_MAX, this.calls);
     if (bytes === undefined) return null;
@@ -132,13 +131,13 @@ export class NodeState {
     return newest.get(key) ?? null;
   }
 
-  /** Write everything that one step wants durable; returns when the disk has confirmed what must be. */
+  /** Writes a step's records, and returns when those that must be durable are synced. */
   persist(records: readonly Persist[]): void {
     const ledger: Uint8Array[] = [];
     const peers: Uint8Array[] = [];
     const statements: Uint8Array[] = [];
     let statementsUrgent = false;
-    // Journals first, each with one append and one confirmation: documents may speak of what stands in them.
+    // Write journals first, each with one append and one sync, because documents may refer to their records.
     for (const record of records) {
       if (record.kind === 'ledger') ledger.push(record.record);
       if (record.kind === 'peer') peers.push(packPeer(record.key, record.record));
@@ -150,7 +149,7 @@ export class NodeState {
         this.statementsUnreadableAt = null;
       }
       if (record.kind === 'ledger-rewrite') {
-        // What was to be appended before it stands in it.
+        // The rewrite includes the earlier appends.
         ledger.length = 0;
         this.#ledger.rewrite(record.records);
         this.#ledgerRecords = [...record.records];
@@ -198,8 +197,8 @@ export class NodeState {
   }
 
   /**
-   * All that belongs to the mesh goes; identity, incarnation and evidence stay.
-   * @param leaving whose departure this is: should the power go before {@link departed}, the next start finishes it
+   * Deletes all mesh state except the identity, incarnation and evidence.
+   * @param leaving the departing identity; if power fails before {@link departed}, the next start completes the departure
    */
   forgetMesh(leaving: Uint8Array | null = this.owner): void {
     if (leaving !== null) replaceFile(this.#leavingPath, wrapDocument(this.#crypto, leaving), undefined, this.calls);
@@ -221,7 +220,7 @@ export class NodeState {
     return bytes === undefined ? undefined : (unwrapDocument(this.#crypto, bytes) ?? new Uint8Array(32));
   }
 
-  /** Another identity has taken the place of the one that left. */
+  /** Clears the departure marker once a new identity is in place. */
   departed(): void {
     removeFile(this.#leavingPath, this.calls);
   }
@@ -230,7 +229,7 @@ export class NodeState {
     return join(this.folder, 'leaving');
   }
 
-  /** The statements of an identity that is no longer used; kept in a file of their own where they may be asked about. */
+  /** Deletes a retired identity's statements. With `aside`, they are kept in a separate file. */
   forgetStatements(aside: string | null = null): void {
     if (aside !== null) {
       const name = `statements.${aside}-${this.#statementRecords.length}.journal`;
@@ -242,7 +241,7 @@ export class NodeState {
     this.#statementRecords = [];
   }
 
-  /** All journals are closed, also where one of them cannot be confirmed; that is then the fault. */
+  /** Closes all journals, even if one fails to sync, and then throws that fault. */
   close(): void {
     const faults: unknown[] = [];
     for (const journal of [this.#ledger, this.#peers, this.#statements]) {

@@ -162,14 +162,14 @@ export class NodeStorage {
     });
   }
 
-  /** Each finding is told once; `status` lists those that count for as long as the node runs. */
+  /** Reports each repair once. `status` lists the lasting ones for the rest of the run. */
   #tellRepairs(state: NodeState): void {
     for (const repair of state.repairs.slice(this.#repairsReported))
       this.#events.record(repair.code, repair.code === 'STATE_DEGRADED' ? 'critical' : 'notice', repair.text);
     this.#repairsReported = state.repairs.length;
   }
 
-  /** The power went while this node left its mesh: what was left is left, and the identity is used up. Whether a new one was made. */
+  /** Completes a departure that a power cut interrupted. Returns whether a new identity was created. */
   async #finishDeparture(state: NodeState, self: Uint8Array): Promise<boolean> {
     const { leaving } = state;
     if (leaving === undefined) return false;
@@ -184,7 +184,7 @@ export class NodeStorage {
     return isSelf;
   }
 
-  /** Wrong hardware at boot. The old membership is not ours; ask to be let in again as who we are now. */
+  /** On different hardware the stored membership is not this identity's. Request admission under the new one. */
   #onOtherHardware(state: NodeState, aid: Uint8Array, changed: readonly string[] | null): readonly Persist[] {
     const old = aidText(aid);
     const what = changed?.length === 0 ? 'its hardware' : (changed?.join(', ') ?? 'the identity file');
@@ -200,7 +200,7 @@ export class NodeStorage {
     return persist;
   }
 
-  /** The power went while one identity took the place of another: finish what had been begun. */
+  /** Completes an identity replacement that a power cut interrupted. */
   #onForeignMembership(state: NodeState, self: Uint8Array): readonly Persist[] {
     const aid = foreignMembership(this.#env.crypto, self, state.document('membership'));
     if (aid === undefined) return [];

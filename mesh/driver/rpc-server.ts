@@ -1,4 +1,4 @@
-/** The verbs that this node answers: every call of another member gets one answer, or a refusal that says why. */
+/** Dispatches incoming calls to handlers. Each call gets one response or error. */
 import { isFault } from '#core/errors/fault.ts';
 import { RmpReader } from '#core/msgpack/reader.ts';
 import type { Shape } from '#core/msgpack/shape.ts';
@@ -6,7 +6,7 @@ import type { IncomingCall } from '#mesh/node/state/step.ts';
 import type { RpcMethod } from '#mesh/wire/rpc-method.ts';
 import type { Access } from '#mesh/trust/rights.ts';
 
-/** The way back to who asked. */
+/** Sends responses to callers. */
 export interface ResponsePort {
   answer(call: number, shape: Shape<unknown>, answer: unknown): void;
   refuse(call: number, code: string, text: string): void;
@@ -39,7 +39,7 @@ export class RpcServer {
   /** Any member may learn that a verb is unknown. */
   readonly accessOf = (name: string): Access => this.#served.get(name)?.access ?? 'member';
 
-  /** Whether the answer is there already; else it comes with a promise. */
+  /** Serves a call. Returns whether it was answered synchronously. */
   onCall({ call, verb: name, from, record, start, end }: IncomingCall): boolean {
     const served = this.#served.get(name);
     if (served === undefined) {

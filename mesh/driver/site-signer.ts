@@ -1,7 +1,4 @@
-/**
- * The voters' part in speaking for their mesh: each has a key for it, signs what whoever leads asks for, and nothing else. At
- * the leader: collecting these signatures.
- */
+/** Site signatures. Each voter holds a site signing key and signs only what the leader requests; the leader collects the signatures. */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { SignKey } from '#core/crypto/crypto.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -29,12 +26,11 @@ export class SiteSigner {
     return this.#key;
   }
 
-  // ---- at every voter ------------------------------------------------------------------------------------------------
 
-  /** `site.seat`: the public half of our key. */
+  /** `site.seat`: returns this voter's public site key. */
   readonly onKeyRequest = (): Uint8Array => this.#seat.publicKey.slice();
 
-  /** `site.sign`: who is to speak for the mesh from now on. Each voter is asked for its key: whoever leads could name some of its own instead. */
+  /** `site.sign`: signs a new list of site keys. It asks each voter for its key, because the leader could substitute its own. */
   readonly onSign = async (body: Uint8Array, from: string): Promise<Uint8Array> => {
     this.#mustLead(from);
     const { crypto } = this.#port;
@@ -46,7 +42,7 @@ export class SiteSigner {
     return encodeFields({ ...this.#word(signSiteKeys(crypto, this.#seat, body)), m: signSiteKeys(crypto, self.signKey, body) });
   };
 
-  /** `site.stand`: that the leader speaks for the mesh on this one line. */
+  /** `site.stand`: signs that the leader represents the mesh on one connection. */
   readonly onStand = (body: Uint8Array, from: string): Uint8Array => {
     this.#mustLead(from);
     const seats = this.#port.sites()?.seats;
@@ -65,7 +61,6 @@ export class SiteSigner {
     if (!this.#port.nodes().some(({ aid, leader }) => leader && aid === from)) throw new Fault('RN-MESH-081', 'only the leader can sign for the mesh');
   }
 
-  // ---- at the leader -------------------------------------------------------------------------------------------------
 
   get #voters(): readonly string[] {
     return this.#port.nodes().flatMap(({ aid, voter }) => (voter ? [aid] : []));
@@ -76,7 +71,7 @@ export class SiteSigner {
     return isSelf ? own(body, voter) : (await this.#port.call(voter, verb, body, ASK_MS)).slice();
   }
 
-  /** Most voters' signatures for one line, as soon as they are there; fewer where fewer answer. */
+  /** Collects a majority's signatures for one connection, or fewer if fewer voters answer. */
   async stand(stand: Stand): Promise<readonly SiteSignature[]> {
     const seats = this.#port.sites()?.seats;
     if (seats == null) return [];
@@ -94,7 +89,7 @@ export class SiteSigner {
     return [...words];
   }
 
-  /** Whether those who speak for the mesh are its voters of today. */
+  /** Whether the site keys are those of the current voters. */
   async areSeated(): Promise<boolean> {
     const seats = this.#port.sites()?.seats;
     if (seats == null) return false;
@@ -106,7 +101,7 @@ export class SiteSigner {
     return Promise.all(this.#voters.map(async (voter) => this.#ask(voter, 'site.seat', NOTHING, this.onKeyRequest)));
   }
 
-  /** Give the mesh an identity outside, or let its voters of today speak for it. All of them have to be there. */
+  /** Creates the mesh's federation identity, or updates its keys to the current voters. All of them must be online. */
   async seat(): Promise<void> {
     const { crypto, entropy } = this.#port;
     const before = this.#port.sites()?.seats ?? null;
@@ -118,7 +113,7 @@ export class SiteSigner {
     await Promise.all(
       this.#voters.map(async (voter) => {
         const fields = readFields(await this.#ask(voter, 'site.sign', body, this.onSign));
-        // The list before this one decides whose signature counts outside.
+        // Other meshes verify the new list with the previous one.
         const word = readWord(fields, before ?? list);
         const [aid, sig] = [parseAid(voter), fields.bytes('m', 64)];
         if (word !== undefined) words.push(word);

@@ -1,7 +1,6 @@
 /**
- * One agent per state folder: two would speak with one voice. The lock names the process, the moment it started and the
- * boot of the machine, so that a lock left behind by a power cut, or by a process whose number was given to somebody else,
- * does not hold.
+ * Allows one agent per state folder, because two would sign under one identity. The lock holds the process id, its start time and the boot id, so a lock is
+ * recognized as stale after a power cut or a reused process id.
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -9,7 +8,6 @@ import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { appendToFile, type DiskCalls, readWholeFile, removeFile } from '#core/node/disk.ts';
 
-/** A held lock. */
 export interface StateLock {
   release(): void;
 }
@@ -33,7 +31,7 @@ export function lockState(folder: string, calls: DiskCalls = fs): StateLock {
   throw new Fault('RN-MESH-029', `cannot lock ${path}`);
 }
 
-/** The lock appears with its contents or not at all: half a lock would look like a stale one. */
+/** Creates the lock atomically, because a partly written one would look stale. */
 function write(path: string, text: string, calls: DiskCalls): boolean {
   const draft = `${path}.${process.pid}`;
   removeFile(draft, calls);
@@ -45,7 +43,7 @@ function write(path: string, text: string, calls: DiskCalls): boolean {
   }
 }
 
-/** Two starters may find the same stale lock; the later one must not take away what the earlier one has put there since. */
+/** Two processes may find the same stale lock. The second must not remove the lock that the first has since created. */
 function removeStale(path: string, holder: string, calls: DiskCalls): void {
   const aside = `${path}.stale-${process.pid}`;
   try {
@@ -61,7 +59,7 @@ function removeStale(path: string, holder: string, calls: DiskCalls): void {
   }
 }
 
-/** Give a file a second name; false when the name is taken. */
+/** Creates a hard link; false if the name exists. */
 function link(path: string, newPath: string, calls: DiskCalls): boolean {
   try {
     calls.linkSync(path, newPath);
@@ -77,7 +75,7 @@ function read(path: string, calls: DiskCalls): string | undefined {
     const bytes = readWholeFile(path, LOCK_BYTES_MAX, calls);
     return bytes === undefined ? undefined : (textOf(bytes) ?? '');
   } catch (error) {
-    if (isFault(error, 'RN-MESH-104')) return ''; // nobody's lock is that long
+    if (isFault(error, 'RN-MESH-104')) return ''; // too long to be a valid lock
     throw error;
   }
 }
@@ -86,7 +84,7 @@ function release(path: string, own: string, calls: DiskCalls): void {
   if (read(path, calls) === own) removeFile(path, calls);
 }
 
-/** Half a lock is one that a power cut tore: links appear whole while the machine runs. */
+/** An incomplete lock can only result from a power cut, because locks are created atomically. */
 function isAlive(pid: number, started: string | undefined, boot: string | undefined): boolean {
   if (!Number.isInteger(pid) || pid <= 0 || started === undefined || boot !== bootOfMachine()) return false;
   return startTimeOf(pid) === started;

@@ -1,6 +1,6 @@
 /**
- * What every transport must do, as one list of claims; `conformance.test.ts` runs it against each implementation. The
- * claims use the port only, wait for conditions and never for time.
+ * The conformance claims for transports, which `conformance.test.ts` runs against each implementation. They use only the interface, and wait for conditions
+ * instead of timeouts.
  */
 import { concat, utf8 } from '#core/bytes/bytes.ts';
 import { isFault } from '#core/errors/fault.ts';
@@ -27,7 +27,6 @@ interface Pair {
   readonly listener: Listener;
 }
 
-/** All claims. */
 export const claims: readonly Claim[] = [
   {
     name: 'carries bytes both ways, in order',
@@ -210,7 +209,7 @@ class Witness {
     return String.fromCharCode(...concat(...this.chunks));
   }
 
-  /** Resolves as soon as the condition holds; a deadline of the test runner ends a wait in vain. */
+  /** Resolves when the condition holds. The test runner's timeout ends a wait that never does. */
   async until(condition: () => boolean, what: string): Promise<void> {
     while (!condition()) {
       if (this.closed !== undefined) {

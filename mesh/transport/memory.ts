@@ -1,7 +1,6 @@
 /**
- * The transport inside one process: the same behaviour as TCP without a network, for tests of whatever uses the port.
- * Each transport is one machine with a host name; they meet in the network that made them. Everything is delivered in a
- * later microtask, never inside the call that caused it.
+ * An in-process transport that behaves like TCP, for tests. Each transport is one named machine on a shared network. Events are always delivered in a later
+ * microtask.
  */
 import { Fault } from '#core/errors/fault.ts';
 import { WRITABLE_BYTES_HIGH } from './limits.ts';
@@ -17,7 +16,6 @@ export interface MemoryNetwork {
   sever(a: string, b: string): void;
 }
 
-/** An empty network. */
 export function createMemoryNetwork(): MemoryNetwork {
   const listeners = new Map<string, Accept>();
   const connections = new Set<MemoryConnection>();

@@ -1,7 +1,4 @@
-/**
- * The transport over TCP. Nagle's algorithm is off, because the session already writes once per turn of the event loop.
- * No deadlines here: what is too slow is judged by the machines, which own the clock.
- */
+/** The TCP transport. Nagle's algorithm is off, because the session already writes once per event-loop turn. Timeouts are left to the protocol machines. */
 import { type Server, type Socket, connect, createServer } from 'node:net';
 import { Fault } from '#core/errors/fault.ts';
 import { BACKLOG, WRITABLE_BYTES_HIGH, READ_SLICE_MS } from './limits.ts';
@@ -103,7 +100,7 @@ class TcpConnection implements Connection {
     this.#events = events;
     this.#socket.on('data', (chunk: Uint8Array) => {
       const began = performance.now();
-      // A plain array: views into it, of which there are several per frame, cost a third of those into a Buffer.
+      // Pass a plain array. Each frame takes several views of it, which cost a third of a view of a Buffer.
       events.bytes(new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.byteLength));
       this.#busyMs += performance.now() - began;
       if (this.#busyMs >= READ_SLICE_MS) this.#yield();

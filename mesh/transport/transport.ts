@@ -1,6 +1,6 @@
 /**
- * The transport port: connections that carry bytes, in order, both ways. It knows no frames, no deadlines and no peers;
- * those belong to the machines above. Two implementations, TCP and memory, pass one conformance suite.
+ * The transport interface: ordered, bidirectional byte streams, without framing, timeouts or peer identities. The TCP and memory implementations pass one
+ * conformance suite.
  */
 
 /** Where a connection leads. */
@@ -22,25 +22,24 @@ export type CloseReason =
 export interface ConnectionEvents {
   /** The next bytes of the stream; the chunk belongs to the receiver. */
   bytes(chunk: Uint8Array): void;
-  /** Everything written has been taken by the system again, after {@link Connection.write} returned false. */
+  /** The write buffer has emptied after {@link Connection.write} returned false. */
   drained(): void;
   /** The last event of a connection, exactly once. */
   closed(reason: CloseReason): void;
 }
 
-/** One connection. */
 export interface Connection {
   readonly remote: Address;
   readonly local: Address;
   /** Whether this side dialled it. */
   readonly outgoing: boolean;
-  /** Bytes written but not yet taken by the system: what a slow consumer is judged by. */
+  /** The bytes written but not yet accepted by the system, used to detect a slow consumer. */
   readonly writableLength: number;
   /** Begin to deliver events. Nothing is lost that arrived before. */
   listen(events: ConnectionEvents): void;
   /** Send bytes; false asks to wait for `drained`. The bytes must not be changed afterwards. Ignored once closed. */
   write(bytes: Uint8Array): boolean;
-  /** Stop and go on delivering `bytes`: back-pressure on the sender. */
+  /** Pauses and resumes `bytes` events, for back-pressure. */
   pause(): void;
   resume(): void;
   /** Send what has been written, then close. */
@@ -49,7 +48,6 @@ export interface Connection {
   destroy(): void;
 }
 
-/** An open port. */
 export interface Listener {
   readonly address: Address;
   /** Stop accepting; existing connections stay. Resolves when the port is free. */
@@ -69,9 +67,8 @@ export interface DialEvents {
   failed(why: string): void;
 }
 
-/** A way to reach other machines. */
 export interface Transport {
-  /** Open a port (0 for any). Throws the Fault RN-MESH-003 when it cannot be had. */
+  /** Listens on a port (0 for any). Throws RN-MESH-003 if that fails. */
   listen(address: Address, accept: (connection: Connection) => void): Promise<Listener>;
   dial(address: Address, events: DialEvents): Dialling;
 }

@@ -1,6 +1,6 @@
 /**
- * From the table of verbs to a commander tree: global options everywhere, `--help` with examples and exit codes, and
- * usage errors thrown instead of printed.
+ * Builds a commander tree from the command table, with global options, `--help` with examples and exit codes, and usage errors that are thrown instead of
+ * printed.
  */
 import { Argument, Command, type CommanderError, Help, InvalidArgumentError, Option } from 'commander';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
@@ -8,7 +8,7 @@ import { helpRows, overview } from '#core/node/command-line/help-topics.ts';
 import { Invocation } from '#core/node/command-line/invocation.ts';
 import type { OptionSpec, ProgramSpec, VerbSpec } from '#core/node/command-line/verb.ts';
 
-/** What a finished parse asks for. */
+/** The result of a successful parse. */
 export interface Chosen {
   readonly verb: VerbSpec;
   readonly invocation: Invocation;
@@ -47,11 +47,11 @@ const exitMeanings: ReadonlyMap<ExitCode, string> = new Map<ExitCode, string>([
   [EXIT.interrupted, 'interrupted'],
 ]);
 
-/** A fresh commander tree; `choose` hears what a successful parse selected, `writeHelp` gets help text. */
+/** Builds a new commander tree. `choose` receives the parsed command, and `writeHelp` the help text. */
 export function buildCommand(spec: ProgramSpec, choose: (chosen: Chosen) => void, writeHelp: (text: string) => void): Command {
   const root = new Command(spec.name);
   root.configureOutput({ writeOut: writeHelp, writeErr: () => undefined });
-  // What a program does without a verb has options of its own: they are no matter of its verbs.
+  // A program's default action has its own options, which its commands do not inherit.
   const everywhere = new Set([...globalOptions, ...(spec.run === undefined ? (spec.options ?? []) : [])].map(({ flags }) => flags));
   root.configureHelp({
     showGlobalOptions: true,

@@ -68,7 +68,7 @@ function oneLine({ description: _long, ...spec }: VerbSpec): VerbSpec {
   return spec.verbs === undefined ? spec : { ...spec, verbs: spec.verbs.map(oneLine) };
 }
 
-// Only the verb being completed is asked for its values: each may cost a question to the agent.
+// Finds the command being completed. Only its values are fetched, because each may need a call to the agent.
 function verbTyped(spec: VerbSpec, words: readonly string[], path = ''): readonly [path: string, verb: VerbSpec] {
   const verb = spec.verbs?.find(({ name }) => name === words[0]);
   return verb === undefined ? [path, spec] : verbTyped(verb, words.slice(1), path === '' ? verb.name : `${path} ${verb.name}`);

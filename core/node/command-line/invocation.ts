@@ -23,7 +23,6 @@ export class Invocation {
     return this.arguments[index];
   }
 
-  /** Whether the flag is set. */
   flag(name: string): boolean {
     return this.#options.get(name) === true;
   }

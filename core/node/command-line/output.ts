@@ -1,6 +1,6 @@
 /**
- * Where a verb's words go: data on stdout, everything else on stderr; with `--json` exactly one document (or NDJSON
- * lines for streams) on stdout and silence on stderr. Survives a reader that goes away (`| head -1`).
+ * A command's output: data on stdout, everything else on stderr. With `--json`, stdout has one document (or one per line for streams) and stderr is silent.
+ * Tolerates a closed pipe (`| head -1`).
  */
 import { once } from 'node:events';
 import { Writable } from 'node:stream';
@@ -42,7 +42,7 @@ export class Output {
     this.#stderr = stderr;
   }
 
-  /** Whether a person may be looking at stdout. */
+  /** Whether stdout is a terminal and `--json` is off. */
   get interactive(): boolean {
     return this.#stdout.isTTY === true && !this.json;
   }
@@ -89,7 +89,7 @@ export class Output {
     if (!this.json && !this.quiet) this.#stderr.write(text);
   }
 
-  /** Particulars on stderr, only with `-v`. */
+  /** Details on stderr, only with `-v`. */
   detail(...lines: readonly string[]): void {
     if (!this.json && this.verbose) for (const text of lines) this.#stderr.write(`${text}\n`);
   }
@@ -105,7 +105,7 @@ export class Output {
   }
 }
 
-// JSON escapes the controls below 0x20 only; a terminal also obeys those from 0x7f on, and the marks that turn text around.
+// JSON escapes only controls below 0x20. Terminals also interpret those from 0x7f on, and bidirectional marks.
 function harmless(json: string): string {
   return json.replace(/[\u007f-\u009f\u200e\u200f\u202a-\u202e\u2066-\u2069]/gu, (mark) => `\\u${mark.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }

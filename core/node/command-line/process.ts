@@ -1,7 +1,4 @@
-/**
- * The real process behind {@link ProgramIo}: signals, a stdout whose reader may leave, and the one place that ends the
- * process. Only `main` files import this.
- */
+/** Connects {@link ProgramIo} to the real process: signals, a stdout that may close, and the exit. Only `main` files import this. */
 import { Fault } from '#core/errors/fault.ts';
 import { Output } from '#core/node/command-line/output.ts';
 import type { ProgramIo } from '#core/node/command-line/program-io.ts';
@@ -9,7 +6,7 @@ import { reportError } from '#core/node/command-line/report.ts';
 import { runProgram } from '#core/node/command-line/run.ts';
 import type { ProgramSpec } from '#core/node/command-line/verb.ts';
 
-/** Words after the program's name, in a single executable as well as under plain Node (both put two words in front). */
+/** The arguments after the program's name. A single executable, like Node, puts two entries before them. */
 export function processArguments(): readonly string[] {
   return process.argv.slice(2);
 }
@@ -19,7 +16,7 @@ export async function runProcess(spec: ProgramSpec): Promise<void> {
   const ending = new AbortController();
   const io: ProgramIo = { argv: processArguments(), env: process.env, stdout: process.stdout, stderr: process.stderr, signal: ending.signal };
   const onSignal = (): void => {
-    if (ending.signal.aborted) process.exit(130); // asked twice: no more patience
+    if (ending.signal.aborted) process.exit(130); // a second signal exits at once
     ending.abort('interrupted');
   };
   process.on('SIGINT', onSignal);
@@ -28,7 +25,7 @@ export async function runProcess(spec: ProgramSpec): Promise<void> {
   for (const stream of [process.stdout, process.stderr]) {
     stream.on('error', (error: NodeJS.ErrnoException) => {
       if (error.code === 'EPIPE') ending.abort('output-closed');
-      // Losing stderr loses no data, and there is nowhere left to say so.
+      // An error on stderr loses no data and cannot be reported.
       else if (stream === process.stdout) {
         const fault = new Fault('RN-CLI-004', `the output could not be written: ${error.message}`, { cause: error });
         process.exit(reportError(fault, new Output(io.stderr, io.stderr, flagsOf(io.argv), io.env), spec.name));
@@ -50,7 +47,7 @@ export async function runProcess(spec: ProgramSpec): Promise<void> {
         resolve();
       });
   });
-  // A failed write is told of in the next turn only; leaving before that would end a lost answer with 0.
+  // A failed write is reported in the next event-loop turn. Exiting earlier would return 0 although output was lost.
   await new Promise((resolve) => setImmediate(resolve));
   process.exit(code);
 }

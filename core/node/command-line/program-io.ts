@@ -1,7 +1,6 @@
 /** The process as a program sees it: `main` passes the real one, tests pass collectors. */
 import type { TextSink } from '#core/node/command-line/output.ts';
 
-/** What the program stands on; `main` passes the process, tests pass collectors. */
 export interface ProgramIo {
   /** Words after the program's name. */
   readonly argv: readonly string[];

@@ -17,7 +17,7 @@ export interface ErrorReport {
   readonly exit: ExitCode;
 }
 
-/** The public particulars of any error. */
+/** The reportable fields of any error. */
 export function errorReport(error: unknown): ErrorReport {
   const fault = isFault(error) ? error : new Fault('RN-CLI-002', `unexpected: ${messageOf(error)}`, { cause: error });
   return { code: fault.code, message: fault.message, effect: fault.effect, next: fault.next, retry: fault.retry, exit: fault.exit };

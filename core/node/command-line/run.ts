@@ -15,7 +15,7 @@ import type { ProgramSpec } from '#core/node/command-line/verb.ts';
 
 const CLEAN_UP_MS_MAX = 2_000;
 
-/** The exit code of one run of the program; everything it had to say has been written. */
+/** Runs the program and returns its exit code, after all output is written. */
 export async function runProgram(spec: ProgramSpec, io: ProgramIo): Promise<number> {
   let output = outputFor(io, flagsSeen(io.argv));
   const chosen: Chosen[] = [];
@@ -93,7 +93,7 @@ function interrupted(signal: AbortSignal): boolean {
   return signal.aborted && signal.reason !== 'output-closed';
 }
 
-/** Settles a while after the interruption, for verbs that do not come back by themselves. */
+/** Resolves a grace period after an interrupt, for commands that do not return by themselves. */
 function interruption(signal: AbortSignal, graceMs: number): Promise<ExitCode> {
   return new Promise((resolve) => {
     const end = (): void => {

@@ -1,4 +1,4 @@
-/** Wall-clock moments as text; here and not in core/terminal because deciding code has no `Date`. */
+/** Formats wall-clock times. It is not in core/terminal because pure code may not use `Date`. */
 import type { Millis } from '#core/time/time.ts';
 
 /** `2026-11-23 06:12:07Z`: sortable, and the same on every machine. */

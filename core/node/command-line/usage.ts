@@ -1,4 +1,4 @@
-/** commander's complaints as faults of ours: the same sentence, a suggestion, and the help to read. */
+/** Converts commander's errors to faults, with a suggestion and a pointer to the help. */
 import type { Command } from 'commander';
 import { Fault } from '#core/errors/fault.ts';
 import { knownWords, ParseStop } from '#core/node/command-line/build.ts';
@@ -43,19 +43,18 @@ function suggestionFor(code: string, sentence: string, command: Command, argv: r
     return nearest(flag, flags);
   }
   if (code !== 'commander.excessArguments') return undefined;
-  // A misspelt verb in front of correct arguments shows up as "too many arguments" of a program that takes hosts, and a
-  // misspelt verb of a verb (`invite lst`) as one argument too many of the latter.
+  // A misspelt command is reported as an excess argument if the program takes hosts, and so is a misspelt subcommand (`invite lst`).
   const [excess] = /got \d+: ([^,]+)/.exec(sentence)?.[1]?.replace(/\.$/, '').split(' ') ?? [];
   return [excess, argv[0]].flatMap((given) => (given === undefined ? [] : [nearest(given, verbs)])).find((verb) => verb !== undefined);
 }
 
-/** `drain` for `node drain`: the verbs that have one of this name, where they are few. */
+/** Suggests `node drain` for `drain`, if at most two commands have such a subcommand. */
 function verbInside({ commands }: Command, word: string): string | undefined {
   const groups = commands.filter((group) => group.commands.some((verb) => verb.name() === word));
   return groups.length === 0 || groups.length > 2 ? undefined : groups.map((group) => `${group.name()} ${word}`).join(' or ');
 }
 
-/** A short option behind the first word of another program: nobody can tell whose it is, and taken for ours it would be lost without a word. */
+/** Rejects a short option after the name of another program. It could belong to either, and would be dropped silently if taken as ours. */
 export function foreignFault(verb: VerbSpec, words: readonly string[], argv: readonly string[]): Fault | undefined {
   const first = takesForeign(verb) ? words[(verb.arguments ?? []).findIndex(({ isForeign }) => isForeign === true)] : undefined;
   const end = argv.includes('--') ? argv.indexOf('--') : argv.length;

@@ -13,7 +13,7 @@ export interface ArgumentSpec {
   readonly form: string;
   readonly text: string;
   readonly choices?: readonly string[];
-  /** The words of another program: options among them must stand behind `--`, or nobody could tell whose they are. */
+  /** The arguments of another program. Options among them must follow `--`. */
   readonly isForeign?: boolean;
   /** Values for shell completion, for example node names; must return quickly and never throw. */
   readonly complete?: () => Promise<readonly string[]>;
@@ -53,14 +53,14 @@ export interface VerbSpec {
   /** Exit codes worth knowing besides 0 and 64. */
   readonly exits?: readonly (readonly [code: ExitCode, meaning: string])[];
   readonly hidden?: boolean;
-  /** The heading in `--help` under which it stands, with others of the same topic. */
+  /** The heading under which help lists it. */
   readonly topic?: string;
-  /** Being told to stop is how this verb ends in good order (a service): its own exit code counts, not 130. */
+  /** A signal is this command's normal end, as for a service, so its own exit code is used instead of 130. */
   readonly endsOnSignal?: boolean;
   /** How long it may clean up after Ctrl-C before the program ends anyway. The default is the program's, or 2 s. */
   readonly cleanUpMsMax?: number;
   readonly verbs?: readonly VerbSpec[];
-  /** Absent for a pure group of verbs. Heavy modules are imported inside. Returns an {@link ExitCode}, or the code of the command that it has run for somebody. */
+  /** Absent for a group of commands. Import heavy modules inside it. Returns an {@link ExitCode}, or the exit code of a program that it ran. */
   readonly run?: (invocation: Invocation, context: VerbContext) => Promise<number | undefined> | number | undefined;
 }
 
