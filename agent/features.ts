@@ -34,6 +34,7 @@ import { tasks } from './features/tasks/feature.ts';
 import { ui } from './features/ui/feature.ts';
 import { update } from './features/update/feature.ts';
 import { voice } from './features/voice/feature.ts';
+import { volumes } from './features/volumes/feature.ts';
 import { voters } from './features/voters/feature.ts';
 import { workflows } from './features/workflows/feature.ts';
 import type { Feature } from './platform/feature.ts';
@@ -61,6 +62,7 @@ export const features: readonly Feature[] = [
   logs,
   drills,
   config,
+  volumes,
   services,
   apply,
   pools,

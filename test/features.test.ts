@@ -66,6 +66,7 @@ test('only the platform starts workloads', () => {
     'update/update.ts',
     'voice/audio/alsa.ts',
     'voice/setup-command.ts',
+    'volumes/archive-command.ts',
   ];
   const matching = (pattern) => sources.filter(([, text]) => pattern.test(text)).map(([path]) => path.slice('agent/features/'.length));
   expect(matching(/child_process'|\b(?:spawnConfined|openSandbox|openStrictSandbox)\b/).filter((path) => !allowed.includes(path))).toEqual([]);

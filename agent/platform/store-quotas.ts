@@ -33,6 +33,7 @@ export const STORE_QUOTAS: Readonly<Record<string, Quota>> = {
   voice: { reservedBytes: 96 * KIB },
   objects: { reservedBytes: 96 * KIB },
   sentinel: { reservedBytes: 64 * KIB },
+  volumes: { reservedBytes: 48 * KIB },
   s3: { reservedBytes: 32 * KIB },
   forge: { reservedBytes: 32 * KIB },
   drills: { reservedBytes: 32 * KIB },

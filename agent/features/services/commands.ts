@@ -24,6 +24,11 @@ const specOptions: readonly OptionSpec[] = [
   { flags: '--stop-timeout <duration>', text: 'time between SIGTERM and SIGKILL (a new service: 10s)', parse: parseDuration },
   { flags: '--env-file <file>', text: 'read variables from a file of NAME=value lines on this computer (repeatable)', repeatable: true },
   { flags: '--env <name=value>', text: 'set an environment variable (repeatable)', repeatable: true },
+  {
+    flags: '--volume <name>',
+    text: 'a folder in its home that follows it; NAME:/path in a container; add ,copies=1 to keep no copies (repeatable)',
+    repeatable: true,
+  },
   { flags: '--memory <size>', text: "memory limit (a new service: half of the node's)", parse: parseBytes },
   { flags: '--detach', text: 'do not wait until the replicas are healthy' },
   dryRunOption,
@@ -45,6 +50,7 @@ const verbs: readonly VerbSpec[] = [
     options: specOptions,
     examples: [
       ['robonet service run web --replicas 2 --port 8080 --health / -- busybox httpd -f -p 8080 -h /srv/www', 'a web server on two nodes'],
+      ['robonet service run notes --volume data -- notes-server --database data/notes.db', 'with data that survives its node'],
       ['robonet service run cam --on door-pi --device /dev/video0 -- ustreamer', 'with access to a camera'],
     ],
     exits: deployExits,

@@ -65,7 +65,11 @@ const replicaStatus = z.object({
 });
 export type ReplicaStatus = z.infer<typeof replicaStatus>;
 
-const nodeReport = z.object({ refusal: z.string().nullable(), replicas: z.array(replicaStatus.extend({ name: serviceName })) });
+const nodeReport = z.object({
+  refusal: z.string().nullable(),
+  supportsVolumes: z.boolean().optional(),
+  replicas: z.array(replicaStatus.extend({ name: serviceName })),
+});
 export type NodeReport = z.infer<typeof nodeReport>;
 
 export const dataFolder = z.object({ name: serviceName, path: z.string().max(500) });

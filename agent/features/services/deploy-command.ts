@@ -13,6 +13,7 @@ import type { ServiceSpec } from './contract.ts';
 import { readEnvFiles } from './env-file.ts';
 import { errors } from './errors.ts';
 import { awaitRollout, reportRollout, viewOf } from './rollout-progress.ts';
+import { parseVolume, reportVolumes, withVolumes } from './volume-options.ts';
 
 const UNSET = new Map<string, Partial<ServiceSpec>>([
   ['needs', { needs: '' }],
@@ -24,6 +25,7 @@ const UNSET = new Map<string, Partial<ServiceSpec>>([
   ['stop-timeout', { stopTimeoutMs: undefined }],
   ['memory', { memoryBytes: undefined }],
   ['grant', { grant: undefined }],
+  ['volume', { volumes: undefined }],
 ]);
 
 export async function runService(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
@@ -75,6 +77,7 @@ function withOptions(base: ServiceSpec, invocation: Invocation): ServiceSpec {
     startPeriodMs: invocation.number('startPeriod') ?? base.startPeriodMs,
     stopTimeoutMs: invocation.number('stopTimeout') ?? base.stopTimeoutMs,
     memoryBytes: invocation.number('memory') ?? base.memoryBytes,
+    volumes: withVolumes(base.volumes, invocation.texts('volume').map(parseVolume)),
     grant: grant === undefined ? base.grant : { ...base.grant, ...grant },
   };
 }
@@ -99,6 +102,7 @@ async function deploy(invocation: Invocation, context: VerbContext, spec: Servic
   const view = invocation.flag('detach')
     ? await viewOf(client, name, context)
     : await awaitRollout(client, name, version, context, invocation.flag('rollback'));
+  if (spec.volumes !== undefined) await reportVolumes(client, name, context);
   output.document('service-status', view);
   return reportRollout(view, version, context, invocation.flag('detach') && change !== 'unchanged');
 }

@@ -5,7 +5,7 @@ import { commands } from './commands.ts';
 
 export const services: Feature = {
   name: 'services',
-  requires: ['approvals', 'secrets', 'status'],
+  requires: ['approvals', 'secrets', 'volumes', 'status'],
   exports: ['env-file.ts', 'limits.ts', 'rollout-progress.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),

@@ -34,7 +34,13 @@ export class Health {
       : Math.min(LIMITS.backoffMsMax, LIMITS.restartMs * 2 ** (this.#failures - LIMITS.crashLoopFailures + 1));
   }
 
+  /** It cannot start yet, which is no failure. */
+  wait(detail: string): void {
+    this.#state = { state: 'starting', detail };
+  }
+
   onStarted(): void {
+    if (this.#state.state === 'starting') this.#state = { state: 'starting', detail: null };
     if (this.#supervised !== undefined) this.#earlierRestarts += this.#supervised.restarts + 1;
     this.#supervised = { restarts: 0, exits: 0 };
     this.#process = { ...this.#process, pid: 0 };

@@ -21,10 +21,10 @@ export function leftBehind({ platform, records }: Parts, name: string): readonly
 
 /** For `node drain` and `node forget`. */
 export function holdingsOn(parts: Parts, node: string, folders: readonly DataFolder[]): readonly Holding[] {
-  const { platform, records, nodes } = parts;
+  const { platform, records, nodes, volumes } = parts;
   const nodeName = nodes.nameOf(node);
   const immovable = records.assignedTo(node).assignments.flatMap(({ name, spec }): Holding[] => {
-    if (spec.on.length === 1)
+    if (spec.on.length === 1 || volumes.holderOf(name, spec)?.canMove === false)
       return [{ kind: 'service', name, text: `service ${name} is pinned to ${nodeName}, and is down while the node is off`, blocks: false }];
     const taken = records.placementOf(name).replicas.map((replica) => replica.node);
     if (platform.members.online().some((other) => !taken.includes(other.aid) && nodes.obstacles(other, name, spec).length === 0)) return [];

@@ -67,7 +67,11 @@ export class LocalReplicas {
   }
 
   report(): NodeReport {
-    return { refusal: this.#parts.platform.workloads.refusal(), replicas: [...this.#replicas].map(([name, { status }]) => ({ name, ...status })) };
+    return {
+      refusal: this.#parts.platform.workloads.refusal(),
+      supportsVolumes: true,
+      replicas: [...this.#replicas].map(([name, { status }]) => ({ name, ...status })),
+    };
   }
 
   async logs(name: string, lines: number, after: string | undefined): Promise<readonly CursorLine[]> {
@@ -88,6 +92,7 @@ export class LocalReplicas {
       signal: this.#parts.platform.signal,
       admit: (each) => this.#admit(each),
       readSecrets: (each) => this.#readSecrets(each),
+      attachVolumes: (each) => this.#parts.volumes.attach(each),
       onStopped: () => {
         this.#replicas.delete(first.name);
         this.sync();

@@ -1,5 +1,6 @@
 /** Which members can run a service, and what they report. */
 import type { Secrets } from '#agent/features/secrets/contract.ts';
+import type { Demand } from '#agent/features/volumes/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { eligibility } from '#agent/platform/workloads/eligibility.ts';
 import { isFault } from '#core/errors/fault.ts';
@@ -8,6 +9,7 @@ import type { NodeReport, ServiceSpec } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import type { Records } from './records.ts';
 import { portsOf } from './versions.ts';
+import { hasVolumes, type VolumeLink } from './volume-link.ts';
 
 /** Undefined for a node that does not respond. */
 export type Reports = (node: string) => Promise<NodeReport | undefined>;
@@ -16,11 +18,13 @@ export class Nodes {
   readonly #platform: Platform;
   readonly #records: Records;
   readonly #secrets: Secrets;
+  readonly #volumes: VolumeLink;
 
-  constructor(platform: Platform, records: Records, secrets: Secrets) {
+  constructor(platform: Platform, records: Records, secrets: Secrets, volumes: VolumeLink) {
     this.#platform = platform;
     this.#records = records;
     this.#secrets = secrets;
+    this.#volumes = volumes;
   }
 
   find(id: string): NodeView | undefined {
@@ -41,7 +45,25 @@ export class Nodes {
 
   /** Why a node gets no new replica; empty if it can. */
   obstacles(node: NodeView, name: string, spec: ServiceSpec): readonly string[] {
-    return [...this.#eligibility(node, spec).obstacles, ...this.#portConflicts(node.aid, name, spec)];
+    const holder = this.#volumes.holderOf(name, spec);
+    const pinned = holder?.canMove === false && holder.node !== node.aid ? [`a local volume pins the service to ${this.nameOf(holder.node)}`] : [];
+    return [...this.#eligibility(node, spec).obstacles, ...this.#portConflicts(node.aid, name, spec), ...pinned];
+  }
+
+  /** For the volumes feature, which chooses the holder and the standbys from it. */
+  demandOf(name: string): Demand | undefined {
+    const spec = this.#records.definitions.local.get(name)?.value.spec;
+    if (spec === undefined || !hasVolumes(spec)) return undefined;
+    const obstaclesOf = (node: NodeView): readonly string[] => [...this.#eligibility(node, spec).obstacles, ...this.#portConflicts(node.aid, name, spec)];
+    return {
+      volumes: spec.volumes ?? {},
+      isRunning: spec.replicas > 0,
+      candidates: this.#platform.members.online().flatMap((node) => (obstaclesOf(node).length === 0 ? [node.aid] : [])),
+      allows: (id) => {
+        const node = this.find(id);
+        return node !== undefined && isSelected(node, spec) && node.access?.rights.host !== false;
+      },
+    };
   }
 
   /** Why a node must give up a replica even if no other can take it. */
@@ -65,7 +87,7 @@ export class Nodes {
       nodes
         .filter((node) => isSelected(node, spec))
         .map(async (node) => {
-          const reason = this.obstacles(node, name, spec).join(', ') || (await reports(node.aid))?.refusal;
+          const reason = this.obstacles(node, name, spec).join(', ') || refusalOf(await reports(node.aid), spec);
           return reason === null ? null : `${node.name}: ${reason ?? 'no response; its agent may be too old for services'}`;
         }),
     );
@@ -101,6 +123,11 @@ export class Nodes {
       unsubscribe();
     }
   }
+}
+
+/** Undefined if the node did not respond. An older agent would start the service without its volumes. */
+export function refusalOf(report: NodeReport | undefined, spec: ServiceSpec): string | null | undefined {
+  return report?.refusal === null && hasVolumes(spec) && report.supportsVolumes !== true ? 'its agent is too old for volumes' : report?.refusal;
 }
 
 /** Stored definitions name nodes by identity, which survives a rename. */

@@ -3,10 +3,12 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { Nodes } from './nodes.ts';
 import type { Permissions } from './permissions.ts';
 import type { Records } from './records.ts';
+import type { VolumeLink } from './volume-link.ts';
 
 export interface Parts {
   readonly platform: Platform;
   readonly records: Records;
   readonly nodes: Nodes;
   readonly permissions: Permissions;
+  readonly volumes: VolumeLink;
 }

@@ -17,6 +17,7 @@ import type { Parts } from './parts.ts';
 import { subjectOf } from './permissions.ts';
 import { type Definition, KEYS } from './records.ts';
 import { diffOf, isPrivileged, versionOf } from './versions.ts';
+import { hasVolumes } from './volume-link.ts';
 
 type Request = Pick<ParsedInputOf<Api['services.apply']>, 'name' | 'spec'> & Partial<ParsedInputOf<Api['services.apply']>> & { readonly action?: ChangeAction };
 
@@ -48,6 +49,8 @@ export class Registry {
     const revision = existing?.revision ?? 0;
     if (ifRevision !== undefined && ifRevision !== revision)
       throw ifRevision === 0 ? refused(`${name} already exists with another definition`, `Use \`robonet service update ${name}\`.`) : conflict(name);
+    if (hasVolumes(spec) && spec.replicas > 1)
+      throw refused('a volume has one writer, so its service has one replica', 'Leave out --replicas; standbys keep the copies.');
     if (isNewVersion) this.#check(name, spec);
     if (isNewVersion && skipPlacement !== true) await this.#checkPlacement(name, spec);
 

@@ -1,4 +1,5 @@
 /** One service on this node: starts the assigned version or adopts it from an earlier agent, checks its health, and stops it. */
+import type { AttachedVolumes } from '#agent/platform/workloads.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { ReplicaStatus } from './contract.ts';
 import { Health } from './health.ts';
@@ -14,6 +15,8 @@ interface Host {
   /** Throws if it may not start here. */
   admit(assignment: Assignment): void;
   readSecrets(assignment: Assignment): Promise<Record<string, string>>;
+  /** A string says what the replica waits for. */
+  attachVolumes(assignment: Assignment): Promise<AttachedVolumes | string | undefined>;
   onStopped(): void;
 }
 
@@ -72,8 +75,13 @@ export class Replica {
     this.#host.admit(assignment);
     const secrets = await this.#host.readSecrets(assignment);
     if (running !== undefined) await supervisor.stop(name);
+    const volumes = await this.#host.attachVolumes(assignment);
     if (health !== this.#health) return 0;
-    await supervisor.start(assignment, secrets);
+    if (typeof volumes === 'string') {
+      health.wait(volumes);
+      return LIMITS.startingCheckMs;
+    }
+    await supervisor.start(assignment, secrets, volumes);
     this.#secrets = secrets;
     health.onStarted();
     return LIMITS.startingCheckMs;

@@ -1,14 +1,16 @@
 /** Assigns replicas to nodes. It acts on the leader of the log, and every write is a compare-and-swap. */
 import { isDeepStrictEqual } from 'node:util';
+import { REPLICATION_SKILL } from '#agent/features/volumes/support.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { ServiceSpec } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
-import type { Reports } from './nodes.ts';
+import { refusalOf, type Reports } from './nodes.ts';
 import type { Parts } from './parts.ts';
 import { conditionOf, type ObservedReplica, plan, type Standing } from './plan.ts';
 import { type Assignment, type Definition, KEYS, type Placement } from './records.ts';
 import { versionOf } from './versions.ts';
+import { hasVolumes } from './volume-link.ts';
 
 export class Scheduler {
   readonly #parts: Parts;
@@ -22,9 +24,10 @@ export class Scheduler {
 
   /** One service's error does not keep the others from being scheduled. */
   async round(): Promise<void> {
-    const { platform, records, nodes } = this.#parts;
+    const { platform, records, nodes, volumes } = this.#parts;
     const entries = records.all();
     if (entries.length === 0) return;
+    await volumes.connect();
     const online = platform.members.online();
     for (const { aid } of online) this.#seenAt.set(aid, performance.now());
     if (!online.some(({ self, leader }) => self && leader)) return;
@@ -52,7 +55,7 @@ export class Scheduler {
     let planned = step(() => true);
     for (;;) {
       const added = planned.replicas.filter(({ node }) => !before.replicas.some((replica) => replica.node === node));
-      const refusing = (await Promise.all(added.map(async ({ node }) => ((await reports(node))?.refusal === null ? [] : [node])))).flat();
+      const refusing = (await Promise.all(added.map(async ({ node }) => (refusalOf(await reports(node), spec) === null ? [] : [node])))).flat();
       if (refusing.length === 0) break;
       for (const node of refusing) unwilling.add(node);
       planned = step((node) => !unwilling.has(node));
@@ -95,8 +98,9 @@ export class Scheduler {
   }
 
   #standing(id: string, { name, spec, author }: Assignment): Standing {
-    const { nodes, permissions } = this.#parts;
+    const { nodes, permissions, volumes } = this.#parts;
     const node = nodes.find(id);
+    if ((volumes.holderOf(name, spec)?.node ?? id) !== id) return 'forbidden';
     if (node === undefined || permissions.revocation(name, spec, author) !== null) return 'forbidden';
     if (nodes.isOnline(id)) {
       if (node.capabilities === null) return 'away';
@@ -107,16 +111,24 @@ export class Scheduler {
     return node.liveness === 'suspect' || performance.now() - (seenAt ?? this.#startedAt) < graceMs ? 'away' : 'lost';
   }
 
-  /** Prefers nodes that have the service's data, then those that never sleep, then those with fewer replicas and more memory. */
+  /**
+   * Only the holder of its volumes, if it has any. Prefers nodes that have the service's data, then those that can replicate its
+   * volumes and never sleep, then those with fewer replicas and more memory.
+   */
   #fitting({ name, spec, author }: Assignment, count: ServiceSpec['replicas']): readonly string[] {
-    const { platform, records, nodes, permissions } = this.#parts;
+    const { platform, records, nodes, permissions, volumes } = this.#parts;
+    const holder = volumes.holderOf(name, spec)?.node;
     if (permissions.refusal(name, spec, author, Math.min(count, spec.replicas)) !== null) return [];
     const placed = records.placements.local.list('').entries.flatMap(({ value }) => value.replicas);
     const cost = ({ aid, capabilities }: NodeView): number =>
-      (2 * Number(!this.#hasData(aid, name)) + Number(capabilities?.sleeps === true)) * LIMITS.servicesMax + placed.filter(({ node }) => node === aid).length;
+      (4 * Number(!this.#hasData(aid, name)) +
+        Number(hasVolumes(spec) && capabilities?.skills.includes(REPLICATION_SKILL) !== true) +
+        2 * Number(capabilities?.sleeps === true)) *
+        LIMITS.servicesMax +
+      placed.filter(({ node }) => node === aid).length;
     return platform.members
       .online()
-      .filter((node) => nodes.obstacles(node, name, spec).length === 0)
+      .filter((node) => (holder ?? node.aid) === node.aid && nodes.obstacles(node, name, spec).length === 0)
       .map((node) => ({ aid: node.aid, cost: cost(node), memoryBytes: node.capabilities?.memoryBytes ?? 0 }))
       .sort((a, b) => a.cost - b.cost || b.memoryBytes - a.memoryBytes)
       .map(({ aid }) => aid);

@@ -19,13 +19,15 @@ import { Registry } from './registry.ts';
 import { Scheduler } from './scheduler.ts';
 import { supervisorOf } from './supervisor.ts';
 import { listHistory, listServices } from './views.ts';
+import { VolumeLink } from './volume-link.ts';
 
 export async function start(platform: Platform): Promise<Service<'services'>> {
   const { store, members, health } = platform;
   const secrets = await platform.use('secrets');
   const records = new Records(store);
-  const nodes = new Nodes(platform, records, secrets);
-  const parts: Parts = { platform, records, nodes, permissions: new Permissions(platform, records) };
+  const volumes = new VolumeLink(platform, records);
+  const nodes = new Nodes(platform, records, secrets, volumes);
+  const parts: Parts = { platform, records, nodes, permissions: new Permissions(platform, records), volumes };
   const supervisor = supervisorOf(platform.workloads);
   const registry = new Registry(parts);
   const scheduler = new Scheduler(parts);
@@ -41,6 +43,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     scheduling.wake();
     local.sync();
   };
+  volumes.serve((name) => nodes.demandOf(name), onChange);
   const subscriptions = [store.onChange('', onChange), members.onChange(onChange), watchChanges(parts)];
   health.every("following this node's services", LIMITS.checkMs, () => local.sync());
   health.every('looking for data in service folders', LIMITS.folderScanMsMin, () => folders.publish(local.report()).catch(ignoreLostQuorum));

@@ -115,7 +115,8 @@ export class ProcessDriver implements Driver {
     chmodSync(this.#homes, 0o711);
     const owner = statSync(home).uid;
     const uid = account?.uid ?? (owner >= FIRST_UID && owner <= DYNAMIC_UIDS.last ? owner : this.#unusedUid());
-    if (uid !== owner) await outputOf(['chown', '-hR', `${String(uid)}:${String(account?.gid ?? uid)}`, home], 0);
+    for (const folder of [home, ...Object.values(spec.volumes?.paths ?? {})])
+      if (statSync(folder).uid !== uid) await outputOf(['chown', '-hR', `${String(uid)}:${String(account?.gid ?? uid)}`, folder], 0);
     const limits = ['prlimit', `--data=${String(memoryOf(spec))}`, '--core=0'];
     const passwd = join(this.#runDirectory, `service-${name}.passwd`);
     const become =

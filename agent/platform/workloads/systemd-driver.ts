@@ -22,6 +22,12 @@ const HOMES = `/var/lib/${STATE_FOLDER}`;
 /** Where systemd keeps the folders of dynamic users. `HOMES` links to them. */
 const PRIVATE_HOMES = `/var/lib/private/${STATE_FOLDER}`;
 
+/** A dynamic user is chosen at the start, and is the owner of its runtime folder. Root keeps the owners that it finds. */
+const OWNER_SCRIPT = `owner=$(stat -Lc %u:%g "$1") || exit; shift
+[ "\${owner%:*}" != 0 ] || exit 0
+for folder; do [ "$(stat -Lc %u "$folder")" = "\${owner%:*}" ] || chown -hR "$owner" "$folder/" || exit; done
+`;
+
 const CLD_EXITED = '1';
 const UNIT_NOT_LOADED = 5;
 /** systemd's journal messages for "out of memory" and "process could not be executed". */
@@ -66,6 +72,7 @@ export class SystemdDriver implements Driver {
       'CPUAccounting=yes',
       `SyslogIdentifier=${name}`,
       `LogExtraFields=ROBONET_VERSION=${version}`,
+      ...this.#volumeProperties(spec),
     ]);
     await run(systemdRun({ ...unit, name: unitOf(name), description: DESCRIPTION_PREFIX + version, mode: 'supervised', command: ['/bin/sh', script] }));
   }
@@ -93,7 +100,7 @@ export class SystemdDriver implements Driver {
 
   async stop(name: string): Promise<void> {
     await run(['systemctl', 'stop', unitOf(name)], { acceptedCode: UNIT_NOT_LOADED, timeoutMs: 0 });
-    for (const extension of ['env', 'links', 'passwd', 'sh']) rmSync(this.#fileOf(name, extension), { force: true, recursive: true });
+    for (const extension of ['env', 'links', 'mounts', 'owner', 'passwd', 'sh']) rmSync(this.#fileOf(name, extension), { force: true, recursive: true });
   }
 
   async adopt(): Promise<readonly string[]> {
@@ -122,6 +129,7 @@ export class SystemdDriver implements Driver {
       `JoinsNamespaceOf=${unitOf(spec.name)}`,
       `RuntimeMaxSec=${String(timeoutMs + 5 * SECOND)}ms`,
       'TimeoutStopSec=1s',
+      ...readProc(this.#fileOf(spec.name, 'mounts')).split('\n').filter(Boolean).map(decodeURIComponent),
       'LogLevelMax=notice',
     ]);
     const check = { ...unit, name, description: `roboNet check of service ${spec.name}`, command: wordsOf({ command, grant: spec.grant }) };
@@ -162,6 +170,20 @@ export class SystemdDriver implements Driver {
         ...more,
       ],
     });
+  }
+
+  /** Mounts each volume into the home. `exec` reads the mounts from a file, because it may run in a later agent. */
+  #volumeProperties({ name, volumes, grant }: ServiceWorkload): readonly string[] {
+    if (volumes === undefined) return [];
+    const home = join(grant?.user === undefined ? PRIVATE_HOMES : HOMES, name);
+    const paths = Object.entries(volumes.paths).map(([volume, path]) => [volume, this.#withoutSpaces(name, path)] as const);
+    const fence = volumes.fence === undefined ? [] : [`BindsTo=${volumes.fence}`, `After=${volumes.fence}`];
+    const mounts = paths.map(([volume, path]) => `BindPaths=${path}:${join(home, volume)}`);
+    writeFileSync(this.#fileOf(name, 'mounts'), mounts.map(encodeURIComponent).join('\n'));
+    writeFileSync(this.#fileOf(name, 'owner'), OWNER_SCRIPT);
+    const reference = `robonet-owner-${name}`;
+    const owner = `ExecStartPre=+/bin/sh ${this.#fileOf(name, 'owner')} /run/${reference} ${paths.map(([, path]) => path).join(' ')}`;
+    return [...fence, ...mounts, `RuntimeDirectory=${reference}`, owner, 'TimeoutStartSec=infinity'];
   }
 
   /** After `daemon-reload`, systemd would split the path at its spaces and mount other folders. It follows a link on both sides of a mount. */

@@ -1,0 +1,91 @@
+/** `robonet volume import` and `export`. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createReadStream, existsSync, statSync } from 'node:fs';
+import { rename, rm, writeFile } from 'node:fs/promises';
+import { clientFor } from '#agent/cli/connection.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { printable } from '#core/terminal/table.ts';
+import { TAR_OPTIONS } from './describe.ts';
+import { refused } from './errors.ts';
+
+const PROGRESS_MS = 5_000;
+
+export async function importVolume(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const [volume = '', source = ''] = invocation.arguments;
+  if (source !== '-' && !existsSync(source)) throw new Fault('RN-CLI-001', printable(`${source} does not exist, or you may not read it`));
+  const input = { volume, on: invocation.text('on') };
+  const { service, name, node } = await client.call('volumes.import', { ...input, dryRun: true }, { signal });
+  if (invocation.flag('dryRun')) return sayWould(context, printable(`fill ${service}/${name} on ${node} from ${source}, while ${service} is stopped`));
+  const archive = source === '-' ? process.stdin : statSync(source).isDirectory() ? archiveOf(source) : createReadStream(source);
+  const result = await client.call('volumes.import', input, { signal, body: withProgress(archive, context, { bytes: 0 }) });
+  output.document('volume-import', result);
+  output.line(printable(`Imported ${source} into ${service}/${name} on ${result.node}.`));
+  if (result.undo !== null) output.line(printable(`The earlier contents are in ${result.undo.startsWith('/') ? '' : 'snapshot '}${result.undo}.`));
+  return undefined;
+}
+
+export async function exportVolume(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const [volume = '', file = ''] = invocation.arguments;
+  if (file === '-' ? output.json : existsSync(file))
+    throw new Fault('RN-CLI-001', file === '-' ? 'standard output takes the archive, so --json needs a file' : printable(`${file} exists`), {
+      next: 'Name a new file.',
+    });
+  const [view] = await client.call('volumes.list', { volume }, { signal });
+  if (invocation.flag('dryRun')) return sayWould(context, printable(`write ${volume} to ${file}`));
+  if (view?.kind === 'local') output.note('A local volume has no snapshots. The archive is consistent only if the service is stopped.');
+  const total = { bytes: 0 };
+  const archive = withProgress(client.stream('volumes.export', { volume, snapshot: invocation.text('snapshot') }, { signal }), context, total);
+  if (file === '-') {
+    for await (const piece of archive) {
+      output.passOn('stdout', piece);
+      await output.drained(signal);
+    }
+    return undefined;
+  }
+  const partial = `${file}.partial`;
+  try {
+    await writeFile(partial, archive, { mode: 0o600, flush: true });
+    await rename(partial, file);
+  } catch (error) {
+    await rm(partial, { force: true });
+    throw isFault(error) ? error : refused(printable(`${file} cannot be written: ${messageOf(error)}`), 'Name another file.');
+  }
+  output.document('volume-export', { file, ...total });
+  output.line(printable(`Wrote ${formatBytes(total.bytes)} to ${file}.`));
+  return undefined;
+}
+
+/** Throws if tar could not read everything, or a file changed meanwhile, so that the import is cancelled. */
+export async function* archiveOf(folder: string): AsyncGenerator<Uint8Array> {
+  const tar = spawn('tar', [...TAR_OPTIONS, '-c', '-f', '-', '-C', folder, '.'], { stdio: ['ignore', 'pipe', 'inherit'] });
+  const closed = once(tar, 'close').then(([code]: unknown[]) => code, messageOf);
+  try {
+    yield* tar.stdout as AsyncIterable<Uint8Array>;
+    if ((await closed) !== 0)
+      throw refused(printable(`GNU tar could not read all of ${folder}`), 'Stop the program that uses the folder, and run this command as root.');
+  } finally {
+    tar.kill();
+  }
+}
+
+export async function* withProgress(source: AsyncIterable<Uint8Array>, { output }: VerbContext, total: { bytes: number }): AsyncGenerator<Uint8Array> {
+  const timer = setInterval(() => output.note(`${formatBytes(total.bytes)} copied`), PROGRESS_MS).unref();
+  try {
+    for await (const piece of source) {
+      total.bytes += piece.length;
+      yield piece;
+    }
+  } finally {
+    clearInterval(timer);
+  }
+}

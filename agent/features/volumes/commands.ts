@@ -1,0 +1,104 @@
+/** The volume commands. Their handlers load only when they run. */
+import { nodeNames } from '#agent/cli/connection.ts';
+import { parseMoment } from '#agent/cli/moment.ts';
+import { agentSilent, notApproved, operationOptions } from '#agent/cli/options.ts';
+import type { CommandGroup } from '#agent/platform/feature.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { type ArgumentSpec, dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
+
+const volume: ArgumentSpec = { form: '<volume>', text: 'SERVICE/VOLUME, or either name if that is unambiguous' };
+const unknown = [EXIT.badInput, 'no such volume or snapshot'] as const;
+const exits = [[EXIT.failed, 'it was refused, and the data is unchanged'], unknown, agentSilent] as const;
+
+const verbs: readonly VerbSpec[] = [
+  {
+    name: 'list',
+    summary: 'show volumes, their holders and the age of each copy',
+    examples: [['robonet volume list', 'also those of stopped services']],
+    exits: [agentSilent],
+    run: async (invocation, context) => (await import('./volume-command.ts')).listVolumes(invocation, context),
+  },
+  {
+    name: 'show',
+    summary: 'describe one volume, or those of one service',
+    arguments: [volume],
+    examples: [['robonet volume show db/data', 'the volume data of the service db']],
+    exits: [unknown, agentSilent],
+    run: async (invocation, context) => (await import('./volume-command.ts')).showVolume(invocation, context),
+  },
+  {
+    name: 'snapshots',
+    summary: "list the snapshots of a service's volumes",
+    arguments: [volume],
+    examples: [['robonet volume snapshots db', 'with the nodes that have each']],
+    exits: [unknown, agentSilent],
+    run: async (invocation, context) => (await import('./volume-command.ts')).listSnapshots(invocation, context),
+  },
+  {
+    name: 'restore',
+    summary: "return a service's volumes to a snapshot; this can be undone",
+    arguments: [volume],
+    options: [
+      { flags: '--at <time>', text: 'the last snapshot at or before this time, such as 2h or "2026-03-01 03:12"', parse: (text) => parseMoment(text) },
+      { flags: '--snapshot <id>', text: 'this snapshot', conflicts: ['at'] },
+      dryRunOption,
+    ],
+    examples: [['robonet volume restore db --at 2h', 'stops the service, and starts it with the data of two hours ago']],
+    exits,
+    run: async (invocation, context) => (await import('./volume-command.ts')).restoreVolume(invocation, context),
+  },
+  {
+    name: 'move',
+    summary: 'move a service and its volumes to another node',
+    arguments: [volume, { form: '[node]', text: 'the same as --to' }],
+    options: [
+      { flags: '--to <node>', text: 'the new holder', complete: nodeNames },
+      { flags: '--accept-loss', text: "if the holder cannot hand over, start from that node's copy" },
+      dryRunOption,
+    ],
+    examples: [['robonet volume move db --to attic-pi', 'loses nothing']],
+    exits,
+    run: async (invocation, context) => (await import('./volume-command.ts')).moveVolume(invocation, context),
+  },
+  {
+    name: 'import',
+    summary: 'create a volume from a folder or a tar file, or replace its contents',
+    description: 'The service is stopped meanwhile, and need not exist yet. The earlier contents are kept.',
+    arguments: [volume, { form: '<source>', text: 'a folder or an uncompressed tar file on this computer, or - for standard input' }],
+    options: [{ flags: '--on <node>', text: "the holder of a service's first volume (default: this node)", complete: nodeNames }, dryRunOption],
+    examples: [['robonet volume import db/data /var/lib/docker/volumes/db/_data', 'as root, after stopping the container']],
+    exits,
+    run: async (invocation, context) => (await import('./archive-command.ts')).importVolume(invocation, context),
+  },
+  {
+    name: 'export',
+    summary: 'write a volume to a tar file',
+    arguments: [volume, { form: '<file>', text: 'a new file on this computer, or - for standard output' }],
+    options: [{ flags: '--snapshot <id>', text: 'this snapshot instead of the present contents' }, dryRunOption],
+    examples: [['robonet volume export db/data db.tar', 'as of one instant, while the service runs']],
+    exits,
+    run: async (invocation, context) => (await import('./archive-command.ts')).exportVolume(invocation, context),
+  },
+  {
+    name: 'remove',
+    summary: 'delete the volumes of a stopped service, with all copies and snapshots',
+    arguments: [volume],
+    options: operationOptions,
+    examples: [['robonet volume remove db', 'needs approval']],
+    exits: [...exits, notApproved],
+    run: async (invocation, context) => (await import('./volume-command.ts')).removeVolume(invocation, context),
+  },
+  {
+    name: 'dismiss',
+    summary: 'stop reporting the changes that a failover lost; deletes nothing',
+    arguments: [volume],
+    options: [dryRunOption],
+    examples: [['robonet volume dismiss db', 'after checking the data']],
+    exits: [unknown, agentSilent],
+    run: async (invocation, context) => (await import('./volume-command.ts')).dismissLoss(invocation, context),
+  },
+];
+
+export const commands: readonly CommandGroup[] = [
+  { topic: 'Data and configuration', commands: [{ name: 'volume', summary: 'manage the data that follows a service', verbs }] },
+];

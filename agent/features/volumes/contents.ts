@@ -1,0 +1,72 @@
+/** The folders of a service's volumes on its holder. Call these on the disk queue. */
+import { join } from 'node:path';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { Demand } from './contract.ts';
+import { refused } from './errors.ts';
+import { createFolder, deleteFolders, missingFolders, setAside } from './folders.ts';
+import { localFolderOf, type LocalSet } from './local-set.ts';
+import { type VolumeKind, volumesOfKind } from './records.ts';
+import { missingSupport } from './support.ts';
+
+export function pathOf(set: LocalSet, name: string, kind: VolumeKind): string {
+  return join(kind === 'local' ? localFolderOf(set.parts, set.service, set.id) : set.copy.livePath(set.record.epoch), name);
+}
+
+/** Makes this epoch's subvolume from its base. It is made empty only while the service has no replicated volume. */
+export async function openLive(set: LocalSet, mayBeEmpty = false): Promise<void> {
+  const { copy, record, service } = set;
+  await copy.load();
+  await set.retireLives();
+  if (copy.lives.includes(record.epoch)) return;
+  const hasBase = record.base !== null && copy.snapshots.includes(record.base);
+  // Snapshots of this epoch show that the subvolume existed, and had more than its base.
+  const wasLost = copy.snapshots.some((id) => Number.parseInt(id, 10) === record.epoch);
+  if (hasBase && !wasLost) return copy.createLive(record.epoch, record.base);
+  if (!mayBeEmpty && volumesOfKind(record, 'replicated').length > 0) throw missing(service, 'its volumes');
+  await copy.createLive(record.epoch, null);
+}
+
+/** A volume that is replicated stays so if btrfs fails, and the service then does not start. */
+export async function kindFor(set: LocalSet, name: string, copies: number | undefined): Promise<VolumeKind> {
+  if (copies === 1) return 'local';
+  if (set.record.volumes[name] === 'replicated') return 'replicated';
+  if (missingSupport() !== null) return 'local';
+  return set.parts.pool.open().then(
+    () => 'replicated',
+    (error: unknown) => {
+      set.parts.platform.log('warning', `volume ${set.service}/${name} is local, because btrfs cannot be mounted: ${messageOf(error)}`);
+      return 'local';
+    },
+  );
+}
+
+/** Creates the volumes that are new, and converts those whose kind has changed. The service must not be running. Returns their paths. */
+export async function prepare(set: LocalSet, wanted: Demand['volumes']): Promise<Record<string, string>> {
+  const { parts, service } = set;
+  const paths: Record<string, string> = {};
+  for (const [name, { copies }] of Object.entries(wanted)) {
+    const [before, kind] = [Object.hasOwn(set.record.volumes, name) ? set.record.volumes[name] : undefined, await kindFor(set, name, copies)];
+    if (kind === 'replicated' || before === 'replicated') await openLive(set);
+    const path = (paths[name] = pathOf(set, name, kind));
+    // The mount would hide a folder of the same name that the service already has in its home.
+    const source = before === undefined ? join(parts.platform.workloads.services.homeOf(service), name) : pathOf(set, name, before);
+    if (before !== undefined && (await missingFolders([source])).length > 0) throw missing(service, `its volume ${name}`);
+    if (before === kind) continue;
+    if (before !== undefined) await setAside(path, asidePathOf(set, path));
+    const isCopied = await createFolder(path, source);
+    await set.write((record) => ({ ...record, volumes: { ...record.volumes, [name]: kind }, isPinned: record.isPinned || kind === 'local' }));
+    if (isCopied) await deleteFolders([source]);
+  }
+  return paths;
+}
+
+export function asidePathOf({ parts }: LocalSet, path: string): string {
+  return path.replace(/[^/]+$/, (name) => `.${name}.replaced-${String(parts.platform.clock.now().wall)}`);
+}
+
+function missing(service: string, what: string): Error {
+  return refused(
+    `${service} does not start, because this node has lost ${what}`,
+    `Connect the data disk, or use another copy with \`robonet volume move ${service} --to NODE --accept-loss\`, or run \`robonet volume import\`.`,
+  );
+}

@@ -1,0 +1,199 @@
+/** What the volumes feature offers to clients and other features. */
+import * as z from 'zod';
+import type { Contract } from '#agent/platform/contract.ts';
+import { approvalReason, nodeReference } from '#agent/platform/inputs.ts';
+import type { AttachedVolumes } from '#agent/platform/workloads.ts';
+import { errors } from './errors.ts';
+import { serviceName, snapshotId, volumeKind, volumeName } from './records.ts';
+
+const reference = z.string().min(1).max(110).describe('SERVICE/VOLUME, or either name if that is unambiguous');
+const dryRun = z.boolean().default(false);
+const ageMs = z.number().min(0).nullable().describe('time since the holder had the same contents; null if unknown');
+const snapshots = z.array(snapshotId).max(200).readonly();
+
+export const volumeView = z.object({
+  service: serviceName,
+  name: volumeName,
+  kind: volumeKind,
+  holder: z.string(),
+  state: z.enum(['ready', 'moving', 'waiting']),
+  detail: z.string().nullable(),
+  pinned: z.string().nullable().describe('why the service cannot fail over'),
+  copies: z.array(z.object({ node: z.string(), isOnline: z.boolean(), ageMs, snapshotAt: z.number().nullable() })).describe('the standbys'),
+  loss: z.object({ node: z.string(), since: z.number(), maxMs: z.number() }).nullable().describe('changes that the last failover lost'),
+});
+export type VolumeView = z.infer<typeof volumeView>;
+
+export const snapshotView = z.object({ id: snapshotId, at: z.number(), label: z.enum(['undo', 'unreplicated']).nullable(), nodes: z.array(z.string()) });
+export type SnapshotView = z.infer<typeof snapshotView>;
+
+export const moved = z.object({ service: serviceName, from: z.string(), to: z.string(), lostSince: z.number().nullable().describe('null if nothing is lost') });
+export const restored = z.object({ service: serviceName, snapshot: snapshotId, at: z.number(), undo: snapshotId.nullable() });
+export const imported = z.object({
+  service: serviceName,
+  name: volumeName,
+  node: z.string(),
+  undo: z.string().nullable().describe('the snapshot or folder with the earlier contents'),
+});
+
+const report = z.object({
+  snapshots,
+  ageMs,
+  /** The rest is from the holder. */
+  activity: z.string().nullable(),
+  failure: z.string().nullable(),
+  standbyAges: z.record(z.string(), ageMs),
+});
+export type Report = z.infer<typeof report>;
+
+const ofService = z.object({ service: serviceName });
+const ofVolume = ofService.extend({ name: volumeName });
+const progress = z.object({ text: z.string() });
+
+/** What a service asks of its volumes. */
+export interface Demand {
+  readonly volumes: Readonly<Record<string, { readonly copies?: number | undefined }>>;
+  /** False if it is scaled to 0. */
+  readonly isRunning: boolean;
+  /** The reachable nodes that can start it now. */
+  readonly candidates: readonly string[];
+  /** Whether a node may ever run it, even if it is offline or draining. */
+  allows(node: string): boolean;
+}
+
+export interface Volumes {
+  /** The services feature calls this once. `demandOf` is undefined for a service that does not exist or has no volumes. */
+  serve(demandOf: (service: string) => Demand | undefined, onChange: () => void): void;
+  /** The only node that may run the service. Undefined until its volumes have been created. */
+  holderOf(service: string): { readonly node: string; readonly canMove: boolean } | undefined;
+  /** Call while the service is not running, and start it at once. A string says what it waits for. Throws if the data is not here. */
+  attach(service: string, volumes: Demand['volumes']): Promise<AttachedVolumes | string>;
+}
+
+export const contract = {
+  api: {
+    'volumes.list': {
+      summary: 'Volumes with their holders and the age of each copy. Needs no quorum.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ volume: reference.optional() }),
+      output: z.array(volumeView),
+    },
+    'volumes.snapshots': {
+      summary: "The snapshots of a service's volumes on the reachable nodes, oldest first.",
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ volume: reference }),
+      output: z.array(snapshotView),
+    },
+    'volumes.move': {
+      summary: 'Move a service with its volumes. With `acceptLoss`, use the copy on that node if the holder cannot hand over.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ volume: reference, to: nodeReference, acceptLoss: z.boolean().default(false), dryRun }),
+      output: moved,
+    },
+    'volumes.restore': {
+      summary: "Return a service's volumes to a snapshot, or to the last one before a time. The present contents become a snapshot.",
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ volume: reference, at: z.number().optional(), snapshot: snapshotId.optional(), dryRun }),
+      output: restored,
+    },
+    'volumes.import': {
+      summary: 'Create a volume from the tar archive in the body, or replace its contents. The earlier contents are kept.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ volume: reference, on: nodeReference.optional(), dryRun }),
+      output: imported,
+    },
+    'volumes.export': {
+      summary: 'A volume as a tar archive.',
+      role: 'admin',
+      risk: 'read',
+      input: z.strictObject({ volume: reference, snapshot: snapshotId.optional() }),
+      output: z.custom<Uint8Array>(),
+      streams: 'bytes',
+    },
+    'volumes.remove': {
+      summary: 'Delete the volumes of a stopped service, with all copies and snapshots.',
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({ volume: reference, reason: approvalReason.optional(), dryRun }),
+      output: z.object({ service: serviceName, volumes: z.array(volumeName), request: z.string().nullable() }),
+    },
+    'volumes.dismiss': {
+      summary: 'Stop reporting the changes that a failover lost. Deletes nothing.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ volume: reference, dryRun }),
+      output: ofService,
+    },
+  },
+  rpc: {
+    'volumes.report': { summary: "This node's copy of a service's volumes.", access: 'read', input: ofService, output: report },
+    'volumes.renew': {
+      summary: "The holder asks a standby to promise that it has not taken over, and tells it the newest snapshot's age.",
+      access: 'member',
+      input: ofService.extend({ revision: z.int(), epoch: z.int(), newest: snapshotId.nullable(), ageMs }),
+      output: z.object({ isPromised: z.boolean(), snapshots: snapshots.nullable() }),
+    },
+    'volumes.take-over': {
+      summary: 'Become the holder with the copy on this node.',
+      access: 'work',
+      input: ofService.extend({ epoch: z.int() }),
+      output: z.number(),
+    },
+  },
+  streams: {
+    'volumes.receive': {
+      summary: 'Store a btrfs stream from the holder as a snapshot.',
+      access: 'member',
+      input: ofService.extend({ epoch: z.int(), snapshot: snapshotId, ageMs }),
+      upload: 'bytes',
+      output: progress,
+    },
+    'volumes.hand-over': { summary: 'Move the volumes that this node holds.', access: 'work', input: ofService.extend({ to: z.string() }), output: progress },
+    'volumes.roll-back': {
+      summary: 'Restore a snapshot on the holder. Yields the snapshot that undoes it.',
+      access: 'work',
+      activity: 'files',
+      input: ofService.extend({ snapshot: snapshotId }),
+      output: snapshotId,
+    },
+    'volumes.unpack': {
+      summary: 'Fill a volume on its holder from a tar archive. Yields where the earlier contents are.',
+      access: 'work',
+      activity: 'files',
+      input: ofVolume,
+      upload: 'bytes',
+      output: z.object({ undo: z.string().nullable() }),
+    },
+    'volumes.pack': {
+      summary: 'A volume on this node as a tar archive.',
+      access: 'work',
+      activity: 'files',
+      input: ofVolume.extend({ snapshot: snapshotId.optional() }),
+      output: 'bytes',
+    },
+  },
+  errors,
+  events: {
+    VOLUME_MOVED: "a service's volumes have a new holder, or were restored, imported or removed",
+    VOLUME_CHANGES_LOST: 'a standby took over, and lacks the last changes of the former holder',
+    VOLUME_CHANGES_KEPT: 'a former holder has kept its unreplicated changes as a snapshot',
+    VOLUME_WAITING: 'the holder of a volume is unreachable, and no standby may take over by itself',
+    VOLUME_LAGGING: "a standby's copy of a volume is out of date",
+    VOLUME_UNPROTECTED: 'a volume has no standby, although it has not opted out of copies',
+    VOLUME_DISK_LOW: 'the disk that holds volumes is nearly full',
+  },
+} as const satisfies Contract;
+
+declare module '#agent/platform/contract.ts' {
+  interface Contracts {
+    volumes: typeof contract;
+  }
+  interface Provided {
+    volumes: Volumes;
+  }
+}

@@ -1,0 +1,22 @@
+/** Wording and options that the agent, the commands and the web page share. */
+import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import type { VolumeView } from './contract.ts';
+
+export const TAR_OPTIONS = ['--sparse', '--numeric-owner', '--acls', '--xattrs', '--xattrs-include=*'] as const;
+
+export function describeCopies({ copies }: VolumeView): string {
+  const describe = ({ node, isOnline, ageMs, snapshotAt }: VolumeView['copies'][number]): string => {
+    const known = snapshotAt === null ? (isOnline ? 'no copy yet' : 'age unknown') : `from ${formatTimestamp(snapshotAt)}`;
+    return `${node} (${ageMs === null ? known : `${formatDuration(Math.ceil(ageMs / 1_000) * 1_000)} old`}${isOnline ? '' : ', offline'})`;
+  };
+  return copies.map(describe).join(', ') || 'none';
+}
+
+export function describeState({ state, detail, pinned }: VolumeView): string {
+  return detail === null ? (pinned === null ? state : `pinned: ${pinned}`) : `${state}: ${detail}`;
+}
+
+export function describeLoss({ node, since, maxMs }: NonNullable<VolumeView['loss']>): string {
+  return `lost up to ${String(Math.ceil(maxMs / 1_000))} seconds of changes, those made on ${node} after ${formatTimestamp(since)}`;
+}

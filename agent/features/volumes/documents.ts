@@ -1,0 +1,15 @@
+/** What the volume commands print with `--json`. */
+import * as z from 'zod';
+import { documentOf } from '#agent/platform/documents/shared.ts';
+import { imported, moved, restored, snapshotView, volumeView } from './contract.ts';
+
+export const documents = {
+  'volume-list': documentOf('volume-list', { volumes: z.array(volumeView) }).describe('`volume list`, `volume show`'),
+  'volume-snapshots': documentOf('volume-snapshots', { snapshots: z.array(snapshotView) }).describe('`volume snapshots`'),
+  'volume-move': documentOf('volume-move', moved.shape).describe('`volume move`'),
+  'volume-restore': documentOf('volume-restore', restored.shape).describe('`volume restore`'),
+  'volume-import': documentOf('volume-import', imported.shape).describe('`volume import`'),
+  'volume-export': documentOf('volume-export', { file: z.string(), bytes: z.int() }).describe('`volume export`'),
+  'volume-remove': documentOf('volume-remove', { service: z.string(), volumes: z.array(z.string()) }).describe('`volume remove`'),
+  'volume-dismiss': documentOf('volume-dismiss', { service: z.string() }).describe('`volume dismiss`'),
+} as const;

@@ -1,0 +1,24 @@
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { defineErrors, Fault } from '#core/errors/fault.ts';
+
+export const errors = defineErrors({
+  'RN-VOLUME-001': {
+    title: 'the volume or snapshot does not exist',
+    why: 'No volume has this name, or no snapshot matches.',
+    effect: 'Nothing was changed.',
+    next: 'Run `robonet volume list`.',
+    retry: 'never',
+    exit: EXIT.badInput,
+  },
+  'RN-VOLUME-002': {
+    title: 'the change to the volume was refused',
+    why: 'It would lose data, allow two writers, or needs a node or a mechanism that is not available.',
+    effect: 'The data is unchanged.',
+    next: 'Run `robonet volume list` and `robonet status`.',
+    retry: 'never',
+    exit: EXIT.failed,
+  },
+});
+
+export const refused = (text: string, next?: string): Fault => new Fault(errors['RN-VOLUME-002'], text, next === undefined ? {} : { next });
+export const notFound = (text: string, next?: string): Fault => new Fault(errors['RN-VOLUME-001'], text, next === undefined ? {} : { next });

@@ -1,0 +1,28 @@
+/** Folders that follow their service to another node. */
+import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
+import { missingSupport, REPLICATION_SKILL } from './support.ts';
+
+const SUPPORT_CHECK_MS = 60_000;
+
+export const volumes: Feature = {
+  name: 'volumes',
+  requires: ['approvals'],
+  exports: ['archive-command.ts', 'describe.ts', 'support.ts'],
+  commands: () => commands,
+  contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  panels: () => import('./panels.ts'),
+  service: () => import('./service.ts'),
+  background: (platform, wake) => {
+    const { store, health, state } = platform;
+    const announce = (): void => platform.announce({ skills: missingSupport() === null ? [REPLICATION_SKILL] : [] });
+    const check = (): void => {
+      if (store.local.list('sets/', { limit: 1 }).entries.length > 0 || state.file({ name: 'location.json', isCache: true }).isInUse) wake();
+    };
+    announce();
+    health.every('looking for btrfs', SUPPORT_CHECK_MS, announce);
+    check();
+    return store.onChange('sets/', check);
+  },
+};

@@ -1,0 +1,57 @@
+/** Creates, copies and archives the folders of volumes, with owners, modes, links, holes and extended attributes. */
+import { dirname, join } from 'node:path';
+import { runAsRoot, streamAsRoot } from '#agent/platform/workloads/root-script.ts';
+import { TAR_OPTIONS } from './describe.ts';
+
+/** Without systemd a volume is in the service's home, where the service could put a link in its place. */
+const IS_FOLDER = 'folder() { [ -d "$1" ] && [ ! -L "$1" ]; }\n';
+const TAR = `tar ${TAR_OPTIONS.map((option) => `'${option}'`).join(' ')}`;
+
+/** No volume's name starts with a dot. */
+const stagingOf = (path: string): string => join(dirname(path), '.incoming');
+
+const run = (script: string, ...words: readonly string[]): Promise<string> => runAsRoot({ script: IS_FOLDER + script, words });
+
+export async function missingFolders(paths: readonly string[]): Promise<readonly string[]> {
+  return (await run('for path; do folder "$path" || echo "$path"; done', ...paths)).split('\n').filter(Boolean);
+}
+
+/** Keeps a folder that exists. Otherwise it starts as a copy of `seed`, if that exists; returns whether it did. */
+export async function createFolder(path: string, seed: string): Promise<boolean> {
+  const script = `if folder "$1"; then exit 0; fi
+mkdir -p "\${1%/*}"; rm -rf "$3"
+if folder "$2"; then cp -a --reflink=auto "$2" "$3"; echo copied; else mkdir -m 755 "$3"; fi
+sync -f "$3"; mv -T "$3" "$1"; sync -f "$1"`;
+  return (await run(script, path, seed, stagingOf(path))) !== '';
+}
+
+/** Renames a folder, if it exists, to `aside`. */
+export async function setAside(path: string, aside: string): Promise<boolean> {
+  return (await run('if [ -e "$1" ] || [ -L "$1" ]; then mv -T "$1" "$2"; echo moved; fi', path, aside)) !== '';
+}
+
+export async function deleteFolders(paths: readonly string[]): Promise<void> {
+  await run('rm -rf --one-file-system "$@"', ...paths);
+}
+
+/** Unpacks beside `path`, which stays as it is. Returns the new folder. */
+export async function unpackBeside(path: string, input: AsyncIterable<Uint8Array>): Promise<string> {
+  const staging = stagingOf(path);
+  await run('rm -rf "$1"; mkdir -p "$1"', staging);
+  try {
+    // tar may stop reading at the archive's end marker.
+    await runAsRoot({ script: `${TAR} -xp -f - -C "$1"; cat >/dev/null; sync -f "$1"`, words: [staging], input, confinedTo: staging });
+  } catch (error) {
+    await deleteFolders([staging]);
+    throw error;
+  }
+  return staging;
+}
+
+export async function moveFolder(from: string, to: string): Promise<void> {
+  await run('mv -T "$1" "$2"; sync -f "$2"', from, to);
+}
+
+export function packFolder(path: string): AsyncIterable<Uint8Array> {
+  return streamAsRoot({ script: `${IS_FOLDER}folder "$1" || { echo 'the volume is not there' >&2; exit 1; }; exec ${TAR} -c -f - -C "$1" .`, words: [path] });
+}

@@ -1,0 +1,261 @@
+/** The holder's side, for one epoch: it renews the lease, chooses standbys, and stops the service for a move, a restore or an import. */
+import { isDeepStrictEqual } from 'node:util';
+import type { AttachedVolumes } from '#agent/platform/workloads.ts';
+import { sinceBoot } from '#agent/platform/workloads/fence.ts';
+import { hasSystemd } from '#agent/platform/workloads/root-script.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { chooseStandbys } from './choices.ts';
+import { asidePathOf, kindFor, openLive, pathOf, prepare } from './contents.ts';
+import type { Demand } from './contract.ts';
+import { notFound, refused } from './errors.ts';
+import { deleteFolders, moveFolder, packFolder, setAside, unpackBeside } from './folders.ts';
+import { handedOver } from './lease.ts';
+import { VOLUME_LIMITS as LIMITS } from './limits.ts';
+import type { LocalSet } from './local-set.ts';
+import { canReplicate, isOnline, memberOf, nameOf } from './parts.ts';
+import { POOL } from './pool.ts';
+import { type VolumeSet, volumesOfKind } from './records.ts';
+import { Replicator } from './replicator.ts';
+
+export const canMove = (record: VolumeSet): boolean => volumesOfKind(record, 'local').length === 0;
+const isReplicated = (record: VolumeSet): boolean => volumesOfKind(record, 'replicated').length > 0;
+
+export class Holder {
+  readonly epoch: number;
+  readonly replicator: Replicator;
+  /** A move, restore or import in progress. */
+  activity: string | null = null;
+  /** Why the last round failed. */
+  failure: string | null = null;
+  readonly #set: LocalSet;
+  #target: string | undefined;
+  #isStopped = false;
+  #mayHaveFence = true;
+  #moveFailedAt = -Infinity;
+
+  constructor(set: LocalSet) {
+    this.#set = set;
+    this.epoch = set.record.epoch;
+    this.replicator = new Replicator(set, this.epoch);
+  }
+
+  /** Renews the lease through the standbys, which needs no quorum. One that does not respond makes no promise. */
+  async askStandbys(): Promise<void> {
+    const { entry, lease, parts } = this.#set;
+    const askedAt = sinceBoot();
+    const ask = async (node: string): Promise<boolean> => isOnline(parts, node) && this.replicator.renew(node, entry.revision).catch(() => false);
+    if ((await Promise.all(entry.value.standbys.map(ask))).every(Boolean)) lease.onPromised(entry, askedAt);
+    this.#set.applyLease();
+  }
+
+  /** Renews the lease through the quorum, and keeps the record up to date. */
+  async askQuorum(): Promise<void> {
+    const { entry, lease } = this.#set;
+    if (!lease.hasWaited(entry.value, sinceBoot())) return;
+    if (!lease.hasWritten(entry.revision) || !isDeepStrictEqual(this.#wanted(entry.value), entry.value))
+      await this.#set.write((record) => this.#wanted(record));
+    else if (!lease.isPinned) await this.#set.read();
+  }
+
+  async replicate(): Promise<void> {
+    const { record, disk } = this.#set;
+    if (!isReplicated(record) || record.waitMs > 0) return;
+    try {
+      await disk.run(() => this.#snapshot());
+      this.failure = null;
+    } catch (error) {
+      this.failure = messageOf(error);
+      throw error;
+    }
+    this.replicator.sendAll();
+  }
+
+  /** Leaves a node that drains, shuts down or may no longer run the service. */
+  async follow(): Promise<void> {
+    const { parts, service, record, fence, self } = this.#set;
+    if (parts.demandOf === undefined || this.activity !== null || record.waitMs > 0) return;
+    const demand = parts.demandOf(service);
+    const { isStopping } = fence;
+    const lagOf = (node: string): number => (record.standbys.includes(node) ? this.replicator.statusOf(node).lagMs : Number.MAX_SAFE_INTEGER);
+    const others = demand?.candidates.filter((node) => node !== self && canReplicate(parts, node) && (!isStopping || record.standbys.includes(node))) ?? [];
+    const [to] = canMove(record) && isReplicated(record) ? others.sort((a, b) => lagOf(a) - lagOf(b)) : [];
+    const isUnfit = demand?.candidates.includes(self) === false && parts.platform.members.self().capabilities !== null;
+    const mustLeave = isStopping || (isUnfit && sinceBoot() - this.#moveFailedAt >= LIMITS.retryMs);
+    try {
+      if (mustLeave && to !== undefined) await this.handOver(to);
+    } catch (error) {
+      this.#moveFailedAt = sinceBoot();
+      throw error;
+    } finally {
+      const isIdle = demand?.isRunning !== true && this.#mayHaveFence && isReplicated(record);
+      if (fence.isStopping || isIdle) await this.#exclusive('stopping', () => this.#whileStopped(() => Promise.resolve()));
+    }
+  }
+
+  async attach(volumes: Demand['volumes']): Promise<AttachedVolumes | string> {
+    if (!this.#set.lease.hasWritten(this.#set.entry.revision) && !this.#set.lease.isPinned) await this.askQuorum().catch(() => undefined); // reported below
+    return (
+      this.#obstacle() ??
+      this.#set.disk.run(async () => {
+        const paths = this.#obstacle() ?? (await prepare(this.#set, volumes));
+        if (typeof paths === 'string') return paths;
+        if (!isReplicated(this.#set.record)) return { paths };
+        this.#set.applyLease();
+        this.#mayHaveFence = true;
+        await this.#set.fence.start(POOL);
+        return this.#obstacle() ?? { paths, fence: this.#set.fence.unit };
+      })
+    );
+  }
+
+  /** The service keeps running until `to` has nearly everything. It starts here again if the move fails. */
+  handOver(to: string): Promise<void> {
+    const { parts, service, disk } = this.#set;
+    const name = nameOf(parts, to);
+    return this.#exclusive(`moving to ${name}`, async () => {
+      if (!canMove(this.#set.record)) throw refused(`${service} has a local volume, and cannot move`);
+      this.#target = to;
+      if (!this.#set.record.standbys.includes(to)) await this.#set.write((record) => this.#wanted(record));
+      // The second pass sends what was written during a long first one.
+      for (let pass = 0; pass < 2 && !this.#set.fence.isStopping; pass += 1) await disk.run(() => this.#snapshot()).then(() => this.#flushPatiently(to));
+      await this.#whileStopped(async () => {
+        const base = await this.#snapshot();
+        await this.replicator.flush(to);
+        await this.#set.write((record) => handedOver(record, to, base));
+      });
+      parts.platform.node.record({ code: 'VOLUME_MOVED', severity: 'info', text: `the volumes of ${service} moved to ${name}` });
+    }).finally(() => (this.#target = undefined));
+  }
+
+  /** Returns the snapshot that undoes it. */
+  restore(snapshot: string): Promise<string> {
+    const { copy, service, self } = this.#set;
+    return this.#exclusive('restoring a snapshot', async () => {
+      await this.#set.disk.run(() => copy.load());
+      if (!copy.snapshots.includes(snapshot)) throw notFound(`the holder of ${service} has no snapshot ${snapshot}`);
+      const present = await copy.volumesIn(snapshot);
+      const absent = volumesOfKind(this.#set.record, 'replicated').filter((name) => !present.includes(name));
+      if (absent.length > 0) throw refused(`that snapshot is older than the volume ${absent.join(', ')}`, 'Export from it, and import the archive.');
+      return this.#reading(snapshot, () =>
+        this.#whileStopped(async () => {
+          const undo = await this.#snapshot('undo');
+          await this.#set.write((record) => handedOver(record, self, snapshot));
+          await this.#set.retireLives([undo]);
+          return undo;
+        }),
+      );
+    });
+  }
+
+  /** Returns the snapshot or the folder with the earlier contents. */
+  unpack(name: string, archive: AsyncIterable<Uint8Array>): Promise<string | null> {
+    const set = this.#set;
+    const replace = async (): Promise<string | null> => {
+      const before = Object.hasOwn(set.record.volumes, name) ? set.record.volumes[name] : undefined;
+      const kind = before ?? (await kindFor(set, name, set.parts.demandOf?.(set.service)?.volumes[name]?.copies));
+      if (kind === 'replicated') await openLive(set, true);
+      const snapshot = before === 'replicated' ? await this.#snapshot('undo') : null;
+      const path = pathOf(set, name, kind);
+      const [unpacked, aside] = [await unpackBeside(path, archive), asidePathOf(set, path)];
+      const hadFolder = await setAside(path, aside);
+      await moveFolder(unpacked, path);
+      if (snapshot !== null) await deleteFolders([aside]);
+      await set.write((record) => this.#wanted({ ...record, volumes: { ...record.volumes, [name]: kind } }));
+      return snapshot ?? (hadFolder ? aside : null);
+    };
+    return this.#exclusive('importing', () => this.#whileStopped(replace));
+  }
+
+  /** A replicated volume is read from a new snapshot. */
+  async *pack(name: string): AsyncGenerator<Uint8Array> {
+    if (this.#set.record.volumes[name] === 'local') return yield* packFolder(pathOf(this.#set, name, 'local'));
+    yield* this.packSnapshot(name, await this.#set.disk.run(() => this.#snapshot()));
+  }
+
+  async *packSnapshot(name: string, snapshot: string): AsyncGenerator<Uint8Array> {
+    const { reading } = this.replicator;
+    reading.push(snapshot);
+    try {
+      yield* packFolder(`${this.#set.copy.snapshotPath(snapshot)}/${name}`);
+    } finally {
+      reading.splice(reading.indexOf(snapshot), 1);
+    }
+  }
+
+  /** The agent stops in order. The service keeps running for the longer lease, and no standby takes over by itself. */
+  async pause(): Promise<void> {
+    if (!this.#set.record.isPinned) await this.#set.write((record) => ({ ...record, isPaused: true }));
+  }
+
+  #obstacle(): string | null {
+    const { lease, record } = this.#set;
+    if (this.#isStopped || record.epoch !== this.epoch) return `its volumes are busy: ${this.activity ?? 'moving'}`;
+    if (lease.mayStart(record, sinceBoot())) return null;
+    return record.waitMs > 0
+      ? "waiting until the lease of its volumes' former holder has ended"
+      : 'waiting for a quorum to confirm that this node holds its volumes';
+  }
+
+  #wanted(record: VolumeSet): VolumeSet {
+    const { parts, service, self } = this.#set;
+    const demand = parts.demandOf?.(service);
+    const copies = volumesOfKind(record, 'replicated').map((name) => demand?.volumes[name]?.copies ?? LIMITS.copies);
+    const current = record.standbys.filter((node) => memberOf(parts, node) !== undefined && demand?.allows(node) !== false);
+    const standbys = chooseStandbys({
+      count: Math.max(1, ...copies) - 1,
+      current,
+      absent: current.filter((node) => !isOnline(parts, node) && this.replicator.statusOf(node).lagMs >= LIMITS.replaceMs),
+      candidates: demand?.candidates.filter((node) => node !== self && canReplicate(parts, node) && memberOf(parts, node)?.capabilities?.sleeps !== true) ?? [],
+      target: this.#target,
+    });
+    return { ...record, standbys, waitMs: 0, isPinned: standbys.length === 0 || !canMove(record), isPaused: parts.platform.signal.aborted };
+  }
+
+  async #snapshot(label?: 'undo'): Promise<string> {
+    const { epoch, waitMs } = this.#set.record;
+    if (epoch !== this.epoch || waitMs > 0) throw refused(`the volumes of ${this.#set.service} are changing their holder`, 'Try again.');
+    await openLive(this.#set);
+    return this.replicator.snapshot(label);
+  }
+
+  /** A new standby may not have seen the record yet, and newer snapshots are taken meanwhile. */
+  async #flushPatiently(to: string): Promise<void> {
+    const startedAt = sinceBoot();
+    for (let attempt = 1; ; attempt += 1) {
+      const error: unknown = await this.replicator.flush(to).catch((reason: unknown) => reason);
+      if (error === undefined || (this.replicator.statusOf(to).ageMs ?? Infinity) <= sinceBoot() - startedAt + LIMITS.roundMs) return;
+      if (attempt === 3) throw refused(`${nameOf(this.#set.parts, to)} did not get a copy: ${messageOf(error)}`);
+    }
+  }
+
+  async #exclusive<Result>(activity: string, work: () => Promise<Result>): Promise<Result> {
+    if (this.activity !== null) throw refused(`the volumes of ${this.#set.service} are busy: ${this.activity}`, 'Try again when that has ended.');
+    this.activity = activity;
+    return work().finally(() => (this.activity = null));
+  }
+
+  async #reading<Result>(snapshot: string, work: () => Promise<Result>): Promise<Result> {
+    const { reading } = this.replicator;
+    reading.push(snapshot);
+    return work().finally(() => reading.splice(reading.indexOf(snapshot), 1));
+  }
+
+  /** Stops the service in order, and then ends the fence, which also kills a start that was under way. `work` runs on the disk queue. */
+  async #whileStopped<Result>(work: () => Promise<Result>): Promise<Result> {
+    const set = this.#set;
+    this.#isStopped = true;
+    try {
+      // During a shutdown it has stopped already.
+      if (!set.fence.isStopping) await set.parts.platform.workloads.services.stop(set.service);
+      return await set.disk.run(async () => {
+        set.isClosed = true;
+        if (hasSystemd() && isReplicated(set.record)) await set.fence.revoke();
+        else await set.parts.platform.workloads.services.stop(set.service);
+        this.#mayHaveFence = false;
+        return work();
+      });
+    } finally {
+      this.#isStopped = set.isClosed = false;
+    }
+  }
+}

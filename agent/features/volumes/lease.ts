@@ -1,0 +1,114 @@
+/** When a node may write the volumes of a service. Pure; docs/internals/volumes.md gives the argument. Times are on the node's own clock. */
+import { VOLUME_LIMITS as LIMITS } from './limits.ts';
+import type { VolumeSet } from './records.ts';
+
+export interface Versioned {
+  readonly value: VolumeSet;
+  readonly revision: number;
+}
+
+const leaseOf = ({ isPaused }: VolumeSet): number => (isPaused ? LIMITS.pausedLeaseMs : LIMITS.leaseMs);
+
+/** The record after a holder has stopped writing and `to` has all its changes. `to` may be the holder, for a restore. */
+export function handedOver(set: VolumeSet, to: string, base: string): VolumeSet {
+  const standbys = to === set.holder ? set.standbys : [set.holder, ...set.standbys.filter((node) => node !== to)];
+  return { ...set, epoch: set.epoch + 1, holder: to, base, standbys, waitMs: 0, isPinned: false, isPaused: false };
+}
+
+/** The record after a standby has taken over without the holder's help. */
+export function takenOver(set: VolumeSet, to: string, base: string): VolumeSet {
+  return { ...handedOver(set, to, base), waitMs: Math.max(set.waitMs, leaseOf(set) + LIMITS.fenceMarginMs) };
+}
+
+/** One node's state for one service, in memory. Only `isPinned` must survive the agent. */
+export class Lease {
+  readonly #self: string;
+  #isPinned: boolean;
+  /** Undefined until this agent knows something; a deadline that an earlier agent set then stays. */
+  #until: number | undefined;
+  /** A read with a quorum has shown that the local copy of the store is not from before this agent's start. */
+  #isCurrent = false;
+  /** The last write that this agent saw succeed. No write that was sent before it can take effect any more. */
+  #written: { readonly epoch: number; readonly revision: number | undefined } | undefined;
+  #seen: { readonly epoch: number; readonly at: number } | undefined;
+
+  constructor(self: string, isPinned: boolean) {
+    this.#self = self;
+    this.#isPinned = isPinned;
+  }
+
+  get isPinned(): boolean {
+    return this.#isPinned;
+  }
+
+  get isCurrent(): boolean {
+    return this.#isCurrent;
+  }
+
+  /** When the service must be killed. */
+  get deadline(): number | undefined {
+    return this.#isPinned ? Infinity : this.#until;
+  }
+
+  /** Call with each record that this node sees, before acting on it. */
+  observe(set: VolumeSet, now: number): void {
+    if (set.holder !== this.#self) this.#release();
+    else if (this.#seen?.epoch !== set.epoch) this.#seen = { epoch: set.epoch, at: now };
+  }
+
+  /** Whether every earlier holder has been fenced. Until then the holder must not write the record. */
+  hasWaited(set: VolumeSet, now: number): boolean {
+    return this.#seen?.epoch === set.epoch && now - this.#seen.at >= set.waitMs;
+  }
+
+  mayStart(set: VolumeSet, now: number): boolean {
+    if (set.holder !== this.#self || set.waitMs > 0) return false;
+    return this.#isPinned || (this.#written?.epoch === set.epoch && now < (this.#until ?? 0));
+  }
+
+  /** If not, the holder writes the record again, even unchanged. */
+  hasWritten(revision: number): boolean {
+    return this.#written?.revision === revision;
+  }
+
+  /** A read with a quorum, which began at `askedAt`, has returned this record. */
+  onRead(set: VolumeSet, askedAt: number): void {
+    this.#isCurrent = true;
+    if (set.holder === this.#self && set.waitMs === 0) this.#extend(askedAt + LIMITS.leaseMs);
+  }
+
+  /** A standby's answer to the holder, which is also its promise to wait for a whole lease before it writes. */
+  mayPromise(own: Versioned, from: string, revision: number): boolean {
+    return this.#isCurrent && own.value.holder === from && own.revision === revision;
+  }
+
+  /** Every standby of the record has promised, after `askedAt`. */
+  onPromised({ revision }: Versioned, askedAt: number): void {
+    if (this.hasWritten(revision)) this.#extend(askedAt + LIMITS.leaseMs);
+  }
+
+  /** Call before the holder sends a write, which may take effect even if it seems to fail. Then apply `deadline` and save `isPinned`. */
+  beforeWrite(set: VolumeSet, next: VolumeSet, now: number): void {
+    if (next.epoch !== set.epoch) return this.#release();
+    if (!next.isPinned) this.#isPinned = false;
+    if (!next.isPaused) this.#until = Math.min(this.#until ?? 0, now + LIMITS.leaseMs);
+    if (this.#written !== undefined && next.standbys.some((node) => !set.standbys.includes(node))) this.#written = { ...this.#written, revision: undefined };
+  }
+
+  onWritten({ value, revision }: Versioned, askedAt: number): void {
+    if (value.holder !== this.#self || value.waitMs > 0) return;
+    this.#written = { epoch: value.epoch, revision };
+    this.#isPinned = value.isPinned;
+    this.#extend(askedAt + leaseOf(value));
+  }
+
+  #extend(until: number): void {
+    this.#until = Math.max(this.#until ?? 0, until);
+  }
+
+  #release(): void {
+    this.#isPinned = false;
+    this.#until = 0;
+    this.#written = undefined;
+  }
+}

@@ -1,0 +1,45 @@
+/** Limits and timing of volumes. */
+import { MINUTE, SECOND } from '#core/time/time.ts';
+
+const MIB = 1_024 * 1_024;
+
+export const VOLUME_LIMITS = {
+  /** Nodes that keep a volume by default, with its holder. */
+  copies: 3,
+  /** Time between snapshots of a volume that changes, and between renewals of the lease. */
+  roundMs: 2 * SECOND,
+  /** A service is killed this long after its node last confirmed that it holds the volumes. */
+  leaseMs: 10 * SECOND,
+  /** The same after the agent has stopped in order, as for an upgrade. */
+  pausedLeaseMs: MINUTE,
+  /** A new holder waits this much longer than the lease, for the kill and for clocks that differ in rate. */
+  fenceMarginMs: 2 * SECOND,
+  /** A standby takes over by itself only if its copy is at most this old. */
+  takeoverAgeMsMax: MINUTE,
+  /** A call to another node fails after this time. */
+  responseMsMax: 3 * SECOND,
+  /** A transfer of a snapshot fails if it makes no progress for this time. */
+  stallMsMax: MINUTE,
+  /** A standby that is offline for this time is replaced, if another node can take its place. */
+  replaceMs: 10 * MINUTE,
+  /** The age at which a copy is reported as lagging, and at which that sends an alert. */
+  lagWarningMs: MINUTE,
+  lagAlertMs: 5 * MINUTE,
+  /** A holder may be unreachable this long before its volumes are reported as waiting. */
+  waitingGraceMs: 45 * SECOND,
+  /** Delay before a failed move or transfer is tried again. */
+  retryMs: 10 * SECOND,
+  /** Time between checks of the free space. */
+  spaceCheckMs: 30 * SECOND,
+  /** Space that the image leaves free on its disk. A standby accepts no snapshot with less than this. */
+  reserveBytes: 256 * MIB,
+  /** Free space below a tenth of the disk is reported, unless it is more than this. */
+  ampleBytes: 5_120 * MIB,
+  /** Snapshots that each node keeps: the latest, and one for each of the last minutes, hours and days with changes. */
+  latestSnapshots: 2,
+  minutelySnapshots: 10,
+  hourlySnapshots: 24,
+  dailySnapshots: 14,
+  /** Snapshots from before a restore or an import, and the same for unreplicated changes. */
+  labelledSnapshots: 10,
+} as const;

@@ -1,0 +1,120 @@
+/** What the holder's and the standby's side share for one service on this node: the record, the lease, the fence and the copy. */
+import { join } from 'node:path';
+import * as z from 'zod';
+import type { StateFile } from '#agent/platform/state/state-file.ts';
+import { Fence, sinceBoot } from '#agent/platform/workloads/fence.ts';
+import { hasSystemd } from '#agent/platform/workloads/root-script.ts';
+import { Copy } from './copy.ts';
+import { refused } from './errors.ts';
+import { Lease, type Versioned } from './lease.ts';
+import type { Parts } from './parts.ts';
+import { Queue } from './queue.ts';
+import type { VolumeSet } from './records.ts';
+
+export const folderNameOf = (service: string, id: string): string => `${service}.${id}`;
+
+/** Without systemd nothing is mounted into a service's home, so local volumes are in it. */
+export function localFolderOf({ platform, pool }: Parts, service: string, id: string): string {
+  return hasSystemd() ? join(pool.folder(), 'local', folderNameOf(service, id)) : platform.workloads.services.homeOf(service);
+}
+
+export class LocalSet {
+  readonly parts: Parts;
+  readonly service: string;
+  readonly id: string;
+  readonly self: string;
+  readonly lease: Lease;
+  readonly fence: Fence;
+  readonly copy: Copy;
+  /** For everything that changes the copy or the folders. */
+  readonly disk = new Queue();
+  /** While it is set, the fence has no lease. */
+  isClosed = false;
+  readonly #writes = new Queue();
+  readonly #pin: StateFile;
+  #isPinSaved: boolean;
+
+  constructor(parts: Parts, service: string, id: string) {
+    const { platform, pool } = parts;
+    this.parts = parts;
+    this.service = service;
+    this.id = id;
+    this.self = platform.members.self().aid;
+    this.#pin = platform.state.file({ name: `pinned-${id}.json`, isCache: true });
+    this.#isPinSaved = this.#pin.isInUse && this.#pin.readJson((json) => z.string().parse(json)).value === this.self;
+    this.lease = new Lease(this.self, this.#isPinSaved);
+    this.fence = new Fence(platform.runDirectory, service);
+    this.copy = new Copy(pool, folderNameOf(service, id));
+  }
+
+  /** From the local copy of the store. */
+  get entry(): Versioned {
+    const entry = this.parts.sets.local.get(this.service);
+    if (entry?.value.id !== this.id) throw refused(`the volumes of ${this.service} were removed`);
+    this.lease.observe(entry.value, sinceBoot());
+    return entry;
+  }
+
+  get record(): VolumeSet {
+    return this.entry.value;
+  }
+
+  /** With a quorum. It renews the holder's lease. */
+  async read(): Promise<Versioned> {
+    const askedAt = sinceBoot();
+    await this.parts.sets.get(this.service);
+    const { entry } = this;
+    this.lease.onRead(entry.value, askedAt);
+    this.applyLease();
+    return entry;
+  }
+
+  /** The holder's compare-and-swap. `change` may throw. */
+  write(change: (record: VolumeSet) => VolumeSet): Promise<void> {
+    return this.#writes.run(async () => {
+      const { value, revision } = await this.read();
+      if (value.holder !== this.self || !this.lease.hasWaited(value, sinceBoot())) throw refused(`this node does not hold the volumes of ${this.service}`);
+      const next = { ...change(value), waitMs: 0 };
+      const askedAt = sinceBoot();
+      this.lease.beforeWrite(value, next, askedAt);
+      this.applyLease();
+      this.lease.onWritten({ value: next, revision: await this.swap(revision, next) }, askedAt);
+      await this.read();
+    });
+  }
+
+  /** Returns the new revision. */
+  async swap(revision: number, value: VolumeSet): Promise<number> {
+    const key = this.service;
+    const result = await this.parts.sets.transact({ checks: [{ kind: 'revision', key, equals: revision }], writes: [{ kind: 'put', key, value }] });
+    if (!result.succeeded) throw refused(`the volumes of ${key} were changed by another node`, 'Try again.');
+    return result.revision;
+  }
+
+  applyLease(): void {
+    const { deadline, isPinned } = this.lease;
+    if (deadline !== undefined && hasSystemd()) this.fence.setDeadline(this.isClosed ? 0 : deadline);
+    if (isPinned === this.#isPinSaved) return;
+    if (isPinned) this.#pin.writeJson(this.self);
+    else this.#pin.remove();
+    this.#isPinSaved = isPinned;
+  }
+
+  /** Keeps what the subvolumes of past epochs have not passed on. `passedOn` names snapshots that need no second copy. Call on `disk`. */
+  async retireLives(passedOn: readonly string[] = []): Promise<void> {
+    const { platform } = this.parts;
+    const { epoch, base } = this.record;
+    for (const past of this.copy.lives.filter((each) => each < epoch)) {
+      await this.fence.revoke();
+      const kept = await this.copy.retire(past, [base, ...passedOn], platform.clock.now().wall);
+      const text = `the unreplicated changes to the volumes of ${this.service} are kept on ${platform.members.self().name} as snapshot ${kept ?? ''}`;
+      if (kept !== undefined) platform.node.record({ code: 'VOLUME_CHANGES_KEPT', severity: 'warning', text });
+    }
+  }
+
+  /** The record is gone. */
+  forget(): void {
+    if (hasSystemd()) this.fence.setDeadline(0);
+    if (this.#isPinSaved) this.#pin.remove();
+  }
+}

@@ -1,0 +1,169 @@
+/** Runs the holder's or the standby's side of each service's volumes on this node, and deletes the copies of removed ones. */
+import { randomBytes } from 'node:crypto';
+import { join } from 'node:path';
+import { hasSystemd, runAsRoot } from '#agent/platform/workloads/root-script.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { STORE_ERRORS } from '#mesh/store/types.ts';
+import type { Report } from './contract.ts';
+import { Copy } from './copy.ts';
+import { notFound, refused } from './errors.ts';
+import { deleteFolders } from './folders.ts';
+import { Holder } from './holder.ts';
+import { folderNameOf, localFolderOf, LocalSet } from './local-set.ts';
+import { nameOf, type Parts } from './parts.ts';
+import { POOL } from './pool.ts';
+import { KEYS, removal, type VolumeSet } from './records.ts';
+import { Standby } from './standby.ts';
+
+interface Sides {
+  readonly set: LocalSet;
+  readonly standby: Standby;
+  holder?: Holder | undefined;
+}
+
+export class LocalVolumes {
+  readonly #parts: Parts;
+  readonly #sides = new Map<string, Sides>();
+  readonly #running = new Set<string>();
+  readonly #deleted = new Set<string>();
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  find(service: string): Sides | undefined {
+    const { sets, platform } = this.#parts;
+    const record = sets.local.get(service)?.value;
+    let sides = this.#sides.get(service);
+    if (sides !== undefined && (sides.set.id !== record?.id || sides.set.self !== platform.members.self().aid)) {
+      sides.set.forget();
+      this.#sides.delete(service);
+      for (const activity of Object.values(activitiesOf(service))) platform.health.loop(activity).succeeded();
+      sides = undefined;
+    }
+    if (record === undefined) return undefined;
+    if (sides === undefined) {
+      const set = new LocalSet(this.#parts, service, record.id);
+      this.#sides.set(service, (sides = { set, standby: new Standby(set) }));
+    }
+    if (record.holder !== sides.set.self) sides.holder = undefined;
+    else if (sides.holder?.epoch !== record.epoch) sides.holder = new Holder(sides.set);
+    return sides;
+  }
+
+  get(service: string): Sides {
+    const sides = this.find(service);
+    if (sides === undefined) throw notFound(`${this.#parts.platform.members.self().name} knows no volumes of ${service}`);
+    return sides;
+  }
+
+  holder(service: string): Holder {
+    const { holder, set } = this.get(service);
+    if (holder === undefined) throw refused(`the volumes of ${service} are on ${nameOf(this.#parts, set.record.holder)}`, 'Try again.');
+    return holder;
+  }
+
+  all(): readonly Sides[] {
+    return [...new Set([...this.#sides.keys(), ...this.#parts.sets.local.list('').entries.map(({ key }) => key)])].flatMap(
+      (service) => this.find(service) ?? [],
+    );
+  }
+
+  /** Starts each step that is not still running. A step that waits for a quorum or a disk thus delays no other. */
+  round(): void {
+    if (this.#parts.platform.signal.aborted) return;
+    for (const { set, standby, holder } of this.all()) {
+      const activities = activitiesOf(set.service);
+      this.#start(activities.lease, () => holder?.askStandbys() ?? standby.watch());
+      this.#start(activities.record, async () => holder?.askQuorum());
+      this.#start(activities.copy, () => holder?.replicate() ?? standby.round());
+      this.#start(activities.move, async () => holder?.follow());
+    }
+  }
+
+  report(service: string): Report {
+    const { set, standby, holder } = this.get(service);
+    const ages = holder === undefined ? [] : set.record.standbys.map((node) => [node, holder.replicator.statusOf(node).ageMs] as const);
+    return {
+      snapshots: set.copy.snapshots,
+      ageMs: standby.ageMs,
+      activity: holder?.activity ?? null,
+      failure: holder?.failure ?? null,
+      standbyAges: Object.fromEntries(ages),
+    };
+  }
+
+  /** Makes this node the holder, unless the service has one. */
+  async create(service: string): Promise<void> {
+    const { sets, platform } = this.#parts;
+    if (sets.local.get(service) !== undefined || (await sets.get(service)) !== undefined) return;
+    await this.deleteRemoved();
+    const [earlier] = await this.#foldersOf(service);
+    if (earlier !== undefined)
+      throw refused(
+        `${earlier} holds volumes of ${service} that this mesh does not know`,
+        'Rename that folder, and bring its contents in with `robonet volume import`.',
+      );
+    const holder = platform.members.self().aid;
+    const value: VolumeSet = {
+      id: randomBytes(6).toString('hex'),
+      epoch: 1,
+      holder,
+      base: null,
+      standbys: [],
+      waitMs: 0,
+      isPinned: true,
+      isPaused: false,
+      volumes: {},
+      loss: null,
+    };
+    await sets.transact({ checks: [{ kind: 'revision', key: service, equals: 0 }], writes: [{ kind: 'put', key: service, value }] });
+    await sets.get(service);
+  }
+
+  /** Only an approved record of the removal deletes data. */
+  async deleteRemoved(): Promise<void> {
+    const { platform, pool, sets } = this.#parts;
+    for (const { key: id, value } of platform.store.at(KEYS.removed, removal).local.list('').entries) {
+      if (this.#deleted.has(id) || !/^[0-9a-f]+$/.test(id) || !pool.isUsed) continue;
+      const { service, holder, volumes } = value;
+      if (pool.exists) await new Copy(pool, folderNameOf(service, id)).remove();
+      const folder = localFolderOf(this.#parts, service, id);
+      // A home has no ID in its path, and may belong to a later service of the same name.
+      const done = platform.state.file({ name: `removed-${id}.json`, isCache: true });
+      if (hasSystemd()) await deleteFolders([folder]);
+      else if (holder === platform.members.self().aid && !done.isInUse && sets.local.get(service) === undefined) {
+        await deleteFolders(volumes.map((name) => join(folder, name)));
+        done.writeJson(true);
+      }
+      this.#deleted.add(id);
+    }
+  }
+
+  async #foldersOf(service: string): Promise<readonly string[]> {
+    const { pool } = this.#parts;
+    const local = join(pool.folder(), 'local');
+    if (pool.exists) await pool.open();
+    const script = 'for path in "$1/$3".* "$2/$3".*; do [ ! -e "$path" ] || echo "$path"; done';
+    return (await runAsRoot({ script, words: [local, POOL, service] })).split('\n').filter(Boolean);
+  }
+
+  #start(activity: string, step: () => Promise<unknown>): void {
+    if (this.#running.has(activity)) return;
+    this.#running.add(activity);
+    void this.#parts.platform.health
+      .loop(activity)
+      .run(() => step().catch(ignoreLostQuorum))
+      .finally(() => this.#running.delete(activity));
+  }
+}
+
+function activitiesOf(service: string): Readonly<Record<'copy' | 'lease' | 'move' | 'record', string>> {
+  const volumes = `the volumes of ${service}`;
+  return { lease: `renewing the lease of ${volumes}`, record: `updating the record of ${volumes}`, copy: `replicating ${volumes}`, move: `moving ${volumes}` };
+}
+
+/** A lost quorum is already in the list of problems. */
+export function ignoreLostQuorum(error: unknown): void {
+  if (!isFault(error) || (error.code !== STORE_ERRORS.unavailable && error.code !== STORE_ERRORS.unknownOutcome)) throw error;
+}

@@ -1,0 +1,109 @@
+/** What volumes add to the mesh-wide list of problems, and to a drain. */
+import type { Problem } from '#agent/platform/health.ts';
+import type { Holding } from '#agent/platform/workloads.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { describeLoss } from './describe.ts';
+import { canMove } from './holder.ts';
+import { VOLUME_LIMITS as LIMITS } from './limits.ts';
+import type { LocalVolumes } from './local-volumes.ts';
+import { isOnline, nameOf, type Parts } from './parts.ts';
+import type { VolumeSet } from './records.ts';
+import { whyPinned } from './views.ts';
+
+export class Problems {
+  readonly #parts: Parts;
+  readonly #local: LocalVolumes;
+  /** Since when each service's holder has been unreachable. */
+  readonly #offlineSince = new Map<string, number>();
+
+  constructor(parts: Parts, local: LocalVolumes) {
+    this.#parts = parts;
+    this.#local = local;
+  }
+
+  list(): readonly Problem[] {
+    const { entries } = this.#parts.sets.local.list('');
+    const ofMesh = entries.flatMap(({ key, value }) =>
+      [...this.#lost(key, value), ...this.#waiting(key, value), ...this.#unprotected(key, value)].map((each): Problem => ({
+        subject: key,
+        ...each,
+        scope: 'mesh',
+      })),
+    );
+    return [...ofMesh, ...this.#lagging(), ...this.#space()];
+  }
+
+  #lost(service: string, { loss, holder, epoch }: VolumeSet): readonly Problem[] {
+    if (loss === null) return [];
+    const node = nameOf(this.#parts, loss.node);
+    const text = `service ${service} failed over to ${nameOf(this.#parts, holder)} and ${describeLoss({ ...loss, node })}`;
+    const next = `When ${node} is back, \`robonet volume snapshots ${service}\` lists them as unreplicated. Then run \`robonet volume dismiss ${service}\`.`;
+    return [{ code: 'VOLUME_CHANGES_LOST', severity: 'critical', subject: `${service} ${String(epoch)}`, text, next }];
+  }
+
+  #waiting(service: string, record: VolumeSet): readonly Problem[] {
+    const parts = this.#parts;
+    const now = parts.platform.clock.now().mono;
+    const since = this.#offlineSince.get(service) ?? now;
+    this.#offlineSince.delete(service);
+    if (isOnline(parts, record.holder) || parts.demandOf?.(service)?.isRunning !== true) return [];
+    this.#offlineSince.set(service, since);
+    if (now - since < LIMITS.waitingGraceMs) return [];
+    const holder = nameOf(parts, record.holder);
+    const standby = record.isPinned ? undefined : record.standbys.find((node) => isOnline(parts, node));
+    const why =
+      whyPinned(parts, service, record) ?? (record.isPaused ? 'its agent stopped without handing them over' : 'no reachable copy is known to be recent enough');
+    const choice = `, or compare the copies with \`robonet volume list\` and run \`robonet volume move ${service} --to ${nameOf(parts, standby ?? '')} --accept-loss\``;
+    const text = `service ${service} waits for ${holder}, which holds its volumes: ${why}`;
+    return [{ code: 'VOLUME_WAITING', severity: 'critical', text, next: `Bring ${holder} back${standby === undefined ? '' : choice}.` }];
+  }
+
+  #unprotected(service: string, record: VolumeSet): readonly Problem[] {
+    const wanted = Object.entries(this.#parts.demandOf?.(service)?.volumes ?? {});
+    const single = wanted.filter(
+      ([name, { copies }]) => copies !== 1 && (record.volumes[name] === 'local' || (name in record.volumes && record.standbys.length === 0)),
+    );
+    if (single.length === 0) return [];
+    const names = single.map(([name]) => `${service}/${name}`).join(', ');
+    const text = `${nameOf(this.#parts, record.holder)} has the only copy of ${names}: ${whyPinned(this.#parts, service, record) ?? ''}`;
+    const next = `Install btrfs-progs on at least two nodes that may run it, and run \`robonet service update ${service} --restart\`.`;
+    return [{ code: 'VOLUME_UNPROTECTED', severity: 'notice', text, next }];
+  }
+
+  #lagging(): readonly Problem[] {
+    return this.#local.all().flatMap(({ set: { service, record }, holder }) =>
+      record.standbys.flatMap((node): Problem[] => {
+        const { lagMs = 0, ageMs = null, failure } = holder?.replicator.statusOf(node) ?? {};
+        if (lagMs < LIMITS.lagWarningMs) return [];
+        const name = nameOf(this.#parts, node);
+        const cause = isOnline(this.#parts, node) ? (holder?.failure ?? failure ?? 'a transfer is under way') : `${name} is offline`;
+        const text = `the copy of ${service}'s volumes on ${name} is ${ageMs === null ? 'not up to date after ' : 'behind by '}${formatDuration(lagMs)}: ${cause}`;
+        const severity = lagMs < LIMITS.lagAlertMs ? 'warning' : 'critical';
+        return [{ code: 'VOLUME_LAGGING', severity, subject: `${service} on ${name}`, text, next: `robonet volume show ${service}` }];
+      }),
+    );
+  }
+
+  #space(): readonly Problem[] {
+    const { space } = this.#parts.pool;
+    if (space === undefined || this.#parts.sets.local.list('', { limit: 1 }).entries.length === 0) return [];
+    const lowBytes = Math.max(2 * LIMITS.reserveBytes, Math.min(space.totalBytes / 10, LIMITS.ampleBytes));
+    if (space.freeBytes >= lowBytes) return [];
+    const text = `the disk that holds volumes has only ${formatBytes(space.freeBytes)} free`;
+    const next = 'Free space on it, or move a service with `robonet volume move`.';
+    return [{ code: 'VOLUME_DISK_LOW', severity: space.freeBytes < Math.max(2 * LIMITS.reserveBytes, lowBytes / 2) ? 'critical' : 'warning', text, next }];
+  }
+}
+
+/** Volumes that can move block a drain until they have. The others are named as data that stays. */
+export function holdingsOn(parts: Parts, node: string): readonly Holding[] {
+  return parts.sets.local.list('').entries.flatMap(({ key: name, value }): Holding[] => {
+    if (value.holder !== node) return [];
+    const isInUse = parts.demandOf?.(name) !== undefined;
+    if (isInUse && canMove(value) && value.standbys.length > 0)
+      return [{ kind: 'volume', name, text: `the volumes of ${name} have not moved yet`, blocks: true, next: `Run \`robonet volume show ${name}\`.` }];
+    const text = `the volumes of ${name} stay on ${nameOf(parts, node)}: ${isInUse ? (whyPinned(parts, name, value) ?? '') : 'the service is stopped'}`;
+    return [{ kind: 'volume', name, text, blocks: false, folder: name, next: `To keep a copy, see \`robonet volume export --help\`.` }];
+  });
+}

@@ -1,0 +1,166 @@
+/** The commands that change or export volumes. Each checks the request, and passes it to the node that has the data. */
+import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract.ts';
+import type { Principal } from '#agent/platform/principal.ts';
+import { validate } from '#agent/platform/validate.ts';
+import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
+import { notFound, refused } from './errors.ts';
+import { canMove } from './holder.ts';
+import { canReplicate, isOnline, nameOf, type Parts } from './parts.ts';
+import { KEYS, serviceName, volumeName, volumesOfKind } from './records.ts';
+import { historyOf, newestOf, parseSnapshot } from './snapshots.ts';
+import { reportOf } from './standby.ts';
+import { find, type Found, listSnapshots, lookUp, whyPinned } from './views.ts';
+
+type Method = Extract<keyof Api, `volumes.${string}`>;
+type Input<Name extends Method> = ParsedInputOf<Api[Name]>;
+type Output<Name extends Method> = Promise<OutputOf<Api[Name]>>;
+
+export class Requests {
+  readonly #parts: Parts;
+  readonly #principal: Principal;
+  readonly #signal: AbortSignal;
+  readonly #peers: Pick<Parts['platform'], 'rpc' | 'streams'>;
+
+  constructor(parts: Parts, { principal, signal }: { readonly principal: Principal; readonly signal: AbortSignal }) {
+    this.#parts = parts;
+    this.#principal = principal;
+    this.#signal = signal;
+    this.#peers = parts.platform.as(principal);
+  }
+
+  async move({ volume, to: reference, acceptLoss, dryRun }: Input<'volumes.move'>): Output<'volumes.move'> {
+    const parts = this.#parts;
+    const { service, record } = await this.#current(volume);
+    const { aid: to, name } = parts.platform.members.find(reference);
+    const result = { service, from: nameOf(parts, record.holder), to: name, lostSince: null };
+    if (to === record.holder) return result;
+    if (!isOnline(parts, to)) throw refused(`${name} is offline`);
+    if (!canReplicate(parts, to)) throw refused(`${name} lacks btrfs-progs or systemd`, `Install btrfs-progs on ${name}.`);
+    if (parts.demandOf?.(service)?.candidates.includes(to) === false)
+      throw refused(`${name} cannot run ${service}`, `See \`robonet service list ${service}\`.`);
+    if ((await reportOf(parts, record.holder, service))?.failure === null) {
+      if (!canMove(record))
+        throw refused(`${service} is pinned: ${whyPinned(parts, service, record) ?? ''}`, 'Give every volume copies, or export and import it.');
+      if (dryRun) return result;
+      await Array.fromAsync(this.#peers.streams.open(record.holder, 'volumes.hand-over', { service, to }, { signal: this.#signal }));
+      this.#record(`the volumes of ${service} were moved to ${name}`);
+      return result;
+    }
+    const newest = newestOf((await reportOf(parts, to, service))?.snapshots ?? []);
+    if (newest === undefined || !record.standbys.includes(to)) throw refused(`${result.from} cannot hand over, and ${name} has no copy`);
+    if (!acceptLoss)
+      throw refused(
+        `${result.from} cannot hand over, and the copy on ${name} lacks any changes after ${formatTimestamp(newest.at)}`,
+        `Bring ${result.from} back, or add --accept-loss.`,
+      );
+    if (dryRun) return { ...result, lostSince: newest.at };
+    const lostSince = await this.#peers.rpc.call(to, 'volumes.take-over', { service, epoch: record.epoch });
+    this.#record(`the volumes of ${service} were taken over by ${name}`);
+    return { ...result, lostSince };
+  }
+
+  async restore({ volume, at, snapshot: given, dryRun }: Input<'volumes.restore'>): Output<'volumes.restore'> {
+    if ((at === undefined) === (given === undefined)) throw notFound('name a time or a snapshot', 'Add either --at TIME or --snapshot ID.');
+    const found = await this.#current(volume);
+    const { service, record } = found;
+    const replicated = volumesOfKind(record, 'replicated');
+    if (!found.names.some((name) => replicated.includes(name))) throw refused(`${volume} is local, and has no snapshots`);
+    if (replicated.some((name) => !found.names.includes(name)))
+      throw refused(
+        `the volumes of ${service} are restored together`,
+        `Run \`robonet volume restore ${service}\`, or export one from a snapshot and import it.`,
+      );
+    const holder = this.#holderOf(found);
+    const own = (await reportOf(this.#parts, holder, service))?.snapshots ?? [];
+    const snapshot = given ?? historyOf(own).findLast((each) => each.at <= (at ?? 0))?.id;
+    if (snapshot === undefined) throw notFound(`the holder of ${service} has no snapshot that old`, `Run \`robonet volume snapshots ${service}\`.`);
+    if (!own.includes(snapshot)) {
+      const node = await this.#nodeWith(found, snapshot);
+      throw refused(`snapshot ${snapshot} is only on ${node}`, `Run \`robonet volume move ${service} --to ${node}\` first.`);
+    }
+    const result = { service, snapshot, at: parseSnapshot(snapshot).at, undo: null };
+    if (dryRun) return result;
+    const [undo = null] = await Array.fromAsync(this.#peers.streams.open(holder, 'volumes.roll-back', { service, snapshot }, { signal: this.#signal }));
+    this.#record(`the volumes of ${service} were restored to snapshot ${snapshot}`);
+    return { ...result, undo };
+  }
+
+  async import({ volume, on, dryRun }: Input<'volumes.import'>, upload: AsyncIterable<Uint8Array>): Output<'volumes.import'> {
+    const parts = this.#parts;
+    await parts.sets.list('', { limit: 1 });
+    const [service = '', name = ''] = volume.includes('/') ? volume.split(/\/(.*)/s) : this.#single(find(parts, volume));
+    const input = { service: validate(serviceName, service), name: validate(volumeName, name) };
+    const existing = parts.sets.local.get(service) === undefined ? undefined : lookUp(parts, service);
+    const chosen = on === undefined ? undefined : parts.platform.members.find(on).aid;
+    const holder = existing === undefined ? (chosen ?? parts.platform.members.self().aid) : this.#holderOf(existing);
+    const result = { ...input, node: nameOf(parts, holder), undo: null };
+    if (chosen !== undefined && chosen !== holder) throw refused(`the volumes of ${service} are on ${result.node}`, 'Leave out --on.');
+    if (dryRun) return result;
+    const [outcome] = await Array.fromAsync(this.#peers.streams.open(holder, 'volumes.unpack', input, { upload, signal: this.#signal }));
+    this.#record(`the volume ${service}/${name} was imported`);
+    return { ...result, undo: outcome?.undo ?? null };
+  }
+
+  async *export({ volume, snapshot }: Input<'volumes.export'>): AsyncGenerator<Uint8Array> {
+    const found = find(this.#parts, volume);
+    const [service, name] = this.#single(found);
+    const node = snapshot === undefined ? this.#holderOf(found) : await this.#nodeWith(found, snapshot);
+    yield* this.#peers.streams.open(node, 'volumes.pack', { service, name, snapshot }, { signal: this.#signal });
+  }
+
+  async remove({ volume, reason, dryRun }: Input<'volumes.remove'>): Output<'volumes.remove'> {
+    const { service, record, names } = await this.#current(volume);
+    const volumes = Object.keys(record.volumes);
+    if (names.length < volumes.length)
+      throw refused(`the volumes of ${service} are removed together`, `To delete them all, run \`robonet volume remove ${service}\`.`);
+    if (this.#parts.demandOf?.(service) !== undefined) throw refused(`service ${service} uses them`, `Run \`robonet service stop ${service}\` first.`);
+    if (dryRun) return { service, volumes, request: null };
+    const { revision } = await this.#current(volume);
+    const { request } = await this.#parts.platform.store.requestApproval(
+      {
+        checks: [{ kind: 'revision', key: KEYS.sets + service, equals: revision }],
+        writes: [
+          { kind: 'put', key: KEYS.removed + record.id, value: { service, holder: record.holder, volumes } },
+          { kind: 'delete', key: KEYS.sets + service },
+        ],
+      },
+      reason ?? `delete the volumes of ${service} (${volumes.join(', ')}) with all copies and snapshots`,
+    );
+    return { service, volumes, request };
+  }
+
+  async dismiss({ volume, dryRun }: Input<'volumes.dismiss'>): Output<'volumes.dismiss'> {
+    for (;;) {
+      const { service: key, record, revision } = await this.#current(volume);
+      if (record.loss === null) throw notFound(`no loss is reported for ${key}`);
+      const writes = [{ kind: 'put', key, value: { ...record, loss: null } }] as const;
+      if ((await this.#parts.sets.transact({ checks: [{ kind: 'revision', key, equals: revision }], writes, dryRun })).succeeded) return { service: key };
+    }
+  }
+
+  async #current(reference: string): Promise<Found> {
+    await this.#parts.sets.list('', { limit: 1 });
+    return find(this.#parts, reference);
+  }
+
+  #single({ service, names }: Found): readonly [service: string, name: string] {
+    const [name, ...more] = names;
+    if (name === undefined || more.length > 0) throw notFound(`name one volume of ${service}`, `Write ${service}/${name ?? 'NAME'}.`);
+    return [service, name];
+  }
+
+  #holderOf({ service, record }: Found): string {
+    if (!isOnline(this.#parts, record.holder)) throw refused(`${nameOf(this.#parts, record.holder)} holds the volumes of ${service}, and is offline`);
+    return record.holder;
+  }
+
+  async #nodeWith(found: Found, snapshot: string): Promise<string> {
+    const node = (await listSnapshots(this.#parts, found)).find(({ id }) => id === snapshot)?.nodes[0];
+    if (node === undefined) throw notFound(`no reachable node has the snapshot ${snapshot}`, `Run \`robonet volume snapshots ${found.service}\`.`);
+    return node;
+  }
+
+  #record(text: string): void {
+    this.#parts.platform.authority.record(this.#principal, { code: 'VOLUME_MOVED', text });
+  }
+}

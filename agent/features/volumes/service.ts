@@ -1,0 +1,108 @@
+/** The volumes feature inside the running agent. */
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { packFolder } from './folders.ts';
+import { canMove } from './holder.ts';
+import { VOLUME_LIMITS as LIMITS } from './limits.ts';
+import { ignoreLostQuorum, LocalVolumes } from './local-volumes.ts';
+import { nameOf, type Parts } from './parts.ts';
+import { Pool } from './pool.ts';
+import { holdingsOn, Problems } from './problems.ts';
+import { KEYS, volumeSet } from './records.ts';
+import { Requests } from './requests.ts';
+import { find, listSnapshots, listVolumes } from './views.ts';
+
+export function start(platform: Platform): Service<'volumes'> {
+  const { store, members, health } = platform;
+  const parts: Parts = { platform, sets: store.at(KEYS.sets, volumeSet), pool: new Pool(platform) };
+  const local = new LocalVolumes(parts);
+  const problems = new Problems(parts, local);
+  const round = (): void => void health.loop('following the records of volumes').run(() => local.round());
+  const subscriptions = [store.onChange(KEYS.sets, round), members.onChange(round)];
+  health.every('starting the work on volumes', LIMITS.roundMs, round);
+  health.every('measuring the space for volumes', LIMITS.spaceCheckMs, () => parts.pool.maintain());
+  health.every('deleting removed volumes', LIMITS.roundMs, () => local.deleteRemoved());
+  round();
+
+  return {
+    api: {
+      'volumes.list': ({ volume }) => listVolumes(parts, volume),
+      'volumes.snapshots': ({ volume }) => listSnapshots(parts, find(parts, volume)),
+      'volumes.move': (input, context) => new Requests(parts, context).move(input),
+      'volumes.restore': (input, context) => new Requests(parts, context).restore(input),
+      'volumes.import': (input, context) => new Requests(parts, context).import(input, context.body),
+      'volumes.export': (input, context) => new Requests(parts, context).export(input),
+      'volumes.remove': (input, context) => new Requests(parts, context).remove(input),
+      'volumes.dismiss': (input, context) => new Requests(parts, context).dismiss(input),
+    },
+    rpc: {
+      'volumes.report': ({ service }) => local.report(service),
+      'volumes.renew': (input, { from }) => local.get(input.service).standby.renew(from, input),
+      'volumes.take-over': ({ service, epoch }) => local.get(service).standby.takeOver(epoch),
+    },
+    streams: {
+      async *'volumes.receive'(input, { from, upload }) {
+        await local.get(input.service).standby.receive(from, input, upload);
+        yield { text: 'received' };
+      },
+      async *'volumes.hand-over'({ service, to }) {
+        await local.holder(service).handOver(members.find(to).aid);
+        yield { text: 'moved' };
+      },
+      async *'volumes.roll-back'({ service, snapshot }) {
+        yield await local.holder(service).restore(snapshot);
+      },
+      async *'volumes.unpack'({ service, name }, { upload }) {
+        await local.create(service);
+        yield { undo: await local.holder(service).unpack(name, upload) };
+      },
+      async *'volumes.pack'({ service, name, snapshot }) {
+        const { set, holder } = local.get(service);
+        if (snapshot === undefined) yield* local.holder(service).pack(name);
+        else yield* holder?.packSnapshot(name, snapshot) ?? packFolder(join(set.copy.snapshotPath(snapshot), name));
+      },
+    },
+    provides: {
+      serve: (demandOf, onChange) => {
+        parts.demandOf = demandOf;
+        subscriptions.push(store.onChange(KEYS.sets, onChange));
+      },
+      holderOf: (service) => {
+        const record = parts.sets.local.get(service)?.value;
+        return record && { node: record.holder, canMove: canMove(record) };
+      },
+      attach: async (service, volumes) => {
+        await local.create(service).catch(ignoreLostQuorum);
+        const sides = local.find(service);
+        if (sides === undefined) return 'waiting for a quorum to create its volumes';
+        return sides.holder?.attach(volumes) ?? `its volumes are on ${nameOf(parts, sides.set.record.holder)}`;
+      },
+    },
+    drain: (node) => holdingsOn(parts, node),
+    problems: () => problems.list(),
+    metrics: () => samples(parts, local),
+    stop: async () => {
+      for (const unsubscribe of subscriptions) unsubscribe();
+      const paused = Promise.all(local.all().map(async ({ holder }) => holder?.pause())).catch((error: unknown) =>
+        platform.log('warning', `the lease of volumes was not extended for the agent's stop: ${messageOf(error)}`),
+      );
+      await Promise.race([paused, sleep(LIMITS.responseMsMax, undefined, { ref: false })]);
+    },
+  };
+}
+
+function samples(parts: Parts, local: LocalVolumes): readonly Sample[] {
+  const help = "Time since a standby's copy of the volumes that this node holds was up to date.";
+  const ages = local.all().flatMap(({ set: { service, record }, holder }) =>
+    holder === undefined
+      ? []
+      : record.standbys.map((node): Sample => {
+          const value = holder.replicator.statusOf(node).lagMs / 1_000;
+          return { name: 'robonet_volume_copy_age_seconds', help, type: 'gauge', value, labels: { service, standby: nameOf(parts, node) } };
+        }),
+  );
+  const free = parts.pool.space?.freeBytes;
+  return free === undefined ? ages : [...ages, { name: 'robonet_volume_free_bytes', help: 'Space left for volumes on this node.', type: 'gauge', value: free }];
+}

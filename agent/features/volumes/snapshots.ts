@@ -1,0 +1,62 @@
+/** Names, order and thinning of snapshots. Pure. */
+import { HOUR, MINUTE } from '#core/time/time.ts';
+import { VOLUME_LIMITS as LIMITS } from './limits.ts';
+
+/** `EPOCH-SEQUENCE-SECONDS[-LABEL]`. The time is only shown and searched; it does not order them. */
+export const SNAPSHOT_ID = /^(\d+)-(\d+)-(\d+)(?:-(undo|unreplicated))?$/;
+
+/** `undo`: taken before a restore or an import. `unreplicated`: the last state of a former holder, which is outside the history. */
+export type Label = 'undo' | 'unreplicated';
+
+export interface Snapshot {
+  readonly id: string;
+  readonly epoch: number;
+  readonly sequence: number;
+  readonly at: number;
+  readonly label: Label | null;
+}
+
+export function parseSnapshot(id: string): Snapshot {
+  const [, epoch, sequence, seconds, label] = SNAPSHOT_ID.exec(id) ?? [];
+  return { id, epoch: Number(epoch), sequence: Number(sequence), at: 1_000 * Number(seconds), label: (label as Label | undefined) ?? null };
+}
+
+export const compareSnapshots = (a: Snapshot, b: Snapshot): number => a.epoch - b.epoch || a.sequence - b.sequence;
+
+/** Oldest first, without unreplicated changes. */
+export function historyOf(ids: readonly string[]): readonly Snapshot[] {
+  return ids
+    .map(parseSnapshot)
+    .filter(({ label }) => label !== 'unreplicated')
+    .sort(compareSnapshots);
+}
+
+export const newestOf = (ids: readonly string[]): Snapshot | undefined => historyOf(ids).at(-1);
+
+export function nextSnapshotId(ids: readonly string[], epoch: number, wall: number, label?: Label): string {
+  const sequences = ids.map(parseSnapshot).map((each) => (each.epoch === epoch ? each.sequence : 0));
+  return [epoch, Math.max(0, ...sequences) + 1, Math.max(0, Math.floor(wall / 1_000)), ...(label === undefined ? [] : [label])].join('-');
+}
+
+/** It counts periods that have a snapshot and never reads the clock, so an idle volume and a wrong date delete nothing. */
+export function surplusSnapshots(ids: readonly string[], needed: readonly (string | null | undefined)[]): readonly string[] {
+  const history = historyOf(ids);
+  const firstOfEach = (periodMs: number): readonly Snapshot[] =>
+    history.filter(({ at }, index) => Math.floor(at / periodMs) !== Math.floor((history[index - 1]?.at ?? -Infinity) / periodMs));
+  const labelled = (label: Label): readonly Snapshot[] =>
+    ids
+      .map(parseSnapshot)
+      .filter((each) => each.label === label)
+      .sort(compareSnapshots);
+  const kept = [
+    history.slice(-LIMITS.latestSnapshots),
+    firstOfEach(MINUTE).slice(-LIMITS.minutelySnapshots),
+    firstOfEach(HOUR).slice(-LIMITS.hourlySnapshots),
+    firstOfEach(24 * HOUR).slice(-LIMITS.dailySnapshots),
+    // The state in which a volume stayed for an hour or more.
+    history.filter(({ at }, index) => (history[index + 1]?.at ?? at) - at >= HOUR).slice(-LIMITS.dailySnapshots),
+    labelled('undo').slice(-LIMITS.labelledSnapshots),
+    labelled('unreplicated').slice(-LIMITS.labelledSnapshots),
+  ].flatMap((group) => group.map(({ id }) => id));
+  return ids.filter((id) => !kept.includes(id) && !needed.includes(id));
+}

@@ -1,0 +1,152 @@
+/** The standby's side: it receives snapshots, makes promises to the holder, and takes over when the holder is lost. */
+import { sinceBoot } from '#agent/platform/workloads/fence.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { chooseSuccessor, type StandbyCopy } from './choices.ts';
+import type { Report } from './contract.ts';
+import { refused } from './errors.ts';
+import { takenOver } from './lease.ts';
+import { VOLUME_LIMITS as LIMITS } from './limits.ts';
+import type { LocalSet } from './local-set.ts';
+import { isOnline, memberOf, nameOf, type Parts } from './parts.ts';
+import { newestOf } from './snapshots.ts';
+
+interface Announced {
+  readonly epoch: number;
+  readonly ageMs: number | null;
+}
+
+/** Undefined if the node does not respond. */
+export async function reportOf(parts: Parts, node: string, service: string): Promise<Report | undefined> {
+  if (!isOnline(parts, node)) return undefined;
+  return parts.platform.rpc.call(node, 'volumes.report', { service }, { timeoutMs: LIMITS.responseMsMax }).catch((error: unknown) => {
+    if (isFault(error)) return undefined;
+    throw error;
+  });
+}
+
+export class Standby {
+  readonly #set: LocalSet;
+  /** When the holder of that epoch last had the contents of the newest snapshot. */
+  #matched: { readonly epoch: number; readonly at: number } | undefined;
+  #receiving: AbortController | undefined;
+
+  constructor(set: LocalSet) {
+    this.#set = set;
+  }
+
+  get ageMs(): number | null {
+    return this.#matched?.epoch === this.#set.record.epoch ? Math.max(0, sinceBoot() - this.#matched.at) : null;
+  }
+
+  renew(
+    from: string,
+    request: Announced & { readonly revision: number; readonly newest: string | null },
+  ): { isPromised: boolean; snapshots: readonly string[] | null } {
+    const { entry, lease, copy } = this.#set;
+    const isFromHolder = entry.value.holder === from && entry.value.epoch === request.epoch;
+    if (isFromHolder && request.newest === newestOf(copy.snapshots)?.id) this.#match(request, sinceBoot());
+    return { isPromised: lease.mayPromise(entry, from, request.revision), snapshots: isFromHolder && copy.isLoaded ? copy.snapshots : null };
+  }
+
+  async receive(from: string, request: Announced & { readonly snapshot: string }, upload: AsyncIterable<Uint8Array>): Promise<void> {
+    const { parts, copy, disk, service, self } = this.#set;
+    const startedAt = sinceBoot();
+    const confirm = (): void => {
+      const { holder, epoch, standbys } = this.#set.record;
+      if (holder !== from || epoch !== request.epoch || !standbys.includes(self) || Number.parseInt(request.snapshot, 10) !== epoch)
+        throw refused(`${nameOf(parts, self)} takes no snapshots of ${service} from ${nameOf(parts, from)}`);
+    };
+    confirm();
+    this.#receiving?.abort(new Error('the holder has started another transfer'));
+    const { signal } = (this.#receiving = new AbortController());
+    await disk.run(async () => {
+      await copy.load();
+      const free = parts.pool.space?.freeBytes ?? Infinity;
+      if (free < LIMITS.reserveBytes) throw refused(`${nameOf(parts, self)} has only ${formatBytes(free)} free`);
+      if (!copy.snapshots.includes(request.snapshot)) await copy.receive(request.snapshot, until(signal, upload), confirm, [this.#set.record.base]);
+      if (newestOf(copy.snapshots)?.id === request.snapshot) this.#match(request, startedAt);
+    });
+  }
+
+  /** Runs on every node but the holder, and never waits for the disk. */
+  async watch(): Promise<void> {
+    const { record, lease, self } = this.#set;
+    this.#set.applyLease();
+    // A stream from a dead node stays open for a minute.
+    if (this.#isHolderLost()) this.#receiving?.abort(new Error('the holder is unreachable'));
+    if (record.standbys.includes(self) && !lease.isCurrent) await this.#set.read();
+  }
+
+  /** Runs on every node but the holder. */
+  async round(): Promise<void> {
+    const { parts, copy, disk, self } = this.#set;
+    const { standbys, epoch } = this.#set.record;
+    if (!standbys.includes(self) && !parts.pool.exists) return;
+    await disk.run(async () => {
+      await copy.load();
+      await this.#set.retireLives();
+    });
+    if (!standbys.includes(self)) return;
+    if (this.#isHolderLost() && (await this.#successor()) === self) await this.takeOver(epoch);
+  }
+
+  /** Returns the time after which changes are lost. */
+  takeOver(epoch: number): Promise<number> {
+    const { parts, copy, disk, self, service } = this.#set;
+    this.#receiving?.abort(new Error('this node takes over'));
+    return disk.run(async () => {
+      await copy.load();
+      const { value, revision } = await this.#set.read();
+      const [newest, name, holder] = [newestOf(copy.snapshots), nameOf(parts, self), nameOf(parts, value.holder)];
+      if (value.epoch !== epoch) throw refused(`the volumes of ${service} have just moved to ${holder}`);
+      if (newest === undefined || !value.standbys.includes(self)) throw refused(`${name} has no copy of the volumes of ${service}`);
+      if (value.isPinned && memberOf(parts, value.holder) !== undefined)
+        throw refused(
+          `${service} is pinned to ${holder}, and may still be running there`,
+          `If that node is gone for good, run \`robonet node forget ${holder}\` first.`,
+        );
+      const { wall } = parts.platform.clock.now();
+      const ageMs = this.ageMs ?? Math.max(0, wall - newest.at);
+      const next = takenOver(value, self, newest.id);
+      // The former holder may write until its lease ends.
+      await this.#set.swap(revision, { ...next, loss: { node: value.holder, since: wall - ageMs, maxMs: ageMs + next.waitMs } });
+      parts.platform.node.record({ code: 'VOLUME_MOVED', severity: 'warning', text: `${name} takes over the volumes of ${service} from ${holder}` });
+      return wall - ageMs;
+    });
+  }
+
+  #isHolderLost(): boolean {
+    return (memberOf(this.#set.parts, this.#set.record.holder)?.liveness ?? 'down') === 'down';
+  }
+
+  async #successor(): Promise<string | undefined> {
+    const { parts, service, record } = this.#set;
+    const demand = parts.demandOf?.(service);
+    if (demand?.isRunning !== true) return undefined;
+    const copyOn = async (node: string): Promise<StandbyCopy> => {
+      const report = await reportOf(parts, node, service);
+      return { node, newest: newestOf(report?.snapshots ?? []), ageMs: report?.ageMs ?? null };
+    };
+    return chooseSuccessor(record, await Promise.all(record.standbys.filter((node) => demand.candidates.includes(node)).map(copyOn)));
+  }
+
+  #match({ epoch, ageMs }: Announced, now: number): void {
+    if (ageMs !== null) this.#matched = { epoch, at: now - ageMs };
+  }
+}
+
+/** Throws as soon as `signal` aborts, also while the source is silent. */
+async function* until(signal: AbortSignal, source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const iterator = source[Symbol.asyncIterator]();
+  for (;;) {
+    signal.throwIfAborted();
+    const { promise, resolve, reject } = Promise.withResolvers<IteratorResult<Uint8Array>>();
+    const abort = (): void => reject(signal.reason);
+    signal.addEventListener('abort', abort);
+    iterator.next().then(resolve, reject);
+    const next = await promise.finally(() => signal.removeEventListener('abort', abort));
+    if (next.done === true) return;
+    yield next.value;
+  }
+}

@@ -1,0 +1,11 @@
+/** Whether this machine can replicate volumes. */
+import { existsSync } from 'node:fs';
+
+/** What a node announces if it can. */
+export const REPLICATION_SKILL = 'btrfs';
+
+/** What it lacks, or null. */
+export function missingSupport(): string | null {
+  if (!existsSync('/run/systemd/system')) return 'it has no systemd';
+  return ['/usr/bin', '/usr/sbin', '/bin', '/sbin'].some((folder) => existsSync(`${folder}/btrfs`)) ? null : 'the package btrfs-progs is not installed';
+}

@@ -1,0 +1,94 @@
+/** Finds and describes volumes. It reads the local copy of the store, so it needs no quorum. */
+import type { SnapshotView, VolumeView } from './contract.ts';
+import { notFound } from './errors.ts';
+import { canMove } from './holder.ts';
+import { canReplicate, isOnline, nameOf, type Parts } from './parts.ts';
+import { type VolumeSet, volumesOfKind } from './records.ts';
+import { compareSnapshots, newestOf, parseSnapshot } from './snapshots.ts';
+import { reportOf } from './standby.ts';
+
+export interface Found {
+  readonly service: string;
+  readonly record: VolumeSet;
+  readonly revision: number;
+  /** The volumes that the reference names. */
+  readonly names: readonly string[];
+}
+
+function allOf({ sets }: Parts): readonly Found[] {
+  return sets.local.list('').entries.map(({ key, value, revision }) => ({ service: key, record: value, revision, names: Object.keys(value.volumes) }));
+}
+
+/** `SERVICE/VOLUME`, a service, or a volume's name that only one service has. */
+export function lookUp(parts: Parts, reference: string): Found | undefined {
+  const all = allOf(parts);
+  const whole = all.find(({ service }) => service === reference);
+  if (whole !== undefined) return whole;
+  const matches = all.flatMap((found) =>
+    found.names.filter((name) => [name, `${found.service}/${name}`].includes(reference)).map((name) => ({ ...found, names: [name] })),
+  );
+  if (matches.length > 1)
+    throw notFound(`several services have a volume '${reference}'`, `Name one: ${matches.map(({ service }) => `${service}/${reference}`).join(', ')}.`);
+  return matches[0];
+}
+
+export function find(parts: Parts, reference: string): Found {
+  const found = lookUp(parts, reference);
+  if (found === undefined) throw notFound(`there is no volume '${reference}'`);
+  return found;
+}
+
+/** Why no standby can take over, or null. */
+export function whyPinned(parts: Parts, service: string, record: VolumeSet): string | null {
+  const [local] = volumesOfKind(record, 'local');
+  if (local === undefined) return record.standbys.length > 0 ? null : 'no other node with btrfs-progs and systemd may run the service';
+  if (parts.demandOf?.(service)?.volumes[local]?.copies === 1) return `${local} has opted out of copies`;
+  return canReplicate(parts, record.holder)
+    ? `${local} is local until the service restarts and btrfs can be mounted`
+    : `${local} is local, because ${nameOf(parts, record.holder)} lacks btrfs-progs or systemd`;
+}
+
+export async function listVolumes(parts: Parts, reference: string | undefined): Promise<VolumeView[]> {
+  const found = reference === undefined ? allOf(parts) : [find(parts, reference)];
+  return (await Promise.all(found.map((each) => viewsOf(parts, each)))).flat();
+}
+
+async function viewsOf(parts: Parts, { service, record, names }: Found): Promise<VolumeView[]> {
+  const [own, ...reports] = await Promise.all([record.holder, ...record.standbys].map((node) => reportOf(parts, node, service)));
+  const copies = record.standbys.map((node, index) => ({
+    node: nameOf(parts, node),
+    isOnline: isOnline(parts, node),
+    ageMs: reports[index]?.ageMs ?? own?.standbyAges[node] ?? null,
+    snapshotAt: newestOf(reports[index]?.snapshots ?? [])?.at ?? null,
+  }));
+  const holder = nameOf(parts, record.holder);
+  const trouble = own === undefined ? `${holder} does not respond` : own.failure;
+  const activity = record.waitMs > 0 ? "the former holder's lease is ending" : (own?.activity ?? null);
+  return names.map((name) => ({
+    service,
+    name,
+    kind: record.volumes[name] ?? 'local',
+    holder,
+    state: trouble !== null ? 'waiting' : activity !== null ? 'moving' : 'ready',
+    detail: trouble ?? activity,
+    pinned: canMove(record) && record.standbys.length > 0 ? null : whyPinned(parts, service, record),
+    copies: record.volumes[name] === 'local' ? [] : copies.toSorted((a, b) => a.node.localeCompare(b.node)),
+    loss: record.loss && { ...record.loss, node: nameOf(parts, record.loss.node) },
+  }));
+}
+
+/** A former holder has its unreplicated changes even if it is no standby. */
+export async function listSnapshots(parts: Parts, { service, record }: Found): Promise<SnapshotView[]> {
+  const others = parts.platform.members.online().flatMap(({ aid }) => (canReplicate(parts, aid) ? [aid] : []));
+  const nodes = [...new Set([record.holder, ...record.standbys, ...others])];
+  const reports = await Promise.all(nodes.map((node) => reportOf(parts, node, service)));
+  return [...new Set(reports.flatMap((report) => report?.snapshots ?? []))]
+    .map(parseSnapshot)
+    .sort(compareSnapshots)
+    .map(({ id, at, label }) => ({
+      id,
+      at,
+      label,
+      nodes: nodes.filter((_, index) => reports[index]?.snapshots.includes(id)).map((node) => nameOf(parts, node)),
+    }));
+}
