@@ -1,6 +1,6 @@
 /**
- * One direction of encryption (Noise specification §5.1): a key and a counter that is the nonce. The counter is never
- * sent and never repeats under one key; a record that does not open ends the session, so the two ends stay in step.
+ * One direction of encryption (Noise specification §5.1): a key and a nonce counter. The counter is never sent and never repeats under one key. A record that
+ * fails to decrypt ends the session, so the two ends stay in step.
  */
 import { assert } from '#core/errors/assert.ts';
 import type { AeadKey, CryptoPort } from '#core/crypto/crypto.ts';
@@ -46,7 +46,7 @@ export class CipherState {
     return sealed;
   }
 
-  /** Decrypt the next record; undefined when it was not sealed by the other end as exactly this record. */
+  /** Decrypts the next record; undefined if authentication fails. */
   open(aad: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
     if (this.isExhausted) return undefined;
     const plaintext = this.#crypto.open(this.#key, this.#nextNonce(), aad, sealed);
@@ -54,7 +54,7 @@ export class CipherState {
     return plaintext;
   }
 
-  /** REKEY (Noise specification §4.2, §11.3): a new key that the old one cannot be found from; the counter goes on. */
+  /** REKEY (Noise specification §4.2, §11.3): derives a new key from which the old one cannot be recovered. The counter continues. */
   rekey(): void {
     const sealed = this.#crypto.seal(this.#key, REKEY_NONCE, EMPTY, ZEROS);
     this.#key = this.#crypto.aeadKey(sealed.subarray(0, KEY_BYTES));

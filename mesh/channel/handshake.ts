@@ -1,8 +1,6 @@
 /**
- * One Noise handshake (Noise specification §5.3) as a pure state: messages in, messages out. It proves that both ends
- * hold the keys they show and agree on everything said, prologue included; whose keys those are is HCTH's question.
- * Must never do Diffie-Hellman work for a first message whose pre-shared key is wrong (135 µs instead
- * of 1.8 ms for a flood of bad tokens).
+ * A Noise handshake (Noise specification §5.3), without I/O. It proves that both ends hold their keys and agree on the transcript, including the prologue; HCTH
+ * maps the keys to identities. A first message with a wrong pre-shared key must cause no Diffie-Hellman work (135 µs instead of 1.8 ms for each bad token).
  */
 import { concat } from '#core/bytes/bytes.ts';
 import type { CryptoPort, DhKey } from '#core/crypto/crypto.ts';
@@ -18,7 +16,7 @@ const DH_BYTES = 32;
 export interface HandshakeOptions {
   readonly pattern: PatternName;
   readonly initiator: boolean;
-  /** What both ends must have said before; editing it on the path breaks the handshake. */
+  /** Data that both ends must agree on. Changing it in transit fails the handshake. */
   readonly prologue: Uint8Array;
   /** Needed by every pattern with an `s` token. */
   readonly staticKey?: DhKey;
@@ -28,7 +26,7 @@ export interface HandshakeOptions {
   readonly psk?: Uint8Array;
 }
 
-/** A message of the other side, read. */
+/** The result of reading the peer's message. */
 export type HandshakeRead = { readonly kind: 'ok'; readonly payload: Uint8Array } | { readonly kind: 'failed'; readonly why: string };
 
 /** The two directions of the transport, from this side's view. */
@@ -37,7 +35,6 @@ export interface TransportStates {
   readonly receive: CipherState;
 }
 
-/** Begin a handshake. */
 export function createHandshake(crypto: CryptoPort, options: HandshakeOptions): Handshake {
   return new Handshake(crypto, options);
 }
@@ -125,7 +122,7 @@ export class Handshake {
     const payload = this.#symmetric.decryptAndHash(message.subarray(offset));
     if (payload === undefined) return this.#fail(`the payload of handshake message ${String(this.#step + 1)} does not verify`);
     this.#step += 1;
-    // Only now is the other side worth a Diffie-Hellman; and a low-order point is refused here, so writing cannot fail.
+    // Do the Diffie-Hellman only after the message has verified. Rejecting a low-order point here means that writing cannot fail.
     if (this.#sharedEphemeral === undefined && !this.isComplete && this.#agreeEphemeral() === undefined)
       return this.#fail('the ephemeral key is a low-order point');
     return { kind: 'ok', payload };

@@ -29,7 +29,6 @@ const patterns: Readonly<Record<PatternName, readonly (readonly Token[])[]>> = {
   ],
 };
 
-/** The pattern of this name. */
 export function patternOf(name: PatternName): Pattern {
   const messages = patterns[name];
   return { protocolName: `Noise_${name}_25519_ChaChaPoly_SHA256`, messages, psk: messages.some((tokens) => tokens.includes('psk')) };

@@ -1,6 +1,6 @@
 /**
- * Records: frames sealed by a session's cipher. The first 20 header bytes are authenticated with the
- * payload; the checksum covers the wire bytes and is there for accidents only.
+ * Encrypts and decrypts frames with a session's cipher. The first 20 header bytes are authenticated with the payload. The checksum detects only accidental
+ * corruption.
  */
 import { assert } from '#core/errors/assert.ts';
 import { type Refused, refused } from '#mesh/wire/decoded.ts';
@@ -9,7 +9,6 @@ import { HEADER_BYTES, HEADER_BYTES_COVERED, TAG_BYTES } from '#mesh/wire/limits
 import { FLAG } from '#mesh/wire/message-type.ts';
 import type { CipherState } from './cipher-state.ts';
 
-/** An opened record. */
 export type Opened = { readonly kind: 'ok'; readonly plaintext: Uint8Array } | Refused;
 
 /**

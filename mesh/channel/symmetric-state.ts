@@ -1,7 +1,4 @@
-/**
- * The running hash and chaining key of a handshake (Noise specification §5.2): everything said goes into `h`, every
- * shared secret into `ck`.
- */
+/** The handshake's transcript hash `h` and chaining key `ck` (Noise specification §5.2). */
 import { concat, utf8 } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { CipherState } from './cipher-state.ts';
@@ -76,7 +73,7 @@ export class SymmetricState {
     return this.#expand(secret);
   }
 
-  /** The same with three. */
+  /** Noise HKDF with three outputs. */
   #deriveThree(material: Uint8Array): readonly [Uint8Array, Uint8Array, Uint8Array] {
     const secret = this.#crypto.hmac(this.#chainingKey, material);
     const [first, second] = this.#expand(secret);

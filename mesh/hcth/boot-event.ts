@@ -1,7 +1,6 @@
 /**
- * The boot event: first statement of an incarnation, signed. It names the incarnation and its nonce,
- * which scope every sequence number and every statement that follows, and says what the node knew of itself when it
- * started. Peers learn from it why the node started, and what it runs.
+ * The boot event: the first signed statement of an incarnation. Its incarnation and nonce scope all later sequence numbers and statements. It also records the
+ * node's previous boot and statement, why it started, and its software version.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
@@ -28,7 +27,7 @@ export interface Boot {
   /** Digest of the last own statement known at boot; 32 zero bytes for none. */
   readonly previousStatement: Uint8Array;
   readonly why: StartReason;
-  /** Software and its version, for people. */
+  /** The software and its version, for display. */
   readonly software: string;
 }
 
@@ -51,7 +50,7 @@ export function makeBoot(crypto: CryptoPort, key: SignKey, boot: Boot): SignedOb
   return signObject(crypto, key, LABELS.boot, body);
 }
 
-/** The meaning of a boot event's bytes; `undefined` where they are none. */
+/** Decodes a boot event; undefined if malformed. */
 export function decodeBoot(body: Uint8Array): Boot | undefined {
   const fields = readFields(body);
   fields.integer('v', 1, 1);
@@ -76,10 +75,7 @@ export function verifyBoot(crypto: CryptoPort, identity: { readonly aid: Aid; re
   return boot !== undefined && crypto.equal(boot.aid, identity.aid) ? boot : undefined;
 }
 
-/**
- * The boot event, when the key signed it that was in force at the establishment event it names: stored and shown ones may
- * be older than the newest rotation.
- */
+/** Verifies a boot event with the key of the establishment event that it names, because a stored one may predate the latest rotation. */
 export function openBoot(crypto: CryptoPort, identity: KeyHistory & { readonly digests: readonly Uint8Array[] }, object: SignedObject): Boot | undefined {
   for (const [event, signKey] of identity.signKeys.entries()) {
     const boot = verifyBoot(crypto, { aid: identity.aid, signKey }, object);

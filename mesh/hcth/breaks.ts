@@ -1,7 +1,6 @@
 /**
- * The classes of what can be wrong with a peer's history, as data. Always authenticated: nothing that
- * somebody on the path can produce appears here, and neither do bad checksums, failed seals, timeouts or wrong tokens.
- * What a class costs in trust is computed in mesh/trust from this table.
+ * The classes of faults in a peer's history, called breaks. All are authenticated: nothing that an on-path attacker can cause is a break, nor are bad
+ * checksums, failed decryption, timeouts or wrong tokens. mesh/trust computes their cost from this table.
  */
 
 /** B0 nothing … B5 equivocation; PV protocol violation; SELF false own checkpoint; SENT confirmed quarantine. */
@@ -10,23 +9,22 @@ export type BreakClass = 'B0' | 'B1' | 'PV' | 'B2' | 'B3' | 'B4' | 'SELF' | 'B5'
 /** What happens to the standing of the peer's trust. */
 export type BreakStanding = 'unchanged' | 'frozen' | 'contested' | 'convicted';
 
-/** One class: what it costs and what else follows. */
+/** The cost and consequences of a break class. */
 export interface BreakRule {
   readonly class: BreakClass;
-  /** What happened, for people. */
+  /** The description shown to users. */
   readonly title: string;
   /** Added to the trust debt D, in millionths; B1 and PV have rules of their own beside it. */
   readonly debtMicros: number;
   /** Credit that remains, in tenths. */
   readonly historyTenths: number;
   readonly standing: BreakStanding;
-  /** A voter of this standing votes no more until it is admitted again. */
+  /** A voter loses its vote until it is admitted again. */
   readonly losesVote: boolean;
   /** Close the connection. */
   readonly closes: boolean;
 }
 
-/** One row per class. */
 export const BREAK_RULES: Readonly<Record<BreakClass, BreakRule>> = {
   B0: { class: 'B0', title: 'a connection was lost', debtMicros: 0, historyTenths: 10, standing: 'unchanged', losesVote: false, closes: false },
   B1: {

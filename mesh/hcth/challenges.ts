@@ -1,7 +1,6 @@
 /**
- * Challenges: 16 random bytes per slot and peer that its next checkpoint must echo, which is what makes pre-computed
- * chains worthless (D7). An echo is fresh for two slots, then stale (no credit, no penalty: anybody on
- * the path can delay), and one that was never issued is the peer's own doing. The bytes come from outside.
+ * Each slot, a peer gets 16 random bytes that its next checkpoint must echo, so chains cannot be precomputed (D7). An echo is fresh for two slots. A stale one
+ * earns nothing and costs nothing, because the network can delay it. One that was never issued is the peer's fault. The caller supplies the random bytes.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import { assert } from '#core/errors/assert.ts';
@@ -13,7 +12,7 @@ export const CHALLENGE_BYTES = 16;
 /** The echo before any challenge was received: never credited, never blamed. */
 export const NO_CHALLENGE = new Uint8Array(CHALLENGE_BYTES);
 
-/** What an echo is worth. */
+/** The classification of an echo. */
 export type EchoVerdict = 'fresh' | 'stale' | 'never-issued';
 
 /** The challenges issued to one peer in this session and those before, newest last. Owned by the peer's link. */

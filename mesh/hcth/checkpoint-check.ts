@@ -1,7 +1,6 @@
 /**
- * What a received checkpoint is worth (H-20 ff): signature, scope, its position against what really
- * arrived, its acknowledgement against what was really sent, its echo against the challenges really issued. Every refusal
- * here is the peer's own doing, because the frame around it was verified; a stale echo is not one (it only earns nothing).
+ * Validates a received checkpoint (H-20 ff): its signature and scope, its position against the frames received, its acknowledgement against those sent, and its
+ * echo against the challenges issued. Its frame was authenticated, so every failure is the peer's fault. A stale echo is not a failure.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -15,7 +14,7 @@ import { LABELS } from './labels.ts';
 import type { LinkChain } from './link-chain.ts';
 import { type SignedObject, verifyObject } from './signed-object.ts';
 
-/** What a checkpoint is held against. */
+/** The state against which a checkpoint is validated. */
 export interface CheckpointContext {
   readonly self: Aid;
   readonly peer: { readonly aid: Aid; readonly signKey: Uint8Array };
@@ -32,7 +31,6 @@ export interface CheckpointContext {
   readonly remembered?: readonly OpenedCheckpoint[];
 }
 
-/** The outcome of checking a checkpoint. */
 export type CheckpointVerdict =
   | {
       readonly kind: 'accepted';
@@ -87,7 +85,7 @@ type Acknowledgement = { readonly kind: 'agrees' | 'unknown' } | { readonly kind
 
 function checkAcknowledgement(checkpoint: Checkpoint, sending: LinkChain): Acknowledgement {
   const { acknowledged } = checkpoint;
-  // Nothing received yet, or positions of an earlier incarnation of ours: true as far as we can tell.
+  // Nothing is acknowledged, or the position is from an earlier local incarnation and cannot be checked.
   if (acknowledged.incarnation !== sending.incarnation || !bytesEqual(acknowledged.nonce, sending.nonce)) return { kind: 'unknown' };
   const past = sending.headAt(acknowledged.sequence);
   if (past.kind === 'not-yet') return { kind: 'false', why: `it acknowledges frame ${acknowledged.sequence}, only ${sending.sequence} were sent` };

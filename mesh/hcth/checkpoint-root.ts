@@ -1,7 +1,6 @@
 /**
- * What a `ckroot` or `bye` statement says: one root over the heads of all links at that moment, so that
- * a few bytes every ten minutes commit a node to everything it has said to everybody; and how far it had the mesh's log,
- * so that a node whose ledger lost its end knows it.
+ * The body of a `ckroot` or `bye` statement: a Merkle root over the heads of all links, which commits a node to everything it has sent, and its commit index,
+ * by which it can detect a truncated log.
  */
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { compareBytes, u32, u64 } from '#core/bytes/bytes.ts';
@@ -47,7 +46,6 @@ export function encodeCheckpointRoot(content: CheckpointRoot): Uint8Array {
   return encodeFields({ v: 1, r: content.root, n: content.links, c: content.commit });
 }
 
-/** The counterpart of {@link encodeCheckpointRoot}. */
 export function decodeCheckpointRoot(body: Uint8Array): CheckpointRoot | undefined {
   const fields = readFields(body);
   fields.integer('v', 1, 1);

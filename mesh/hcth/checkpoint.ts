@@ -1,8 +1,6 @@
 /**
- * Checkpoints: the sender signs where its direction of the link stands, how much of the other direction it has received,
- * and the newest challenge it was given. Because each acknowledges the opposite direction the two
- * histories are braided: a peer can show anybody "you signed that you had received this from me".
- * Making and reading the bytes; what a received one is worth is judged in checkpoint-check.ts.
+ * Creates and decodes checkpoints. A checkpoint signs the sender's position on the link, the position it has received, and the newest challenge. Because each
+ * acknowledges the opposite direction, a peer can prove to others what the signer received. checkpoint-check.ts validates them.
  */
 import { bytesEqual, compareBytes } from '#core/bytes/bytes.ts';
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
@@ -95,7 +93,7 @@ export function encodeCheckpoint(checkpoint: Checkpoint): Uint8Array {
   });
 }
 
-/** The meaning of a checkpoint's bytes; `undefined` where they are none. */
+/** Decodes a checkpoint; undefined if malformed. */
 export function decodeCheckpoint(body: Uint8Array): Checkpoint | undefined {
   const fields = readFields(body);
   const checkpoint: Checkpoint = {
@@ -118,8 +116,8 @@ export function decodeCheckpoint(body: Uint8Array): Checkpoint | undefined {
 }
 
 /**
- * The checkpoint, when `from` signed it for `to` with any key of its history: stored and shown ones are older than the
- * newest rotation, perhaps. Live ones are checked against the current key alone (checkpoint-check.ts).
+ * Verifies a checkpoint with any key that `from` has had, because a stored one may predate a rotation. Live checkpoints are checked against the current key
+ * only (checkpoint-check.ts).
  */
 export function openCheckpoint(crypto: CryptoPort, from: KeyHistory, to: Aid, object: SignedObject): Checkpoint | undefined {
   if (!from.signKeys.some((signKey) => verifyObject(crypto, signKey, LABELS.checkpoint, object))) return undefined;
@@ -138,8 +136,8 @@ export function compareCheckpoints(a: Checkpoint, b: Checkpoint): number {
 }
 
 /**
- * Whether two checkpoints say two things in one place (slot keys): an equivocation. Place 0 is none: the
- * genesis of a direction depends on what both ends agree on, so its head says nothing of the signer alone (ADR 0007).
+ * Whether two checkpoints sign different contents for one position, which is equivocation. Position 0 is exempt, because a direction's genesis depends on both
+ * ends (ADR 0007).
  */
 export function checkpointsConflict(a: Checkpoint, b: Checkpoint): boolean {
   const samePlace =

@@ -1,8 +1,6 @@
 /**
- * Notices that one identity lives on two machines, as they are told to everybody. What is
- * proof in one, and what is not: the two boot events are signed by the identity, so they prove that it has begun two
- * incarnations, which every restart does. That both live *at the same time* is the observer's word, unless the reader has a
- * live link to the older of the two: an identity of one machine stops being an incarnation before it begins a newer one.
+ * Notices that one identity is on two machines. The two signed boot events prove only two incarnations, which any restart produces. That both run at the same
+ * time is the observer's claim, unless the reader has a live link to the older one: a single machine ends an incarnation before it starts the next.
  */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -48,12 +46,11 @@ export interface VerifiedNotice {
   readonly at: Millis;
 }
 
-/** How people name one run of a machine: incarnation and the beginning of its nonce. */
+/** A boot's display name: its incarnation and a prefix of its nonce. */
 export function bootName(boot: { readonly incarnation: number; readonly nonce: Uint8Array }): string {
   return `${boot.incarnation}-${hex(boot.nonce.subarray(0, 4))}`;
 }
 
-/** The bytes of a notice. */
 export function encodeNotice(notice: ConflictNotice): Uint8Array {
   return encodeFields({
     v: 1,
@@ -64,7 +61,7 @@ export function encodeNotice(notice: ConflictNotice): Uint8Array {
   });
 }
 
-/** The counterpart of {@link encodeNotice}; nothing has been verified. */
+/** Decodes without verifying. */
 export function decodeNotice(bytes: Uint8Array): ConflictNotice | undefined {
   if (bytes.length > LIMITS.noticeBytesMax) return undefined;
   const fields = readFields(bytes);
@@ -106,8 +103,8 @@ function known(crypto: CryptoPort, established: Established, one: Holder): Known
 }
 
 /**
- * Whether a live link to `live` together with the other boot event proves two holders at once: the other one is younger
- * by its incarnation, and yet `live` lives. With the same or an older incarnation it may be the same machine's past.
+ * Whether a live link to `live` and the other boot event prove two machines. They do if the other has a higher incarnation; otherwise it may be the same
+ * machine's past.
  */
 export function provesTwoHolders(live: Boot, other: Boot): boolean {
   return other.incarnation > live.incarnation;

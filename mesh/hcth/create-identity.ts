@@ -1,7 +1,4 @@
-/**
- * Making an identity from raw randomness: the device does it itself, on first boot; an image never carries a private key
- *. Pure: the caller draws the bytes.
- */
+/** Creates an identity from random bytes that the caller supplies. Each device does so on first boot; an image never contains a private key. */
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { assert } from '#core/errors/assert.ts';
 import { makeInception, type IdentityKind } from './establishment-events.ts';

@@ -1,7 +1,6 @@
 /**
- * The two kinds of establishment events: the inception, whose digest *is* the identity, and the
- * rotation, signed by the key that the event before had only committed to. Bytes and their meaning; whether a log of them
- * holds together is decided in establishment.ts.
+ * Encodes the two kinds of establishment event: the inception, whose digest is the identity, and the rotation, signed by the key that the previous event
+ * committed to. establishment.ts verifies logs of them.
  */
 import { concat, u32 } from '#core/bytes/bytes.ts';
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
@@ -100,7 +99,7 @@ export function rotationStatement(rotation: Pick<Rotation, 'aid' | 'number' | 'p
   return concat(rotation.aid, u32(rotation.number), rotation.previous, rotation.signKey, rotation.staticKey, rotation.nextDigest);
 }
 
-/** The meaning of an inception's bytes; `undefined` where they are none. */
+/** Decodes an inception; undefined if malformed. */
 export function decodeInception(body: Uint8Array): Inception | undefined {
   const fields = readFields(body);
   fields.integer('v', 1, 1);
@@ -118,7 +117,7 @@ export function decodeInception(body: Uint8Array): Inception | undefined {
   return fields.sound && hardware.sound ? inception : undefined;
 }
 
-/** The meaning of a rotation's bytes; `undefined` where they are none. */
+/** Decodes a rotation; undefined if malformed. */
 export function decodeRotation(body: Uint8Array): Rotation | undefined {
   const fields = readFields(body);
   fields.integer('v', 1, 1);

@@ -1,6 +1,6 @@
 /**
- * What a few establishment events that somebody shows us mean for the log we hold of an identity. Events prove themselves, so it does not matter who shows them; only a shower who shows events that cannot be right
- * has said something false. What is known already is recognised by its digest and not verified again.
+ * Merges establishment events from any peer into the known log of an identity. Events are self-certifying, so the sender is at fault only for invalid ones.
+ * Known events are recognized by digest and not verified again.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -12,11 +12,11 @@ import { objectDigest } from './signed-object.ts';
 export type EstablishmentNews =
   | { readonly kind: 'nothing' }
   | { readonly kind: 'extended'; readonly established: Established }
-  /** They begin behind the end of what we hold: ask for the events from here on. */
+  /** There is a gap before them. Fetch the events from this index. */
   | { readonly kind: 'gap'; readonly from: number }
-  /** Two valid events at one place: the identity is convicted, by these two. */
+  /** Two valid events at one index, which convict the identity. */
   | { readonly kind: 'conflict'; readonly at: number; readonly ours: EstablishmentEvent; readonly theirs: EstablishmentEvent }
-  /** They are not what they claim to be: the shower is at fault. */
+  /** They are invalid, which is the sender's fault. */
   | { readonly kind: 'bad'; readonly why: string };
 
 /** Judge events `from`, `from + 1`, … of the identity whose log we hold. */
@@ -38,7 +38,7 @@ export function judgeEstablishmentNews(crypto: CryptoPort, held: Established, fr
   return established === held ? { kind: 'nothing' } : { kind: 'extended', established };
 }
 
-/** Another event than ours at a place that we know: a contradiction if it holds by itself. */
+/** Handles an event that differs from the known one at its index. If it is valid, it is a conflict. */
 function judgeOther(crypto: CryptoPort, held: Established, at: number, event: EstablishmentEvent): EstablishmentNews {
   const ours = held.events[at];
   if (at === 0 || ours === undefined) return { kind: 'bad', why: 'the inception shown is that of another identity' };

@@ -1,7 +1,6 @@
 /**
- * The establishment log of an identity: one inception, then rotations, each signed by the key the event before committed
- * to. Verifying one gives the identity and its current keys; two logs of one identity either continue
- * each other or prove that it said two things in one place. Never pruned, never merged.
+ * An identity's establishment log: one inception, then rotations, each signed by the key that the previous event committed to. Verifying it yields the identity
+ * and its current keys. Of two logs of one identity, either one extends the other or they prove equivocation. Logs are never pruned or merged.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -17,7 +16,7 @@ export interface KeyHistory {
   readonly signKeys: readonly Uint8Array[];
 }
 
-/** What a valid establishment log establishes. */
+/** The result of verifying an establishment log. */
 export interface Established extends KeyHistory {
   readonly identityKind: IdentityKind;
   /** Current Ed25519 public key. */

@@ -1,8 +1,7 @@
 /**
- * Reading one RMP map field by field: every signed body and stored record of the history protocol is such a map. A
- * reader notes the first thing that is wrong and answers with harmless values from then on, so a decoder is a plain list
- * of fields with one question at its end. Unknown fields are wrong too: one meaning has one encoding. Byte strings are
- * copied out, because the bytes decoded may be a view into a buffer that is used again.
+ * Reads an RMP map field by field, for signed bodies and stored records. After the first error the reader returns placeholder values, so a decoder lists its
+ * fields and checks once at the end. Unknown fields are errors, so that each value has one encoding. Byte strings are copied, because the input buffer may be
+ * reused.
  */
 import { decodeRmp } from '#core/msgpack/decode.ts';
 import { encodeRmp } from '#core/msgpack/encode.ts';
@@ -15,7 +14,7 @@ export function encodeFields(fields: Readonly<Record<string, RmpInput | undefine
   return encodeRmp(fields);
 }
 
-/** A reader over the bytes of one map; `sound` is the answer to "was all of it as expected?". */
+/** Creates a reader for one encoded map. Check `sound` after reading all fields. */
 export function readFields(bytes: Uint8Array): Fields {
   const decoded = decodeRmp(bytes, 'signed');
   return new Fields(decoded.kind === 'ok' ? decoded.value : undefined);
@@ -31,7 +30,7 @@ export class Fields {
     if (!isMap(value)) this.#fault = 'not a map';
   }
 
-  /** The first thing that was wrong, `undefined` while all is well. Asks last: fields never read count as wrong. */
+  /** The first error, if any. Read it last, because unread fields count as errors. */
   get fault(): string | undefined {
     if (this.#fault !== undefined) return this.#fault;
     for (const name of this.#map.keys()) if (!this.#read.has(name)) return `field ${name} is unknown`;
@@ -100,7 +99,7 @@ export class Fields {
     return out;
   }
 
-  /** A nested map, read by its own reader; the caller asks that one too. */
+  /** A reader for a nested map, which the caller must check separately. */
   nested(name: string): Fields {
     return new Fields(this.#take(name));
   }
@@ -110,7 +109,7 @@ export class Fields {
     return this.#map.has(name) ? read(this) : undefined;
   }
 
-  /** Note a rule of the caller's own that the map breaks. */
+  /** Records an error if the caller's condition does not hold. */
   require(holds: boolean, why: string): void {
     if (!holds) this.#fault ??= why;
   }

@@ -1,8 +1,7 @@
 /**
- * What each side says of itself inside the encrypted handshake, and what the other side believes of it:
- * a valid establishment log, a boot event by its current key, a signature over this very session's handshake hash, and
- * the Noise static of that same log. Both of the last two are needed: DH proves the static, the signature proves the
- * current signing key. Whether the peer may enter is decided elsewhere; here only who it is.
+ * Creates and verifies the identity part of the encrypted handshake: a valid establishment log, a boot event under its current key, a signature over this
+ * session's handshake hash, and the log's Noise static key. Diffie-Hellman proves the static key, and the signature proves the signing key. Admission is
+ * decided elsewhere.
  */
 import { bytesEqual, utf8 } from '#core/bytes/bytes.ts';
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
@@ -19,7 +18,7 @@ import type { SignedObject } from './signed-object.ts';
 /** Which end of the handshake somebody is. */
 export type HandshakeRole = 'initiator' | 'responder';
 
-/** Rotations shown to somebody who uses an old key; a REJECT must stay small. */
+/** The most rotations shown to a peer that uses an old key, to keep a REJECT small. */
 const EVIDENCE_EVENTS_MAX = 4;
 
 const BIND = labelled(LABELS.binding);
@@ -71,12 +70,12 @@ export type PayloadVerdict =
       readonly kind: 'refused';
       readonly code: Extract<RefusalCode, 'IDENTITY_BAD' | 'IDENTITY_STALE' | 'EQUIVOCATION'>;
       readonly why: string;
-      /** The identity, once its own key had signed this session; only then may anything be held against it. */
+      /** Set only after the identity's key has signed this session. Only then can a fault be attributed to it. */
       readonly aid: Aid | null;
       readonly evidence: readonly SignedObject[];
     };
 
-/** What the older of two logs of one identity lacks, as much of it as a refusal shows. */
+/** The events that the older log lacks, up to the number that a refusal carries. */
 export function newerEvents(held: Established, older: Established): readonly SignedObject[] {
   return held.events.slice(older.rotations + 1, older.rotations + 1 + EVIDENCE_EVENTS_MAX);
 }

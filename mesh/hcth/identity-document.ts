@@ -1,7 +1,6 @@
 /**
- * What is public of an identity, as a document that people carry: its establishment log, its membership, where its mesh is
- * found. With the next key beside it the identity can be taken over on another device; that
- * is what the escrow file of `provision` holds. Nothing in it is believed: the log proves itself, and the mesh its members.
+ * An identity's public document: its establishment log, membership and peer addresses. With the next key, as in the escrow file of `provision`, it allows
+ * recovery on another device. Its contents need no trust: the log is self-certifying, and the mesh verifies membership.
  */
 import { base64url, fromBase64url, hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -36,7 +35,7 @@ export interface IdentityDocument {
   readonly establishment: readonly { readonly body: string; readonly sig: string }[];
   readonly membership: string | null;
   readonly peers: readonly string[];
-  /** `rnk1.…`; only in escrow. Whoever reads it can take the identity over. */
+  /** `rnk1.…`; only in escrow. Anyone who has it can take over the identity. */
   readonly nextKey?: string;
   /** Wall clock, milliseconds. */
   readonly takenAt: Millis;
@@ -58,7 +57,6 @@ const PEERS_MAX = 64;
 const NAME_CHARACTERS_MAX = 63;
 const PEER_CHARACTERS_MAX = 64;
 
-/** Make a document. */
 export function identityDocument(parts: IdentityParts, takenAt: Millis, nextKey?: string): IdentityDocument {
   const { established, name, mesh, membership, peers } = parts;
   return {
@@ -77,7 +75,7 @@ export function identityDocument(parts: IdentityParts, takenAt: Millis, nextKey?
   };
 }
 
-/** Read a document from a parsed JSON value; a sentence where it is none. */
+/** Parses and verifies a document. Returns the reason if it is invalid. */
 export function readIdentityDocument(crypto: CryptoPort, value: unknown): ReadIdentity | string {
   if (!isRecord(value) || value['type'] !== 'robonet-identity') return 'it is not a roboNet identity document';
   if (value['v'] !== 1) return 'it is an identity document of another version';

@@ -1,7 +1,6 @@
 /**
- * The identity file: a node's secret keys, sealed to the machine they were made on.
- * The key is HKDF(hardware secret, AID, "HCTH1:hw"), so a copied card opens only where it was sealed; with a soft binding
- * that catches accidents, not thieves. Opened elsewhere it says which facts changed, and the old identity is not used.
+ * The identity file: a node's secret keys, encrypted under HKDF(hardware secret, AID, "HCTH1:hw"), so a copied card opens only on its own machine. A soft
+ * binding detects accidents, not theft. On other hardware, opening reports which facts changed.
  */
 import { bytesEqual, concat, utf8 } from '#core/bytes/bytes.ts';
 import type { CryptoPort, DhKey, SignKey } from '#core/crypto/crypto.ts';
@@ -38,16 +37,15 @@ export interface IdentitySecrets {
   readonly nextKeyPlace: NextKeyPlace | null;
 }
 
-/** Where the next key was taken to, as whoever took it said; the device itself cannot know. */
+/** Where the next key was stored, as reported by whoever exported it. */
 export interface NextKeyPlace {
   readonly how: 'escrowed' | 'exported';
-  /** For people: a machine, a file, a drawer. */
+  /** Free text, such as a machine, a file or a drawer. */
   readonly place: string;
   /** Wall clock of the device. */
   readonly at: Millis;
 }
 
-/** An opened identity. */
 export interface Identity {
   readonly established: Established;
   readonly signKey: SignKey;
@@ -56,7 +54,6 @@ export interface Identity {
   readonly nextKeyPlace: NextKeyPlace | null;
 }
 
-/** What opening gave. */
 export type IdentityFileOutcome =
   | { readonly kind: 'ok'; readonly identity: Identity }
   /** This is not the machine it was sealed on: `changed` names the facts (all of them where the kind itself differs). */
@@ -88,7 +85,7 @@ export function openIdentity(crypto: CryptoPort, file: Uint8Array, binding: Hard
   const coverBytes = outside.blob('cover', COVER_BYTES_MAX);
   const nonce = outside.bytes('nonce', NONCE_BYTES);
   const sealed = outside.blob('sealed', SEALED_BYTES_MAX);
-  // The cover says what machine it is for and cannot be verified on another one: a damaged cover must not look like other hardware.
+  // The cover cannot be authenticated on another machine, so a checksum distinguishes damage from other hardware.
   const checksum = outside.optional('crc', (present) => present.integer('crc', 0, 0xffff_ffff));
   if (checksum !== undefined) outside.require(checksum === crypto.crc32(concat(coverBytes, nonce, sealed)), 'its checksum does not fit');
   if (!outside.sound) return corrupt(`the file is not an identity file: ${outside.fault}`);
@@ -170,7 +167,7 @@ export function secretsOf(identity: Identity): IdentitySecrets {
   return { establishment: established.events, signSeed: signKey.seed, staticSecret: staticKey.secret, nextSeed, nextKeyPlace };
 }
 
-/** Names whose values differ, were there then and are not now, or the other way round; sorted. */
+/** The sorted names of the facts that were changed, added or removed. */
 function changedFacts(crypto: CryptoPort, cover: Cover, binding: HardwareBinding): readonly string[] {
   const names = new Set([...cover.facts.keys(), ...binding.facts.keys()]);
   const changed = [...names].filter((name) => {

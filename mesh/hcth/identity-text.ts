@@ -1,6 +1,6 @@
 /**
- * How people and files see an identity: the text form `rn1…` (all 256 bits) and the fingerprint `XXXX-XXXX-XXXX-XXXX`
- * (80 bits, what humans compare; enough because the attack is a second preimage against one displayed value). The fingerprint parser forgives what people do to such texts; the text form is exact, for machines.
+ * The text forms of an identity: `rn1…` (all 256 bits) for machines, and the fingerprint `XXXX-XXXX-XXXX-XXXX` for people. 80 bits suffice, because an attacker
+ * needs a second preimage of one displayed value. Only the fingerprint parser tolerates typing variations.
  */
 import { base32, fromBase32 } from '#core/bytes/bytes.ts';
 

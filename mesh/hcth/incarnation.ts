@@ -1,8 +1,6 @@
 /**
- * Incarnations: every start of a node gets a durable, strictly larger number and a fresh nonce before anything is signed
- * ("listen before you speak"). That is why a crash is never a fork: what a restored or restarted node
- * says is scoped by a nonce that its former self never had. Pure decisions; writing, reading back and the network are the
- * driver's, which refuses to start when the write cannot be read back.
+ * Every start of a node gets a durable, strictly higher incarnation and a fresh nonce before it signs anything. A restart or restore therefore never causes
+ * equivocation. This file only decides; the driver writes the number, and refuses to start if it cannot read it back.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -25,7 +23,7 @@ export type SlotReading = { readonly kind: 'stored'; readonly stored: StoredInca
 export type StartDecision =
   /** Write this durably, read it back, then open the network. */
   | { readonly kind: 'start'; readonly incarnation: number; readonly why: StartReason; readonly degraded: boolean }
-  /** Nothing readable under an identity that has spoken before: ask peers first, sign nothing until `incarnationUnreadable`. */
+  /** The identity has run before, but no slot is readable. Ask peers first, and sign nothing until `incarnationUnreadable`. */
   | { readonly kind: 'ask-peers' }
   /** Do not start. */
   | { readonly kind: 'refuse'; readonly why: string };
@@ -55,8 +53,8 @@ export function newestIncarnation(slots: readonly SlotReading[]): StoredIncarnat
 }
 
 /**
- * Decide the incarnation of a start. `spokenBefore`: the identity file is not new, so a former self may have signed.
- * `provenByOthers`: highest own incarnation that peers have proved with our own signature, `null` when nobody was asked.
+ * Decides a start's incarnation. `spokenBefore`: the identity has run before, and may have signed. `provenByOthers`: the highest incarnation that peers have
+ * proved with this node's signature; null if none was asked.
  */
 export function decideStart(input: {
   readonly slots: readonly SlotReading[];
@@ -70,8 +68,8 @@ export function decideStart(input: {
   const proven = input.provenByOthers ?? 0;
   const newestBoot = input.newestBoot ?? 0;
   const unreadable = input.slots.some((slot) => slot.kind === 'unreadable');
-  // Writing a slot never damages one; a damaged slot may have held a newer count than the sound one. The boot events tell,
-  // but for the very last, which may have been signed and not yet kept: one more number is passed over.
+  // A damaged slot may have held the higher count. The stored boot events show it, except for a last one that was signed but not stored, so skip one more
+  // number.
   const lost = stored === undefined ? input.spokenBefore || unreadable : unreadable && newestBoot < stored.incarnation;
   if (lost) {
     if (stored === undefined && newestBoot === 0 && input.provenByOthers === null) return { kind: 'ask-peers' };
@@ -89,18 +87,18 @@ function startAt(incarnation: number, why: StartReason, degraded: boolean): Star
   return { kind: 'start', incarnation, why, degraded };
 }
 
-/** What a node does when it is shown one of its own signatures (EVIDENCE). Others' signatures never get here. */
+/** The response to being shown one of this node's own signatures (EVIDENCE). */
 export type SelfEvidenceVerdict =
   /** We know it: nothing to do. */
   | { readonly kind: 'known' }
   /** Our disk was rolled back: write `incarnation` durably, why `restore`, and connect again. */
   | { readonly kind: 'advance'; readonly incarnation: number }
-  /** We have run without a break and did not sign this: somebody else holds our key. Report ourselves contested (B4). */
+  /** This node has run continuously and did not sign it, so another machine has its key. It reports a conflict (B4). */
   | { readonly kind: 'cloned' };
 
 /**
- * Judge an own boot or checkpoint signature shown by a peer (already verified as ours). A node that has spoken with peers
- * in this incarnation disproves a rollback with its memory; one that has just started cannot, and takes the restore path.
+ * Classifies a verified boot or checkpoint signature of this node that a peer shows. A node that has already linked in this incarnation can rule out a
+ * rollback; one that has just started assumes one.
  */
 export function judgeSelfEvidence(
   self: { readonly incarnation: number; readonly nonce: Uint8Array; readonly justStarted: boolean },
@@ -112,9 +110,9 @@ export function judgeSelfEvidence(
 }
 
 /**
- * How long a run must have lasted before it goes on to the next incarnation on a peer's bare word (R6), in
- * milliseconds. A memory that was put back heals at once, and soon again; a liar pushes a node once an hour in the end.
- * @param restores runs in a row that began with `restore`, this one included
+ * How long a run must have lasted before a peer's unproven claim starts a new incarnation (R6). A restored node recovers at once, while a dishonest peer can
+ * eventually force it only once an hour.
+ * @param restores consecutive runs that began with `restore`, including this one
  */
 export function hearsayWaitMs(restores: number): Millis {
   if (restores === 0) return 0;

@@ -1,7 +1,4 @@
-/**
- * A piece of evidence that convicts nobody and must not be lost ("evidence store"): the signed objects
- * of both sides, the class of the break they belong to, and what it was in words. Stays on the disk of whoever found it.
- */
+/** Evidence that does not convict: the signed objects of both sides, the break class and a description. It stays on the disk of the node that found it. */
 import type { RmpValue } from '#core/msgpack/value.ts';
 import { BREAK_CLASSES, type BreakClass } from './breaks.ts';
 import { encodeFields, Fields, readFields } from './fields.ts';
@@ -22,13 +19,12 @@ export interface KeptPiece {
   readonly why: string;
 }
 
-/** Bytes of the file. */
 export function encodeKept(piece: KeptPiece): Uint8Array {
   const { aid, objects, why } = piece;
   return encodeFields({ v: 1, k: piece.class, a: aid, o: objects.slice(0, OBJECTS_MAX).map(encodeObject), w: why.slice(0, WHY_CHARACTERS_MAX) });
 }
 
-/** The counterpart of {@link encodeKept}; undefined for other files of the store. */
+/** Undefined for other files of the evidence store. */
 export function decodeKept(bytes: Uint8Array): KeptPiece | undefined {
   const fields = readFields(bytes);
   fields.integer('v', 1, 1);

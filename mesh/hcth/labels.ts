@@ -26,7 +26,6 @@ export const LABELS = {
   report: 'HCTH1:report',
 } as const;
 
-/** One of the labels. */
 export type Label = (typeof LABELS)[keyof typeof LABELS];
 
 const ZERO = new Uint8Array(1);

@@ -1,10 +1,9 @@
 /**
- * One direction of a link's history: the running head, and a bounded ring of past positions so that what the other side
- * acknowledges can be checked. Sender and receiver run the same class over the same frames; that is
- * the point. The caller has already checked that a frame carries exactly the next sequence number.
+ * One direction of a link's hash chain: the head, and a bounded ring of past positions for checking acknowledgements. Sender and receiver run this class over
+ * the same frames. The caller checks that each frame has the next sequence number.
  *
- * Invariants: `sequence` only grows; a number is never used for two contents; after a void nothing may be signed until the
- * VOID frame itself has been chained, else the same place could be signed twice.
+ * Invariants: `sequence` only grows, and no number is used for two contents. After a void, nothing may be signed until the VOID frame is chained, or one
+ * position could be signed twice.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -14,10 +13,10 @@ import { chainHead, chainLeaf, chainVoid } from './chain.ts';
 import { HCTH_LIMITS as LIMITS } from './limits.ts';
 
 const DIGEST_BYTES = 32;
-/** Positions that a ring has room for at first: an idle link never needs more between two checkpoints. */
+/** The ring's initial capacity, which is enough for an idle link between two checkpoints. */
 const RING_POSITIONS_START = 32;
 
-/** What a ring of past positions knows about one of them. */
+/** The result of looking up a past position. */
 export type PastHead = { readonly kind: 'head'; readonly head: Uint8Array } | { readonly kind: 'too-old' } | { readonly kind: 'not-yet' };
 
 /** The outcome of applying a peer's VOID. */
@@ -27,7 +26,7 @@ export class LinkChain {
   readonly incarnation: number;
   readonly nonce: Uint8Array;
   readonly #crypto: CryptoPort;
-  /** Doubles while it would have to forget, up to its limit. */
+  /** Doubles when full, up to its limit. */
   #ring = new Uint8Array(RING_POSITIONS_START * DIGEST_BYTES);
   /** Sequence number whose head lies in the slot of the ring; -1 for none. */
   #ringSequence = new Float64Array(RING_POSITIONS_START).fill(-1);
@@ -80,9 +79,8 @@ export class LinkChain {
   }
 
   /**
-   * The sender's half of a void: everything after the other side's position is lost. Returns the VOID to send as the next
-   * frame; `none` where nothing was lost, `mismatch` where the other side's head is not ours (its claim counts where our
-   * ring no longer reaches: a receiver that lies about what it has cheats only itself).
+   * Declares all frames after the receiver's position lost, and returns the VOID to send next. Returns `none` if nothing was lost, and `mismatch` if the
+   * receiver's head differs. A position older than the ring is accepted unchecked, because a false claim harms only the receiver.
    */
   voidAfter(received: {
     readonly sequence: number;
@@ -100,7 +98,7 @@ export class LinkChain {
   applyVoid(message: Void): VoidOutcome {
     if (message.from !== this.#sequence) return { kind: 'refused', why: `void from ${message.from} does not continue ${this.#sequence}` };
     if (message.to <= message.from) return { kind: 'refused', why: `void from ${message.from} to ${message.to} is empty` };
-    // Numbers beyond exact integers could neither be counted on nor signed.
+    // Larger numbers are not exact integers.
     if (message.to > LIMITS.sequenceMax) return { kind: 'refused', why: `void to ${message.to} exceeds ${LIMITS.sequenceMax}` };
     this.#jump(message, this.#head);
     return { kind: 'applied', lost: message.to - message.from };

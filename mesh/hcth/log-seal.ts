@@ -1,6 +1,6 @@
 /**
- * Seals: what stands in a node's own statement log for entries that are gone for a known reason, pruned or found damaged and reported. A seal is signed and names its neighbours, so that nobody without the identity's
- * key can hide a missing entry behind one, or move one.
+ * A seal replaces entries of a node's statement log that were pruned, or found damaged and reported. It is signed and names its neighbours, so without the
+ * identity's key no one can use one to hide an entry, or move one.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -15,7 +15,7 @@ const NONE = new Uint8Array(32);
 /** The body of a seal. */
 export interface Seal {
   readonly aid: Aid;
-  /** Records gone in its place, those of seals it replaces included. */
+  /** The number of records that it replaces, including those of earlier seals. */
   readonly count: number;
   /** SHA-256 over the digests of all of them. */
   readonly digest: Uint8Array;
@@ -24,16 +24,16 @@ export interface Seal {
   readonly after: Uint8Array;
 }
 
-/** Who seals: the identity, and its signature under `HCTH1:seal`. */
+/** An identity that signs seals, under `HCTH1:seal`. */
 export interface Sealer {
   readonly aid: Aid;
   readonly sign: (body: Uint8Array) => SignedObject;
 }
 
-/** A log on its way to being sealed: entries that stay, and places where others were. */
+/** An item of a log before sealing: a kept entry, or a gap. */
 export type LogItem = { readonly kind: 'entry'; readonly record: Uint8Array } | { readonly kind: 'gap'; readonly gone: readonly Uint8Array[] };
 
-/** The meaning of a seal's bytes; undefined where they are none. */
+/** Decodes a seal; undefined if malformed. */
 export function openSealBody(body: Uint8Array): Seal | undefined {
   const fields = readFields(body);
   fields.integer('v', 1, 1);

@@ -1,7 +1,6 @@
 /**
- * The next key as it leaves the device: a short text that survives paper, a telephone and a
- * scanner. It names the identity and the rotation it is for, so that the wrong paper is recognised before anything is
- * signed, and ends in a checksum, so that a slip of the pen is too. Whoever holds it can take the identity over.
+ * The text form of a next key, short enough for paper or a phone call. It names its identity and rotation, and ends in a checksum, so a wrong or mistyped key
+ * is rejected before anything is signed. Anyone who has it can take over the identity.
  */
 import { base32, bytesEqual, concat, fromBase32 } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -18,7 +17,6 @@ export interface NextKey {
   readonly seed: Uint8Array;
 }
 
-/** What a text turned out to be. */
 export type NextKeyReading = { readonly kind: 'key'; readonly key: NextKey } | { readonly kind: 'bad'; readonly why: string };
 
 /** What every such text begins with. */
@@ -43,10 +41,7 @@ export function nextKeyText(crypto: CryptoPort, aid: Aid, rotation: number, seed
   return NEXT_KEY_PREFIX + groups.join('-');
 }
 
-/**
- * Read what {@link nextKeyText} wrote, out of a text with remarks (lines that begin with #) and whatever a person's hand
- * did to it: either case, any grouping, line breaks, and the digits that base32 lacks read as the letters they look like.
- */
+/** Parses a next key. Tolerates comment lines (#), either case, any grouping, line breaks, and digits mistaken for base32 letters. */
 export function parseNextKey(crypto: CryptoPort, text: string): NextKeyReading {
   const bad = (why: string): NextKeyReading => ({ kind: 'bad', why });
   if (text.length > NEXT_KEY_CHARACTERS_MAX) return bad(`a text of ${text.length} characters is too long for a next key`);

@@ -1,33 +1,31 @@
 /**
- * What a node knows to have said, to tell its own statements from those of a copy when somebody shows it one (H-13, P-10).
- * Of the present life every statement within a window is known by its number; of earlier lives, what the disk still has and
- * the newest of all. Bounded: what is older than both is unknown, not false, as an old position of a link is (H-19).
+ * The statements that a node knows it has made, to tell them from a clone's (H-13, P-10). For the current incarnation it keeps a window by number; for earlier
+ * ones, those on disk and the newest. Anything older is unknown, not forged, as with old link positions (H-19).
  */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import { HCTH_LIMITS as LIMITS } from './limits.ts';
 import type { Statement } from './statement-log.ts';
 
-/** The incarnation that a node is in. */
+/** An incarnation and its nonce. */
 export interface Life {
   readonly incarnation: number;
   readonly nonce: Uint8Array;
 }
 
-/** Where a statement stands: what numbers of one life count upwards. */
+/** A statement's position: its incarnation and number. */
 type Place = Pick<Statement, 'incarnation' | 'nonce' | 'number'>;
 
 /**
- * What a genuine signature of ours is. `known`: we remember it. `news`: of an earlier life, and newer than all that this disk
- * has of those. `old`: too old to be remembered; it says nothing. `foreign`: not made by this memory, in a life of which it is whole.
+ * The classification of a valid signature of this node. `known`: remembered. `news`: from an earlier incarnation, and newer than anything on disk. `old`: too
+ * old to be remembered. `foreign`: not made here, in an incarnation that is fully remembered.
  */
 export type Recognition = 'known' | 'news' | 'old' | 'foreign';
 
-/** Mutable; one per run. */
 export class OwnMemory {
   readonly #life: Life;
-  /** Digests of this life by number: the newest `statementsRememberedMax`. */
+  /** The digests of this incarnation's newest `statementsRememberedMax` statements, by number. */
   readonly #said = new Map<number, string>();
-  /** Digests of earlier lives, oldest first: at most as many. */
+  /** As many digests from earlier incarnations, oldest first. */
   readonly #before = new Set<string>();
   #newestBefore: Place | null = null;
   #newest = 0;
@@ -41,12 +39,12 @@ export class OwnMemory {
     return this.#said.size + this.#before.size;
   }
 
-  /** Whether a statement belongs to the life that this memory lives. */
+  /** Whether a statement belongs to the current incarnation. */
   isOfThisLife({ incarnation, nonce }: Life): boolean {
     return incarnation === this.#life.incarnation && bytesEqual(nonce, this.#life.nonce);
   }
 
-  /** This node has said it: just now, or according to its own disk, or to its own signature shown by a peer. */
+  /** Records a statement of this node: a new one, one from disk, or one returned by a peer. */
   remember(statement: Place, digest: Uint8Array): void {
     if (this.isOfThisLife(statement)) {
       this.#said.set(statement.number, hex(digest));
@@ -62,7 +60,7 @@ export class OwnMemory {
     }
   }
 
-  /** What a statement with a valid signature of ours is to us. */
+  /** Classifies a statement that has this node's valid signature. */
   recognise(statement: Place, digest: Uint8Array): Recognition {
     if (this.isOfThisLife(statement)) {
       if (statement.number <= this.#newest - LIMITS.statementsRememberedMax) return 'old';
@@ -73,7 +71,7 @@ export class OwnMemory {
     return this.#isNewer(statement) ? 'news' : 'old';
   }
 
-  /** Of two lives under one number nobody can say which was later: the other one is news, too. */
+  /** Two boots with the same incarnation cannot be ordered, so the other counts as newer. */
   #isNewer({ incarnation, nonce, number }: Place): boolean {
     const newest = this.#newestBefore;
     if (newest === null || incarnation !== newest.incarnation) return incarnation > (newest?.incarnation ?? 0);

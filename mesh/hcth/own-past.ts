@@ -1,8 +1,6 @@
 /**
- * A node's own stored past, verified entry by entry: each entry is signed by the identity and
- * names the one before it, so that whoever has the disk but not the key can change nothing unnoticed, whatever checksums
- * they write. The first bad entry is named by its place, and by what happened there. The end of a log proves nothing of
- * what was cut off behind it: that is for the peers to say, who hold what was signed last.
+ * Verifies a node's stored statement log. Each entry is signed and names its predecessor, so it cannot be changed unnoticed without the key. Reports the
+ * position and kind of the first bad entry. Truncation cannot be detected here; peers hold the newest statement for that.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -17,11 +15,10 @@ import { decodeStatement, type Statement } from './statement-log.ts';
 
 const NONE = new Uint8Array(32);
 
-/** What verifying found. */
 export interface OwnPast {
   /** The first bad entry; null for a sound log. */
   readonly damage: PastDamage | null;
-  /** The log with what is left of it, a gap at every bad place. */
+  /** The remaining entries, with a gap at each damaged position. */
   readonly rest: readonly LogItem[];
 }
 
@@ -29,7 +26,7 @@ type Entry =
   | { readonly kind: 'boot'; readonly digest: Uint8Array; readonly boot: Boot }
   | { readonly kind: 'statement'; readonly digest: Uint8Array; readonly statement: Statement }
   | { readonly kind: 'seal'; readonly seal: Seal }
-  /** Of the identity that this machine had before: no keys to verify it with, but its successors name it. */
+  /** An entry of this machine's previous identity. It cannot be verified, but later entries name it. */
   | { readonly kind: 'foreign'; readonly of: 'boot' | 'statement' | 'seal'; readonly digest: Uint8Array }
   | { readonly kind: 'bad'; readonly place: PastPlace | null };
 
@@ -48,7 +45,7 @@ export function verifyOwnPast(crypto: CryptoPort, self: Established, records: re
   return { damage: walk.damage, rest: walk.rest };
 }
 
-/** The log as it goes on: what is missing is sealed. */
+/** The repaired log, with seals for the gaps. */
 export function repairOwnPast(crypto: CryptoPort, sealer: Sealer, past: OwnPast): readonly Uint8Array[] {
   return sealGaps(crypto, sealer, past.rest);
 }
@@ -79,7 +76,7 @@ function placeOf(entry: Boot | Statement): PastPlace {
   return { incarnation: entry.incarnation, number: 'number' in entry ? entry.number : 0 };
 }
 
-/** Goes from entry to entry; null stands for "not known, because a gap lies in between". */
+/** The state of the verification. Null means unknown because of a gap. */
 class Walk {
   damage: PastDamage | null = null;
   readonly rest: LogItem[] = [];
@@ -89,14 +86,14 @@ class Walk {
   readonly #present = new Set<string>();
   #boot: Uint8Array | null = NONE;
   #statement: Uint8Array | null = NONE;
-  /** The life under way and its newest entry; `begun` when its boot event was seen. */
+  /** The current incarnation; `begun` once its boot event was seen. */
   #life: { readonly incarnation: number; readonly nonce: Uint8Array; readonly begun: boolean } | null = null;
   #tip: { readonly number: number; readonly digest: Uint8Array } | null = null;
   /** The highest incarnation of a boot event; the one that the next has to exceed, 0 behind a seal. */
   #incarnation = 0;
   #above = 0;
   #own = false;
-  /** What a seal says of the record behind it. */
+  /** The digest that the last seal expects of the next record. */
   #next: Uint8Array | null = null;
   #before: Uint8Array = NONE;
   readonly #seen = new Set<string>();
@@ -124,7 +121,7 @@ class Walk {
     }
     if (sealed !== null && !bytesEqual(sealed, digest)) this.#gapBefore(index, NONE);
     if ('digest' in entry && entry.kind !== 'foreign' && this.#seen.has(textOf(entry.digest))) {
-      // It stands here a second time: where it stood first it may be right, here it says nothing.
+      // A duplicate. Only its first occurrence can be valid.
       this.#gapBefore(index, entry.digest, 'reordered');
       this.rest.push({ kind: 'gap', gone: [record] });
       this.#before = digest;
@@ -154,7 +151,7 @@ class Walk {
     this.#before = digest;
   }
 
-  /** Bytes lie here whose checksum does not hold. */
+  /** Records bytes with a bad checksum at this index. */
   unreadable(index: number): void {
     this.#note('unreadable', index, this.#placeBefore(index) ?? this.#placeHere(), { missing: this.#namedBy(index), found: NONE });
     this.#forget();
@@ -183,7 +180,7 @@ class Walk {
       const follows = this.#tip === null || (number === this.#tip.number + 1 && bytesEqual(previous, this.#tip.digest));
       if (!follows) this.#gapBefore(index, previous);
     } else if (life !== null && incarnation < life.incarnation)
-      return; // Given back by a peer in a later life (P-10): it stands outside of the chain.
+      return; // Returned by a peer in a later incarnation (P-10), so it is outside the chain.
     else if (life === null && incarnation < this.#incarnation) return;
     else if (life?.begun === true || this.#boot !== null) this.#gapBefore(index, previous);
     if (!here) this.#life = { incarnation, nonce, begun: false };
@@ -213,7 +210,7 @@ class Walk {
     [this.#boot, this.#statement, this.#life, this.#tip] = [null, null, null, null];
   }
 
-  /** What the entry at `index` says of the place before it. */
+  /** The position that the entry at `index` implies for its predecessor. */
   #placeBefore(index: number): PastPlace | undefined {
     const entry = this.#entries[index];
     if (entry?.kind === 'statement') return { incarnation: entry.statement.incarnation, number: entry.statement.number - 1 };
@@ -223,7 +220,7 @@ class Walk {
     return this.#life === null ? undefined : this.#placeHere();
   }
 
-  /** The place that the next entry of the life under way has. */
+  /** The position of the current incarnation's next entry. */
   #placeHere(): PastPlace {
     return { incarnation: this.#life?.incarnation ?? this.#incarnation, number: (this.#tip?.number ?? 0) + 1 };
   }

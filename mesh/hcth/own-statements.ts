@@ -1,7 +1,6 @@
 /**
- * A node's own boot events and statements as records of a journal: what it must know of itself
- * at the next boot, and how the journal is kept short. What is pruned stays sealed: a digest over all of it, so that a
- * pruned statement that turns up again can be told from one that never was.
+ * Stores a node's boot events and statements as journal records, and prunes them. Pruned records are replaced by a seal with their digest, so that one that
+ * reappears can be told from a forgery.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -24,7 +23,7 @@ export function unpackStatement(record: Uint8Array): SignedObject | undefined {
   return unpackObject(record, LIMITS.signedBodyBytesMax);
 }
 
-/** What a node knows of itself from its own records. */
+/** A summary of a node's stored statements. */
 export interface OwnStatements {
   /** The first seal: what was pruned. */
   readonly seal: Seal | null;
@@ -34,7 +33,7 @@ export interface OwnStatements {
   readonly statement: Uint8Array;
   /** Highest incarnation of a boot event; 0 for none. */
   readonly incarnation: number;
-  /** Identities that occur. Another one than our own: the identity was replaced or lost. */
+  /** The identities that occur. More than one means that the identity was replaced or lost. */
   readonly aids: readonly Aid[];
 }
 
@@ -55,7 +54,7 @@ export function readOwnStatements(crypto: CryptoPort, records: readonly Uint8Arr
     if (!aids.some((known) => bytesEqual(known, aid))) aids.push(aid);
     if (started === undefined) statement = objectDigest(crypto, LABELS.statement, object.body);
     else {
-      // The newest by its count, not by its place: entries may have been moved.
+      // Choose the newest by incarnation, because entries may have been reordered.
       if (started.incarnation > incarnation) boot = bootDigest(crypto, object);
       incarnation = Math.max(incarnation, started.incarnation);
     }
@@ -72,8 +71,8 @@ export function ownBoots(statements: readonly Uint8Array[], crypto: CryptoPort):
 }
 
 /**
- * How many lives in a row began with `restore`, up to and with the present one: 0 where it began otherwise.
- * @param records the journal, with or without the present boot event
+ * The number of consecutive incarnations that began with `restore`, ending with the current one; 0 if that did not.
+ * @param records the journal, with or without the current boot event
  */
 export function restoresInARow(records: readonly Uint8Array[], present: Boot): number {
   if (present.why !== 'restore') return 0;

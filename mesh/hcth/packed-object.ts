@@ -3,7 +3,7 @@ import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
 import type { SignedObject } from './signed-object.ts';
 
-/** Nothing of it outlives a call. */
+/** Reused by every call. */
 const scratch = new RmpWriter(1_024);
 
 /** Body and signature as one record. */
@@ -15,7 +15,7 @@ export function packObject(object: SignedObject): Uint8Array {
   return writer.copy();
 }
 
-/** The counterpart of {@link packObject}; undefined for anything else, bytes behind it included, and for a body of more than `bodyBytesMax` bytes. */
+/** Undefined if the record is malformed, has trailing bytes, or has a body over `bodyBytesMax`. */
 export function unpackObject(record: Uint8Array, bodyBytesMax: number): SignedObject | undefined {
   const reader = new RmpReader(record);
   const pair = reader.arrayHead();

@@ -1,7 +1,6 @@
 /**
- * The first bad entry of a node's stored past: what it is called, how the node reports it to its peers in a signed
- * statement of the kind `report`, and which break that is. Reporting it is the node's own doing: its
- * peers hold what it signed last, and would find out from that less exactly.
+ * Describes the first bad entry of a node's stored history, encodes the signed `report` statement that tells its peers, and maps it to a break class. Peers
+ * would otherwise detect the damage themselves, less precisely.
  */
 import type { BreakClass } from './breaks.ts';
 import { encodeFields, readFields } from './fields.ts';
@@ -22,10 +21,10 @@ export interface PastPlace {
 
 export interface PastDamage {
   readonly kind: DamageKind;
-  /** Entries in front of it in the stored log. */
+  /** The entry's index in the stored log. */
   readonly index: number;
   readonly place: PastPlace;
-  /** Digest that the entries around it give to what is missing; zeros for unknown. */
+  /** The digest that neighbouring entries give for the missing one; zeros if unknown. */
   readonly missing: Uint8Array;
   /** SHA-256 of the record found in its place; zeros for none. */
   readonly found: Uint8Array;
@@ -52,8 +51,7 @@ export function placeText({ incarnation, number }: PastPlace): string {
 }
 
 /**
- * The class: a lost end is a declared loss; what can no longer be read is gone like on a disk that was rolled back; what
- * reads well and contradicts the chain is a head mismatch without two signatures.
+ * A lost end is a declared loss (B1), unreadable entries count as a rollback (B2), and entries that contradict the chain as an unproven head mismatch (B3).
  */
 export function damageClass(kind: DamageKind): BreakClass {
   if (kind === 'lost') return 'B1';
@@ -66,7 +64,7 @@ export function encodeDamage(damage: PastDamage): Uint8Array {
   return encodeFields({ v: 1, t: 'past', k: kind, n: index, i: place.incarnation, s: place.number, d: missing, f: found });
 }
 
-/** The counterpart of {@link encodeDamage}; undefined where a report is about something else. */
+/** Undefined for other kinds of report. */
 export function decodeDamage(body: Uint8Array): PastDamage | undefined {
   const fields = readFields(body);
   fields.integer('v', 1, 1);

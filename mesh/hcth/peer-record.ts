@@ -32,7 +32,7 @@ export interface PeerRecord {
   readonly statement?: SignedObject;
   /** Encoded trust history (mesh/trust). */
   readonly trust: Uint8Array;
-  /** Wall clock of this node when it last heard from the peer; for people, and for absence across restarts. */
+  /** The local wall clock when the peer was last heard, for display and for absence across restarts. */
   readonly heardAt: number;
 }
 

@@ -1,8 +1,6 @@
 /**
- * Proofs of equivocation (case R5): one identity signed two different things for one place in its
- * history. A proof carries everything that is needed to judge it, so that anybody can, and `verifyProof` takes nothing
- * else. It must never convict an honest node: what is not plainly two contents of one slot, signed by the one key that
- * was in force, is refused with a reason.
+ * Proofs of equivocation (case R5): one identity signed two different contents for one position. A proof is self-contained, so anyone can verify it. It must
+ * never convict an honest node: anything but two contents for one position, signed by the key then in force, is rejected with a reason.
  */
 import { bytesEqual, compareBytes, utf8 } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -18,7 +16,7 @@ import { objectDigest, type SignedObject, verifyObject } from './signed-object.t
 import { sameStatementSlot } from './statement-slot.ts';
 import { decodeStatement } from './statement-log.ts';
 
-/** What kind of place was used twice: the label under which both objects were signed. */
+/** The kind of the two conflicting objects. */
 export type ProofKind = 'rotation' | 'statement' | 'checkpoint';
 
 /** The two objects are in the order of their digests, so that one contradiction is one proof. */
@@ -31,14 +29,13 @@ export interface EquivocationProof {
   readonly second: SignedObject;
 }
 
-/** What a proof is worth. */
 export type ProofVerdict =
   | {
       readonly kind: 'proven';
       readonly established: Established;
       /** Rotations before the key that signed both: a later rotation supersedes what that key signs. */
       readonly epoch: number;
-      /** The place, for people: `frame 17 of incarnation 3`. */
+      /** The position, for display: `frame 17 of incarnation 3`. */
       readonly place: string;
     }
   | { readonly kind: 'refused'; readonly why: string };
@@ -46,7 +43,7 @@ export type ProofVerdict =
 const KINDS = ['rotation', 'statement', 'checkpoint'] as const;
 const LABEL_OF: Readonly<Record<ProofKind, Label>> = { rotation: LABELS.rotation, statement: LABELS.statement, checkpoint: LABELS.checkpoint };
 
-/** Put a proof together; nothing is judged here. */
+/** Builds a proof without verifying it. */
 export function makeProof(
   crypto: CryptoPort,
   kind: ProofKind,
@@ -60,10 +57,7 @@ export function makeProof(
   return { aid, kind, establishment, first: inOrder ? a : b, second: inOrder ? b : a };
 }
 
-/**
- * The proof that two objects of an identity make, where they make one: found is the key that signed both. `undefined`
- * where they contradict each other only across keys, which nobody can hold against anybody.
- */
+/** Builds a proof from two objects, finding the key that signed both. Undefined if different keys signed them, which proves nothing. */
 export function proveContradiction(
   crypto: CryptoPort,
   kind: ProofKind,
@@ -90,7 +84,7 @@ export function encodeProof(proof: EquivocationProof): Uint8Array {
   });
 }
 
-/** The meaning of a proof's bytes; `undefined` where they are none. Nothing has been verified. */
+/** Decodes without verifying; undefined if malformed. */
 export function decodeProof(bytes: Uint8Array): EquivocationProof | undefined {
   if (bytes.length > LIMITS.proofBytesMax) return undefined;
   const fields = readFields(bytes);
@@ -111,7 +105,7 @@ function signed(outer: Fields, fields: Fields): SignedObject {
   return object;
 }
 
-/** Name of a proof: the same contradiction has the same name, whatever establishment log came with it. */
+/** A proof's digest. It is the same for the same contradiction, whichever establishment log is attached. */
 export function proofDigest(crypto: CryptoPort, proof: EquivocationProof): Uint8Array {
   const label = LABEL_OF[proof.kind];
   return crypto.sha256(PROOF, proof.aid, utf8(proof.kind), objectDigest(crypto, label, proof.first.body), objectDigest(crypto, label, proof.second.body));
@@ -119,7 +113,7 @@ export function proofDigest(crypto: CryptoPort, proof: EquivocationProof): Uint8
 
 const PROOF = labelled('HCTH1:proof');
 
-/** Whether the proof proves; a pure function of the proof (H-37). */
+/** Verifies a proof, using nothing but its contents (H-37). */
 export function verifyProof(crypto: CryptoPort, given: Uint8Array | EquivocationProof): ProofVerdict {
   const refuse = (why: string): ProofVerdict => ({ kind: 'refused', why });
   const proof = given instanceof Uint8Array ? decodeProof(given) : given;

@@ -1,6 +1,4 @@
-/**
- * What a judge can establish by comparing its own records of a peer with what the peer shows on reconnecting. Facts only, each one of a few words; what follows from them stands in one table (resume-table.ts).
- */
+/** Compares this node's records of a peer with what the peer shows on reconnecting. resume-table.ts maps the resulting facts to a decision. */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { Position, ResumeBlock } from '#mesh/wire/message.ts';
@@ -11,7 +9,7 @@ import type { Aid } from './identity-text.ts';
 import { HCTH_LIMITS as LIMITS } from './limits.ts';
 import type { SignedObject } from './signed-object.ts';
 
-/** What the judge holds of the peer. */
+/** This node's records of the peer. */
 export interface ResumeOurs {
   readonly self: KeyHistory;
   readonly peer: KeyHistory;
@@ -25,7 +23,7 @@ export interface ResumeOurs {
   readonly remembered?: readonly OpenedCheckpoint[];
   /** Newest boot event of the peer that we hold: evidence for a peer that has forgotten. */
   readonly peerBoot: SignedObject | null;
-  /** What a liveness challenge to the peer's earlier session gave: `unprobed` asks for one. */
+  /** The result of probing the peer's earlier session; `unprobed` if that has not been done. */
   readonly earlier: EarlierSession;
   /** The earlier session is only just being opened: both ends dialled at once. */
   readonly simultaneous: boolean;
@@ -36,14 +34,13 @@ export interface ResumeTheirs {
   readonly incarnation: number;
   readonly nonce: Uint8Array;
   readonly block: ResumeBlock | null;
-  /** What its boot event says of the life before; absent where nobody asks. */
+  /** The fields of its boot event that refer to the previous boot, if they are to be checked. */
   readonly boot?: Pick<Boot, 'previousBoot' | 'establishmentHead' | 'why'>;
 }
 
 /** Whether the peer's earlier session is there, and answers. */
 export type EarlierSession = 'none' | 'unprobed' | 'silent' | 'answers';
 
-/** The facts the table looks at. */
 export interface ResumeFacts {
   /** The peer's incarnation against the highest one we know. */
   readonly incarnation: 'unknown' | 'same' | 'newer' | 'older' | 'other-nonce';
@@ -52,11 +49,11 @@ export interface ResumeFacts {
   readonly earlier: EarlierSession | 'simultaneous';
   /** Two of its signatures contradict each other. */
   readonly conflict: 'none' | 'proven';
-  /** Our own signature shows that we once knew more of it than we do now. */
+  /** `lost`: this node's own signature shows that it has lost records of the peer. */
   readonly ourRecords: 'complete' | 'lost';
-  /** Whether anything beyond its last checkpoint is given up by a restart; the farewell frame itself does not count. */
+  /** Whether a restart gives up frames after the last checkpoint, not counting the closing frame. */
   readonly tail: 'covered' | 'declared-lost';
-  /** The very next life after the one we know does not name the boot event that we hold: its own log has lost or changed it. */
+  /** `not-named`: the next incarnation after the known one does not name the stored boot event, so the peer's log has lost or changed it. */
   readonly past: 'named' | 'not-named';
 }
 
@@ -70,10 +67,9 @@ export interface ResumeComparison {
   readonly forged: string | undefined;
 }
 
-/** Frames beyond the last checkpoint that an orderly farewell leaves: the one that carried it. */
+/** The frames after the last checkpoint at an orderly close: the one that carried it. */
 const FAREWELL_FRAMES = 1;
 
-/** Compare. */
 export function compareHistories(crypto: CryptoPort, ours: ResumeOurs, theirs: ResumeTheirs): ResumeComparison {
   const { self, peer, received } = ours;
   const held = opened(crypto, peer, self.aid, ours.peerCheckpoint);
@@ -109,7 +105,7 @@ export function compareHistories(crypto: CryptoPort, ours: ResumeOurs, theirs: R
   };
 }
 
-/** Why the claimed position cannot be gone on from: it has to be of the incarnation that speaks, and countable. */
+/** Why the claimed position is invalid: it must belong to the presented incarnation, and be in range. */
 export function impossibleClaim({ incarnation, nonce, block }: ResumeTheirs): string | undefined {
   const sent = block?.sent ?? null;
   if (sent === null) return undefined;
@@ -134,8 +130,8 @@ function relateIncarnation(known: ResumeOurs['known'], theirs: ResumeTheirs): Re
 }
 
 /**
- * Whether the boot event shown names the one we hold. Only the next incarnation under the same keys can be judged: between
- * others lie lives that we have not seen. Who says `restore` has told already that its disk is an older one (R2, R3).
+ * Whether the presented boot event names the stored one. Only the next incarnation under the same keys can be checked. A boot with the reason `restore` has
+ * already declared an older disk (R2, R3).
  */
 function namesPast(crypto: CryptoPort, { known, peerBoot }: ResumeOurs, { incarnation, boot }: ResumeTheirs): boolean {
   const held = peerBoot === null ? undefined : decodeBoot(peerBoot.body);

@@ -1,7 +1,6 @@
 /**
- * The resume decision table as data: the first row whose facts fit decides. All cases are here and only
- * here; adding a consequence means adding a column. R0, R1 R7 and R8 continue the link; the others end it with the class that
- * the trust history records and the code that the peer is told.
+ * The resume decision table: the first row that matches decides. R0, R1, R7 and R8 continue the link. The others end it, with a break class for the trust
+ * history and a refusal code for the peer.
  */
 import type { ResumeVerdict } from '#mesh/wire/message.ts';
 import type { RefusalCode } from '#mesh/wire/refusal.ts';
@@ -17,10 +16,9 @@ export type ReceiveStart =
   | 'genesis'
   /** Where we stopped; a VOID for lost frames comes first where the peer is ahead. */
   | 'received'
-  /** Where the peer says it stands: we have nothing to hold against it. */
+  /** At the position that the peer claims, because there is no record to compare with. */
   | 'claimed';
 
-/** What follows. */
 export type ResumeAction =
   | { readonly kind: 'continue'; readonly verdict: ResumeVerdict; readonly receive: ReceiveStart }
   | { readonly kind: 'probe' }
@@ -37,7 +35,7 @@ export interface ResumeRow {
   readonly when: { readonly [Fact in keyof ResumeFacts]?: readonly ResumeFacts[Fact][] };
   readonly class: BreakClass;
   readonly action: ResumeAction;
-  /** What happened, for people. */
+  /** The description shown to users. */
   readonly meaning: string;
 }
 

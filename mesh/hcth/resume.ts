@@ -1,7 +1,6 @@
 /**
- * Where a link goes on after a reconnect, seen from one end. `decideResume` judges the peer's direction
- * by the table; `resumeSending` places our own direction by what the peer says it has received. Both ends run both over
- * the same two resume blocks and so arrive at the same two chains.
+ * Decides where a link resumes after a reconnect. `decideResume` places the peer's direction by the table, and `resumeSending` the local direction by what the
+ * peer has received. Both ends run both on the same two resume blocks, and so reach the same chains.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -18,7 +17,7 @@ import { compareHistories, impossibleClaim, type ResumeOurs, type ResumeTheirs }
 import { findRow, type ResumeCase } from './resume-table.ts';
 import type { SignedObject } from './signed-object.ts';
 
-/** The judgement on a peer that connects. */
+/** The decision about a connecting peer. */
 export type ResumeDecision =
   | {
       readonly kind: 'continue';

@@ -1,8 +1,7 @@
 /**
- * Rotating an identity: the next key, committed to long before, becomes the current one, with a
- * fresh static key and a commitment to a fresh next key. Planned: the old key signs too. Recovery: the next key alone,
- * because the old one may be in somebody's hands or lost. The AID stays, and with it everything it has earned. Pure: the
- * caller draws the bytes, and writes the result to the disk before anybody is told.
+ * Rotates an identity's key: the committed next key becomes current, with a new static key and a commitment to a new next key. In a planned rotation the old
+ * key also signs; in a recovery it does not, because it may be stolen or lost. The AID and its trust remain. The caller supplies the random bytes, and persists
+ * the result before announcing it.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';

@@ -1,7 +1,6 @@
 /**
- * Records that a node keeps for itself, under its own signature: a checksum tells a fault of the card,
- * the signature also tells an edit by somebody who has the disk and not the key. What a node remembers of its peers (how
- * far they came, what it trusts them with) is believed only if it has written it itself.
+ * Records that a node signs for itself. A checksum detects card faults; the signature also detects edits by someone who has the disk but not the key. Peer
+ * records are accepted only with this signature.
  */
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
 import { RECORD_BYTES_MAX } from '#core/journal/limits.ts';

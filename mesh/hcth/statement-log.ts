@@ -1,8 +1,7 @@
 /**
- * The statement log of one incarnation: the few signed events a node must be able to be held to (votes, approvals,
- * accusations, checkpoint roots, its farewell), chained from the boot event on. Two different
- * statements at one place `(AID, incarnation, nonce, number)` convict; the nonce keeps a restored node from colliding
- * with its former self. Own statements that promise something are made durable before they are sent: the caller's duty.
+ * An incarnation's statement log: signed votes, approvals, accusations, checkpoint roots and the final `bye`, chained from the boot event. Two different
+ * statements at one `(AID, incarnation, nonce, number)` convict; the nonce keeps a restored node from colliding with its past. The caller must persist binding
+ * statements before sending them.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
@@ -56,7 +55,7 @@ export function statementTipAtBoot(crypto: CryptoPort, boot: SignedObject): Stat
   return { number: 0, digest: bootDigest(crypto, boot) };
 }
 
-/** The meaning of a statement's bytes; `undefined` where they are none. */
+/** Decodes a statement; undefined if malformed. */
 export function decodeStatement(body: Uint8Array): Statement | undefined {
   const fields = readFields(body);
   fields.integer('v', 1, 1);

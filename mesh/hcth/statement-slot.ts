@@ -1,13 +1,12 @@
 /**
- * Which place a statement fills, so that two different ones in it convict (slot keys). Every statement
- * fills its number; a vote also fills its term, whatever its number. Only statements of one life are compared: an honest
- * voter whose card lost a vote votes again in another one, and contradicts nobody.
+ * The slots that a statement occupies; two different statements in one slot convict. Every statement occupies its number, and a vote also its term. Only
+ * statements of one incarnation are compared, because an honest voter whose card lost a vote may vote again in the next.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { Statement } from './statement-log.ts';
 import { decodeVote } from './vote.ts';
 
-/** The common place of two statements of one incarnation, for people; `undefined` where they stand in different ones. */
+/** Describes the slot that two statements of one incarnation share; undefined if there is none. */
 export function sameStatementSlot(a: Statement, b: Statement): string | undefined {
   if (a.number === b.number) return `statement ${a.number}`;
   if (a.kind !== 'vote' || b.kind !== 'vote' || bytesEqual(a.body, b.body)) return undefined;

@@ -1,8 +1,6 @@
 /**
- * Whether what a judge remembers of a peer's place is sound (R6): before a peer is blamed for another
- * account of the common history, the judge's own is held against its disk, and against every signature of both sides that
- * says something of it. Nothing here can clear the judge by the word of the peer: only its own signatures, its own record
- * and what the peer signed count.
+ * Checks this node's own record of a peer's position before blaming the peer for a mismatch (R6). The record is compared with the disk and with both sides'
+ * signatures. The peer's unsigned claims are not used.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -13,14 +11,13 @@ import type { PastHead } from './link-chain.ts';
 import type { PeerRecord } from './peer-record.ts';
 import type { SignedObject } from './signed-object.ts';
 
-/** What reading the record again gave. */
+/** The result of rereading the stored record. */
 export type StoredReading = { readonly kind: 'absent' } | { readonly kind: 'unreadable' } | { readonly kind: 'record'; readonly record: PeerRecord };
 
-/** What is checked. */
 export interface StoreCheck {
   readonly self: KeyHistory;
   readonly peer: KeyHistory;
-  /** How far we believe to have received. */
+  /** The position that this node believes it has received. */
   readonly received: Position;
   /** Whether that was received in this run; else it was read from the disk when the run began. */
   readonly ofThisRun: boolean;
@@ -32,7 +29,7 @@ export interface StoreCheck {
   readonly block: ResumeBlock | null;
 }
 
-/** What is wrong with our own account; undefined where it is sound. */
+/** What is wrong with the local record; undefined if it is consistent. */
 export function findStoreFault(crypto: CryptoPort, check: StoreCheck): string | undefined {
   return faultOfRecord(check) ?? faultBySignatures(crypto, check);
 }

@@ -1,6 +1,6 @@
 /**
- * What a voter promises in a statement of the kind `vote`: in this term of this mesh nobody but the
- * candidate. The bytes are defined here, where contradictions are judged: two such promises of one life prove themselves.
+ * The body of a `vote` statement: a voter supports only this candidate in this term and mesh. It is defined here because two conflicting votes in one
+ * incarnation are a proof of equivocation.
  */
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
@@ -23,7 +23,7 @@ export function encodeVote(mesh: Uint8Array, vote: Vote): Uint8Array {
   return writer.copy();
 }
 
-/** The vote in such a body; `undefined` where it is none. */
+/** Decodes a vote; undefined if malformed. */
 export function decodeVote(body: Uint8Array): (Vote & { readonly mesh: Uint8Array }) | undefined {
   const reader = new RmpReader(body);
   if (reader.arrayHead() !== 3) return undefined;

@@ -1,7 +1,6 @@
 /** What an owner should do about a break of each class, in one or two sentences. Null: nothing. */
 import type { BreakClass } from '#mesh/hcth/breaks.ts';
 
-/** One entry per class. */
 export const BREAK_ADVICE: Readonly<Record<BreakClass, string | null>> = {
   B0: null,
   B1: 'Six unclean restarts a day cost no trust. If there are more, look for a loose plug, a weak power supply or a crashing agent.',

@@ -15,7 +15,7 @@ import type { TrustProfile } from './profiles.ts';
 import { type Score, scoreNumber, scoreOf } from './score.ts';
 import { spanText } from './span-text.ts';
 
-/** One event, with what it did to the number. */
+/** An event and its effect on the score. */
 export interface TrustStep {
   readonly kind: TrustEvent['kind'];
   /** The observer's running time since first contact when the event began and ended; equal for what takes no time. */
@@ -85,7 +85,7 @@ export function explainResult(history: TrustHistory, profile: TrustProfile): rea
   ];
 }
 
-/** What the level is good for, as far as people ask: work, calls, secrets, decisions. */
+/** The actions that the explanation mentions. */
 const ASKED: readonly (readonly [TrustAction, string])[] = [
   ['receive-workloads', 'receive tasks'],
   ['call-standard', 'call others'],

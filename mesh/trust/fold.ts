@@ -45,7 +45,7 @@ export interface TrustState {
   readonly counts: Readonly<Partial<Record<BreakClass, number>>>;
 }
 
-/** A stranger. */
+/** The state at first contact. */
 export const NEW_STATE: TrustState = {
   lengthMilli: 0,
   timeMs: 0,

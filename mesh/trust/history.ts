@@ -10,13 +10,13 @@ import { applyEvent, NEW_STATE, presentDebtMicros, type TrustState } from './fol
 import { TRUST_LIMITS as LIMITS } from './limits.ts';
 import type { TrustProfile } from './profiles.ts';
 
-/** See the header. `base` is what the events before these left; fresh histories start at nothing. */
+/** `base` is the state before `events`, which is `NEW_STATE` for a new history. */
 export interface TrustHistory {
   readonly base: TrustState;
   readonly events: readonly TrustEvent[];
 }
 
-/** The history of a stranger. */
+/** The history at first contact. */
 export const NEW_HISTORY: TrustHistory = { base: NEW_STATE, events: [] };
 
 /** The history with one more event; equal runs grow instead of repeating, and the older half is folded away at the bound. */
@@ -49,7 +49,7 @@ function changesSuspension(event: TrustEvent): boolean {
   return event.kind === 'settled' || (event.kind === 'break' && SUSPENDING_BREAKS.includes(event.class));
 }
 
-/** What a history amounts to. */
+/** The state that results from a history. */
 export function foldHistory(history: TrustHistory, profile: TrustProfile): TrustState {
   return foldEvents(history.base, history.events, profile);
 }

@@ -1,6 +1,6 @@
 /**
- * Trust levels T0…T4: reached at a threshold, left 0.05 below it, so that a score at the border does
- * not flap. Nobody under a cloud profits from that: a frozen, contested or convicted peer has the level of its bare score.
+ * Trust levels T0 to T4. A level is reached at its threshold and left 0.05 below it, so that it does not flap. Frozen, contested and convicted peers get no
+ * such hysteresis.
  */
 import type { Score } from './score.ts';
 

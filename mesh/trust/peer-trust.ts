@@ -1,7 +1,4 @@
-/**
- * An observer's judgement of one peer: its history and what the history amounts to, kept in step. The only state is those
- * two; the second always equals the fold over the first.
- */
+/** A node's trust in one peer: the history, and a cached state that always equals the fold over it. */
 import type { Millis } from '#core/time/time.ts';
 import type { BreakClass } from '#mesh/hcth/breaks.ts';
 import type { TrustEvent } from './event.ts';
@@ -12,7 +9,7 @@ import type { TrustProfile } from './profiles.ts';
 import type { SuspensionCause } from './rights.ts';
 import { type Score, scoreOf } from './score.ts';
 
-/** What is shown of a judgement. */
+/** The trust values for display. */
 export interface TrustReading {
   readonly score: Score;
   readonly level: TrustLevel;
@@ -26,7 +23,6 @@ export interface TrustReading {
   readonly breaks: Readonly<Partial<Record<BreakClass, number>>>;
 }
 
-/** Owned by the record of one peer. */
 export class PeerTrust {
   readonly profile: TrustProfile;
   #history: TrustHistory;

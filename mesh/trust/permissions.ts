@@ -41,7 +41,6 @@ const T2: readonly TrustAction[] = [...T1, 'see-membership', 'receive-workloads'
 const T3: readonly TrustAction[] = [...T2, 'accuse', 'voter', 'approve'];
 const T4: readonly TrustAction[] = [...T3, 'gateway', 'sign-images'];
 
-/** The table, T0 first. */
 export const LEVEL_PERMISSIONS: readonly [LevelPermissions, LevelPermissions, LevelPermissions, LevelPermissions, LevelPermissions] = [
   { level: 0, framesPerSecondMax: 6, bytesPerSecondMax: 8_192, actions: T0 },
   { level: 1, framesPerSecondMax: 20, bytesPerSecondMax: 262_144, actions: T1 },

@@ -4,10 +4,8 @@
  */
 import { DAY, HOUR, MINUTE, type Millis } from '#core/time/time.ts';
 
-/** Names of the profiles. */
 export type TrustProfileName = 'lab' | 'home' | 'fleet';
 
-/** One profile. */
 export interface TrustProfile {
   readonly name: TrustProfileName;
   /** Λ, in frames. */
@@ -16,7 +14,6 @@ export interface TrustProfile {
   readonly timeScaleMs: Millis;
 }
 
-/** All profiles. */
 export const TRUST_PROFILES: Readonly<Record<TrustProfileName, TrustProfile>> = {
   lab: { name: 'lab', lengthScale: 64, timeScaleMs: 24 * MINUTE },
   home: { name: 'home', lengthScale: 3_840, timeScaleMs: 24 * HOUR },

@@ -51,7 +51,7 @@ function combined(a: number, b: number, debt: number): Score {
   return integerSquareRoot(Math.floor(product * SCORE_ONE * SCORE_ONE));
 }
 
-/** For people and for views: 0 … 1. */
+/** The score as a fraction from 0 to 1, for display. */
 export function scoreNumber(score: Score): number {
   return score / SCORE_ONE;
 }

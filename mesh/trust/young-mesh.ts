@@ -10,7 +10,6 @@ import { perfectScore, type Score } from './score.ts';
 /** The threshold in a mesh of some age. */
 export const APPROVE_SCORE_MIN: Score = 6_000;
 
-/** θ_eff. */
 export function thetaEffective(meshAgeMs: Millis, profile: TrustProfile): Score {
   return Math.min(APPROVE_SCORE_MIN, Math.floor((perfectScore(meshAgeMs, profile) * 4) / 5));
 }

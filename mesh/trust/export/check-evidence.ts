@@ -1,7 +1,6 @@
 /**
- * The signed evidence in an export: whether boot events, checkpoints and positions of the two parties tell one story.
- * What each party has signed is checked by itself (order, scope), then against what the other has signed: each checkpoint
- * acknowledges the opposite direction, so the two histories must agree wherever both speak of one place.
+ * Verifies the signed evidence in an export. Each party's boot events, checkpoints and positions are checked for order and scope, then against the other's:
+ * checkpoints acknowledge the opposite direction, so both histories must agree wherever they cover the same position.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -39,7 +38,7 @@ export function checkProofs(crypto: CryptoPort, peer: Party, proofs: readonly Ui
   return undefined;
 }
 
-/** The first item of the evidence that is not what it must be; `undefined` where all of it holds. */
+/** The first invalid item of the evidence; undefined if all are valid. */
 export function checkEvidence(crypto: CryptoPort, observer: Party, peer: Party): Finding | undefined {
   const opened: [OpenedParty, OpenedParty] = [openParty(crypto, observer, peer), openParty(crypto, peer, observer)];
   for (const party of opened) if (party.finding !== undefined) return party.finding;
@@ -112,7 +111,7 @@ function checkScope({ name, boot, checkpoints, part: { position } }: OpenedParty
   return differs(position, newest) ? bad('position and newest checkpoint differ in the head of the same frame') : undefined;
 }
 
-/** The newest statement is the party's, of no later life than its boot event, and continues that one where it is the first. */
+/** Checks that the newest statement is the party's, is no later than its boot event, and follows that event if it is the first. */
 function checkStatement(crypto: CryptoPort, { name, part, established, boot }: OpenedParty): Finding | undefined {
   const { statement: object } = part;
   if (object === null) return undefined;
@@ -128,7 +127,7 @@ function checkStatement(crypto: CryptoPort, { name, part, established, boot }: O
     : undefined;
 }
 
-/** Whatever one acknowledges of the other is what the other has signed, and no more than was sent. */
+/** Checks that each acknowledgement matches what the other party signed, and does not exceed what it sent. */
 function checkBraid(from: OpenedParty, to: OpenedParty): Finding | undefined {
   for (const [index, { acknowledged }] of from.checkpoints.entries()) {
     const at: ItemPath = [from.name, 'checkpoints', index];
@@ -142,7 +141,7 @@ function checkBraid(from: OpenedParty, to: OpenedParty): Finding | undefined {
   return undefined;
 }
 
-/** Whether two say different heads of one frame. Before the first frame there is none: the two ends agree on the anchor only later (H-24). */
+/** Whether two positions give different heads for one frame. Position 0 is exempt, because the ends agree on the anchor only later (H-24). */
 function differs(a: Position, b: Position): boolean {
   const samePlace = a.incarnation === b.incarnation && a.sequence === b.sequence && bytesEqual(a.nonce, b.nonce);
   return samePlace && a.sequence > 0 && !bytesEqual(a.head, b.head);

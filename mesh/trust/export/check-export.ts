@@ -1,7 +1,6 @@
 /**
- * The offline checker: from an exported document alone it verifies every signature, the history's chain, the signed
- * evidence of both parties, and recomputes the score (SECU-02, T-17 ff). It trusts nothing in the file: the result in it is
- * compared, not believed; the first item that does not hold is named by its place. Needs no mesh, no network and no keys.
+ * Verifies a trust export offline: every signature, the history's chain and both parties' evidence. It recomputes the score and compares it with the stated one
+ * (SECU-02, T-17 ff), and reports the path of the first invalid item. Needs no mesh, network or keys.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -16,10 +15,9 @@ import { checkEvidence, checkProofs, type Finding, type Party } from './check-ev
 import { historyGenesis, historyHead } from './history-chain.ts';
 import { type ExportParts, type ItemPath, readExport } from './read-export.ts';
 
-/** What does not hold: shape, a party's identity, the history's chain, signed evidence, the signature, the result. */
+/** The part of the document that is invalid. */
 export type ExportFault = 'malformed' | 'identity' | 'history' | 'evidence' | 'signature' | 'result';
 
-/** What the checker found. */
 export type ExportVerdict =
   | {
       readonly kind: 'consistent';
@@ -90,7 +88,7 @@ function numbers(score: Score, level: number, standing: string): string {
   return `trust ${scoreNumber(score).toFixed(4)}, level T${level}, ${standing}`;
 }
 
-/** What the document says and does not prove. */
+/** Notes on claims that the document does not prove. */
 function wordOnly(standing: string, proofs: number): readonly string[] {
   return standing === 'convicted' && proofs === 0 ? ["It is convicted, but the document contains no proof; this is only the observer's claim."] : [];
 }

@@ -19,7 +19,7 @@ import { scoreOf } from '../score.ts';
 import { historyGenesis, historyHead } from './history-chain.ts';
 import type { JsonDocument } from './plain-document.ts';
 
-/** What one of the two has signed. */
+/** The signed objects of one party. */
 export interface ExportParty {
   readonly established: Established;
   /** Its newest boot event that the observer knows. */
@@ -32,7 +32,6 @@ export interface ExportParty {
   readonly position: Position | null;
 }
 
-/** What is exported. */
 export interface TrustExportSource {
   readonly observer: ExportParty & { readonly signKey: SignKey };
   readonly peer: ExportParty & { readonly name: string };
@@ -62,7 +61,7 @@ export function exportTrust(crypto: CryptoPort, source: TrustExportSource): Json
   return { ...document, signature: hex(crypto.sign(observer.signKey, labelled(LABELS.trustExport), encodeRmp(document))) };
 }
 
-/** Each line behind the head that closes it. */
+/** The history's lines, each prefixed with the chain head after it. */
 function chainedLines(crypto: CryptoPort, { observer, peer, history }: TrustExportSource): readonly string[] {
   let head = historyGenesis(crypto, observer.established.aid, peer.established.aid, history.base);
   return history.events.map((event) => {

@@ -1,7 +1,6 @@
 /**
- * The hash chain over the lines of an exported history: each head covers the line, all lines before it, the state they
- * began from, and whose history it is. Whoever changes, drops, adds or moves one line is found at that line; whoever also
- * changes the heads after it is found at the signature over the whole document.
+ * The hash chain over an exported history. Each head covers its line, all earlier lines, the base state and both identities. A changed line is detected at that
+ * line, or by the document's signature if the later heads were changed too.
  */
 import { utf8 } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';

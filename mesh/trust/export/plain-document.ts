@@ -1,7 +1,4 @@
-/**
- * Foreign JSON as values that have exactly one encoding: texts, whole numbers, arrays, objects with plain keys, all
- * bounded. Everything else is refused before anything is verified.
- */
+/** Restricts untrusted JSON to values with exactly one encoding: strings, integers, arrays and objects with plain keys, all bounded. */
 import type { RmpInput } from '#core/msgpack/value.ts';
 
 /** Plain JSON: texts, integers, arrays, objects. */

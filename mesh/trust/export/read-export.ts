@@ -1,7 +1,4 @@
-/**
- * Reading an exported document: from foreign JSON to typed parts, or to the first item that is not one. Nothing is
- * verified here and nothing believed.
- */
+/** Parses a trust export into typed parts, or reports the first malformed item. Nothing is verified here. */
 import { fromHex } from '#core/bytes/bytes.ts';
 import { encodeRmp } from '#core/msgpack/encode.ts';
 import type { RmpValue } from '#core/msgpack/value.ts';
@@ -20,7 +17,7 @@ import { plainDocument } from './plain-document.ts';
 /** Where in the document: keys and indices from the top, `['peer', 'checkpoints', 1]`. */
 export type ItemPath = readonly (string | number)[];
 
-/** One of the two, as the document has it. */
+/** The observer's or the peer's part of the document. */
 export interface PartyPart {
   readonly aid: string;
   readonly fingerprint: string;
@@ -55,7 +52,7 @@ const CHECKPOINTS_MAX = 16;
 const PROOFS_MAX = 4;
 const NUMBER_MAX = Number.MAX_SAFE_INTEGER;
 
-/** Notes the first item that is not as it should be. */
+/** Records the first malformed item. */
 class Notes {
   first: { readonly at: ItemPath; readonly why: string } | undefined;
 
@@ -63,13 +60,12 @@ class Notes {
     this.first ??= { at, why };
   }
 
-  /** A reader of a nested map has said all it has to say. */
+  /** Records the error of a nested map's reader, if it has one. */
   end(at: ItemPath, fields: Fields): void {
     if (fields.fault !== undefined) this.note(at, fields.fault);
   }
 }
 
-/** Read a parsed JSON document. */
 export function readExport(json: unknown): ExportReading {
   const malformed = (at: ItemPath, why: string): ExportReading => ({ kind: 'malformed', at, why });
   const document = plainDocument(json);
