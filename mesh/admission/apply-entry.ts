@@ -1,7 +1,6 @@
 /**
- * One ledger entry folded into the registry: the meaning of every decision, the same on every node. An entry that breaks a
- * rule changes nothing and says why (`void`); that is how two uses of one token that were decided at once end with one
- * member. Reads no clock: the times are those that the voters wrote.
+ * Applies a committed entry to the registry, identically on every node. An invalid entry changes nothing and yields a `void` effect with the reason, so two
+ * concurrent uses of a single-use token admit only one member. Times come from the entries; no clock is read.
  */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -36,7 +35,7 @@ import { lesserRole } from './roles.ts';
 import { NO_SCORES } from './score-report.ts';
 import { TokenTable } from './token-table.ts';
 
-/** What of a committed entry matters here. */
+/** The fields of a committed entry that admission uses. */
 export interface CommittedEntry {
   readonly index: number;
   readonly kind: string;
@@ -49,21 +48,20 @@ export interface CommittedEntry {
 export type EntryEffect =
   | { readonly kind: 'invited' | 'token-revoked'; readonly token: TokenState }
   | { readonly kind: 'admitted' | 'promoted' | 'suspended' | 'confirmed' | 'renamed' | 'verified' | 'granted'; readonly member: Member }
-  /** The member's older keys are worth nothing any more. */
+  /** The member's older keys are no longer valid. */
   | { readonly kind: 'rotated'; readonly member: Member; readonly rotation: Rotation; readonly events: readonly SignedObject[] }
   | { readonly kind: 'removed'; readonly member: Member; readonly removed: RemovedIdentity }
-  | { readonly kind: 'barred'; /** Null where it was none (any more). */ readonly member: Member | null; readonly removed: RemovedIdentity }
-  | { readonly kind: 'unbarred'; /** Restored. */ readonly member: Member | null; readonly removed: RemovedIdentity }
+  | { readonly kind: 'barred'; /** The banned member; null if it was not a member. */ readonly member: Member | null; readonly removed: RemovedIdentity }
+  | { readonly kind: 'unbarred'; /** The restored member. */ readonly member: Member | null; readonly removed: RemovedIdentity }
   | { readonly kind: 'settled'; readonly member: Member; readonly machines: ResolvedMachines | null }
   | { readonly kind: 'setting' | 'scored' }
-  /** Its signature may count from here on. */
+  /** Its keys are recorded, so its signatures can be verified from now on. */
   | { readonly kind: 'voter-known'; readonly member: Member }
   /** It broke a rule and changed nothing. */
   | { readonly kind: 'void'; readonly change: ChangeKind; readonly why: string }
   /** Not an entry about membership, or malformed. */
   | { readonly kind: 'foreign' };
 
-/** The registry after an entry, and what changed. */
 export interface Applied {
   readonly registry: Registry;
   readonly effect: EntryEffect;
@@ -111,7 +109,7 @@ export function foundRegistry(mesh: Mesh): Registry {
   };
 }
 
-/** Fold a whole ledger, its genesis first; `bad` where that is no genesis, or not of the expected mesh. */
+/** Builds the registry from a whole log. `bad` if the first entry is not the expected mesh's genesis. */
 export function foldEntries(
   crypto: CryptoPort,
   entries: Iterable<CommittedEntry>,
@@ -132,7 +130,7 @@ export function foldEntries(
   return registry === undefined ? { kind: 'bad', why: 'the ledger is empty' } : { kind: 'registry', registry };
 }
 
-/** Fold one more committed entry. One that was folded before changes nothing. */
+/** Applies a committed entry. Applying one twice has no effect. */
 export function applyEntry(crypto: CryptoPort, registry: Registry, entry: CommittedEntry, voterKeys: VoterKeys = voterKeysOf(registry)): Applied {
   const change = decodeChange(entry.kind, entry.body);
   if (entry.index <= registry.index)
@@ -145,7 +143,7 @@ export function applyEntry(crypto: CryptoPort, registry: Registry, entry: Commit
   return applyDecision(crypto, next, change, entry, voterKeys);
 }
 
-/** One decision, whatever brought it: an entry of its own, or the certificate of a command. */
+/** Applies a change, from its own entry or from a certified command. */
 export function applyDecision(
   crypto: CryptoPort,
   registry: Registry,
@@ -314,7 +312,7 @@ function applyVoter(crypto: CryptoPort, registry: Registry, aid: Aid, events: re
   if (member.suspended !== null) return `${member.name} is suspended`;
   const verdict = verifyEstablishment(crypto, events);
   if (verdict.kind === 'bad' || !bytesEqual(verdict.established.aid, aid)) return `the keys shown for ${member.name} are not its own`;
-  // Neither a key that was replaced nor one that the ledger has not sealed.
+  // Reject both replaced keys and keys whose rotation is not committed.
   if (!bytesEqual(verdict.established.head, member.establishment)) return `the keys shown for ${member.name} are not those that the ledger knows`;
   return { registry: { ...registry, voterLogs: new Map(registry.voterLogs).set(member.text, verdict.established) }, effect: { kind: 'voter-known', member } };
 }
@@ -371,7 +369,7 @@ function applyBan(registry: Registry, change: BanChange, entry: CommittedEntry):
   return { registry: { ...registry, members, removed: new Map(registry.removed).set(aidText(aid), removed) }, effect: { kind: 'barred', member, removed } };
 }
 
-/** Lifting a bar gives back what the member was, and nothing of what it had earned. A conviction is never lifted. */
+/** Lifting a ban restores the membership, but not its earned trust. A conviction cannot be lifted. */
 function applyUnban(registry: Registry, aid: Aid): Applied | string {
   const barred = removalOf(registry, aid);
   if (barred?.bar == null) return `${fingerprintOf(aid)} is not barred`;

@@ -1,6 +1,6 @@
 /**
- * The decisions about membership, as they stand in the ledger: kind and body of every entry. Kinds and field names are the
- * protocol; unknown fields are ignored, and a malformed body changes nothing (apply-entry.ts).
+ * Encodes the log entries about membership. Kinds and field names are part of the protocol. Unknown fields are ignored, and a malformed body has no effect
+ * (apply-entry.ts).
  */
 import type { Millis } from '#core/time/time.ts';
 import { encodeFields, Fields, readFields } from '#mesh/hcth/fields.ts';
@@ -21,9 +21,9 @@ export interface TokenChange {
   readonly uses: number;
   readonly role: Role;
   readonly label: string | null;
-  /** Serial number of the one board that it is for. */
+  /** The serial number of the only board that may use it. */
   readonly hardware: string | null;
-  /** The member at which it was asked for. */
+  /** The member on which it was requested. */
   readonly by: Aid;
   /** Its users get no rights from admission. Needs mesh version 2. */
   readonly unattended?: true;
@@ -36,10 +36,10 @@ export interface GrantChange {
   readonly grants: readonly Grant[];
 }
 
-/** Why an identity is barred: it convicted itself (the evidence is a proof), or the owner says so. */
+/** Why an identity is banned: proven equivocation, or the owner's decision. */
 export type BanCause = 'equivocation' | 'owner';
 
-/** An identity may never come back, nor may the machine that a hardware secret binds it to. */
+/** Bans an identity, and its machine if a hardware secret binds the two. */
 export interface BanChange {
   readonly kind: 'bar';
   readonly aid: Aid;
@@ -50,7 +50,7 @@ export interface BanChange {
   readonly binding: { readonly kind: BannedBindingKind; readonly digest: Uint8Array } | null;
   readonly reason: string;
   readonly by: Aid;
-  /** The approvals behind it, once several voters decide; null where the one voter does. */
+  /** The approvals for it; null with a sole voter. */
   readonly certificate: Uint8Array | null;
 }
 
@@ -63,36 +63,35 @@ export interface ResolvedMachines {
   readonly original: Uint8Array;
 }
 
-/** A contest or a frozen history is settled by the owner. */
+/** The owner resolves an identity conflict or a frozen history. */
 export interface ResolveChange {
   readonly kind: 'settle';
   readonly aid: Aid;
   /**
-   * Digests of the boot events by which the two machines were seen. A machine is the one whose boot event comes last in its
-   * own past; the copy gives the identity up. Null: there is no copy, the history is one machine's.
+   * The digests of the two machines' boot events. A machine is the one whose boot event is later in its own history; the copy gives up the identity. Null if
+   * there is only one machine.
    */
   readonly machines: ResolvedMachines | null;
   readonly by: Aid;
   readonly certificate: Uint8Array | null;
 }
 
-/** One decision. */
 export type LedgerChange =
   | { readonly kind: 'genesis'; readonly genesis: Uint8Array }
   | TokenChange
   | { readonly kind: 'token-revoke'; readonly tokenId: Uint8Array; readonly by: Aid }
   | { readonly kind: 'admit'; /** Signed membership record. */ readonly record: Uint8Array }
   | { readonly kind: 'promote'; /** The record that replaces the former. */ readonly record: Uint8Array }
-  /** What a voter thinks of members, signed by it (mesh-scores.ts). */
+  /** A voter's signed trust scores (mesh-scores.ts). */
   | { readonly kind: 'scores'; readonly report: Uint8Array }
-  | { readonly kind: 'suspend'; readonly aid: Aid; /** Whoever came with the same token. */ readonly other: Aid; readonly tokenId: Uint8Array }
+  | { readonly kind: 'suspend'; readonly aid: Aid; /** The other machine that used the same token. */ readonly other: Aid; readonly tokenId: Uint8Array }
   | { readonly kind: 'confirm'; readonly aid: Aid; readonly by: Aid }
   | { readonly kind: 'remove'; readonly aid: Aid; readonly how: 'leave' | 'forget'; readonly by: Aid }
-  /** An identity whose keys are gone: it is never used again, and `successor` has taken its place, if anybody has. */
+  /** Permanently closes an identity whose keys are lost. `successor` is its replacement, if any. */
   | { readonly kind: 'close'; readonly aid: Aid; readonly successor: Aid | null; readonly by: Aid }
-  /** Rotations of a member, in order: from here on an older key of it is nobody's (identity-log seals). */
+  /** A member's rotations, in order. Its older keys are invalid from this entry on. */
   | { readonly kind: 'rotate'; readonly aid: Aid; readonly events: readonly SignedObject[] }
-  /** The whole log of a member that is to vote: from here on its signature counts where the configuration names it. */
+  /** The key log of a future voter, so that its signatures can be verified once the configuration includes it. */
   | { readonly kind: 'voter'; readonly aid: Aid; readonly events: readonly SignedObject[] }
   | BanChange
   | { readonly kind: 'unbar'; readonly aid: Aid; readonly by: Aid; readonly certificate: Uint8Array | null }
@@ -103,7 +102,7 @@ export type LedgerChange =
   | { readonly kind: 'rename'; readonly aid: Aid; readonly name: string }
   | { readonly kind: 'setting'; readonly admission: AdmissionMode };
 
-/** The word for a decision, as `kind` of a ledger entry. */
+/** The `kind` of a membership entry. */
 export type ChangeKind = LedgerChange['kind'];
 
 /** A proposal's kind and body. */
@@ -116,15 +115,14 @@ const HOW = ['leave', 'forget'] as const;
 const BAN_CAUSES = ['equivocation', 'owner'] as const;
 const BANNED_BINDINGS = ['otp', 'tpm'] as const;
 
-/** The ledger's form of a decision. */
 export function encodeChange(change: LedgerChange): EncodedChange {
   return { kind: change.kind, body: encodeBody(change) };
 }
 
-/** What an entry decides; `undefined` where it is not one of ours or is malformed. */
+/** Decodes an entry; undefined if it is malformed or not about membership. */
 export function decodeChange(kind: string, body: Uint8Array): LedgerChange | undefined {
   if (body.length > LIMITS.entryBytesMax) return undefined;
-  // Bodies that are signed objects themselves are verified as they are, by whoever reads them.
+  // These bodies are signed objects, which their readers verify.
   if (kind === 'genesis') return { kind, genesis: body };
   if (kind === 'admit' || kind === 'promote') return { kind, record: body };
   if (kind === 'scores') return { kind, report: body };

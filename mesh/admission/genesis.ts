@@ -1,7 +1,6 @@
 /**
- * The birth certificate of a mesh: what it is called, who founded it, how it decides and lets machines
- * in. Its digest *is* the mesh, so nothing in it can ever be changed. The founders' identities are in the signed body,
- * their establishment logs and signatures beside it; an identity proves its own log, so the pair cannot be exchanged.
+ * The genesis of a mesh: its name, founders, quorum and admission mode. Its digest is the mesh id, so it can never change. The signed body holds the founders'
+ * identities; their establishment logs and signatures are stored beside it, and cannot be swapped because an identity certifies its own log.
  */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
@@ -17,7 +16,7 @@ import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 import { isNodeName, meshNameFault, nodeNameOf } from './names.ts';
 import { ADMISSION_MODES, type AdmissionMode, type Timing, TIMINGS, TRUST_PROFILES, type TrustProfile, usualTiming } from './roles.ts';
 
-/** Who founded a mesh, and what that machine is called. */
+/** A founder's identity and name. */
 export interface Founder {
   readonly aid: Aid;
   readonly name: string;
@@ -33,7 +32,7 @@ export interface Genesis {
   /** Voters that must agree; more than half of the founders, at most all. */
   readonly quorum: number;
   readonly trustProfile: TrustProfile;
-  /** The times of elections and leases, which are safe only where all voters have the same (C-73). */
+  /** The election and lease timing. It is safe only if all voters use the same (C-73). */
   readonly timing: Timing;
   readonly admission: AdmissionMode;
   /** 16 bytes, so that two meshes of one name and one founder are two meshes. */
@@ -51,7 +50,7 @@ export interface Mesh {
   readonly genesis: Genesis;
   /** The founders' identities, in the order of the genesis. */
   readonly founders: readonly Established[];
-  /** The signed bytes, as they travel and stand in the ledger. */
+  /** The signed bytes, as sent and stored. */
   readonly bytes: Uint8Array;
 }
 
@@ -59,7 +58,7 @@ export interface Mesh {
 export interface FoundingSigner {
   readonly established: Established;
   readonly signKey: SignKey;
-  /** What its host is called; repaired where it is no proper name. */
+  /** Its host name, which is normalized if it is not a valid node name. */
   readonly name: string;
 }
 
@@ -116,7 +115,7 @@ export function makeGenesis(
     e: established.events.map((event) => ({ b: event.body, s: event.sig })),
     s: crypto.sign(signKey, SIGN_LABEL, body),
   }));
-  // Verified at once: what leaves here is accepted everywhere.
+  // Verify at once, so that no invalid genesis is ever returned.
   return verifyGenesis(crypto, encodeFields({ b: body, s: signatures }));
 }
 

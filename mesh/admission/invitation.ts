@@ -1,6 +1,6 @@
 /**
- * Making an invitation: the secret text for its bearer, the public entry for the ledger, the key that the voters keep.
- * Pure: the caller draws the random bytes and proposes the entry; only when that is committed may the text be shown.
+ * Creates an invitation: the secret text for its bearer, the public log entry, and the key that the voters keep. The caller supplies the random bytes and
+ * proposes the entry, and shows the text only once that is committed.
  */
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { assert } from '#core/errors/assert.ts';
@@ -15,7 +15,7 @@ import { encodeToken, type Token, TOKEN_ID_BYTES, TOKEN_SECRET_BYTES, tokenPsk }
 /** Random bytes that an invitation takes: its number and its secret. */
 export const INVITATION_RANDOM_BYTES = TOKEN_ID_BYTES + TOKEN_SECRET_BYTES;
 
-/** What a person asks for. */
+/** The options of an invitation. */
 export interface InvitationOrder {
   readonly role: Role;
   readonly uses: number;
@@ -34,11 +34,11 @@ export type InvitationOutcome =
       readonly change: TokenChange;
       readonly token: Token;
       readonly text: string;
-      /** For the voters' own keeping. */ readonly psk: Uint8Array;
+      /** The pre-shared key, which only voters keep. */ readonly psk: Uint8Array;
     }
   | { readonly kind: 'refuse'; readonly code: 'NOT_PERMITTED'; readonly why: string };
 
-/** Draw up an invitation by the voter's clock; `by` is the member at which it was asked for. */
+/** Creates an invitation, using the voter's clock. `by` is the requesting member. */
 export function makeInvitation(crypto: CryptoPort, registry: Registry, order: InvitationOrder, by: Aid, wall: Millis, random: Uint8Array): InvitationOutcome {
   assert(random.length === INVITATION_RANDOM_BYTES, `an invitation takes ${INVITATION_RANDOM_BYTES} random bytes`);
   const why = faultOf(registry, order, wall);
@@ -83,7 +83,7 @@ function faultOf(registry: Registry, { role, uses, expiresInMs, hardware }: Invi
   return undefined;
 }
 
-/** The invitation that a person means by its number in hexadecimal, or by an unambiguous beginning of at least four digits. */
+/** Finds an invitation by its hexadecimal id, or a unique prefix of at least four digits. */
 export function findToken(registry: Registry, typed: string): Uint8Array | undefined {
   const wanted = typed.trim().toLowerCase();
   if (wanted.length < 4) return undefined;

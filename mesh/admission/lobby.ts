@@ -1,7 +1,6 @@
 /**
- * Where machines wait for a person's approval: few, for a while, and without any right but to ask how
- * it stands. Presence renews the wait. A person names a machine by its complete fingerprint, read from the machine itself;
- * anything less, or another one, approves nobody, because whoever sits in between shows its own key.
+ * The machines that wait for a user's approval. They are limited in number and time, and may only query their status; activity extends the wait. A user must
+ * give the complete fingerprint, read from the machine itself, because a man in the middle would present its own key.
  *
  * Invariants: at most `lobbyEntriesMax` entries and `denialsMax` denials; no identity is in both.
  */
@@ -10,7 +9,7 @@ import { type Aid, aidText, type AidText, fingerprintOf, parseFingerprint } from
 import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 import type { Role } from './roles.ts';
 
-/** What a machine that wants in says of itself. */
+/** An applicant's self-reported data. */
 export interface LobbyRequest {
   readonly aid: Aid;
   readonly name: string;
@@ -19,28 +18,27 @@ export interface LobbyRequest {
   readonly address: string;
   /** The machine behind it: its hardware address where that is known, else its source address. */
   readonly machine: string;
-  /** Opaque; empty where nothing was told. */
+  /** Opaque; empty if none were sent. */
   readonly capabilities: Uint8Array;
 }
 
-/** One waiting machine. */
 export interface LobbyEntry extends LobbyRequest {
   readonly fingerprint: string;
   /** Wall clock of this node. */
   readonly since: Millis;
   readonly expiresAt: Millis;
-  /** The member at which a person approved it; null while nobody has. It waits on until its admission is committed. */
+  /** The member on which it was approved; null until then. It stays in the lobby until its admission is committed. */
   readonly approvedBy: Aid | null;
 }
 
-/** Where an identity stands. */
+/** An identity's state in the lobby. */
 export type LobbyStanding =
   | { readonly kind: 'absent' }
   | { readonly kind: 'waiting' | 'approved'; readonly entry: LobbyEntry }
   | { readonly kind: 'denied'; readonly reason: string; readonly retryAfterMs: Millis }
   | { readonly kind: 'full'; readonly retryAfterMs: Millis };
 
-/** What came of a person's word. `mismatch` and `incomplete` changed nothing. */
+/** The result of an approval or denial. `mismatch` and `incomplete` change nothing. */
 export type LobbyDecision =
   | { readonly kind: 'approved' | 'denied'; readonly entry: LobbyEntry }
   | { readonly kind: 'incomplete'; readonly why: string }
@@ -67,7 +65,7 @@ export class Lobby {
     return earliest;
   }
 
-  /** Where an identity stands, or would stand if it asked now. Changes nothing. */
+  /** An identity's state, or the answer it would get if it asked now. Changes nothing. */
   standing(aid: Aid, now: Instant): LobbyStanding {
     const text = aidText(aid);
     const denial = this.#denied.get(text);
@@ -79,7 +77,7 @@ export class Lobby {
     return { kind: 'full', retryAfterMs: Math.min(...alive.map(({ deadline }) => deadline)) - now.mono };
   }
 
-  /** A machine asks, or asks again: it waits from now on, for ten more minutes. Refused where it stands denied or the lobby is full. */
+  /** Adds a request, or renews it for ten minutes. Refused if the machine was denied or the lobby is full. */
   enter(request: LobbyRequest, now: Instant): LobbyStanding {
     const standing = this.standing(request.aid, now);
     if (standing.kind === 'denied' || standing.kind === 'full') return standing;
@@ -103,7 +101,7 @@ export class Lobby {
     return { kind: entry.approvedBy === null ? 'waiting' : 'approved', entry };
   }
 
-  /** It showed itself (an authenticated frame arrived): its ten minutes begin again. */
+  /** Restarts a machine's ten minutes after an authenticated frame. */
   renew(aid: Aid, now: Instant): void {
     const text = aidText(aid);
     const waiting = this.#waiting.get(text);
@@ -111,7 +109,7 @@ export class Lobby {
     this.#waiting.set(text, { entry: { ...waiting.entry, expiresAt: now.wall + LIMITS.lobbyMsMax }, deadline: now.mono + LIMITS.lobbyMsMax });
   }
 
-  /** A person approves the machine whose screen shows this. */
+  /** Approves the machine with this fingerprint. */
   approve(typed: string, by: Aid, now: Instant): LobbyDecision {
     const found = this.#find(typed, now);
     if (found.kind !== 'found') return found;
@@ -121,13 +119,13 @@ export class Lobby {
     return { kind: 'approved', entry };
   }
 
-  /** The mesh could not decide what a person had approved: the machine waits for that person's word again. */
+  /** Clears an approval whose admission could not be committed, so that it must be approved again. */
   reopen(aid: Aid): void {
     const waiting = this.#waiting.get(aidText(aid));
     if (waiting !== undefined) this.#waiting.set(aidText(aid), { ...waiting, entry: { ...waiting.entry, approvedBy: null } });
   }
 
-  /** A person turns the machine away; it is refused at once for a while. */
+  /** Denies a machine. It is then refused without review for a while. */
   deny(typed: string, reason: string, now: Instant): LobbyDecision {
     const found = this.#find(typed, now);
     if (found.kind !== 'found') return found;
@@ -140,12 +138,12 @@ export class Lobby {
     return { kind: 'denied', entry };
   }
 
-  /** It is a member now, or has gone for good. */
+  /** Removes a machine that was admitted or has left. */
   remove(aid: Aid): void {
     this.#waiting.delete(aidText(aid));
   }
 
-  /** Drop whoever has not shown itself in time; returns them. */
+  /** Removes and returns the expired entries. */
   expire(now: Instant): readonly LobbyEntry[] {
     const gone: LobbyEntry[] = [];
     for (const [text, { entry, deadline }] of this.#waiting) {

@@ -1,7 +1,4 @@
-/**
- * What happens to members after their admission: leaving, being forgotten, being confirmed after an alarm, rising out of
- * quarantine. Decides only; the result is proposed to the ledger.
- */
+/** Decides changes after admission: leaving, removal, confirmation after an alarm, and promotion out of quarantine. The caller proposes the result. */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -11,7 +8,7 @@ import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 import { makeMembershipRecord } from './membership-record.ts';
 import { type Member, memberOf, type Registry, votersOf } from './registry.ts';
 
-/** A removal to propose, or why not. `lastVoter`: nothing can be decided in the mesh afterwards; ask first. */
+/** A removal to propose, or a refusal. `lastVoter`: the mesh could commit nothing afterwards, so ask the user first. */
 export type RemovalDecision =
   | { readonly kind: 'remove'; readonly change: LedgerChange; readonly member: Member; readonly lastVoter: boolean }
   | { readonly kind: 'refuse'; readonly code: 'NOT_PERMITTED'; readonly why: string };
@@ -44,7 +41,7 @@ function stillVotes(registry: Registry, { name }: Member): string {
   return `${name} is a voter; first run \`robonet voters remove ${name}\``;
 }
 
-/** The suspended member that a person means by its complete fingerprint: `approve` confirms it. */
+/** Finds a suspended member by its complete fingerprint, for `approve`. */
 export function findSuspended(registry: Registry, typed: string): Member | undefined {
   const fingerprint = parseFingerprint(typed);
   for (const member of registry.members.values()) if (member.suspended !== null && member.fingerprint === fingerprint) return member;
@@ -57,10 +54,10 @@ export interface Candidate {
   readonly score: number;
 }
 
-/** Who rises next, or when to ask again (null: not before somebody's score has grown). */
+/** The next member to promote, or when to check again (null: not until a score has risen). */
 export type PromotionDecision = { readonly kind: 'promote'; readonly member: Member } | { readonly kind: 'none'; readonly retryAfterMs: Millis | null };
 
-/** In an `open` mesh, at most one member per hour rises out of quarantine, the best first. */
+/** In an `open` mesh, promotes at most one quarantined member per hour, the highest score first. */
 export function decidePromotion(registry: Registry, candidates: readonly Candidate[], wall: Millis): PromotionDecision {
   let best: { readonly member: Member; readonly score: number } | undefined;
   for (const { aid, score } of candidates) {

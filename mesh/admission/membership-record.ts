@@ -1,7 +1,6 @@
 /**
- * The membership record: a voter's signed sentence "this identity is a member of this mesh, as this, since then". It
- * stands in the ledger, and its bearer carries it, so that any two members can show it to each other without asking a
- * third (mode 0). It never expires by itself; a removal in the ledger outweighs it.
+ * A membership record: a voter's signed statement of an identity's mesh, role and admission time. It is in the log, and the member also carries it, so two
+ * members can verify each other without a third (mode 0). It does not expire; a removal in the log overrides it.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
@@ -15,14 +14,13 @@ import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 import { isNodeName } from './names.ts';
 import { type Role, ROLES } from './roles.ts';
 
-/** By which way somebody became a member. */
+/** How a member was admitted. */
 export type AdmissionWay =
   | { readonly kind: 'genesis' }
   | { readonly kind: 'token'; /** 8 bytes. */ readonly tokenId: Uint8Array }
   | { readonly kind: 'approval'; /** The member at which a person approved. */ readonly by: Aid }
   | { readonly kind: 'open' };
 
-/** What a record says. */
 export interface MembershipRecord {
   readonly meshId: Uint8Array;
   readonly aid: Aid;
@@ -42,7 +40,6 @@ export interface MembershipRecord {
 /** All signing keys that a voter has had; `undefined` for an identity that is no voter. */
 export type VoterKeys = (voter: Aid) => readonly Uint8Array[] | undefined;
 
-/** A record, or why it says nothing. */
 export type RecordVerdict = { readonly kind: 'valid'; readonly record: MembershipRecord } | { readonly kind: 'bad'; readonly why: string };
 
 const WAYS = ['genesis', 'token', 'approval', 'open'] as const;
@@ -82,12 +79,12 @@ export function verifyMembershipRecord(crypto: CryptoPort, bytes: Uint8Array, me
   return { kind: 'valid', record };
 }
 
-/** Whose record it says it is; nothing is verified, so only for what we have written ourselves. */
+/** The identity that a record names, unverified. Only for records that this node stored. */
 export function recordOwner(bytes: Uint8Array): Aid | undefined {
   return recordClaimed(bytes)?.aid;
 }
 
-/** All that it says; nothing is verified. */
+/** Decodes a record without verifying it. */
 export function recordClaimed(bytes: Uint8Array): MembershipRecord | undefined {
   const signed = openSigned(bytes);
   return signed === undefined ? undefined : readRecord(signed.body);

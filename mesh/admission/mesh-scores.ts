@@ -1,7 +1,6 @@
 /**
- * What the voters together think of a member: each puts its own scores into the log, signed, and the
- * lower median of those of the present voters counts. So everybody computes the same number, and fewer than half of the
- * voters cannot move it out of what the honest ones say.
+ * Mesh-wide trust scores. Each voter commits its own signed scores, and the lower median over the current voters applies. Every node computes the same value,
+ * and a minority of voters cannot move it outside the range of the honest ones.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -37,7 +36,7 @@ export function applyScores(crypto: CryptoPort, registry: Registry, report: Uint
   return next;
 }
 
-/** The lower median of what the present voters say of a member, itself excepted; null where none has said anything. */
+/** The lower median of the current voters' scores for a member, excluding its own; null if there is none. */
 export function meshScoreOf(registry: Registry, member: AidText): number | null {
   const said: number[] = [];
   for (const [voter, { scores }] of registry.scores.reports) {

@@ -1,7 +1,6 @@
 /**
- * Names that people type. A mesh's name is chosen once and refused with a reason; a node's name comes from its host, so
- * it is repaired instead, and made unique: four machines called `raspberrypi` must be four names. No name may be mistaken
- * for a fingerprint, an identity or a mesh tag, because all of them are accepted in the same places.
+ * Mesh and node names. An invalid mesh name is refused. A node's name comes from its host, so it is normalized and made unique instead: four machines called
+ * `raspberrypi` need four names. No name may look like a fingerprint, an identity or a mesh tag, because all are accepted in the same places.
  */
 import { fingerprintOf, parseFingerprint, type Aid } from '#mesh/hcth/identity-text.ts';
 import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
@@ -20,12 +19,12 @@ export function meshNameFault(name: string): string | undefined {
   return undefined;
 }
 
-/** Whether a text may stand as the name of a node. */
+/** Whether a text is a valid node name. */
 export function isNodeName(name: string): boolean {
   return name.length <= LIMITS.nodeNameCharactersMax && NODE_NAME.test(name) && !isMistakable(name);
 }
 
-/** The nearest proper name of a node to what its host is called; the domain and odd characters go. */
+/** Converts a host name to a valid node name, dropping the domain and invalid characters. */
 export function nodeNameOf(wanted: string): string {
   const [host = ''] = wanted.split('.');
   const name = trimmed(host.replace(/[^A-Za-z0-9_-]+/g, '-'), LIMITS.nodeNameCharactersMax);
@@ -33,8 +32,8 @@ export function nodeNameOf(wanted: string): string {
 }
 
 /**
- * A proper name that nobody else bears: the wanted one where it is free, else with as much of the fingerprint behind it as
- * it takes. The same identity therefore always gets the same suffix. Names differ if they differ in more than case.
+ * A valid, unused name: the wanted one if it is free, otherwise with the shortest sufficient fingerprint suffix, which is stable for an identity. Names are
+ * compared case-insensitively.
  */
 export function uniqueNodeName(wanted: string, aid: Aid, isTaken: (name: string) => boolean): string {
   const plain = isNodeName(wanted) ? wanted : nodeNameOf(wanted);
@@ -47,7 +46,7 @@ export function uniqueNodeName(wanted: string, aid: Aid, isTaken: (name: string)
   return withSuffix(plain, suffix);
 }
 
-/** What two names have in common exactly if they are the same name. */
+/** The key by which names are compared. */
 export function nameKey(name: string): string {
   return name.toLowerCase();
 }

@@ -1,7 +1,6 @@
 /**
- * Whether a machine that has proved its identity may come in: as a member that it already is, by a
- * token, by a person's word, or into quarantine where the mesh is open. Judged by a voter against the newest registry and
- * its own clock. Decides only; what it decides takes effect when the ledger has committed it.
+ * Decides whether an authenticated machine is admitted: as an existing member, by token, by a user's approval, or into quarantine in an open mesh. A voter
+ * decides with its latest registry and its own clock; the result takes effect when committed.
  */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
@@ -28,7 +27,7 @@ import {
 } from './registry.ts';
 import { lesserRole, type Role } from './roles.ts';
 
-/** How somebody comes: HELLO's mode 0, 1 or 2. */
+/** How the machine connects: HELLO's mode 0, 1 or 2. */
 export type Approach = { readonly kind: 'member' } | { readonly kind: 'token'; readonly tokenId: Uint8Array } | { readonly kind: 'request' };
 
 /** A machine that the handshake has authenticated. */
@@ -41,11 +40,11 @@ export interface Applicant {
   readonly name: string;
   /** The role it would like. */
   readonly role: Role;
-  /** Serial number of its board, as far as it tells. */
+  /** Its self-reported board serial number. */
   readonly hardware: string | null;
 }
 
-/** What a voter knows when it judges. */
+/** The voter's state for the decision. */
 export interface Circumstances {
   readonly registry: Registry;
   readonly lobby: Lobby;
@@ -63,13 +62,13 @@ export interface AdmissionDraft {
   readonly way: AdmissionWay;
 }
 
-/** A single-use token was shown twice: one of the two is a thief. */
+/** A single-use token was presented by two machines, so one of them stole it. */
 export interface TokenAlarm {
   readonly code: 'TOKEN_REUSED';
   readonly tokenId: Uint8Array;
   readonly first: Aid;
   readonly second: Aid;
-  /** To be proposed where the first user is not established yet; null where it is only reported. */
+  /** The suspension to propose if the first user is not established yet; null if the reuse is only reported. */
   readonly suspend: LedgerChange | null;
   readonly text: string;
 }
@@ -80,7 +79,7 @@ export type AdmissionRefusal = Extract<
   'TOKEN_BAD' | 'TOKEN_EXPIRED' | 'TOKEN_USED' | 'NOT_PERMITTED' | 'MESH_MISMATCH' | 'LOBBY_FULL' | 'IDENTITY_BARRED' | 'APPROVAL_DENIED'
 >;
 
-/** Turned away: for whom it concerns, and when to try again (null: waiting changes nothing). */
+/** A refusal, with when to retry (null: retrying will not help). */
 export interface Refused {
   readonly kind: 'refuse';
   readonly code: AdmissionRefusal;
@@ -91,9 +90,9 @@ export interface Refused {
 
 export type AdmissionDecision =
   | { readonly kind: 'admit'; readonly draft: AdmissionDraft }
-  /** It is one already: nothing to commit. */
+  /** Already a member; nothing to commit. */
   | { readonly kind: 'member'; readonly member: Member }
-  /** It may wait for a person: `lobby.enter` it. */
+  /** It may wait for approval; pass it to `lobby.enter`. */
   | { readonly kind: 'lobby' }
   | Refused;
 
@@ -128,8 +127,8 @@ export function admission(crypto: CryptoPort, key: SignKey, registry: Registry, 
 }
 
 /**
- * Whether the enrolment handshake may begin under this token number, before anybody has proved anything. A used token goes
- * on: only behind the handshake is it known who came second, and whether it is the first user again after a power cut.
+ * Whether a handshake may begin with this token id, before any authentication. A used token passes, because only the handshake shows whether this is a second
+ * user or the first one after a power cut.
  */
 export function judgeTokenNumber(registry: Registry, tokenId: Uint8Array, wall: Millis): { readonly kind: 'go'; readonly token: TokenState } | Refused {
   const token = tokenOf(registry, tokenId);
@@ -185,7 +184,7 @@ function admit({ established, name }: Applicant, registry: Registry, role: Role,
   return { kind: 'admit', draft: { aid, establishment: head, role, name: uniqueNodeName(name, aid, (key) => isNameTaken(registry, key)), way } };
 }
 
-// With several uses allowed, one too many says nothing about who stole it.
+// With a multi-use token, an excess use does not show which user stole it.
 function reuseAlarm(token: TokenState, second: Aid, { registry, levelOf }: Circumstances): TokenAlarm | null {
   const [first] = token.usedBy;
   if (first === undefined || token.uses !== 1) return null;

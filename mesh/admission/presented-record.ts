@@ -1,7 +1,6 @@
 /**
- * Whether a peer that comes as a member (mode 0) is one: by our ledger, or, where that may be behind, by the record it
- * carries. A removal that we know of outweighs its record. Somebody removed a moment ago can therefore still be
- * taken for a member by a node that has not heard of it, until the ledger reaches that node.
+ * Verifies a peer that connects as a member (mode 0): by the local ledger or, if that lags, by the record it presents. A known removal overrides the record, so
+ * a node accepts a just-removed member until the removal reaches it.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -12,9 +11,9 @@ import { type VoterKeys, verifyMembershipRecord } from './membership-record.ts';
 import { bannedMachine, effectiveRole, type Member, memberOf, type Registry, removalOf, removalWords, voterKeysOf } from './registry.ts';
 import type { Role } from './roles.ts';
 
-/** A member, by what proof; or not. */
+/** A member and how it was proved, or a refusal. */
 export type MembershipVerdict =
-  | { readonly kind: 'member'; readonly role: Role; readonly name: string; /** `record`: our ledger is behind; fetch. */ readonly by: 'ledger' | 'record' }
+  | { readonly kind: 'member'; readonly role: Role; readonly name: string; /** `record`: the local ledger lags, and should be fetched. */ readonly by: 'ledger' | 'record' }
   | {
       readonly kind: 'refuse';
       readonly code: Extract<RefusalCode, 'IDENTITY_BARRED' | 'NOT_PERMITTED' | 'IDENTITY_BAD' | 'IDENTITY_STALE'>;

@@ -1,11 +1,10 @@
 /**
- * What it would mean for people if one history of the mesh counted in the place of another: said before the owner decides
- * it, and to everybody who had believed the one that goes.
+ * Describes what would change if one history of the mesh replaced another. Shown to the owner before the decision, and on the nodes whose history is replaced.
  */
 import type { Millis } from '#core/time/time.ts';
 import { type Registry, tokenStanding } from './registry.ts';
 
-/** Sentences of this kind that are said one by one; the rest is counted. */
+/** The most differences of one kind that are listed; the rest are counted. */
 const SAID_MAX = 8;
 
 /** The differences in words, most important first; empty where people would notice nothing. */

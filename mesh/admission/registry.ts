@@ -1,7 +1,6 @@
 /**
- * Who belongs to the mesh, as the ledger says: members, invitations, removed identities, settings. A value, replaced and
- * never changed; the same entries give the same registry everywhere (apply-entry.ts folds them). Here are its shape and
- * the questions that others ask of it.
+ * The registry: members, invitations, removed identities and settings. It is immutable, and the same entries give the same registry on every node
+ * (apply-entry.ts). This file has its types and queries.
  */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -16,14 +15,13 @@ import type { AdmissionMode, Role } from './roles.ts';
 import type { MeshScores } from './score-report.ts';
 import type { TokenTable } from './token-table.ts';
 
-/** Why a member may do nothing until a person has confirmed it: its invitation was shown by another machine too. */
+/** A member's suspension until a user confirms it, because another machine also presented its invitation. */
 export interface Suspension {
   readonly other: Aid;
   readonly tokenId: Uint8Array;
   readonly since: Millis;
 }
 
-/** One member. */
 export interface Member {
   readonly aid: Aid;
   readonly text: AidText;
@@ -38,7 +36,7 @@ export interface Member {
   readonly record: Uint8Array | null;
   /** Digest of its newest establishment event that the ledger knows: that of its admission, then those of its rotations. */
   readonly establishment: Uint8Array;
-  /** The digests before it, oldest first: whoever shows a log that ends at one of them uses a replaced key. */
+  /** Its earlier digests, oldest first. A key log that ends at one of them uses a replaced key. */
   readonly formerEstablishments: readonly Uint8Array[];
   /** Wall clock of the voter when it sealed the newest rotation; null where none has been. */
   readonly rotatedAt: Millis | null;
@@ -51,7 +49,7 @@ export interface Member {
   readonly grants: readonly Grant[];
 }
 
-/** One invitation and what became of it. */
+/** An invitation and its uses. */
 export interface TokenState {
   readonly tokenId: Uint8Array;
   /** Its number in hexadecimal: what people see. */
@@ -74,7 +72,7 @@ export interface RemovedIdentity {
   readonly aid: Aid;
   readonly fingerprint: string;
   readonly name: string;
-  /** What it was, for who takes its place; null where nobody knows any more. */
+  /** Its role, for its successor; null if unknown. */
   readonly role: Role | null;
   readonly how: 'leave' | 'forget' | 'close' | 'bar';
   /** Of a closed identity: who has taken its place. */
@@ -82,18 +80,18 @@ export interface RemovedIdentity {
   readonly by: Aid;
   readonly at: Millis;
   readonly index: number;
-  /** Exactly where it is barred. */
+  /** Set only for a banned identity. */
   readonly bar: Ban | null;
 }
 
-/** One machine of an identity that was on two. */
+/** One of the two machines of a resolved identity conflict. */
 export interface ResolvedMachine {
   readonly is: 'copy' | 'original';
-  /** Of the ledger entry that says so. */
+  /** The log index of the resolution. */
   readonly index: number;
 }
 
-/** Why an identity is barred, and what lifting the bar would give back. */
+/** A ban, and the membership that lifting it restores. */
 export interface Ban {
   readonly cause: BanCause;
   readonly reason: string;
@@ -112,16 +110,16 @@ export interface Registry {
   readonly strict: boolean;
   /** In the order of admission. */
   readonly members: ReadonlyMap<AidText, Member>;
-  /** Establishment logs of the founders and of whoever was to vote since, whose keys decide, as far as the ledger has sealed them. */
+  /** The committed establishment logs of the founders and all later voters. */
   readonly voterLogs: ReadonlyMap<AidText, Established>;
-  /** By number in hexadecimal, in the order of making. */
+  /** By hexadecimal id, in order of creation. */
   readonly tokens: TokenTable<TokenState>;
   readonly removed: ReadonlyMap<AidText, RemovedIdentity>;
-  /** What was settled about machines, by the digest, in hexadecimal, of their boot event. */
+  /** Resolved machines, by the hexadecimal digest of their boot event. */
   readonly settled: ReadonlyMap<string, ResolvedMachine>;
-  /** What the voters think of the members. */
+  /** The voters' trust scores for the members. */
   readonly scores: MeshScores;
-  /** Voter's wall clock when there last were more voters than before; null for never. */
+  /** The voter's wall clock when the number of voters last grew; null if it never has. */
   readonly votedAt: Millis | null;
   /** Voter's wall clock at the newest promotion out of quarantine. */
   readonly promotedAt: Millis | null;
@@ -129,12 +127,11 @@ export interface Registry {
   readonly index: number;
 }
 
-/** The member of this identity. */
 export function memberOf(registry: Registry, aid: Aid): Member | undefined {
   return registry.members.get(aidText(aid));
 }
 
-/** The member that a person means: by name, complete fingerprint or identity. */
+/** Finds a member by name, complete fingerprint or identity. */
 export function findMember(registry: Registry, typed: string): Member | undefined {
   const who = typed.trim();
   const aid = parseAid(who);
@@ -157,7 +154,7 @@ export function predecessorOf(registry: Registry, aid: Aid): RemovedIdentity | u
   return [...registry.removed.values()].find(({ successor }) => successor !== null && bytesEqual(successor, aid));
 }
 
-/** In words, for the refusal of somebody who has been removed. */
+/** Describes a removal, for the refusal message. */
 export function removalWords(removed: RemovedIdentity): string {
   if (removed.how === 'leave') return 'has left the mesh';
   if (removed.how === 'forget') return 'was removed from the mesh';
@@ -170,7 +167,7 @@ export function removalOf(registry: Registry, aid: Aid): RemovedIdentity | undef
   return registry.removed.get(aidText(aid));
 }
 
-/** Why this machine may not come in under any identity: the one that its hardware keeps is barred. */
+/** The ban that covers this machine's hardware binding, under any identity. */
 export function bannedMachine(registry: Registry, binding: { readonly kind: string; readonly digest: Uint8Array }): RemovedIdentity | undefined {
   for (const removed of registry.removed.values()) {
     const barred = removed.bar?.binding;
@@ -184,7 +181,7 @@ export function tokenOf(registry: Registry, tokenId: Uint8Array): TokenState | u
   return registry.tokens.get(hex(tokenId));
 }
 
-/** Where an invitation stands at a moment of the voter's wall clock. */
+/** An invitation's state at a given wall time of the voter. */
 export function tokenStanding(token: TokenState, wall: Millis): 'open' | 'used' | 'revoked' | 'expired' {
   if (token.revokedAt !== null) return 'revoked';
   if (wall >= token.expiresAt) return 'expired';
@@ -198,10 +195,7 @@ export function openTokenCount({ tokens }: Registry, wall: Millis): number {
   return count;
 }
 
-/**
- * The keys that voters sign with now: what was signed with an older one stands in the ledger before the rotation that
- * replaced it, or does not count.
- */
+/** The voters' current signing keys. A signature by an older key is valid only if it precedes the rotation in the log. */
 export function voterKeysOf(registry: Registry): VoterKeys {
   return (voter) => {
     const text = aidText(voter);
@@ -221,7 +215,7 @@ export function votersOf(registry: Registry): readonly Member[] {
   return [...registry.members.values()].filter(({ voter }) => voter);
 }
 
-/** What a member may be now: nothing beyond quarantine while it is suspended. */
+/** A member's current role, which is quarantine while it is suspended. */
 export function effectiveRole(member: Member): Role {
   return member.suspended === null ? member.role : 'quarantine';
 }

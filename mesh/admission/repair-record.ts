@@ -1,6 +1,6 @@
 /**
- * The body of the entry by which a member, the heir, becomes the only voter of a mesh that has lost its quorum (C-54). It
- * brings all that it is verified by, because the heir need never have voted: its keys, and a voter's word that it is a member.
+ * The entry by which a member, the heir, becomes the only voter after a lost quorum (C-54). The heir may never have been a voter, so the entry carries its keys
+ * and its membership record.
  */
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { type Established, verifyEstablishment } from '#mesh/hcth/establishment.ts';
@@ -9,30 +9,29 @@ import type { Aid } from '#mesh/hcth/identity-text.ts';
 import { readEvents } from './entries.ts';
 import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 
-/** The log's own word for the entry. */
+/** The entry's kind. */
 export const REPAIR_KIND = 'raft-repair';
 /** A mesh never has more voters than it may have founders. */
 const VOTERS_MAX = LIMITS.foundersMax;
 
-/** Of the owner's reason. */
+/** The longest reason. */
 export const REPAIR_REASON_CHARACTERS_MAX = 120;
 
 export interface RepairRecord {
   readonly heir: Established;
   /** Its membership record; empty for a founder. */
   readonly membership: Uint8Array;
-  /** Who voted until then, and who of them could not be reached. */
+  /** The previous voters, and those of them that were unreachable. */
   readonly voters: readonly Aid[];
   readonly lost: readonly Aid[];
   readonly reason: string;
 }
 
-/** The body of the entry. */
 export function encodeRepair({ heir, membership, voters, lost, reason }: RepairRecord): Uint8Array {
   return encodeFields({ e: heir.events.map(({ body, sig }) => ({ b: body, s: sig })), m: membership, v: [...voters], l: [...lost], r: reason });
 }
 
-/** The counterpart of {@link encodeRepair}; `undefined` where it is none, or the keys in it do not hold. */
+/** Undefined if the body is malformed or its keys are invalid. */
 export function openRepair(crypto: CryptoPort, body: Uint8Array): RepairRecord | undefined {
   const fields = readFields(body);
   const events = readEvents(fields);

@@ -1,7 +1,4 @@
-/**
- * The words of admission: how a mesh lets machines in, how fast its trust grows, and what a machine may become at most.
- * A role is a ceiling, never a grant of trust: the effective right is the minimum of role and level.
- */
+/** Admission modes, trust profiles and roles. A role is a ceiling and grants no trust: the effective right is the lower of role and level. */
 
 /** What admission allows at most. */
 export type Role = 'quarantine' | 'observer' | 'member' | 'voter';
@@ -39,10 +36,9 @@ export function roleLevelMax(role: Role): 0 | 1 | 2 | 3 | 4 {
   }
 }
 
-/** Names of the times that voters can go by; the numbers are in mesh/consensus. */
+/** The names of the Raft timing profiles, which mesh/consensus defines. */
 export const TIMINGS = ['lan', 'sdcard', 'adaptive'] as const;
 
-/** One of them. */
 export type Timing = (typeof TIMINGS)[number];
 
 /** The timing of a new mesh whose founder names none. */

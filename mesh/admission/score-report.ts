@@ -1,7 +1,4 @@
-/**
- * What one voter thinks of the members, as an entry of the log: signed by it, whoever leads. Scores in ten-thousandths; only
- * those that have moved are in it (mesh-scores.ts says what becomes of them).
- */
+/** A voter's signed trust scores as a log entry, in ten-thousandths. It holds only changed scores; mesh-scores.ts combines them. */
 import { concat } from '#core/bytes/bytes.ts';
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -12,24 +9,24 @@ import { packObject, unpackObject } from '#mesh/hcth/packed-object.ts';
 import { type SignedObject, signObject } from '#mesh/hcth/signed-object.ts';
 import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 
-/** What one voter says; what it said before of others still stands. */
+/** A voter's changed scores. Its earlier scores for other members remain valid. */
 export interface ScoreReport {
   readonly meshId: Uint8Array;
   readonly by: Aid;
-  /** Of the voter, and counted in it: an older report is not taken again. */
+  /** The voter's incarnation and a serial within it, so that older reports are rejected. */
   readonly incarnation: number;
   readonly serial: number;
   readonly scores: readonly { readonly aid: Aid; readonly score: number }[];
 }
 
-/** The newest word of one voter about everybody. */
+/** One voter's latest scores for all members. */
 interface Reported {
   readonly incarnation: number;
   readonly serial: number;
   readonly scores: ReadonlyMap<AidText, number>;
 }
 
-/** What all of them have said. */
+/** The scores of all voters. */
 export interface MeshScores {
   /** By voter; also of former ones, until the next report. */
   readonly reports: ReadonlyMap<AidText, Reported>;
@@ -37,18 +34,18 @@ export interface MeshScores {
   readonly fellAt: ReadonlyMap<AidText, Millis>;
 }
 
-/** Of a mesh in which nobody has said anything yet. */
+/** The initial state. */
 export const NO_SCORES: MeshScores = { reports: new Map(), fellAt: new Map() };
 
 const ITEM_BYTES = 34;
 
-/** Sign what a voter thinks; the body of an entry `scores`. */
+/** Signs a report, as the body of a `scores` entry. */
 export function makeScoreReport(crypto: CryptoPort, key: SignKey, { meshId, by, incarnation, serial, scores }: ScoreReport): Uint8Array {
   const items = scores.slice(0, LIMITS.scoresPerEntryMax).map(({ aid, score }) => concat(aid, Uint8Array.of(score >> 8, score & 255)));
   return packObject(signObject(crypto, key, LABELS.scores, encodeFields({ v: 1, m: meshId, a: by, i: incarnation, n: serial, s: concat(...items) })));
 }
 
-/** The counterpart of {@link makeScoreReport}, with what is to be verified; `undefined` where it is none. */
+/** Decodes a report without verifying it; undefined if malformed. */
 export function readScoreReport(packed: Uint8Array): { readonly object: SignedObject; readonly said: ScoreReport } | undefined {
   const object = unpackObject(packed, LIMITS.entryBytesMax);
   const said = object === undefined ? undefined : readBody(object.body);

@@ -1,8 +1,7 @@
 /**
- * Rotations in the ledger (identity-log seals): from the entry on, an older key of the member is nobody's
- * on every node that has the entry, whether or not it has ever met the member. A member's log is not in the ledger, only
- * its newest digest; the voter has verified the log, and everybody else checks that the rotations continue that digest. A
- * founder's log is in the genesis, so its rotations are verified in full: they change the keys that decide.
+ * Commits key rotations. From that entry on, every node rejects the member's older keys, even if it has never met the member. The ledger holds only the digest
+ * of a member's newest event: the voter verifies the log, and other nodes check that the rotations continue that digest. A founder's log is in the genesis, and
+ * its rotations are verified in full because they change the keys that sign the log.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -59,7 +58,7 @@ export function extendByAll(crypto: CryptoPort, log: Established, events: readon
   return extended;
 }
 
-/** What the voter should seal of a member's log that it has verified; `undefined` where the ledger knows it all, or another one. */
+/** The rotations of a verified key log that the ledger lacks; undefined if it has them all, or has a different log. */
 export function decideSeal(registry: Registry, log: Established): Extract<LedgerChange, { kind: 'rotate' }> | undefined {
   const member = memberOf(registry, log.aid);
   const known = member === undefined ? -1 : log.digests.findIndex((digest) => bytesEqual(digest, member.establishment));

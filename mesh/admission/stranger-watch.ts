@@ -1,30 +1,28 @@
 /**
- * One machine that shows one strange identity after another (A11). Identities cost nothing, so they are
- * counted by what does: the machine, which is its hardware address where the neighbour table knows it (one that changes
- * its network address is still one), else its source address. Many of them become one alert, not many. Nothing is decided
- * by it but how a person is told; what strangers may do is bounded elsewhere.
+ * Detects a machine that presents many unknown identities (A11). Identities are free to create, so they are counted per machine: by MAC address if the
+ * neighbour table has it, otherwise by source address. Each machine raises one alert. This only informs the user; other limits bound what strangers can do.
  *
- * Invariants: at most `strangerMachinesMax` groups, `strangerIdentitiesMax` identities and `strangerAddressesMax` addresses
- * in each; every group is announced at most once.
+ * Invariants: at most `strangerMachinesMax` groups, with `strangerIdentitiesMax` identities and `strangerAddressesMax` addresses each; every group is announced
+ * at most once.
  */
 import { type Instant, type Millis, NEVER } from '#core/time/time.ts';
 import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 
-/** Where somebody came from. */
+/** The origin of a connection. */
 export interface Machine {
   readonly key: string;
   readonly mac: string | null;
   readonly address: string;
 }
 
-/** What one machine has shown. */
+/** The unknown identities of one machine. */
 export interface StrangerGroup {
   readonly mac: string | null;
   /** Network addresses it came from, oldest first. */
   readonly addresses: readonly string[];
-  /** Different identities that proved themselves and belong to no member. */
+  /** The number of distinct authenticated identities that are not members. */
   readonly identities: number;
-  /** Of those and of connections from there, how many were turned away. */
+  /** The number of refused identities and connections. */
   readonly turnedAway: number;
   /** Wall clock. */
   readonly firstAt: Millis;
@@ -39,7 +37,7 @@ interface Group {
   readonly firstAt: Millis;
   lastAt: Millis;
   lastMono: Millis;
-  /** When to tell: a little after the threshold, so that the one alert knows most of it. */
+  /** When to raise the alert: shortly after the threshold, so that it covers most of the burst. */
   announceAt: Millis;
   announced: boolean;
 }
@@ -47,7 +45,7 @@ interface Group {
 export class StrangerWatch {
   readonly #groups = new Map<string, Group>();
 
-  /** A strange identity proved itself. */
+  /** Records an authenticated unknown identity. */
   identity(machine: Machine, aid: string, now: Instant): void {
     const group = this.#group(machine, now);
     if (group.identities.size < LIMITS.strangerIdentitiesMax) group.identities.add(aid);
@@ -55,7 +53,7 @@ export class StrangerWatch {
       group.announceAt = now.mono + LIMITS.strangerAlertDelayMs;
   }
 
-  /** A connection or an identity from there was turned away. */
+  /** Records a refused connection or identity. */
   turnedAway(machine: Machine, now: Instant): void {
     this.#group(machine, now).turnedAway += 1;
   }

@@ -1,13 +1,13 @@
 /**
- * Invitations by their number in hexadecimal, in the order of making. A value, replaced with every decision about one: so it is
- * two arrays, which are copied in a microsecond, and no `Map`, of which a full one takes a hundred times as long.
+ * An immutable table of invitations by hexadecimal id, in order of creation. It is copied on every change, so it uses two arrays: copying a full `Map` takes a
+ * hundred times as long.
  */
 
 /** Digits of a number that are compared first, as a small integer. */
 const MARK_DIGITS = 7;
 const markOf = (text: string): number => Number.parseInt(text.slice(0, MARK_DIGITS), 16);
 
-/** Invariant: each mark stands where its invitation does. */
+/** Invariant: each mark has the same index as its invitation. */
 export class TokenTable<Token extends { readonly text: string }> {
   readonly all: readonly Token[];
   readonly #marks: readonly number[];
@@ -25,7 +25,7 @@ export class TokenTable<Token extends { readonly text: string }> {
     return this.#placeOf(text) >= 0;
   }
 
-  /** With this one in the place of the one of its number, or as the newest. */
+  /** A copy with this invitation replaced or appended. */
   with(token: Token): TokenTable<Token> {
     const at = this.#placeOf(token.text);
     if (at < 0) return new TokenTable(this.all.concat([token]), this.#marks.concat([markOf(token.text)]));
@@ -34,7 +34,7 @@ export class TokenTable<Token extends { readonly text: string }> {
     return new TokenTable(all, this.#marks);
   }
 
-  /** With no more than so many, as far as there are some that may go: the oldest of them first. */
+  /** A copy reduced towards `countMax` by dropping the oldest invitations for which `mayGo` holds. */
   trimmed(countMax: number, mayGo: (token: Token) => boolean): TokenTable<Token> {
     const at = this.all.length > countMax ? this.all.findIndex(mayGo) : -1;
     return at < 0 ? this : new TokenTable(this.all.toSpliced(at, 1), this.#marks.toSpliced(at, 1)).trimmed(countMax, mayGo);

@@ -1,7 +1,6 @@
 /**
- * The invitation as a person or an image carries it: `rnj1.` and base64url, safe to paste. Whoever holds one can prove it
- * to the mesh, and the mesh to its bearer, without either showing the secret. A text that is no token
- * is told apart from a damaged, cut or foreign one, because the cure differs. Never logged, never in argv or environment.
+ * The text form of an invitation: `rnj1.` and base64url. Its holder and the mesh authenticate each other without revealing the secret. Parsing distinguishes
+ * other text from a damaged, truncated or foreign token, because the remedy differs. A token never goes into a log, argv or the environment.
  */
 import { base64url, fromBase64url } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -19,19 +18,18 @@ export const TOKEN_ID_BYTES = 8;
 /** Bytes of a token's secret. */
 export const TOKEN_SECRET_BYTES = 32;
 
-/** What a token says. */
 export interface Token {
   readonly meshId: Uint8Array;
   readonly meshName: string;
   readonly tokenId: Uint8Array;
   readonly secret: Uint8Array;
-  /** For people; the voter judges by its own clock and its own note of it. */
+  /** For display. The voter uses its own record and clock. */
   readonly expiresAt: Millis;
   readonly uses: number;
   readonly role: Role;
-  /** Identities, one of which must stand behind the welcome; the founders as a rule. */
+  /** The identities of which one must vouch for the welcome, usually the founders. */
   readonly pins: readonly Aid[];
-  /** Serial number of the one board that it is for; null for whichever. */
+  /** The serial number of the only board that may use it; null for any. */
   readonly hardware: string | null;
   /** Where members listened when it was made: `host:port`. Hints only. */
   readonly peers: readonly string[];
@@ -41,8 +39,8 @@ export interface Token {
 export type TokenFault = 'empty' | 'too-long' | 'no-token' | 'other-version' | 'truncated' | 'damaged';
 
 /**
- * A token, or what stands there instead. `at` counts characters from 0, white space left out; null where no place can be
- * named. Nothing of the text is repeated in `why`: it may be a secret.
+ * A token, or why the text is not one. `at` counts characters from 0 without white space; null if there is no position. `why` never quotes the text, which may
+ * be a secret.
  */
 export type TokenOutcome =
   | { readonly kind: 'token'; readonly token: Token }

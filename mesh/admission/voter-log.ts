@@ -1,7 +1,6 @@
 /**
- * The keys that the entries of the ledger must be signed with: those of the founders in the genesis and of the members that
- * were made voters since, as far as the ledger has sealed their rotations. The entry that seals a rotation of its own signer
- * is signed by the key it brings in, because the old one may be in other hands. A repair leaves its signer's key alone in force.
+ * Tracks the keys that sign log entries: those of the founders and later voters, with their committed rotations. An entry that commits its own signer's
+ * rotation is signed with the new key, because the old one may be stolen. After a repair, only its signer's key is valid.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -24,11 +23,11 @@ function changesKeys({ kind }: Pick<Entry, 'kind'>): boolean {
   return kind === 'rotate' || kind === 'voter';
 }
 
-/** Mutable: told of every entry that is taken, in order; told twice, it knows once. */
+/** Call `took` for each accepted entry, in order. Repeats have no effect. */
 export class VoterLog {
   readonly #crypto: CryptoPort;
   readonly #logs = new Map<string, Established>();
-  /** Of those who signed before a repair: good for the membership records that they made, and for no entry. */
+  /** The signers from before a repair. Their membership records stay valid, but they cannot sign entries. */
   readonly #former = new Map<string, Established>();
 
   constructor(crypto: CryptoPort, founders: readonly Established[]) {
@@ -41,12 +40,12 @@ export class VoterLog {
     return entry.kind === REPAIR_KIND ? undefined : this.#after(entry.voter, entry)?.signKey;
   }
 
-  /** The same in a log that is read as a whole, where a member may sign a repair (C-55). */
+  /** Like {@link keyFor}, but also accepts a repair. For reading a complete log (C-55). */
   keyInWhole(entry: Entry): Uint8Array | undefined {
     return entry.kind === REPAIR_KIND ? this.#heirOf(entry)?.signKey : this.keyFor(entry);
   }
 
-  /** Who signs a repair, where its keys continue those that the log knows, or those that a voter has admitted to this mesh. */
+  /** The signer of a repair, if its keys continue the known ones or those in its membership record. */
   #heirOf({ body, voter }: Entry): Established | undefined {
     const repair = openRepair(this.#crypto, body);
     if (repair === undefined || !bytesEqual(repair.heir.aid, voter)) return undefined;
@@ -76,7 +75,7 @@ export class VoterLog {
     return this.#logs.get(signer)?.signKeys.length ?? 0;
   }
 
-  /** As it will be once these are taken, too; this one stays as it is, because they may yet be taken back. */
+  /** A copy with these entries applied. This one is unchanged, because they may still be overwritten. */
   after(entries: readonly Entry[]): VoterLog {
     const relevant = entries.filter(changesKeys);
     if (relevant.length === 0) return this;
@@ -85,7 +84,7 @@ export class VoterLog {
     return next;
   }
 
-  /** The entry was verified and taken. */
+  /** Applies a verified entry. */
   took(entry: Entry): void {
     if (entry.kind === REPAIR_KIND) return this.#tookRepair(entry);
     if (!changesKeys(entry)) return;

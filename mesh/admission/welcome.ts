@@ -1,7 +1,6 @@
 /**
- * What a machine believes that is told it has been admitted: the genesis must be that of the mesh it was told to join, and
- * the membership record must be about itself and signed by a voter of that genesis. A mesh that
- * merely has the right name, or answers on the right address, is turned down here. Keeps nothing: the caller does.
+ * Verifies a WELCOME on the joining machine. The genesis must be that of the expected mesh, and the membership record must name this machine and be signed by a
+ * voter of that mesh. A matching name or address is not enough. The caller stores the result.
  */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -20,9 +19,9 @@ export interface Expectation {
   readonly meshTag: Uint8Array | null;
   /** Identities, one of which must be a founder or the one who welcomes; empty for trust on first use. */
   readonly pins: readonly Aid[];
-  /** Who welcomes: where it is a founder that has rotated since, its record is signed by a key that the genesis does not show. */
+  /** The welcoming member. If it is a founder that has rotated its key, the genesis does not show the key that signed the record. */
   readonly host: Established | null;
-  /** The host has proved that it decides here: it knows an invitation's secret, or a person named it. Then its signature counts, founder or not. */
+  /** The host has shown that it may admit: it knows the invitation's secret, or a user named it. Its signature then counts even if it is not a founder. */
   readonly hostVotes?: boolean;
 }
 
@@ -41,7 +40,7 @@ export function verifyMembership(crypto: CryptoPort, genesis: Uint8Array, record
   if (meshTag !== null && meshTag.some((byte) => byte !== 0) && !bytesEqual(meshTag, mesh.tag))
     return refuse('MESH_MISMATCH', `the welcome is to mesh ${hex(mesh.tag)}, this machine looked for ${hex(meshTag)}`);
   const isPinned = ({ aid }: { readonly aid: Aid }): boolean => pins.some((pin) => bytesEqual(pin, aid));
-  // The founders may have left long ago; then the invitation pins those who vote now, and one of them welcomes.
+  // The founders may have left. The invitation then pins the current voters, and one of them sends the welcome.
   if (pins.length > 0 && !mesh.founders.some(isPinned) && !(host !== null && isPinned(host)))
     return refuse(
       'MESH_MISMATCH',
@@ -56,7 +55,7 @@ export function verifyMembership(crypto: CryptoPort, genesis: Uint8Array, record
   return { kind: 'welcome', mesh, record: verdict.record, recordBytes: record.slice() };
 }
 
-/** The founders' keys; of the one who welcomes, those of the log that it has just proved. */
+/** The founders' keys, using the key log that the host has just proved for the host. */
 function founderKeys(mesh: Mesh, host: Established | null, hostVotes: boolean): VoterKeys {
   const born = genesisVoterKeys(mesh);
   return (voter) => (host !== null && bytesEqual(host.aid, voter) && (hostVotes || born(voter) !== undefined) ? [host.signKey] : born(voter));

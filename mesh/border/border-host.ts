@@ -1,7 +1,6 @@
 /**
- * What connections between meshes ask of their end (mesh/session/host.ts). The end has an identity of its own, made for one
- * run and known to nobody: not the member's, whose name and history stay inside. Which mesh it speaks for is shown after the
- * handshake, inside the encrypted line.
+ * The session host (mesh/session/host.ts) for connections between meshes. It uses an ephemeral identity, so the member's name and history stay private. The
+ * mesh that it represents is proved after the handshake, inside the encrypted connection.
  */
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { assert } from '#core/errors/assert.ts';
@@ -21,7 +20,7 @@ import type { RefusalCode } from '#mesh/wire/refusal.ts';
 import { MESH_VERSION } from '#mesh/wire/mesh-version.ts';
 import { BORDER_LIMITS as LIMITS } from './limits.ts';
 
-/** What a border does about its connections. */
+/** The border's handlers for connection events. */
 export interface LineKeeper {
   onOpen(session: SessionHandle): void;
   onMessage(session: SessionHandle, message: SessionMessage): void;
@@ -32,11 +31,11 @@ export interface LineKeeper {
 
 const NO_TAG = new Uint8Array(8);
 
-/** What the other end may send from the first message on, whoever it turns out to be. */
+/** The peer's rate limit until its mesh is known. */
 export const FIRST_RATE = LEVEL_RATES[1] ?? { framesPerSecond: 2, bytesPerSecond: 8_192 };
 const ANCHOR = labelled('HCTH1:site');
 
-/** An identity for one run. */
+/** Creates an ephemeral identity for one run. */
 function passingIdentity(crypto: CryptoPort, entropy: Entropy): LocalIdentity {
   const nothing = new Uint8Array(32);
   const { identity } = createIdentity(crypto, entropy(IDENTITY_RANDOM_BYTES), { kind: 'none', digest: nothing, secret: nothing, facts: new Map() });
@@ -56,7 +55,7 @@ export class BorderHost implements SessionHost {
   readonly self: LocalIdentity;
   readonly #keeper: LineKeeper;
   readonly #handshakes = new HandshakeMemory();
-  /** On the wall clock; for whoever hears that a handshake is played back. */
+  /** The wall clock, for replay reports. */
   now: Millis = 0;
 
   constructor(crypto: CryptoPort, entropy: Entropy, keeper: LineKeeper) {
@@ -135,7 +134,7 @@ export class BorderHost implements SessionHost {
   }
 
   onFrame(): void {
-    // Counted by what the frames say.
+    // Frames need no handling beyond their messages.
   }
 
   onViolation(session: SessionHandle, _: RefusalCode, why: string): void {
@@ -143,7 +142,7 @@ export class BorderHost implements SessionHost {
   }
 
   onTooLarge(): void {
-    // Everything said here is smaller than what the other side accepts, unless it accepts less than the protocol demands.
+    // All messages fit the smallest frame size that the protocol allows.
   }
 
   onEnded(session: SessionHandle, ending: Ending): void {
@@ -161,11 +160,11 @@ export class BorderHost implements SessionHost {
   }
 
   onOldKey(): void {
-    // Identities of one run have one key.
+    // Ephemeral identities never rotate their key.
   }
 
   onEquivocation(): void {
-    // … and no history.
+    // Ephemeral identities have no history.
   }
 
   ledgerPosition(): { readonly term: number; readonly commit: number } {

@@ -1,8 +1,8 @@
 /**
- * The border of a mesh, at the node that is its gateway: lines to the borders of other meshes. Pure: `step(input, now)` returns
- * effects. Letters live in the log (mesh/federation); what is here may be lost with the gateway, and is told again to the next.
+ * The federation state machine on the gateway: its connections ("lines") to other meshes. `step(input, now)` returns effects. Messages are stored in the log
+ * (mesh/federation), so the state here may be lost with the gateway and rebuilt by the next.
  *
- * Invariants: a stranger learns nothing of us; no letter is confirmed before it stands in our log; one line per site.
+ * Invariants: an unknown peer learns nothing about this mesh; a message is acknowledged only once it is in the log; there is one connection per site.
  */
 import { type Instant, type Millis, NEVER } from '#core/time/time.ts';
 import type { Aid, AidText } from '#mesh/hcth/identity-text.ts';
@@ -24,7 +24,7 @@ import { Post } from './post.ts';
 import type { Applicant, BorderEffects, BorderInput, Home, SiteReading } from './step.ts';
 import { Telling } from './telling.ts';
 
-/** Both ends dialled at once when their lines came up within so short a time. */
+/** Two connections that open within this time count as a simultaneous dial. */
 const SIMULTANEOUS_MS: Millis = 5_000;
 
 export class Border implements LineKeeper {
@@ -46,7 +46,7 @@ export class Border implements LineKeeper {
     this.#telling = new Telling(this.#core);
   }
 
-  /** One input; what is to be done about it, in the order of the fields. */
+  /** Handles one input. Perform the effects in the order of their fields. */
   step(input: BorderInput, now: Instant): BorderEffects {
     this.#core.begin(now);
     this.#host.now = now.wall;
@@ -103,7 +103,6 @@ export class Border implements LineKeeper {
     return this.#telling.wayTo(target);
   }
 
-  // ---- connections ---------------------------------------------------------------------------------------------------
 
   #onAccepted(id: number, remote: Address): void {
     const { home, lines, now, out } = this.#core;
@@ -154,7 +153,6 @@ export class Border implements LineKeeper {
     if (session.state === 'closed') this.#core.lines.delete(session.id);
   }
 
-  // ---- a line's life -------------------------------------------------------------------------------------------------
 
   maySpend(): boolean {
     return this.#gate.spend(false, this.#core.now.mono);
@@ -162,7 +160,7 @@ export class Border implements LineKeeper {
 
   onOpen({ id, initiator, source }: SessionHandle): void {
     const line = this.#core.lines.get(id);
-    // As promised in our ACCEPT: whoever answered us may begin to talk before we have read its proof.
+    // Apply the rate from this side's ACCEPT now, because the peer may send before its proof is read.
     line?.session.setLevel(FIRST_RATE, LIMITS.payloadBytesMax, this.#core.now.mono);
     if (!initiator) this.#gate.opened({ source, machine: source });
     else if (line !== undefined) this.#meetings.begin(line);
@@ -198,14 +196,14 @@ export class Border implements LineKeeper {
     this.#telling.tell(neighbour);
   }
 
-  /** A newer line counts, because its site has just been proven; of two that both ends dialled at once, the lower site's. */
+  /** A newer connection wins, because its site has just been proved. After a simultaneous dial, the one from the lower site wins. */
   #keeps(former: Line, line: Line, { site }: Neighbour): boolean {
     const { own, now } = this.#core;
     const atOnce = former.session.initiator !== line.session.initiator && now.mono - former.openedAt < SIMULTANEOUS_MS;
     return atOnce && own !== null && former.session.initiator === aidText(own) < site.text;
   }
 
-  /** `why` null: it is opened again at once. */
+  /** With `why` null, the connection is reopened at once. */
   #down(neighbour: Neighbour, why: string | null): void {
     neighbour.closed(why, this.#core.now.mono, why === null ? this.#core.now.mono : this.#core.soon(LIMITS.redialMsMin));
     if (why !== null) this.#core.event('SITE_DOWN', 'notice', `the connection to ${neighbour.site.name} is down: ${why}`, neighbour);
@@ -258,7 +256,6 @@ export class Border implements LineKeeper {
     else if (method === 'site.mail') this.#post.onRead(line, neighbour, body);
   }
 
-  // ---- the mesh behind us --------------------------------------------------------------------------------------------
 
   #onHome(home: Home | null): void {
     const { neighbours, lines, now } = this.#core;
@@ -285,7 +282,6 @@ export class Border implements LineKeeper {
     this.#dialDue();
   }
 
-  // ---- time ----------------------------------------------------------------------------------------------------------
 
   /** When the next `tick` is due. */
   get wakeAt(): Millis {

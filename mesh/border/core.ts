@@ -1,6 +1,4 @@
-/**
- * What the components of a border share: the mesh behind it, the lines, the other meshes, and the effects of the step under way.
- */
+/** The state that the border's components share: the local mesh, the connections, the other meshes and the current step's effects. */
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { Entropy, Rng } from '#core/random/random.ts';
 import type { Instant, Millis } from '#core/time/time.ts';
@@ -18,7 +16,6 @@ import type { BorderEffects, BorderEvent, Home } from './step.ts';
 
 type Writable<Type> = { -readonly [Key in keyof Type]: Type[Key] extends readonly (infer Item)[] ? Item[] : never };
 
-/** What a border is made from. */
 export interface BorderOptions {
   readonly crypto: CryptoPort;
   readonly entropy: Entropy;
@@ -26,7 +23,6 @@ export interface BorderOptions {
   readonly handshakesPerSecond: number;
 }
 
-/** Mutable; owned by the border. */
 export class BorderCore {
   readonly crypto: CryptoPort;
   readonly entropy: Entropy;
@@ -44,23 +40,23 @@ export class BorderCore {
     this.now = now;
   }
 
-  /** A new step begins. */
+  /** Starts a step. */
   begin(now: Instant): void {
     this.now = now;
     this.out = nothing();
   }
 
-  /** Who speaks for this mesh; null while it has no identity outside. */
+  /** This mesh's site keys; null until it has a federation identity. */
   get seats(): SiteKeys | null {
     return this.home?.sites.seats ?? null;
   }
 
-  /** Our own identity outside. */
+  /** This mesh's federation identity. */
   get own(): Aid | null {
     return this.seats?.site ?? null;
   }
 
-  /** The site at the other end of a line, once it is proven; on a dialled one, before that, the one we want. */
+  /** A connection's site once it is proved; before that, the site that was dialled. */
   siteOf(line: Line): Neighbour | undefined {
     return this.neighbours.get(line.site ?? line.wanted ?? '');
   }
@@ -69,12 +65,12 @@ export class BorderCore {
     this.out.events.push({ code, severity, text, site: site.text });
   }
 
-  /** End a line. */
+  /** Closes a connection with a refusal. */
   turnAway(session: Session, code: RefusalCode, why: string): void {
     session.refuse({ kind: 'refuse', code, why });
   }
 
-  /** It did what only it can have done: the site is charged with it, whichever of its machines it was, and the line ends. */
+  /** Penalizes the site for an authenticated violation, and closes the connection. */
   misbehaved(line: Line, why: string): void {
     this.charge(line, why);
     this.turnAway(line.session, 'NOT_PERMITTED', why);
@@ -90,20 +86,20 @@ export class BorderCore {
     this.event('SITE_BROKE', 'warning', `${neighbour.site.name} broke the protocol: ${why}`, neighbour);
   }
 
-  /** What a site has earned goes into the log, summed up, so that the next gateway knows it. */
+  /** Commits a site's summarized trust history, so that the next gateway has it. */
   writeTrust(neighbour: Neighbour): void {
     const { history, profile } = neighbour.trust;
     neighbour.trustAt = this.now.mono + LIMITS.trustMsMax;
     this.out.enter.push({ kind: 'site-trust', site: neighbour.site.aid, history: encodeHistory({ base: foldHistory(history, profile), events: [] }) });
   }
 
-  /** What a site may send follows from what it has earned. */
+  /** Sets a site's rate limit from its trust level. */
   rate({ line, trust }: Neighbour): void {
     const rate = LEVEL_RATES[Math.max(1, trust.level)];
     if (line !== null && rate !== undefined) line.session.setLevel(rate, LIMITS.payloadBytesMax, this.now.mono);
   }
 
-  /** A number in virtual time, spread a little. */
+  /** The time `ms` from now, with ±25 % jitter. */
   soon(ms: Millis): Millis {
     return this.now.mono + ms * (0.75 + this.rng.next() / 2);
   }

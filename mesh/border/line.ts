@@ -1,7 +1,4 @@
-/**
- * One connection of a border: the session, the calls that wait for an answer, and how far both ends have come in showing who
- * stands behind them.
- */
+/** A connection between meshes: its session, pending calls and authentication progress. */
 import { type Millis, NEVER } from '#core/time/time.ts';
 import type { SiteKeys } from '#mesh/federation/site-keys.ts';
 import type { AidText } from '#mesh/hcth/identity-text.ts';
@@ -9,19 +6,18 @@ import type { Session } from '#mesh/session/session.ts';
 import { BORDER_LIMITS as LIMITS } from './limits.ts';
 import type { BorderCall } from './messages.ts';
 
-/** Mutable; owned by the border. */
 export class Line {
   readonly session: Session;
-  /** The site that we want to reach with it; null for one that came. */
+  /** The site that was dialled; null for an incoming connection. */
   readonly wanted: AidText | null;
-  /** Drawn here; the other side's voters sign it. */
+  /** A random challenge, which the other mesh's voters sign. */
   readonly challenge: Uint8Array;
   readonly openedAt: Millis;
-  /** Whoever came has said who it is: it may do so once. */
+  /** The caller has sent `site.meet`, which it may do once. */
   hasMet = false;
-  /** Who came, as it says, where that is known here. */
+  /** The caller's claimed site keys and challenge, if its site is known here. */
   claimed: { readonly seats: SiteKeys; readonly challenge: Uint8Array } | null = null;
-  /** The call that is answered as soon as our voters have signed. */
+  /** The id of the call to answer once the local voters have signed. */
   proving: number | null = null;
   /** The site at the other end, once it is proven. */
   site: AidText | null = null;
@@ -40,7 +36,7 @@ export class Line {
     this.heardAt = now;
   }
 
-  /** When {@link due} has something to say. */
+  /** When {@link due} next returns an action. */
   get wakeAt(): Millis {
     const { session, openedAt } = this;
     if (session.state !== 'open') return session.wakeAt();
@@ -48,7 +44,7 @@ export class Line {
     return Math.min(session.wakeAt(), this.pingAt, this.heardAt + LIMITS.silentMsMax, session.initiator ? openedAt + LIMITS.lineMsMax : NEVER);
   }
 
-  /** What time asks for: the line ends, or the other side is asked whether it is there. */
+  /** The timeout action that is due: close the connection, or ping. */
   due(mono: Millis): 'late' | 'old' | 'silent' | 'ping' | null {
     if (this.session.state !== 'open') return null;
     if (this.site === null) return mono >= this.openedAt + LIMITS.meetingMsMax ? 'late' : null;
@@ -60,7 +56,7 @@ export class Line {
     return 'ping';
   }
 
-  /** Ask something. */
+  /** Sends a call. */
   call(method: BorderCall, body: Uint8Array): void {
     const id = this.#next;
     this.#next += 1;
@@ -68,7 +64,7 @@ export class Line {
     this.session.send({ kind: 'req', id, key: null, method, timeoutMs: 0, body });
   }
 
-  /** An answer came: to which call. */
+  /** Completes a call and returns its method. */
   answered(id: number): BorderCall | undefined {
     const method = this.#calls.get(id);
     this.#calls.delete(id);
@@ -80,7 +76,7 @@ export class Line {
     this.session.send({ kind: 'res', id, body });
   }
 
-  /** Refuse one. Words of a list only: sentences would name what is inside. */
+  /** Refuses a call with a fixed code. Free text could reveal the mesh's internals. */
   refuse(id: number, code: 'unknown-site' | 'not-here' | 'busy'): void {
     this.session.send({ kind: 'err', id, code, text: '' });
   }

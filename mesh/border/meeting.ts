@@ -1,9 +1,9 @@
 /**
- * Who is at the other end of a line. First the one that dialled says which mesh it speaks for and shows that its voters stand
- * behind it; only then the other one does the same. So a stranger at an open door learns nothing of the mesh behind it.
+ * Authenticates a connection between meshes. The caller first names its mesh and proves its voters' support; only then does the other side. An unknown caller
+ * therefore learns nothing about this mesh.
  *
- *   dialled:   meet ──► challenge ──► (our voters sign) prove ──► (their voters sign) proof ──► up
- *   answered:  meet ──► known here? ──► prove: is it backed? ──► (our voters sign) ──► up
+ * Caller: meet, receive the challenge, prove (its voters sign), receive the proof.
+ * Callee: check that the site is known, verify its proof, answer with its own (its voters sign).
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -20,7 +20,7 @@ import type { Applicant } from './step.ts';
 
 export class Meetings {
   readonly #core: BorderCore;
-  /** Identity of our end of all lines. */
+  /** The ephemeral identity of this end of all connections. */
   readonly #end: Aid;
   readonly #up: (line: Line, neighbour: Neighbour) => void;
   /** Meshes that want to federate and are not known here. */
@@ -33,7 +33,7 @@ export class Meetings {
     this.#up = up;
   }
 
-  /** A line that we dialled is open. */
+  /** Starts authentication on a dialled connection. */
   begin(line: Line): void {
     const wanted = this.#core.siteOf(line);
     const { home } = this.#core;
@@ -48,7 +48,7 @@ export class Meetings {
     if (meeting === undefined || line.hasMet || line.session.initiator) return this.#core.misbehaved(line, 'its introduction is malformed');
     line.hasMet = true;
     if (own === null || !bytesEqual(meeting.wanted, own)) return line.refuse(id, 'not-here');
-    // The first list says which mesh it is. All others are looked at for a mesh that is known here: they are work, and anybody can send them.
+    // The first key list identifies the mesh. Verify the rest only for a known mesh, because that is costly and anyone can send them.
     const site = followSiteKeys(crypto, meeting.siteKeyLog.slice(0, 1))?.site;
     const isKnown = site !== undefined && this.#core.neighbours.has(aidText(site));
     if (site !== undefined && !isKnown) {
@@ -75,7 +75,7 @@ export class Meetings {
     if (this.applicants.size > LIMITS.applicantsMax && oldest !== undefined) this.applicants.delete(oldest);
   }
 
-  /** The other side's challenge: our voters are asked to sign it. */
+  /** Asks the local voters to sign the peer's challenge. */
   onChallenge(line: Line, body: Uint8Array): void {
     const challenge = readChallenge(body);
     const wanted = this.#core.siteOf(line);
@@ -100,7 +100,7 @@ export class Meetings {
     this.#core.out.stands.push({ connection: line.session.id, stand: { line: this.#end, to, challenge } });
   }
 
-  /** Our voters have signed, as many as could be reached. */
+  /** Continues with the signatures of the local voters that could be reached. */
   onStood(id: number, words: readonly SiteSignature[]): void {
     const line = this.#core.lines.get(id);
     const { seats, home } = this.#core;
@@ -114,7 +114,7 @@ export class Meetings {
     this.#up(line, neighbour);
   }
 
-  /** The other side's voters have signed, too. */
+  /** Verifies the other mesh's proof. */
   onProof(line: Line, body: Uint8Array): void {
     const proof = readProof(body);
     const wanted = this.#core.siteOf(line);
@@ -133,7 +133,7 @@ export class Meetings {
     this.#up(line, wanted);
   }
 
-  /** The other side does not want us. */
+  /** Handles the other mesh's refusal. */
   onRefused(line: Line, code: string): void {
     const wanted = this.#core.siteOf(line);
     if (wanted !== undefined) {

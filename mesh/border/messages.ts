@@ -1,7 +1,4 @@
-/**
- * What two borders say to each other, as bodies of calls. First the one that dialled shows who it is, then the other one: a
- * stranger learns nothing of the mesh behind an open door.
- */
+/** The bodies of the calls between meshes. The caller authenticates first, so an unknown caller learns nothing about the callee. */
 import type { RmpInput } from '#core/msgpack/value.ts';
 import { FEDERATION_LIMITS } from '#mesh/federation/limits.ts';
 import { readMessages } from '#mesh/federation/message.ts';
@@ -14,19 +11,18 @@ import { newsInput, readNews, type SiteNews } from './news.ts';
 /** Names of the calls, in the order in which they occur. */
 export const BORDER_CALLS = ['site.meet', 'site.prove', 'site.mail', 'site.news'] as const;
 
-/** One of them. */
 export type BorderCall = (typeof BORDER_CALLS)[number];
 
-/** `site.meet`: whom I want to reach, and who I say I am. The answer is a challenge. */
+/** `site.meet`: the site that the caller wants, and its own key log. The response is a challenge. */
 export interface Meeting {
   readonly wanted: Aid;
   readonly siteKeyLog: readonly SiteKeysEvent[];
   readonly challenge: Uint8Array;
-  /** For whoever does not know us yet. */
+  /** The caller's name, for a mesh that does not know it yet. */
   readonly name: string;
 }
 
-/** `site.mail`: letters, and how far the sender has read the other side's. The answer is where the receiver is then. */
+/** `site.mail`: messages, and the sender's read position. The response is the receiver's read position. */
 export interface Mail {
   readonly first: Omit<Mark, 'head'>;
   readonly letters: readonly Uint8Array[];
@@ -35,12 +31,10 @@ export interface Mail {
 
 const CHALLENGE_BYTES = 32;
 
-/** See {@link Meeting}. */
 export function encodeMeeting({ wanted, siteKeyLog, challenge, name }: Meeting): Uint8Array {
   return encodeFields({ v: 1, s: wanted, l: siteKeyLogInput(siteKeyLog), c: challenge, n: name });
 }
 
-/** The counterpart of {@link encodeMeeting}. */
 export function readMeeting(body: Uint8Array): Meeting | undefined {
   const fields = readFields(body);
   fields.integer('v', 1, 1);
@@ -58,31 +52,27 @@ export function encodeChallenge(challenge: Uint8Array): Uint8Array {
   return encodeFields({ c: challenge });
 }
 
-/** The counterpart of {@link encodeChallenge}. */
 export function readChallenge(body: Uint8Array): Uint8Array | undefined {
   const fields = readFields(body);
   const challenge = fields.bytes('c', CHALLENGE_BYTES);
   return fields.sound ? challenge : undefined;
 }
 
-/** `site.prove` and its answer: the voters' signatures; the answer also tells who speaks for the mesh. */
+/** `site.prove` and its response: the voters' signatures. The response also has the site key log. */
 export function encodeProof(words: readonly SiteSignature[], siteKeyLog: readonly SiteKeysEvent[] = []): Uint8Array {
   return encodeFields({ w: wordsInput(words), l: siteKeyLogInput(siteKeyLog) });
 }
 
-/** The counterpart of {@link encodeProof}. */
 export function readProof(body: Uint8Array): { readonly words: readonly SiteSignature[]; readonly siteKeyLog: readonly SiteKeysEvent[] } | undefined {
   const fields = readFields(body);
   const proof = { words: readWords(fields, 'w'), siteKeyLog: readSiteKeyLog(fields, 'l') };
   return fields.sound ? proof : undefined;
 }
 
-/** See {@link Mail}. */
 export function encodeMail({ first, letters, got }: Mail): Uint8Array {
   return encodeFields({ e: first.epoch, n: first.number, l: letters, g: markInput(got) });
 }
 
-/** The counterpart of {@link encodeMail}. */
 export function readMail(body: Uint8Array): Mail | undefined {
   const fields = readFields(body);
   const mail = {
@@ -93,12 +83,11 @@ export function readMail(body: Uint8Array): Mail | undefined {
   return fields.sound ? mail : undefined;
 }
 
-/** How far somebody has read: the answer to a mail. */
+/** Encodes a read position, the response to `site.mail`. */
 export function encodeMark(mark: Mark): Uint8Array {
   return encodeFields({ g: markInput(mark) });
 }
 
-/** The counterpart of {@link encodeMark}. */
 export function decodeMark(body: Uint8Array): Mark | undefined {
   const fields = readFields(body);
   const mark = readMark(fields, 'g');
@@ -110,7 +99,6 @@ export function encodeNews(news: readonly SiteNews[]): Uint8Array {
   return encodeFields({ s: newsInput(news) });
 }
 
-/** The counterpart of {@link encodeNews}. */
 export function decodeNews(body: Uint8Array): readonly SiteNews[] | undefined {
   const fields = readFields(body);
   const news = readNews(fields, 's');

@@ -1,6 +1,5 @@
 /**
- * One other mesh, at the border: how to reach it, how far each side has read the other's letters, and what it has earned. To
- * the log it is one peer with one history, whichever of its machines is at the border today.
+ * The gateway's state for one other mesh: its connection, both read positions and its trust. A mesh has one history, whichever of its machines is the gateway.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -21,46 +20,45 @@ import type { Mail } from './messages.ts';
 import type { SiteNews } from './news.ts';
 import { BORDER_LIMITS as LIMITS } from './limits.ts';
 
-/** What the letters of both sides amount to. */
+/** The next action in the message exchange. */
 export type MailDecision =
   | { readonly kind: 'send'; readonly mail: Mail }
   | { readonly kind: 'nothing' }
-  /** The other side knows nothing of us any more: what waits is written anew. */
+  /** The peer has lost its state for this mesh, so the queued messages start a new chain. */
   | { readonly kind: 'restart' }
-  /** It claims to have read what was never written, or something else in its place. */
+  /** The peer's read position does not match what was sent. */
   | { readonly kind: 'differs' };
 
 function messagesPerSecond({ exports }: Site): number {
   return exports.some((name) => name !== SUMMARY) ? LIMITS.messagesPerSecond : (LIMITS.messagesPerHourOfStrangers * SECOND) / HOUR;
 }
 
-/** Mutable; owned by the border. */
 export class Neighbour {
   site: Site;
   readonly trust: PeerTrust;
   readonly meter: SlotMeter;
-  /** Proven at both ends. */
+  /** The mutually authenticated connection. */
   line: Line | null = null;
-  /** The connection that tries to become one. */
+  /** The id of the connection being dialled. */
   dialling: number | null = null;
   dialAt: Millis;
   failures = 0;
-  /** It was added once more while we dialled: what comes of that attempt says nothing about the next one. */
+  /** The site was added again during a dial, so that attempt's failure does not count for back-off. */
   isChanged = false;
   why: string | null = 'not connected yet';
   since: Millis;
-  /** How far it has read, as it said last. */
+  /** Its last reported read position. */
   theirs: Mark | null = null;
-  /** A mail of ours that is not confirmed yet. */
+  /** When the unacknowledged messages are resent. */
   mailUntil: Millis = NEVER;
-  /** A mail of its that is on its way into our log. */
+  /** Its `site.mail` call that waits for the log to commit. */
   owed: { readonly call: number; readonly epoch: number; readonly number: number } | null = null;
   readAt: Millis = NEVER;
   trustAt: Millis;
-  /** What is left of the letters that it may have in our log. */
+  /** The rate limit of its messages into the log. */
   readonly room: TokenBucket;
   news: readonly SiteNews[] = [];
-  /** Digest of what it was told last, when that was, and when there is more to tell. */
+  /** The digest and time of the last announcement sent to it, and when the next is due. */
   told = '';
   toldAt: Millis = 0;
   newsAt: Millis = NEVER;
@@ -77,22 +75,22 @@ export class Neighbour {
     this.room = new TokenBucket(messagesPerSecond(site), FEDERATION_LIMITS.messagesWaitingMax, now);
   }
 
-  /** Settle the slots that are over; whether the level changed. */
+  /** Credits the finished slots. Returns whether the level changed. */
   advance(now: Millis): boolean {
     let changed = false;
     for (const event of this.meter.advance(now)) changed = this.trust.record(event) || changed;
     return changed;
   }
 
-  /** The log says more of it, or something else. */
+  /** Applies the site's latest record from the log. */
   follow(site: Site, now: Millis): void {
-    // Who adds it once more, or allows it something else, wants it to be tried now.
+    // Adding a site again, or changing its permissions, triggers an immediate retry.
     if (site.doors !== this.site.doors) Object.assign(this, { dialAt: now, failures: 0, isChanged: this.dialling !== null });
     if (site.exports !== this.site.exports) this.room.resize(messagesPerSecond(site), FEDERATION_LIMITS.messagesWaitingMax, now);
     this.site = site;
   }
 
-  /** A line to it is proven. */
+  /** Records an authenticated connection. */
   opened(line: Line, now: Millis): void {
     this.advance(now);
     this.meter.setLinked(true);
@@ -101,7 +99,7 @@ export class Neighbour {
     Object.assign(this, { line, why: null, failures: 0, theirs: null, mailUntil: NEVER, owed: null, told: '', toldAt: now - LIMITS.newsMsMin });
   }
 
-  /** The line is gone; `why` null where it is only renewed. */
+  /** Records a closed connection. `why` is null for a renewal. */
   closed(why: string | null, now: Millis, dialAt: Millis): void {
     this.advance(now);
     this.meter.setLinked(false);
@@ -109,7 +107,7 @@ export class Neighbour {
     Object.assign(this, { line: null, why: why ?? 'reconnecting', owed: null, theirs: null, mailUntil: NEVER, dialAt });
   }
 
-  /** Another door next time, and later each time. */
+  /** Records a failed dial. The next one uses another address, after a back-off. */
   failed(why: string | null, soon: (ms: Millis) => Millis): void {
     this.dialling = null;
     this.why = why;
@@ -126,11 +124,11 @@ export class Neighbour {
     return this.dialling === null ? Math.min(always, this.dialAt) : always;
   }
 
-  /** What is to be said next. */
+  /** Decides what to send next. */
   mail(crypto: CryptoPort): MailDecision {
     const { site, theirs } = this;
     const empty = { first: { epoch: site.read.epoch, number: site.read.number + 1 }, letters: [], got: site.got };
-    // First each side says where it stands.
+    // Each side first reports its read position.
     if (theirs === null) return { kind: 'send', mail: empty };
     const isNew = theirs.epoch !== site.read.epoch;
     if (isNew && site.read.number > 0) return { kind: theirs.epoch === 0 ? 'restart' : 'differs' };
@@ -142,7 +140,7 @@ export class Neighbour {
     return { kind: 'send', mail: { first: { epoch: site.read.epoch, number: site.read.number + count + 1 }, letters, got: site.got } };
   }
 
-  /** It has read more than our log says. */
+  /** Whether it has read further than the log records. */
   get hasReadMore(): boolean {
     return this.theirs !== null && this.theirs.epoch === this.site.read.epoch && this.theirs.number > this.site.read.number;
   }

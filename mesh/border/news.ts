@@ -1,6 +1,6 @@
 /**
- * What meshes tell each other of themselves: what one can do in all, and which others lie behind it. Each piece of news
- * names the sites it has come through. Who finds itself on that way drops it: so nothing goes in circles.
+ * Announcements between meshes: each one's total capabilities, and the meshes reachable through it. An announcement lists the sites that it has passed, and a
+ * site drops one that lists itself, which prevents loops.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import { Fields } from '#mesh/hcth/fields.ts';
@@ -10,7 +10,7 @@ import { textsOf } from '#mesh/federation/site-order.ts';
 import type { RmpInput } from '#core/msgpack/value.ts';
 import { BORDER_LIMITS as LIMITS } from './limits.ts';
 
-/** What all machines of a mesh have together; how many they are is not said. */
+/** A mesh's total capabilities. The number of its machines is not revealed. */
 export interface SiteSummary {
   readonly cores: number;
   readonly memoryBytes: number;
@@ -19,14 +19,14 @@ export interface SiteSummary {
   readonly skills: readonly string[];
 }
 
-/** One mesh, as it is told of. */
+/** An announcement about one mesh. */
 export interface SiteNews {
-  /** The mesh itself last, whoever tells of it first. */
+  /** The route, from the announcing neighbour to the mesh itself. */
   readonly way: readonly Aid[];
   readonly name: string;
   /** Null where it does not say. */
   readonly summary: SiteSummary | null;
-  /** Others may be told of it, and may reach it through whoever hears this. */
+  /** The receiver may pass it on, and forward others' requests to it. */
   readonly open: boolean;
 }
 
@@ -40,7 +40,6 @@ export function newsInput(news: readonly SiteNews[]): RmpInput {
   }));
 }
 
-/** The counterpart of {@link newsInput}. */
 export function readNews(fields: Fields, name: string): readonly SiteNews[] {
   return fields.list(name, LIMITS.routesMax + 1).map((value) => {
     const item = new Fields(value);
@@ -69,7 +68,7 @@ function readSummary(item: Fields): SiteSummary {
   return summary;
 }
 
-/** What to believe of a neighbour's news: ways that begin with it, do not lead through us, and are not too long. */
+/** Filters a neighbour's announcements to routes that start at it, avoid this mesh and are short enough. */
 export function heardFrom(own: Aid, neighbour: Aid, news: readonly SiteNews[]): readonly SiteNews[] {
   return news.filter(({ way }) => {
     const [first] = way;
@@ -78,7 +77,7 @@ export function heardFrom(own: Aid, neighbour: Aid, news: readonly SiteNews[]): 
   });
 }
 
-/** What a neighbour is told: of ourselves, and the shortest way to each mesh behind us that does not lead through it. */
+/** The announcements for a neighbour: this mesh, and the shortest route to each other mesh that avoids that neighbour. */
 export function newsFor(self: SiteNews, neighbour: Aid, behind: readonly SiteNews[]): readonly SiteNews[] {
   const [own] = self.way;
   const shortest = new Map<string, SiteNews>();

@@ -1,6 +1,6 @@
 /**
- * Letters between two logs: written from ours to the line, and from the line into ours. A letter is confirmed when it stands
- * in the log of whoever receives it, and goes from the log of whoever wrote it when it is confirmed: so each arrives once.
+ * Transfers messages between two meshes' logs, exactly once. The receiver acknowledges a message when it is in its log, and the sender then removes it from its
+ * own.
  */
 import { hex } from '#core/bytes/bytes.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
@@ -44,19 +44,19 @@ export class Post {
     this.work(neighbour);
   }
 
-  /** The answer to a question of this mesh. */
+  /** Whether the message answers a pending request of this mesh. */
   #isAwaited({ id, content }: FederationMessage): boolean {
     return content.kind !== 'ask' && this.#core.home?.sites.asked.get(hex(id))?.answer === null;
   }
 
-  /** Nothing more is taken from a site that leaves our answers lying, or for which our machines have enough to do. */
+  /** Whether to refuse more from a site, because it does not collect its responses or has too many requests pending. */
   #isFull({ site }: Neighbour): boolean {
     let inboundRequests = 0;
     for (const { from } of this.#core.home?.sites.inboundRequests.values() ?? []) if (from === site.text) inboundRequests += 1;
     return inboundRequests + site.waiting.length >= FEDERATION_LIMITS.messagesWaitingMax;
   }
 
-  /** The answer to letters of ours: how far it has read now. */
+  /** Handles the peer's read position in response to sent messages. */
   onRead(line: Line, neighbour: Neighbour, body: Uint8Array): void {
     const theirs = decodeMark(body);
     if (theirs === undefined) return this.#core.misbehaved(line, 'its answer to letters does not decode');
@@ -65,12 +65,12 @@ export class Post {
     this.work(neighbour);
   }
 
-  /** It has enough to do: the letters stay where they are, and are sent again. */
+  /** The peer is busy. The messages stay queued and are resent. */
   onBusy(neighbour: Neighbour): void {
     neighbour.mailUntil = this.#core.soon(LIMITS.redialMsMin);
   }
 
-  /** Whatever is due: confirm what stands in our log, send what waits in it. */
+  /** Acknowledges the messages that are committed, and sends those that are queued. */
   work(neighbour: Neighbour): void {
     const { line, site, owed } = neighbour;
     if (line === null) return;
@@ -95,7 +95,7 @@ export class Post {
     }
   }
 
-  /** How far it has read goes into the log with the next letters, or by itself when none come. */
+  /** Commits the peer's read position, when no incoming messages have carried it. */
   #writeRead(neighbour: Neighbour): void {
     const { site, theirs } = neighbour;
     neighbour.readAt = NEVER;

@@ -1,6 +1,5 @@
 /**
- * What goes into a border and what comes out. Connections are numbered by the runner, as for the swarm (mesh/node/state/step.ts);
- * the log and the other voters are the runner's business, too.
+ * The inputs and effects of the border. The runner numbers connections, as for the swarm (mesh/node/state/step.ts), and talks to the log and the other voters.
  */
 import type { Millis } from '#core/time/time.ts';
 import type { Stand } from '#mesh/federation/backing.ts';
@@ -11,7 +10,7 @@ import type { Address } from '#mesh/membership/address-policy.ts';
 import type { TrustProfile } from '#mesh/trust/profiles.ts';
 import type { SiteNews, SiteSummary } from './news.ts';
 
-/** The mesh behind the border, as long as this node is its gateway. */
+/** The local mesh, while this node is its gateway. */
 export interface Home {
   /** What others call it unless they choose another name. */
   readonly name: string;
@@ -20,19 +19,18 @@ export interface Home {
   readonly profile: TrustProfile;
 }
 
-/** Causes. */
 export type BorderInput =
   | { readonly kind: 'accepted' | 'connected'; readonly connection: number; readonly remote: Address }
   | { readonly kind: 'dial-failed' | 'closed'; readonly connection: number; readonly why: string }
   | { readonly kind: 'received'; readonly connection: number; readonly bytes: Uint8Array }
   | { readonly kind: 'backlog'; readonly connection: number; readonly bytes: number }
-  /** The log has grown, or this node has become the gateway, or is it no longer. */
+  /** The log has advanced, or this node has become or ceased to be the gateway. */
   | { readonly kind: 'home'; readonly home: Home | null }
-  /** The voters have been asked to stand behind this end of a line. */
+  /** The voters' signatures for this end of a connection. */
   | { readonly kind: 'stood'; readonly connection: number; readonly words: readonly SiteSignature[] }
   | { readonly kind: 'tick' };
 
-/** Something that happened at the border, for the diary. */
+/** An event for the event log. */
 export interface BorderEvent {
   readonly code: 'SITE_UP' | 'SITE_DOWN' | 'SITE_ASKS' | 'SITE_DIFFERS' | 'SITE_BROKE' | 'SITE_WORKED';
   readonly severity: 'info' | 'notice' | 'warning';
@@ -40,14 +38,14 @@ export interface BorderEvent {
   readonly site: string;
 }
 
-/** What a step asks for: first what is to be sent. */
+/** The effects of a step. `send` comes first. */
 export interface BorderEffects {
   readonly send: readonly { readonly connection: number; readonly bytes: Uint8Array }[];
   readonly close: readonly { readonly connection: number }[];
   readonly dial: readonly { readonly connection: number; readonly address: Address }[];
-  /** Ask the voters; answered by `stood`. */
+  /** Requests for the voters' signatures, answered by `stood`. */
   readonly stands: readonly { readonly connection: number; readonly stand: Stand }[];
-  /** For the log; what became of it shows in the next `home`. */
+  /** Entries to commit. The result shows in the next `home`. */
   readonly enter: readonly SiteChange[];
   readonly events: readonly BorderEvent[];
 }
@@ -65,13 +63,13 @@ export interface Applicant {
 export interface SiteReading {
   readonly aid: string;
   readonly up: boolean;
-  /** Why there is no line. */
+  /** Why there is no connection. */
   readonly why: string | null;
-  /** Up or down for so long. */
+  /** How long it has been up or down. */
   readonly sinceMs: Millis;
   readonly rttMs: number | null;
   readonly score: number;
   readonly level: number;
-  /** What it tells of itself, and of the meshes behind it. */
+  /** Its announcements about itself and the meshes behind it. */
   readonly news: readonly SiteNews[];
 }

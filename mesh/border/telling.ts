@@ -1,4 +1,4 @@
-/** What this mesh tells its neighbours, and what it hears from them: when, to whom, and what of it goes on (news.ts). */
+/** Sends and receives announcements (news.ts), and chooses routes from them. */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import { NEVER } from '#core/time/time.ts';
 import { SUMMARY, TRANSIT } from '#mesh/federation/site-order.ts';
@@ -31,7 +31,7 @@ export class Telling {
     for (const neighbour of this.#core.neighbours.values()) this.tell(neighbour);
   }
 
-  /** Only what is new, and not too often. */
+  /** Sends a neighbour the announcements if they have changed, within a rate limit. */
   tell(neighbour: Neighbour): void {
     const { line } = neighbour;
     const { home, own, now, crypto } = this.#core;
@@ -62,7 +62,7 @@ export class Telling {
   }
 }
 
-/** As much news as one message takes. */
+/** Encodes as many announcements as fit one message. */
 function fitting(news: readonly SiteNews[]): Uint8Array {
   const body = encodeNews(news);
   return body.length <= LIMITS.newsBytesMax || news.length < 2 ? body : fitting(news.slice(0, Math.ceil(news.length / 2)));

@@ -1,7 +1,6 @@
 /**
- * What an entry of the log changes about other meshes. One fold, the same on every node: it also decides what becomes of a
- * letter that has come, so that a request which is not allowed, or which only passes through, is dealt with even if the
- * gateway dies in the same moment.
+ * Applies a log entry to the federation state, identically on every node. It also routes incoming messages, so a refused or forwarded request is handled even
+ * if the gateway fails at that moment.
  */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -21,7 +20,6 @@ export interface Voter {
   readonly signKey: Uint8Array;
 }
 
-/** An entry of the log. */
 export interface SiteEntry {
   readonly index: number;
   readonly kind: string;
@@ -35,7 +33,7 @@ export interface AppliedSites {
   readonly refused?: string;
 }
 
-/** Fold one more entry; null where it is about something else. */
+/** Applies an entry; null if it is not about federation. */
 export function applySites(crypto: CryptoPort, sites: Sites, voters: readonly Voter[], entry: SiteEntry): AppliedSites | null {
   const change = decodeSiteChange(entry.kind, entry.body);
   return change === undefined ? null : apply(crypto, sites, voters, change, entry);
@@ -64,7 +62,7 @@ function apply(crypto: CryptoPort, sites: Sites, voters: readonly Voter[], chang
   }
 }
 
-/** One member alone would speak for all, if its list counted. */
+/** Requires a majority of voters, or one member could make itself the mesh's only signer. */
 function applySiteKeys(
   crypto: CryptoPort,
   sites: Sites,
@@ -99,7 +97,7 @@ function applyMail(crypto: CryptoPort, before: Sites, change: Extract<SiteChange
   const known = before.known.get(aidText(change.from));
   if (known === undefined) return { sites: before, refused: 'the site is not known' };
   const { first, letters } = change;
-  // A chain that begins anew: the other side had removed us, or never had us before.
+  // A new chain: the peer had removed this mesh, or never knew it.
   const start: Mark = first.epoch > known.got.epoch ? { epoch: first.epoch, number: 0, head: NO_MESSAGES } : known.got;
   const seen = start.number + 1 - first.number;
   if (letters.length > 0 && (first.epoch < known.got.epoch || seen < 0)) return { sites: before, refused: 'letters are missing before these' };
@@ -115,7 +113,7 @@ function applyMail(crypto: CryptoPort, before: Sites, change: Extract<SiteChange
   return { sites };
 }
 
-/** What the other side has of ours need not be kept. Where it has nothing although it had something, we begin anew with what waits. */
+/** Drops the messages that the peer has read. If it has lost its position, the queued messages start a new chain. */
 function readUpTo(crypto: CryptoPort, site: Site, read: Omit<Mark, 'head'>, index: number): Pick<Site, 'read' | 'waiting'> {
   if (read.epoch === site.read.epoch) {
     const count = Math.min(site.waiting.length, Math.max(0, read.number - site.read.number));
@@ -125,7 +123,7 @@ function readUpTo(crypto: CryptoPort, site: Site, read: Omit<Mark, 'head'>, inde
   return forgotten ? { read: { epoch: index, number: 0, head: NO_MESSAGES }, waiting: site.waiting } : site;
 }
 
-/** A letter that has come: it is for us, or for somebody behind us. */
+/** Handles an incoming message, addressed to this mesh or in transit. */
 function take(sites: Sites, from: Site, letter: FederationMessage, index: number, at: Millis): Sites {
   const own = sites.seats?.site;
   const place = own === undefined ? undefined : placeOf(letter, from.aid, own);
@@ -133,14 +131,14 @@ function take(sites: Sites, from: Site, letter: FederationMessage, index: number
   const next = letter.way[place + 1];
   if (next !== undefined) return pass(sites, from, letter, aidText(next), place);
   if (letter.content.kind !== 'ask') return settle(sites, letter, letter.content, at);
-  // Whoever is behind a neighbour is not the neighbour: what that one may is not passed on to others without a word.
+  // A mesh behind the neighbour gets the neighbour's permissions only with `transit`.
   const isAllowed = from.exports.includes(letter.content.job) && (place === 1 || from.exports.includes(TRANSIT));
   if (!isAllowed) return post(sites, from.text, answerTo(letter, { kind: 'refused', why: 'not-exported' }));
   const inbound: InboundRequest = { from: from.text, letter, index };
   return { ...sites, inboundRequests: new Map(sites.inboundRequests).set(inboundRequestKey(from.text, letter.id), inbound) };
 }
 
-/** Requests pass where both neighbours may use this mesh as a way; answers where their question has passed. */
+/** Forwards a request if both neighbours have `transit`, and a response along its request's route. */
 function pass(sites: Sites, from: Site, letter: FederationMessage, next: AidText, place: number): Sites {
   const to = sites.known.get(next);
   const isOpen = to !== undefined && from.exports.includes(TRANSIT) && to.exports.includes(TRANSIT) && to.waiting.length < LIMITS.messagesWaitingMax;
@@ -152,12 +150,12 @@ function pass(sites: Sites, from: Site, letter: FederationMessage, next: AidText
 
 function settle(sites: Sites, { id, way }: FederationMessage, content: NonNullable<Asked['answer']>['content'], at: Millis): Sites {
   const asked = sites.asked.get(hex(id));
-  // An answer comes from where the question went, or from a mesh on the way that could not pass it on.
+  // A response must come from the request's target, or from a mesh on the route that could not forward it.
   const isOurs = asked !== undefined && way.toReversed().every((site, step) => bytesEqual(site, asked.way[step] ?? NO_MESSAGES));
   return asked?.answer !== null || !isOurs ? sites : { ...sites, asked: new Map(sites.asked).set(asked.id, { ...asked, answer: { content, at } }) };
 }
 
-/** One more letter for a neighbour. Answers may wait beyond the limit: their questions were within it. */
+/** Queues a message for a neighbour. Responses may exceed the limit, because their requests were within it. */
 function post(sites: Sites, to: AidText, letter: FederationMessage): Sites {
   const site = sites.known.get(to);
   if (site === undefined || site.waiting.length >= 2 * LIMITS.messagesWaitingMax) return sites;
@@ -168,7 +166,7 @@ function put(sites: Sites, site: Site): Sites {
   return { ...sites, known: new Map(sites.known).set(site.text, site) };
 }
 
-/** Answered ones go first, then the oldest. */
+/** Evicts answered requests first, then the oldest. */
 function trimmed(asked: Map<string, Asked>): Map<string, Asked> {
   if (asked.size <= LIMITS.askedMax) return asked;
   const oldest = [...asked.values()].find(({ answer }) => answer !== null) ?? [...asked.values()][0];

@@ -1,7 +1,4 @@
-/**
- * The card of a mesh: what one owner gives to another, so that their meshes find each other. Nothing on it is a secret, and
- * having it opens nothing: each side adds the other by itself.
- */
+/** A mesh's card: the identity, name and addresses that one owner gives another. It holds no secret and grants nothing; each side adds the other itself. */
 import { base32, fromBase32, utf8 } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { encodeFields, readFields } from '#mesh/hcth/fields.ts';
@@ -20,7 +17,7 @@ export function cardText(crypto: CryptoPort, { aid, name, doors }: SiteCard): st
   return PREFIX + base32(new Uint8Array([...body, ...crypto.sha256(CHECK, body).subarray(0, CHECK_BYTES)]));
 }
 
-/** The counterpart of {@link cardText}: undefined for anything else, a card with a letter wrong included. */
+/** Parses a card; undefined if it is malformed or mistyped. */
 export function readCard(crypto: CryptoPort, text: string): SiteCard | undefined {
   const word = text.trim().toLowerCase();
   const bytes = word.startsWith(PREFIX) ? fromBase32(word.slice(PREFIX.length)) : undefined;

@@ -1,7 +1,4 @@
-/**
- * What the log says about other meshes, as kind and body of its entries. Which sites there are is decided by the commands
- * `federation-create` and `federation-delete`; here is what the gateway writes down while it works.
- */
+/** Encodes the log entries that the gateway writes. Sites themselves are added and removed by the commands `federation-create` and `federation-delete`. */
 import { encodeFields, Fields, readFields } from '#mesh/hcth/fields.ts';
 import type { Aid } from '#mesh/hcth/identity-text.ts';
 import {
@@ -22,13 +19,12 @@ export interface VoterWord {
   readonly sig: Uint8Array;
 }
 
-/** One of them. */
 export type SiteChange =
-  /** Who speaks for this mesh from now on: signed by the seats for the world outside, and by most voters for the one inside. */
+  /** New site keys, signed by the previous site keys for other meshes, and by a majority of voters for this one. */
   | { readonly kind: 'site-seats'; readonly event: SiteKeysEvent; readonly voters: readonly VoterWord[] }
   /** A member asks another mesh for something. */
   | { readonly kind: 'site-ask'; readonly letter: FederationMessage; readonly by: Aid }
-  /** What came from a site: letters from the place `first` on, and how far it has read ours. */
+  /** Messages from a site, starting at position `first`, and its read position. */
   | {
       readonly kind: 'site-mail';
       readonly from: Aid;
@@ -36,7 +32,7 @@ export type SiteChange =
       readonly letters: readonly Uint8Array[];
       readonly read: Omit<Mark, 'head'>;
     }
-  /** What became of an errand. */
+  /** The result of an inbound request. */
   | { readonly kind: 'site-answer'; readonly from: Aid; readonly id: Uint8Array; readonly content: Exclude<FederationContent, { kind: 'ask' }> }
   /** The history of a site, from which its trust follows. */
   | { readonly kind: 'site-trust'; readonly site: Aid; readonly history: Uint8Array };
@@ -45,7 +41,6 @@ const KINDS = ['site-seats', 'site-ask', 'site-mail', 'site-answer', 'site-trust
 const HISTORY_BYTES_MAX = 1_024;
 const NOBODY = new Uint8Array(32);
 
-/** The body of an entry. */
 export function encodeSiteChange(change: SiteChange): Uint8Array {
   switch (change.kind) {
     case 'site-seats':
@@ -61,7 +56,7 @@ export function encodeSiteChange(change: SiteChange): Uint8Array {
   }
 }
 
-/** What an entry says; undefined where it is none of ours, or is malformed. */
+/** Decodes an entry; undefined if it is malformed or not about federation. */
 export function decodeSiteChange(kind: string, body: Uint8Array): SiteChange | undefined {
   const known = KINDS.find((name) => name === kind);
   if (known === undefined) return undefined;

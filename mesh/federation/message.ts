@@ -1,7 +1,6 @@
 /**
- * What crosses a border: a request, or the answer to one. A letter names the sites on its way and no machine; whoever asked
- * for it and whoever did the work stay inside. The letters of one direction are a chain, so that both sides know at any time
- * how far the other one has read.
+ * A federation message: a request or a response. It names the sites on its route, and never a machine. The messages of one direction form a hash chain, so both
+ * sides know how far the other has read.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -12,10 +11,10 @@ import { FEDERATION_LIMITS as LIMITS } from './limits.ts';
 
 const REFUSALS = ['not-exported', 'no-way', 'busy', 'failed', 'unknown-outcome'] as const;
 
-/** Why a request was not carried out. Words of a list and no sentences: those would name what is inside. */
+/** Why a request was not run. Fixed codes, because free text could reveal the mesh's internals. */
 export type FederationRefusal = (typeof REFUSALS)[number];
 
-/** What a letter says. */
+/** A message's content. */
 export type FederationContent =
   | { readonly kind: 'ask'; readonly job: string; readonly body: Uint8Array }
   | { readonly kind: 'done'; readonly body: Uint8Array }
@@ -24,27 +23,27 @@ export type FederationContent =
 export interface FederationMessage {
   /** All sites from the first to the last, in order. */
   readonly way: readonly Aid[];
-  /** Drawn by whoever asks; an answer has that of its question. */
+  /** Chosen by the requester. A response has the id of its request. */
   readonly id: Uint8Array;
   readonly content: FederationContent;
 }
 
-/** Bytes of a letter's number. */
+/** Bytes of a message id. */
 export const SITE_MESSAGE_ID_BYTES = 16;
 
-/** Bytes of a whole letter. */
+/** Bytes of a whole message. */
 export const SITE_MESSAGE_BYTES_MAX = LIMITS.messageBodyBytesMax + 512;
 
 /** What a job and an export may be called. */
 export const JOB_NAME = /^[a-z][a-z0-9-]{0,31}$/;
 
-/** A letter as bytes. */
+/** Encodes a message. */
 export function encodeFederationMessage({ way, id, content }: FederationMessage): Uint8Array {
   const word = content.kind === 'ask' ? content.job : content.kind === 'refused' ? content.why : undefined;
   return encodeFields({ v: 1, t: content.kind, w: way, i: id, j: word, b: content.kind === 'refused' ? undefined : content.body });
 }
 
-/** The counterpart of {@link encodeFederationMessage}; undefined for a way that is too long or leads through one site twice. */
+/** Undefined if malformed, or if the route is too long or visits a site twice. */
 export function decodeFederationMessage(bytes: Uint8Array): FederationMessage | undefined {
   const fields = readFields(bytes);
   fields.integer('v', 1, 1);
@@ -61,7 +60,7 @@ export function decodeFederationMessage(bytes: Uint8Array): FederationMessage | 
   return fields.sound && isWay(way) ? { way, id, content } : undefined;
 }
 
-/** Letters as they travel, and as they stand in the log, from the field `name`. */
+/** Reads the encoded messages in the field `name`. */
 export function readMessages(fields: Fields, name: string): readonly Uint8Array[] {
   const letters = fields.list(name, LIMITS.messagesPerEntryMax).map((value) => {
     fields.require(value instanceof Uint8Array, 'a letter is malformed');
@@ -71,7 +70,7 @@ export function readMessages(fields: Fields, name: string): readonly Uint8Array[
   return letters;
 }
 
-/** The first of them, as many as go into one entry. */
+/** The leading messages that fit one log entry. */
 export function fitting(letters: readonly Uint8Array[]): readonly Uint8Array[] {
   let bytes = 0;
   const end = letters.findIndex((letter, at) => {
@@ -81,27 +80,27 @@ export function fitting(letters: readonly Uint8Array[]): readonly Uint8Array[] {
   return end < 0 ? letters : letters.slice(0, end);
 }
 
-/** Whether these sites are a way: two at least, none twice. */
+/** Whether the sites form a valid route: at least two, within the hop limit, none twice. */
 export function isWay(way: readonly Aid[]): boolean {
   return way.length >= 2 && way.length <= LIMITS.hopsMax + 1 && way.every((site, at) => !way.slice(0, at).some((other) => bytesEqual(other, site)));
 }
 
-/** The answer, on the way back. */
+/** A response, with the reversed route. */
 export function answerTo({ way, id }: FederationMessage, content: FederationContent): FederationMessage {
   return { way: way.toReversed(), id, content };
 }
 
-/** Where a letter stands that came from one site to another; undefined where its way does not lead there from there. */
+/** The position of `to` on a message's route, if `from` directly precedes it; otherwise undefined. */
 export function placeOf({ way }: FederationMessage, from: Aid, to: Aid): number | undefined {
   const at = way.findIndex((site) => bytesEqual(site, to));
   const before = way[at - 1];
   return before !== undefined && bytesEqual(before, from) ? at : undefined;
 }
 
-/** Where a chain of letters begins. */
+/** The initial head of a message chain. */
 export const NO_MESSAGES = new Uint8Array(32);
 
-/** The head of a chain after one more letter. */
+/** The head of a chain after one more message. */
 export function messageHead(crypto: CryptoPort, before: Uint8Array, letter: Uint8Array): Uint8Array {
   return crypto.sha256(labelled('HCTH1:let'), before, letter);
 }

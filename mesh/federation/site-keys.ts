@@ -1,7 +1,6 @@
 /**
- * Who speaks for a site: a few keys, each made by one voter for nothing else, and how many of them it takes. The digest of
- * the first list is the identity of the site; a later list counts once enough keys of the one before have signed it. What
- * others see of a mesh is this, and nothing of its members: neither their identities nor which of them is at the border.
+ * A site's signing keys ("seats"), one dedicated key per voter, and their threshold. The digest of the first list is the site's identity; each later list must
+ * be signed by enough keys of the previous one. Other meshes see only these keys, never the members' identities or which one is the gateway.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
@@ -21,14 +20,14 @@ export interface SiteKeys {
   readonly digest: Uint8Array;
 }
 
-/** The signature of one seat. */
+/** A signature by one site key. */
 export interface SiteSignature {
-  /** Which of the keys. */
+  /** The key's index in the list. */
   readonly seat: number;
   readonly sig: Uint8Array;
 }
 
-/** A list with the signatures that make it count. */
+/** A key list with the signatures that authorize it. */
 export interface SiteKeysEvent {
   readonly body: Uint8Array;
   readonly words: readonly SiteSignature[];
@@ -43,7 +42,7 @@ export function writeSiteKeys(before: SiteKeys | null, keys: readonly Uint8Array
   return encodeFields({ v: 1, n: before === null ? 0 : before.number + 1, p: before?.digest ?? NOTHING, m: threshold, k: keys, r: random });
 }
 
-/** What a list says, if it can follow the one before; whether it is signed is asked by {@link takeSiteKeys}. */
+/** Decodes a list and checks that it can follow `before`. {@link takeSiteKeys} verifies the signatures. */
 export function readSiteKeys(crypto: CryptoPort, before: SiteKeys | null, body: Uint8Array): SiteKeys | undefined {
   const fields = readFields(body);
   fields.integer('v', 1, 1);
@@ -54,7 +53,7 @@ export function readSiteKeys(crypto: CryptoPort, before: SiteKeys | null, body: 
   fields.bytes('r', 16);
   const follows = number === (before === null ? 0 : before.number + 1) && bytesEqual(previous, before?.digest ?? NOTHING);
   const distinct = keys.every((key, at) => !keys.slice(0, at).some((other) => bytesEqual(other, key)));
-  // Fewer than most of them could be two halves of a mesh, each speaking for the whole.
+  // With less than a majority, two halves of a mesh could each represent it.
   if (!fields.sound || !follows || !distinct || threshold * 2 <= keys.length || threshold > keys.length) return undefined;
   const digest = crypto.sha256(SEATS, body);
   return { site: before?.site ?? digest, number, threshold, keys, digest };
@@ -66,7 +65,7 @@ export function takeSiteKeys(crypto: CryptoPort, before: SiteKeys | null, event:
   return seats !== undefined && speaksFor(crypto, before ?? seats, event.words, SEATS, event.body) ? seats : undefined;
 }
 
-/** The newest list of a site, from all of them; undefined where one does not hold. */
+/** Verifies a site's key log and returns the newest list; undefined if any is invalid. */
 export function followSiteKeys(crypto: CryptoPort, events: readonly SiteKeysEvent[]): SiteKeys | undefined {
   let seats: SiteKeys | null = null;
   for (const event of events) {
@@ -77,12 +76,12 @@ export function followSiteKeys(crypto: CryptoPort, events: readonly SiteKeysEven
   return seats ?? undefined;
 }
 
-/** One seat signs a list. */
+/** Signs a list with one site key. */
 export function signSiteKeys(crypto: CryptoPort, key: SignKey, body: Uint8Array): Uint8Array {
   return crypto.sign(key, SEATS, body);
 }
 
-/** Whether enough different seats have signed this. */
+/** Whether enough distinct site keys have signed. */
 export function speaksFor(crypto: CryptoPort, seats: SiteKeys, words: readonly SiteSignature[], ...parts: readonly Uint8Array[]): boolean {
   const heard = new Set<number>();
   for (const { seat, sig } of words) {
@@ -98,7 +97,6 @@ export function wordsInput(words: readonly SiteSignature[]): RmpInput {
   return words.map(({ seat, sig }) => ({ i: seat, s: sig }));
 }
 
-/** The counterpart of {@link wordsInput}, from the field `name`. */
 export function readWords(fields: Fields, name: string): readonly SiteSignature[] {
   return fields.list(name, LIMITS.siteKeysMax).map((value) => {
     const word = new Fields(value);
@@ -113,7 +111,6 @@ export function siteKeyLogInput(events: readonly SiteKeysEvent[]): RmpInput {
   return events.map(({ body, words }) => ({ b: body, w: wordsInput(words) }));
 }
 
-/** The counterpart of {@link siteKeyLogInput}. */
 export function readSiteKeyLog(fields: Fields, name: string): readonly SiteKeysEvent[] {
   return fields.list(name, LIMITS.siteKeyChangesMax + 1).map((value) => {
     const event = new Fields(value);

@@ -1,7 +1,4 @@
-/**
- * The arguments of the commands that begin and end a federation (`federation-create`, `federation-delete`): which site, where
- * its border is, and what it is allowed here. Nothing is allowed that is not named.
- */
+/** The arguments of `federation-create` and `federation-delete`: the site, its addresses and its permissions. Anything not listed is denied. */
 import { encodeFields, type Fields, readFields } from '#mesh/hcth/fields.ts';
 import type { Aid } from '#mesh/hcth/identity-text.ts';
 import { JOB_NAME } from './message.ts';
@@ -12,13 +9,13 @@ export interface SiteOrder {
   readonly aid: Aid;
   /** What it is called here. */
   readonly name: string;
-  /** `host:port` where it can be reached; none for one that only calls us. */
+  /** Its `host:port` addresses; empty for a site that only connects to this one. */
   readonly doors: readonly string[];
   /** Names of jobs, and {@link SUMMARY} and {@link TRANSIT}. */
   readonly exports: readonly string[];
 }
 
-/** It is told what this mesh can do in all. */
+/** The permission to see this mesh's total capabilities. */
 export const SUMMARY = 'capability';
 
 /** Its requests may pass through this mesh to others, and it is told of those that allow the same. */
@@ -29,7 +26,6 @@ export function writeSiteOrder({ aid, name, doors, exports }: SiteOrder): Uint8A
   return encodeFields({ a: aid, n: name, d: doors, x: exports });
 }
 
-/** The counterpart of {@link writeSiteOrder}. */
 export function readSiteOrder(args: Uint8Array): SiteOrder | undefined {
   const fields = readFields(args);
   const order = {

@@ -1,7 +1,6 @@
 /**
- * What a mesh's log knows of other meshes: a value, replaced and never changed, the same on every node that has applied the
- * same entries (apply.ts). Letters stand in it from the moment they are written until the other side has them, so that no
- * machine that dies takes one along, and none is taken twice.
+ * The immutable federation state, identical on every node that has applied the same entries (apply.ts). A message stays in it until the other mesh has
+ * acknowledged it, so a machine's failure neither loses nor repeats one.
  */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -12,22 +11,21 @@ import { FEDERATION_LIMITS as LIMITS } from './limits.ts';
 import type { SiteKeys, SiteKeysEvent } from './site-keys.ts';
 import type { SiteOrder } from './site-order.ts';
 
-/** A place in a chain of letters. */
+/** A position in a message chain. */
 export interface Mark {
-  /** Entry of the sender's log at which the chain began; a later one is a new beginning. 0: nothing was ever read. */
+  /** The index in the sender's log at which the chain began; a higher one starts a new chain. 0 if nothing was read. */
   readonly epoch: number;
   readonly number: number;
   readonly head: Uint8Array;
 }
 
-/** One other mesh. */
 export interface Site extends SiteOrder {
   readonly text: AidText;
-  /** How far it has read what we write. */
+  /** Its read position in this mesh's messages. */
   readonly read: Mark;
-  /** Letters after that, in order. */
+  /** The messages after that position, in order. */
   readonly waiting: readonly Uint8Array[];
-  /** How far we have read what it writes. */
+  /** This mesh's read position in its messages. */
   readonly got: Mark;
   /** The history from which its trust follows, as last written down. */
   readonly trust: Uint8Array | null;
@@ -39,7 +37,7 @@ export interface Asked {
   readonly id: string;
   readonly way: readonly Aid[];
   readonly job: string;
-  /** The member whose operator asked; never told outside. */
+  /** The requesting member, which other meshes never learn. */
   readonly by: Aid;
   readonly at: Millis;
   /** Null while it waits. */
@@ -54,7 +52,7 @@ export interface InboundRequest {
 }
 
 export interface Sites {
-  /** Who speaks for this mesh, and how that came about; null for one that has no identity outside yet. */
+  /** This mesh's site keys and their log; null until it has a federation identity. */
   readonly seats: SiteKeys | null;
   readonly siteKeyLog: readonly SiteKeysEvent[];
   readonly known: ReadonlyMap<AidText, Site>;
@@ -67,7 +65,7 @@ export const NO_SITES: Sites = { seats: null, siteKeyLog: [], known: new Map(), 
 
 const NOTHING_READ: Mark = { epoch: 0, number: 0, head: NO_MESSAGES };
 
-/** The site as it is after it was added, or its name, doors or exports were changed. */
+/** Adds a site, or updates its name, addresses or permissions. */
 export function withSite(sites: Sites, order: SiteOrder, index: number, at: Millis): Sites {
   const text = aidText(order.aid);
   const before = sites.known.get(text) ?? {
@@ -91,7 +89,7 @@ export function siteFault(sites: Sites, { aid, name }: Pick<SiteOrder, 'aid' | '
     : undefined;
 }
 
-/** Without a site, and without all that waited for it. */
+/** Removes a site and everything queued for it. */
 export function withoutSite(sites: Sites, aid: Aid): Sites {
   const text = aidText(aid);
   const known = new Map(sites.known);
@@ -100,14 +98,14 @@ export function withoutSite(sites: Sites, aid: Aid): Sites {
   return { ...sites, known, inboundRequests };
 }
 
-/** The place after the last letter that waits. */
+/** The chain position after the queued messages. */
 export function writtenTo(crypto: CryptoPort, { read, waiting }: Pick<Site, 'read' | 'waiting'>, count = waiting.length): Mark {
   let { head } = read;
   for (const letter of waiting.slice(0, count)) head = messageHead(crypto, head, letter);
   return { epoch: read.epoch, number: read.number + count, head };
 }
 
-/** The site that a person means: by identity or fingerprint, then by name, which its owner has chosen. */
+/** Finds a site by identity or fingerprint, and only then by name, which the other owner chose. */
 export function findSite(sites: Pick<Sites, 'known'>, typed: string): Site | undefined {
   const wanted = typed.toLowerCase();
   const known = [...sites.known.values()];
@@ -116,7 +114,7 @@ export function findSite(sites: Pick<Sites, 'known'>, typed: string): Site | und
   );
 }
 
-/** By what an errand is known: whoever asks chooses the number, so the site belongs to it. */
+/** The key of an inbound request. It includes the site, because the requester chooses the id. */
 export function inboundRequestKey(from: AidText, id: Uint8Array): string {
   return `${from}/${hex(id)}`;
 }

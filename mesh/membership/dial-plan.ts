@@ -17,7 +17,7 @@ interface Target {
   turn: number;
   failures: number;
   dueAt: Millis;
-  /** Whatever else is wished: it would turn us away, or we it. */
+  /** No dial before this time, because one side would refuse the other. */
   notBefore: Millis;
   dialling: boolean;
   linked: boolean;
@@ -37,7 +37,7 @@ export class DialPlan {
   readonly #self: string;
   readonly #rng: Rng;
   readonly #targets = new Map<string, Target>();
-  /** When the next of those that are away may be dialled. */
+  /** When the next absent member may be dialled. */
   #absentAt: Millis = Number.NEGATIVE_INFINITY;
   #standing: ReadonlySet<string> | null = null;
   /** The hint that is busy, and when the next of the other hints may be dialled. */
@@ -126,7 +126,7 @@ export class DialPlan {
     return this.#targets.get(`member ${id}`)?.addresses ?? [];
   }
 
-  /** Somebody may listen there; nobody has been authenticated yet. */
+  /** Adds an unauthenticated address to dial. */
   addHint(address: Address, now: Millis): void {
     const key = addressText(address);
     const known = this.#targets.get(`hint ${key}`);
@@ -144,7 +144,7 @@ export class DialPlan {
     this.#targets.set(`hint ${key}`, entry);
   }
 
-  /** The hint led somewhere, or nowhere for good. */
+  /** Removes a hint that was reached or given up. */
   removeHint(key: string): void {
     this.#targets.delete(`hint ${key}`);
   }
@@ -154,7 +154,7 @@ export class DialPlan {
     return [...this.#targets.values()].flatMap(({ target: of }) => (of.kind === 'hint' ? [of.key] : []));
   }
 
-  /** The network changed: nobody waits any longer for the next attempt. */
+  /** Cancels all back-off after a network change. */
   retryAll(now: Millis): void {
     for (const entry of this.#targets.values()) {
       if (entry.linked || entry.dialling) continue;
@@ -189,7 +189,7 @@ export class DialPlan {
     entry.dueAt = now;
   }
 
-  /** The peer said goodbye: it will come back by itself; look now and then. */
+  /** The peer closed the link gracefully and will reconnect itself, so redial only occasionally. */
   resting(id: string, now: Millis): void {
     const entry = this.#targets.get(`member ${id}`);
     if (entry === undefined) return;
@@ -199,7 +199,7 @@ export class DialPlan {
     entry.dueAt = now + this.#backoff(entry.failures, LIMITS.backoffMsMax);
   }
 
-  /** A link would help to find out whether it lives. Who was not reached several times is dialled at its own pace. */
+  /** Requests a link to check whether the member is alive. An absent member keeps its slower schedule. */
   wish(id: string, now: Millis): void {
     const entry = this.#targets.get(`member ${id}`);
     if (entry === undefined || entry.linked || isAbsent(entry)) return;
@@ -207,7 +207,7 @@ export class DialPlan {
     entry.demandedUntil = Math.max(entry.demandedUntil ?? now, now + LIMITS.backoffMsMin);
   }
 
-  /** Others have heard of it: it is not dialled as one that is away any longer. */
+  /** Clears a member's absence after others have heard from it. */
   returned(id: string, now: Millis): void {
     const entry = this.#targets.get(`member ${id}`);
     if (entry === undefined || entry.linked) return;
@@ -215,7 +215,7 @@ export class DialPlan {
     entry.dueAt = Math.min(entry.dueAt, now + this.#headStart(id));
   }
 
-  /** Whether a link is wanted and was not to be had. */
+  /** Whether a link is wanted and the last dial failed. */
   isFailing(id: string): boolean {
     const entry = this.#targets.get(`member ${id}`);
     return entry !== undefined && !entry.linked && entry.failures > 0;
@@ -228,13 +228,16 @@ export class DialPlan {
     entry.dueAt = at;
   }
 
-  /** Not before this moment: the peer would turn us away, or we it. */
+  /** Forbids dials before this time, because one side would refuse the other. */
   notBefore(id: string, at: Millis): void {
     const entry = this.#targets.get(`member ${id}`);
     if (entry !== undefined) entry.notBefore = at;
   }
 
-  /** The dial did not lead to a link. Returns whether the target is given up. @param refused somebody is there and turned us away */
+  /**
+   * Records a failed dial. Returns whether the target is given up.
+   * @param refused the peer answered and refused
+   */
   failed(of: DialTarget, now: Millis, refused = false): boolean {
     const entry = this.#targets.get(keyOf(of));
     if (entry === undefined || entry.linked) return false;
@@ -289,7 +292,7 @@ export class DialPlan {
     let earliest: Millis = NEVER;
     let under = 0;
     for (const entry of this.#targets.values()) {
-      // Who waits for its turn is not due: the end of a dial wakes the node, and a deadline in the past would do so without end.
+      // At the dial limit nothing is due. A finished dial wakes the node, and a past deadline would wake it in a loop.
       if (entry.dialling) under += 1;
       if (under >= LIMITS.dialsMax) return NEVER;
       if (entry.linked || entry.dialling || entry.addresses.length === 0 || !this.#isWanted(entry)) continue;
@@ -298,7 +301,7 @@ export class DialPlan {
     return earliest;
   }
 
-  /** Of those that are away, the one that has waited the longest. */
+  /** The absent member whose dial is most overdue. */
   #longestDue(now: Millis): Target | undefined {
     let found: Target | undefined;
     for (const entry of this.#targets.values()) {
@@ -330,7 +333,7 @@ export class DialPlan {
   }
 }
 
-/** A member that was not reached again and again. */
+/** Whether the target is a member with several consecutive failed dials. */
 function isAbsent({ target: { kind }, failures }: Target): boolean {
   return kind === 'member' && failures >= LIMITS.absentFailures;
 }

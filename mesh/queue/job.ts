@@ -1,13 +1,13 @@
 /** A job as the queue sees it: its owner, priority and progress, but not what it runs. */
 
-/** The first goes first. */
+/** Highest first. */
 export const PRIORITIES = ['urgent', 'normal', 'low'] as const;
 export type Priority = (typeof PRIORITIES)[number];
 
 /** What the queue needs to know about any job. */
 export interface QueuedJob {
   readonly id: string;
-  /** Owners take turns. */
+  /** Owners are served round-robin. */
   readonly owner: string;
   readonly priority: Priority;
   /** Its stored size. */
@@ -16,17 +16,17 @@ export interface QueuedJob {
 
 /** A task. */
 export interface Job extends QueuedJob {
-  /** Jobs with the same wish fit the same nodes: where one finds no room, the others need not look. */
+  /** The placement constraints. Jobs with equal ones fit the same nodes, so if one finds no room the others are skipped. */
   readonly wish: string;
-  /** It may be begun again where its outcome is not known. */
+  /** It may be restarted if its outcome is unknown. */
   readonly repeatable: boolean;
 }
 
-/** A node that was given up, as far as this attempt goes. */
+/** A node whose attempt was abandoned. */
 export interface Dismissal {
   readonly node: string;
   readonly attempt: number;
-  /** It is to stop, too: nobody wants the task any more, or it runs elsewhere. */
+  /** The node must also stop the task, which was cancelled or runs elsewhere. */
   readonly ends: boolean;
 }
 
@@ -35,9 +35,9 @@ export interface Ticket<Item extends QueuedJob = QueuedJob> {
   readonly job: Item;
   /** Order of arrival. */
   readonly number: number;
-  /** Place among those of equal priority: owners take turns. */
+  /** Its position among jobs of equal priority, round-robin by owner. */
   readonly turn: number;
-  /** From 1 on; the results of former ones are refused. */
+  /** Starts at 1. Results of earlier attempts are refused. */
   readonly attempt: number;
   readonly phase: 'waiting' | 'running' | 'over';
   /** The node or worker that runs it, or may run it. */
@@ -46,11 +46,11 @@ export interface Ticket<Item extends QueuedJob = QueuedJob> {
 
 /** What has to survive a restart about a task. */
 export interface Entry extends Ticket<Job> {
-  /** Those that have not heard it yet. */
+  /** The dismissals that their nodes have not acknowledged. */
   readonly dismissals: readonly Dismissal[];
 }
 
-/** Who goes first. */
+/** Orders tickets by priority, turn and arrival. */
 export function compareEntries(a: Ticket, b: Ticket): number {
   return PRIORITIES.indexOf(a.job.priority) - PRIORITIES.indexOf(b.job.priority) || a.turn - b.turn || a.number - b.number;
 }

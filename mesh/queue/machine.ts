@@ -1,58 +1,57 @@
 /**
- * Schedules one node's tasks from a `JobQueue`: which task looks for a node next, what begins again when its node is gone, and whose late result is refused. Pure.
- * Must never begin twice what may not be repeated: where it was sent is kept before it is sent.
+ * Schedules one node's tasks from a `JobQueue`: which is placed next, which restarts when its node is lost, and which late results are refused. A task that is
+ * not repeatable must never start twice, so its node is persisted before it is sent.
  */
 import { type Millis, NEVER } from '#core/time/time.ts';
 import type { Dismissal, Entry, Job, Ticket } from './job.ts';
 import { QUEUE_LIMITS as LIMITS } from './limits.ts';
 import { JobQueue } from './queue.ts';
 
-/** What happens. */
 export type QueueInput =
   | { readonly kind: 'submit'; readonly job: Job }
-  /** This node is about to be asked to run it. */
+  /** The task is about to be sent to this node. */
   | { readonly kind: 'try'; readonly id: string; readonly node: string }
   | { readonly kind: 'begun'; readonly id: string }
-  /** Nobody takes it now; surely it runs nowhere. */
+  /** No node accepted it, and it is not running anywhere. */
   | { readonly kind: 'no-room'; readonly id: string }
-  /** It has ended, or nobody wants it any more. */
+  /** It has finished or was cancelled. */
   | { readonly kind: 'over'; readonly id: string }
-  /** Nobody wants it any more, and the node that runs it cannot be told now. The queue may not know it yet. */
+  /** It was cancelled, and its node cannot be told now. The queue may not have it yet. */
   | { readonly kind: 'abandon'; readonly job: Job; readonly node: string; readonly attempt: number }
-  /** Its node does not know it any more, or was silent for too long. */
+  /** Its node no longer knows it, or has been silent for too long. */
   | { readonly kind: 'lost'; readonly id: string }
-  /** That node has heard that it was given up. */
+  /** The node has acknowledged its dismissal. */
   | { readonly kind: 'dismissed'; readonly id: string; readonly node: string; readonly attempt: number }
-  /** Time passes; these nodes are there. */
+  /** A periodic tick, with the nodes that are online. */
   | { readonly kind: 'look'; readonly online: ReadonlySet<string> };
 
-/** What people are told. */
+/** Events for users. */
 export type QueueEvent =
   | { readonly kind: 'refused'; readonly id: string; readonly why: 'full' | 'share'; readonly retryAfterMs: Millis }
   | { readonly kind: 'again'; readonly id: string; readonly node: string; readonly attempt: number }
   | { readonly kind: 'unknown'; readonly id: string; readonly node: string };
 
-/** What the world outside has to do, in this order. */
+/** The effects, to be performed in this order. */
 export interface QueueOutput {
-  /** On the disk before anything below. */
+  /** Persist these before the effects below. */
   readonly keep: readonly Entry[];
   readonly drop: readonly string[];
-  /** Tell this node that its result is not heard. */
+  /** Tell these nodes that their results will be refused. */
   readonly dismiss: readonly (Dismissal & { readonly id: string })[];
   /** Find a node for these now. */
   readonly begin: readonly string[];
   readonly events: readonly QueueEvent[];
 }
 
-/** An entry, and what need not survive. */
+/** An entry with its in-memory state. */
 interface Line {
   readonly ticket: Ticket<Job>;
   dismissals: readonly Dismissal[];
   isKept: boolean;
   isBeginning: boolean;
-  /** When its node was last there. */
+  /** When its node was last online. */
   seenAt: Millis;
-  /** When a node that was given up was last told so, and since when there is nothing else left to do. */
+  /** When its dismissals were last sent, and since when only they remain. */
   dismissedAt: Millis;
   overAt: Millis;
 }
@@ -63,13 +62,13 @@ export class WorkQueue {
   runningPerOwnerMax: number;
   readonly #queue = new JobQueue<Job>();
   readonly #lines = new Map<string, Line>();
-  /** Wishes for which there was no room, and until when nobody looks again. */
+  /** The constraints for which there was no room, and when to try them again. */
   readonly #paused = new Map<string, Millis>();
   #begunAt: Millis[] = [];
   #lookedAt: Millis;
   #out = newOutput();
 
-  /** Where an earlier one stopped: `entries` as they were kept. */
+  /** Restores the queue from the persisted `entries`. */
   constructor(entries: readonly Entry[], now: Millis, runningPerOwnerMax: number = LIMITS.runningPerOwnerMax) {
     this.runningPerOwnerMax = runningPerOwnerMax;
     this.#lookedAt = now;
@@ -82,7 +81,7 @@ export class WorkQueue {
     for (const { job } of this.#queue.waiting()) this.#paused.set(job.wish, now); // the first look begins them
   }
 
-  /** Those that wait, the next first. */
+  /** The ids of waiting jobs, the next first. */
   get waiting(): readonly string[] {
     return [...this.#queue.waiting()].map(({ job }) => job.id);
   }
@@ -109,7 +108,7 @@ export class WorkQueue {
       if (line !== undefined) this.#onNews(line, input, now);
     }
     this.#plan(now);
-    // What nobody looks after yet may wait for long: it has to survive a restart.
+    // A job that is not being placed yet may wait long, so persist it.
     const added = input.kind === 'submit' ? this.#lines.get(input.job.id) : undefined;
     if (added !== undefined && !added.isBeginning) this.#keep(added);
     return this.#out;
@@ -127,7 +126,7 @@ export class WorkQueue {
     const { ticket } = line;
     switch (input.kind) {
       case 'try':
-        // What has never waited, and is not repeated, needs no disk: who asked is still there and hears what becomes of it.
+        // A job that never waited and is not repeatable needs no persistence, because its submitter is still connected.
         if (ticket.phase !== 'waiting') return;
         this.#queue.offer(ticket, input.node);
         if (line.isKept || ticket.job.repeatable) this.#keep(line);
@@ -137,7 +136,7 @@ export class WorkQueue {
         if (ticket.phase !== 'waiting') return;
         line.seenAt = now;
         this.#begunAt = [...this.#begunAt, now].slice(-BEGUN_TIMES);
-        this.#queue.start(ticket, ticket.node); // on the disk it counts as begun since it was tried
+        this.#queue.start(ticket, ticket.node); // on disk it has counted as started since `try`
         return;
       case 'no-room':
         line.isBeginning = false;
@@ -177,7 +176,7 @@ export class WorkQueue {
     }
   }
 
-  /** Its node is gone, and with it what it has done: it begins again, or nobody knows. */
+  /** Handles the loss of a job's node: the job restarts, or its outcome is unknown. */
   #lose(line: Line, now: Millis): void {
     const { job, node, attempt } = line.ticket;
     if (node === null) return;
@@ -194,7 +193,7 @@ export class WorkQueue {
     this.#keep(line);
   }
 
-  /** It is over here; its node hears so when it is back, also after a restart of this one. */
+  /** Ends a job here, and persists a dismissal for when its node returns. */
   #abandon(job: Job, dismissal: Dismissal, now: Millis): void {
     const known = this.#lines.get(job.id);
     const ticket = known?.ticket ?? this.#queue.add(job, dismissal.attempt);
@@ -207,13 +206,13 @@ export class WorkQueue {
 
   #end(line: Line, now: Millis): void {
     if (line.ticket.phase === 'over') return;
-    line.isBeginning = false; // whoever looks for a node finds that it is over
+    line.isBeginning = false; // a placement in progress will find that it has ended
     line.overAt = now;
     this.#queue.finish(line.ticket);
     this.#settle(line);
   }
 
-  /** The best of those that may, as many as are looked after at one time. */
+  /** Starts placing the first eligible jobs, up to the concurrency limit. */
   #plan(now: Millis): void {
     for (const [wish, until] of this.#paused) if (until <= now) this.#paused.delete(wish);
     const beginning = [...this.#lines.values()].filter(({ isBeginning }) => isBeginning).map(({ ticket }) => ticket.job.owner);
@@ -233,7 +232,7 @@ export class WorkQueue {
     this.#out.keep.push(entryOf(line));
   }
 
-  /** Keep it as it is now, as long as there is something left to do. */
+  /** Persists the entry, or deletes it if nothing remains to be done. */
   #settle(line: Line): void {
     if (line.ticket.phase === 'over' && line.dismissals.length === 0) this.#forget(line);
     else this.#keep(line);
@@ -244,7 +243,7 @@ export class WorkQueue {
     if (line.isKept) this.#out.drop.push(line.ticket.job.id);
   }
 
-  /** How long it takes until one of those that wait begins, going by the last ones. */
+  /** Estimates when the next waiting job starts, from recent start times. */
   #retryAfterMs(now: Millis): Millis {
     const [first] = this.#begunAt;
     const each = first === undefined ? LIMITS.retryAfterMsMax : (now - first) / this.#begunAt.length;

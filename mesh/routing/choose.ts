@@ -1,6 +1,6 @@
 /**
- * Which nodes do the work: whoever has all that is needed, ranked by preferences, troubles, load, trust and room to spare. Pure, and a
- * function of nothing else, so that the same request on an unchanged mesh chooses the same nodes; every choice can be explained.
+ * Chooses nodes for work: those that meet all needs, ranked by preferences, health, load, trust and spare capacity. The same request on an unchanged mesh gives
+ * the same result, with its reasons.
  */
 import { ROUTING_LIMITS } from './limits.ts';
 import type { NodeFacts } from './node-facts.ts';
@@ -10,11 +10,11 @@ import type { Term } from './terms.ts';
 export interface Request {
   readonly needs: readonly Term[];
   readonly preferences: readonly Term[];
-  /** Equals are told apart by it, so that different requests spread over them. */
+  /** Breaks ties, so that different requests spread over equal nodes. */
   readonly seed: string;
 }
 
-/** What speaks for a node, each in points. */
+/** The components of a node's score, in points. */
 export interface Merits {
   readonly preferences: number;
   readonly health: number;
@@ -37,7 +37,6 @@ export interface Miss {
   readonly misses: readonly string[];
 }
 
-/** The outcome. */
 export interface Choice {
   /** The best first. */
   readonly ranked: readonly Candidate[];
@@ -45,7 +44,7 @@ export interface Choice {
   readonly fitting: number;
   /** Why the first and not the second; null where nobody fits. */
   readonly deciding: string | null;
-  /** Told where nobody fits, the nearest first. */
+  /** If no node fits, what each lacks, closest first. */
   readonly misses: readonly Miss[];
 }
 
@@ -73,8 +72,8 @@ export function choose(nodes: readonly NodeFacts[], request: Request): Choice {
 }
 
 /**
- * The best `count` nodes, or all that fit where they are fewer. `spread` is the key of a label: no value of it gets a further node while another one that has fewer can still give one. Nodes without that
- * label may stand anywhere, and count as one place.
+ * The best `count` nodes, or all that fit if there are fewer. `spread` is a label key over whose values the nodes are spread evenly. Nodes without that label
+ * count as one value.
  */
 export function chooseSet(
   nodes: readonly NodeFacts[],
@@ -156,7 +155,7 @@ function candidateOf(node: NodeFacts, preferences: readonly Term[]): Candidate {
   return { node, merits, score: merits.preferences + merits.health + merits.load + merits.trust + merits.room + merits.nearness };
 }
 
-/** Whole powers of two, so that a little more is no more. */
+/** Rounds to powers of two, so that small differences do not matter. */
 function magnitude(value: number): number {
   return 32 - Math.clz32(Math.max(0, Math.floor(value)));
 }

@@ -1,4 +1,4 @@
-/** What choosing looks at in a node: what it has declared, what is wrong with it, and how far the node that asks trusts it. */
+/** The facts about a node that placement uses: its capabilities, its conditions, and the requesting node's trust in it. */
 
 /** One node, as the node that asks sees it. */
 export interface NodeFacts {

@@ -1,13 +1,12 @@
 /**
- * The door in front of the handshake: half-open connections, new connections per source, and the
- * CPU that strangers may cost. Half of the handshake budget is kept for addresses where members were last seen, so that
- * a flood of strangers cannot keep members out. Nothing here ever touches an identity's trust.
+ * Limits connections before the handshake: half-open connections, new connections per source, and the CPU that unknown peers may use. Half of the handshake
+ * budget is reserved for members' last known addresses, so a flood cannot lock members out. None of this affects trust.
  */
 import type { Millis } from '#core/time/time.ts';
 import { GATE_LIMITS as LIMITS } from './limits.ts';
 import { TokenBucket } from './token-bucket.ts';
 
-/** Who knocks. */
+/** The origin of a connection. */
 export interface Caller {
   /** An IPv4 address or an IPv6 /64. */
   readonly source: string;
@@ -110,10 +109,7 @@ export class ConnectionGate {
     if (this.#established > 0) this.#established -= 1;
   }
 
-  /**
-   * Whether another line about this source may be written now; a number is how many lines were swallowed since the
-   * last one that was.
-   */
+  /** Whether an event about this source may be logged now. If so, returns the number suppressed since the last one. */
   mayLog(source: string, now: Millis): number | undefined {
     const entry = this.#source(source, now);
     if (!entry.lines.take(1, now) || !this.#lines.take(1, now)) {
@@ -150,7 +146,7 @@ export class ConnectionGate {
   }
 }
 
-/** Machines are counted beside sources; their names never meet. */
+/** The prefix keeps machine keys distinct from source keys. */
 function machineKey(machine: string): string {
   return `machine ${machine}`;
 }

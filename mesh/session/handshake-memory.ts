@@ -1,8 +1,6 @@
 /**
- * What a node remembers of handshakes, so that it can say in plain words what is done to it: the ephemeral keys of those
- * that were completed, and its own. An ephemeral key is drawn for one handshake; a second sight of it is a replay, and our
- * own coming back to us is a reflection. Nothing is decided by it that the handshake would not refuse anyway: it saves the
- * Diffie-Hellman, and it makes the report certain. Bounded; the oldest is forgotten.
+ * Remembers the ephemeral keys of completed handshakes and this node's own, to identify replays and reflections. The handshake would fail on them anyway; this
+ * saves the Diffie-Hellman and gives an exact report. The oldest are evicted.
  */
 import { hex } from '#core/bytes/bytes.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -15,20 +13,20 @@ export interface Sighting {
   readonly source: string;
 }
 
-/** What a key of the other side turns out to be. */
+/** How a peer's ephemeral key was seen before. */
 export type Recognized = { readonly kind: 'replayed'; readonly first: Sighting } | { readonly kind: 'reflected' };
 
 export class HandshakeMemory {
   readonly #completed = new Map<string, Sighting>();
   readonly #own = new Set<string>();
 
-  /** A key of ours goes out. */
+  /** Records an ephemeral key that this node sends. */
   ours(ephemeral: Uint8Array): void {
     forgetOldest(this.#own, LIMITS.handshakesRememberedMax);
     this.#own.add(hex(ephemeral));
   }
 
-  /** The other side's key of a handshake that was completed. Floods complete none, so they push nothing out. */
+  /** Records the peer's key of a completed handshake. A flood completes none, so it evicts nothing. */
   completed(ephemeral: Uint8Array, sighting: Sighting): void {
     forgetOldest(this.#completed, LIMITS.handshakesRememberedMax);
     this.#completed.set(hex(ephemeral), sighting);

@@ -1,7 +1,4 @@
-/**
- * The port through which a connection asks its node: who we are, whether this stranger may go on, what we remember of
- * this peer. Implemented by the swarm; every method is synchronous and pure towards the outside world.
- */
+/** The interface through which a session queries and notifies its node. The swarm implements it; all methods are synchronous and do no I/O. */
 import type { CryptoPort, DhKey, SignKey } from '#core/crypto/crypto.ts';
 import type { Entropy } from '#core/random/random.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -36,7 +33,7 @@ export interface SessionHandle {
   readonly id: number;
   readonly initiator: boolean;
   readonly remote: Address;
-  /** What connection limits count by. */
+  /** The key by which connection limits are counted. */
   readonly source: string;
   readonly openedAt: Millis;
   /** Set once the handshake has proved it. */
@@ -70,7 +67,7 @@ export interface PeerIdentity {
 export interface Rejection {
   readonly kind: 'refuse';
   readonly code: RefusalCode;
-  /** For our own events; the peer gets the code only. */
+  /** For the local event log. The peer gets only the code. */
   readonly why: string;
   readonly evidence?: readonly SignedBytes[];
   readonly retryAfterMs?: Millis;
@@ -106,9 +103,9 @@ export interface SessionHost {
   maySpendHandshake(session: SessionHandle): boolean;
   /** Responder: when a caller that found no budget should try again. */
   retryAfterMs?(session: SessionHandle): Millis;
-  /** Something of ours that is drawn once per handshake goes out: our random bytes, our ephemeral key. */
+  /** Records a per-handshake value that this side sends: its random bytes or ephemeral key. */
   beganHandshake(once: Uint8Array): void;
-  /** The other side shows what is drawn once per handshake; a refusal when it was seen before, or is our own. */
+  /** Checks the peer's per-handshake value, and refuses one that was seen before or is this node's own. */
   recognize(session: SessionHandle, once: Uint8Array): Rejection | undefined;
   /** The other side proved itself with this ephemeral key. */
   completedHandshake(session: SessionHandle, ephemeral: Uint8Array): void;
@@ -139,13 +136,13 @@ export interface SessionHost {
   establishedByHead(head: Uint8Array): Established | undefined;
   /** Somebody proved a key of this identity that a later rotation has replaced; it is turned away. */
   onOldKey(session: SessionHandle, aid: Aid, why: string): void;
-  /** An identity said two things in one place, proved by its own signatures. */
+  /** An identity has equivocated, as its own signatures prove. */
   onEquivocation(session: SessionHandle, aid: Aid, proof: readonly SignedObject[], why: string): void;
   /** Position in the mesh's log, for the handshake payload. */
   ledgerPosition(): { readonly term: number; readonly commit: number };
   /** Our membership record, so that a member whose log is behind can still verify us. */
   membershipRecord(): Uint8Array | null;
-  /** The owner's word that this machine stays, as long as a copy of it keeps us out; null for nearly everybody. */
+  /** The owner's resolution that this machine is the original, while a copy keeps it out; normally null. */
   ownResolution(): SignedObject | null;
   /** What this machine is called, told to whoever may admit it. */
   hostName(): string;

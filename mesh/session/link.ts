@@ -1,7 +1,5 @@
 /**
- * The history shared with one peer: both directions' chains, the challenges, the newest checkpoints. It outlives the TCP
- * connections that carry it; one session at a time works on it. Plain state with its few
- * operations; who may do what when is the session's business.
+ * The history shared with one peer: both chains, the challenges and the newest checkpoints. It outlives TCP connections, and one session uses it at a time.
  */
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
 import type { Millis } from '#core/time/time.ts';

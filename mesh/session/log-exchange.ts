@@ -1,7 +1,6 @@
 /**
- * An establishment log that does not fit into a handshake payload, in pieces. Events
- * prove themselves and are public, so it does not matter that the responder's travel before there is a key. Bounded on
- * both sides: one log, once, never more events than were announced, each piece small enough for a stranger's frame.
+ * Transfers an establishment log that does not fit a handshake payload, in pieces. Events are public and self-certifying, so the responder's may be sent before
+ * there is a key. Each side allows one log, once, with no more events than announced and pieces that fit a stranger's frame.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { EstablishmentEvent } from '#mesh/hcth/establishment-events.ts';

@@ -1,7 +1,6 @@
 /**
- * From HELLO to ACCEPT, for either side of a connection. Frames here carry their own counters 0, 1, 2 …
- * and are not chained. Every way out that is not an acceptance has a code; nothing that happens before both ends have
- * proved themselves is held against anybody.
+ * The handshake from HELLO to ACCEPT, for both sides. Its frames are numbered separately from 0, and are not chained. Every failure has a code, and nothing
+ * before mutual authentication affects trust.
  */
 import { concat } from '#core/bytes/bytes.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -140,19 +139,18 @@ export class Opening {
 
   /** Send a REJECT, sealed where both ends have keys. */
   reject(reject: Reject): void {
-    // An initiator's last word is HS3; the responder cannot open anything sealed before it has read that.
+    // The responder cannot decrypt anything until it has read the initiator's HS3.
     const sealed = this.#channel;
     if (this.#stage === 'over') return;
     this.#stage = 'over';
     this.#send(MESSAGE_TYPE.REJECT, encodeMessage(reject), sealed);
   }
 
-  /** The node's late answer about a peer that had to wait. */
+  /** Delivers the node's deferred verdict. */
   decide(verdict: PeerVerdict): void {
     if (this.#stage === 'judging') this.#judged(verdict);
   }
 
-  // ---- frames --------------------------------------------------------------------------------------------------------
 
   #expected(): number | undefined {
     if (this.#unproved !== null) return MESSAGE_TYPE.EST;
@@ -222,7 +220,6 @@ export class Opening {
     this.#session.rejected(decoded.message, sealed);
   }
 
-  // ---- the flow ------------------------------------------------------------------------------------------------------
 
   #onHello(frame: Frame, plaintext: Uint8Array): void {
     const hello = this.#decodeHello(plaintext);
@@ -256,7 +253,7 @@ export class Opening {
     const reflected = this.#host.recognize(this.#session, hello.random);
     if (reflected !== undefined) return this.#refuse(reflected);
     if (!hello.answer) return this.#turn('RMP_INVALID', 'the answer to our HELLO is not one');
-    // Before anything else is read of it: another version may mean other things by the rest.
+    // Check the version first, because another version may define the other fields differently.
     if (version !== PROTOCOL_VERSION) return this.#turn('VERSION_FLOOR', versionAdvice(hello.versions));
     if (hello.mode !== this.mode) return this.#turn('RMP_INVALID', 'the answer to our HELLO is not one');
     const turned = this.#host.onHelloAnswer(this.#session, hello);
@@ -458,7 +455,7 @@ export class Opening {
     const unproved = this.#unproved;
     const decoded = decodeMessage(MESSAGE_TYPE.EST, plaintext);
     if (unproved === null || decoded.kind === 'refused' || decoded.message.kind !== 'est') return this.#turn('RMP_INVALID', 'an EST does not decode');
-    // Every part of a stranger's log is paid for like a handshake: it will have to be verified.
+    // Each piece of a stranger's log is charged like a handshake, because it must be verified.
     if (!this.#options.initiator && !this.#host.maySpendHandshake(this.#session)) return this.#turn('RATE_LIMIT', 'no budget left for long logs');
     const why = unproved.log.take(decoded.message);
     if (why !== undefined) return this.#turn('IDENTITY_BAD', why);
@@ -472,7 +469,7 @@ function bytesOf(frame: Frame): Uint8Array {
   return frame.bytes.slice();
 }
 
-/** No version in common: who has to move, so that nobody has to guess (MESH-11). */
+/** Says which side must upgrade when there is no common version (MESH-11). */
 function versionAdvice(theirs: readonly number[]): string {
   const first = Math.max(...theirs) > PROTOCOL_VERSION ? 'this node' : 'the other agent';
   return `the peer speaks protocol version ${theirs.join(', ')}, this node ${PROTOCOL_VERSION}: upgrade ${first} first`;

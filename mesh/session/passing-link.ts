@@ -1,6 +1,6 @@
 /**
- * A history that is thrown away with its connection, for those with whom nothing is shared yet: strangers in the lobby, and
- * the ends of a line between two meshes. Nothing of it is signed or remembered, and its heads meet no member's.
+ * A link whose history is discarded with its connection, for the lobby and for connections between meshes. Nothing is signed or stored, and its chain is
+ * separate from any member's.
  */
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { LinkChain } from '#mesh/hcth/link-chain.ts';

@@ -1,9 +1,9 @@
 /**
- * One connection, from its first byte to its last, as a machine: bytes and the present go in; bytes to write, a request to
- * close and calls to the host come out. Order of the checks on a frame is that of docs/internals/protocols/wire.md: what stands left of
- * the AEAD is anybody's doing on the path and never a penalty; what stands right of it is the peer's own.
+ * The state machine of one connection. Its inputs are bytes and the time; its outputs are bytes, a close request and calls to the host. Frames are checked in
+ * the order of docs/internals/protocols/wire.md: a failure before AEAD verification may be caused by anyone on the path and costs no trust, and one after it is
+ * the peer's fault.
  *
- * Invariants: nothing is delivered to the host before both sides accepted; after the end nothing is delivered at all.
+ * Invariants: nothing is delivered to the host before both sides have accepted, or after the end.
  */
 import { utf8 } from '#core/bytes/bytes.ts';
 import { type KnownText, RmpReader } from '#core/msgpack/reader.ts';
@@ -32,7 +32,7 @@ export class Session implements SessionHandle, OpeningPort {
   readonly id: number;
   readonly initiator: boolean;
   readonly remote: Address;
-  /** What connection limits count by. */
+  /** The key by which connection limits are counted. */
   readonly source: string;
   readonly openedAt: Millis;
   /** Set once the handshake has proved it. */
@@ -56,13 +56,13 @@ export class Session implements SessionHandle, OpeningPort {
   #partialSince: Millis = NEVER;
   #frames: TokenBucket;
   #bytes: TokenBucket;
-  /** Frames that the peer takes from us, as it said when it accepted us. */
+  /** The frame rate that the peer allows, from its ACCEPT. */
   #allowance: TokenBucket;
   #backlog = 0;
   /** What the peer accepts as wire payload. */
   #payloadBytesMax = PAYLOAD_BYTES_MAX_PRE_AUTH;
   #peerFrames = 0;
-  /** What the peer called last. */
+  /** The method of the peer's previous call. */
   #method: KnownText = { text: '', bytes: new Uint8Array(0) };
 
   constructor(host: SessionHost, options: SessionOptions, now: Millis) {
@@ -116,7 +116,6 @@ export class Session implements SessionHandle, OpeningPort {
     return this.#peerFrames;
   }
 
-  // ---- from the node -------------------------------------------------------------------------------------------------
 
   /** Bytes arrived. */
   receive(bytes: Uint8Array, now: Millis): void {
@@ -159,7 +158,7 @@ export class Session implements SessionHandle, OpeningPort {
     return true;
   }
 
-  /** Put a call into this turn's frame. Answers the size of a question that the peer would not accept, which is then gone; else 0. */
+  /** Adds a call to the current frame. Returns 0, or the size of a request that was dropped as too large for the peer. */
   call<Request>(id: number, verb: RpcMethod<Request, unknown>, timeoutMs: Millis, question: Request): number {
     if (!this.#batch.addCall(id, verb, timeoutMs, question)) {
       this.#flushBatch();
@@ -186,8 +185,8 @@ export class Session implements SessionHandle, OpeningPort {
   }
 
   /**
-   * In the middle of a turn: send what waits when it is enough for the other end to begin with, so that both ends work at
-   * the same time. Not when the peer's frame rate is short: then one frame per turn is all there is. True when sent.
+   * Flushes before the end of the event-loop turn if enough is queued, so that both ends work in parallel. Skipped when the peer's frame allowance is low.
+   * Returns whether it flushed.
    */
   flushEarly(now: Millis): boolean {
     if (this.#batch.size < LIMITS.earlyEntries) return false;
@@ -264,7 +263,7 @@ export class Session implements SessionHandle, OpeningPort {
     if (this.#state === 'opening') this.#opening.decide(verdict);
   }
 
-  /** Say goodbye in an orderly way; a checkpoint goes along where the link is recorded. */
+  /** Closes gracefully, with a final checkpoint if the link is recorded. */
   close(code: FarewellCode | RefusalCode): void {
     if (this.#state === 'open' && this.#link !== null && this.peer !== null) {
       const { crypto, self } = this.#host;
@@ -303,7 +302,6 @@ export class Session implements SessionHandle, OpeningPort {
     return out;
   }
 
-  // ---- from the opening ----------------------------------------------------------------------------------------------
 
   /** Write one frame that is not chained. Returns its bytes: both HELLO frames are part of the prologue. */
   sendOpening(type: number, sequence: number, payload: Uint8Array, sealed: SealedChannel | null): Uint8Array {
@@ -337,12 +335,11 @@ export class Session implements SessionHandle, OpeningPort {
     this.#host.onOpen(this, theirs);
   }
 
-  /** The peer turned us away while opening; only a sealed REJECT is really its word. */
+  /** Handles the peer's refusal during the handshake. Only an encrypted REJECT is authenticated. */
   rejected(reject: Reject, sealed: boolean): void {
     this.#end({ by: 'peer', code: reject.code, why: `the peer refused: ${reject.code}`, reject: { ...reject, sealed } }, true);
   }
 
-  // ---- inside --------------------------------------------------------------------------------------------------------
 
   #isClosed(): boolean {
     return this.#state === 'closed';
@@ -372,8 +369,8 @@ export class Session implements SessionHandle, OpeningPort {
   }
 
   /**
-   * The responder may change its mind between its ACCEPT and the arrival of ours (both ends dialled at once, a deadline):
-   * for it the opening was not over, for us it was. That is a refusal, not a violation.
+   * The responder may still refuse between sending its ACCEPT and receiving the initiator's, after a simultaneous dial or a timeout. That is a refusal, not a
+   * violation.
    */
   #onLateReject(frame: Frame, plaintext: Uint8Array): void {
     const wrong = checkHeader(frame, this.#opening.framesRead);
@@ -407,7 +404,7 @@ export class Session implements SessionHandle, OpeningPort {
       if (type >= MESSAGE_TYPE_IGNORABLE_MIN) continue;
       const start = batch.startAt(index);
       const end = batch.endAt(index);
-      // What is not in form as a call or an answer is refused as any message is, by the one decoder that says why.
+      // A malformed call or response falls through to the general decoder, which gives the reason.
       if (type === MESSAGE_TYPE.REQ && this.#onReq(plaintext, start, end)) continue;
       if (type === MESSAGE_TYPE.RES && this.#onRes(plaintext, start, end)) continue;
       this.#onMessage(type, plaintext.subarray(start, end));
@@ -460,7 +457,7 @@ export class Session implements SessionHandle, OpeningPort {
     if (this.#state !== 'open' || !this.#recorded || link === null || this.peer === null) return;
     const slot = slotOf(this.#now);
     if (!link.isCheckpointDue(slot)) return;
-    // Signed positions are exact: what waits goes out first, the frame with the checkpoint is the very next one.
+    // Flush first, so that the checkpoint's frame directly follows the position that it signs.
     if (this.#batch.size > 0) this.#flushBatch();
     const { crypto, self } = this.#host;
     this.#batch.add({ kind: 'ckpt', checkpoint: link.checkpoint(crypto, self.signKey, self.aid, this.peer.aid, slot) });
@@ -473,7 +470,7 @@ export class Session implements SessionHandle, OpeningPort {
     const link = this.#link;
     if (batch === undefined || channel === null || link === null) return;
     if (batch.payload.length + TAG_BYTES > this.#payloadBytesMax) {
-      // The peer would close the link over it: better one message lost, and said so.
+      // The peer would close the link on this frame, so drop the message and report it.
       this.#host.onTooLarge(this, batch.payload.length, this.#payloadBytesMax - TAG_BYTES);
       return;
     }

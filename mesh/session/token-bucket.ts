@@ -1,4 +1,4 @@
-/** A rate limit that fills with time and is emptied by use; the present is an argument. */
+/** A token bucket. The caller passes the time. */
 import type { Millis } from '#core/time/time.ts';
 
 /** Tokens come back at a steady rate up to a bound; what is not there yet can be waited for. */
@@ -15,7 +15,7 @@ export class TokenBucket {
     this.#at = now;
   }
 
-  /** Take when enough is there. */
+  /** Takes tokens if enough are available. */
   take(amount: number, now: Millis): boolean {
     this.#fill(now);
     if (this.#level < amount) return false;
@@ -23,7 +23,7 @@ export class TokenBucket {
     return true;
   }
 
-  /** Take in any case; the debt delays what comes after. */
+  /** Takes tokens even if that leaves a debt, which delays later use. */
   charge(amount: number, now: Millis): void {
     this.#fill(now);
     this.#level -= amount;

@@ -6,9 +6,8 @@ import { BATCH_ENTRIES_MAX } from './limits.ts';
 import { CHANNEL_MAX, FLAG, isOpeningType, isPermittedType, messageTypeName } from './message-type.ts';
 
 /**
- * The messages of an authenticated frame, batch or not, by their places in its plaintext. Used again for every frame: an
- * object for each message, or a view of it, would cost more than reading most of them. Messages of ignorable types are
- * included: the session counts and drops them.
+ * Locates the messages in an authenticated frame's plaintext. It is reused for every frame, because an object or view per message would cost more than reading
+ * most of them. Ignorable types are included; the session counts and drops them.
  */
 export class BatchReader {
   #count = 0;
@@ -17,7 +16,6 @@ export class BatchReader {
   readonly #starts = new Uint32Array(BATCH_ENTRIES_MAX);
   readonly #ends = new Uint32Array(BATCH_ENTRIES_MAX);
 
-  /** How many messages there are. */
   get count(): number {
     return this.#count;
   }
@@ -40,7 +38,7 @@ export class BatchReader {
     return this.#ends[index] ?? 0;
   }
 
-  /** Look at a frame; a refusal when it is not in form, and then it has no messages. */
+  /** Indexes a frame. A malformed one yields a refusal and no messages. */
   read(frame: Pick<Frame, 'type' | 'channel' | 'flags'>, plaintext: Uint8Array): Refused | undefined {
     this.#count = 0;
     if ((frame.flags & FLAG.BATCH) === 0) {

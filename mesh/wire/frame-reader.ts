@@ -9,11 +9,11 @@ import { type Checksum, FRAME_VERSION, type Frame, MAGIC } from './header.ts';
 import { HEADER_BYTES, HEADER_BYTES_COVERED, PAYLOAD_BYTES_MAX_MEMBER, PAYLOAD_BYTES_MAX_PRE_AUTH } from './limits.ts';
 
 /**
- * An incremental reader.
- * Invariants: held bytes never exceed one frame within the limit, plus the chunk last pushed; after a refusal the reader
- * answers that refusal for ever. Frames are views into what was pushed, or into a buffer of their own; only those larger
- * than anything before authentication lie in a buffer that the reader uses again at the next {@link next}: they are opened
- * at once, and a fresh buffer for each would be most of what a fast link allocates.
+ * An incremental frame reader.
+ *
+ * Invariants: it holds at most one frame within the limit, plus the last chunk; after a refusal it always returns that refusal. Frames are views into the
+ * pushed chunks or their own buffer. Frames above the pre-authentication size use a buffer that the next {@link next} reuses: they are decrypted at once, and a
+ * new buffer for each would dominate a fast link's allocations.
  */
 export class FrameReader {
   /** Largest wire payload accepted from now on; the session raises it as the peer earns more (limits.ts). */
@@ -128,7 +128,7 @@ export class FrameReader {
     }
     if (total > this.#heldBytes) this.#hold(total - this.#heldBytes);
     const isLarge = total > REUSED_BYTES_MIN;
-    // A small one that came to lie in a large buffer gets bytes of its own.
+    // Copy a small frame out of a large buffer.
     const bytes = isLarge || this.#held.length <= REUSED_BYTES_MIN ? this.#held.subarray(0, total) : this.#held.slice(0, total);
     const rest = this.#held.subarray(total, this.#heldBytes);
     if (isLarge && this.#held.length <= REUSED_BYTES_MAX) this.#spent = this.#held;

@@ -1,7 +1,4 @@
-/**
- * The 24 bytes in front of every payload. Writing them, and the checks that come only after the
- * payload is authenticated: what stands here is then the peer's own doing.
- */
+/** Writes the 24-byte frame header, and checks the fields that can be attributed to the peer once the payload is authenticated. */
 import { assert } from '#core/errors/assert.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { type Refused, refused } from './decoded.ts';

@@ -37,7 +37,7 @@ export const MESSAGE_TYPE = {
 /** The number of a known message type. */
 export type MessageType = (typeof MESSAGE_TYPE)[keyof typeof MESSAGE_TYPE];
 
-/** Types from here on may be ignored by who does not know them; they are still chained and counted. */
+/** Types from here on may be ignored by agents that do not know them. They are still chained and counted. */
 export const MESSAGE_TYPE_IGNORABLE_MIN = 0x80;
 
 /** Channels: which queue and which part of the node a message belongs to. */
@@ -54,7 +54,7 @@ export const FLAG = { ENC: 1, BATCH: 2 } as const;
 export const FLAGS_KNOWN = FLAG.ENC | FLAG.BATCH;
 
 const names = new Map<number, string>(Object.entries(MESSAGE_TYPE).map(([name, type]) => [type, name]));
-/** By type: asked for every message. */
+/** A lookup table, because this is checked for every message. */
 const permitted: readonly boolean[] = Array.from({ length: 0x100 }, (_, type) => type >= MESSAGE_TYPE_IGNORABLE_MIN || names.has(type));
 
 /** Whether a type may appear in a frame at all: known, or ignorable. */

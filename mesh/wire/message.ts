@@ -68,18 +68,18 @@ export interface HandshakePayload {
   readonly hardwareQuote: Uint8Array | null;
   /** Membership record, opaque here: a member whose ledger is behind can still verify this one. */
   readonly record: Uint8Array | null;
-  /** What the sender's host is called, for whoever admits it; a member has its name from the ledger. */
+  /** The sender's host name, for admission. A member's name comes from the ledger. */
   readonly name?: string;
-  /** Where the sender sees the receiver: the address it dialled, or the one it was dialled from. Absent from who does not say. */
+  /** The receiver's address as the sender sees it. Optional. */
   readonly seenAt?: string;
-  /** The owner's word that this is the machine that stays, where a copy of the only voter has the links by which it would come. */
+  /** The owner's resolution that the sender is the original. It is sent here because a copy of the sole voter holds the links that would deliver it. */
   readonly settlement?: SignedBytes;
 }
 
 /** What the receiver of a resume block decided. */
 export type ResumeVerdict = 'first-contact' | 'continue' | 'restart' | 'fast-forward';
 
-/** Ends the handshake: you are in, as this, within these limits. */
+/** Ends the handshake: the peer is accepted with this role and these limits. */
 export interface Accept {
   readonly kind: 'accept';
   /** 32 bytes; null when this side is not (yet) in a mesh. */
@@ -112,7 +112,7 @@ export interface Bye {
   readonly checkpoint: SignedBytes | null;
 }
 
-/** Are you there? Also issues the challenge that the next checkpoint must echo. `challenge` has 16 bytes. */
+/** A liveness probe. It also issues the 16-byte challenge that the next checkpoint must echo. */
 export interface Ping {
   readonly kind: 'ping';
   readonly id: number;
@@ -257,7 +257,7 @@ export interface BulkAck {
   readonly next: number;
 }
 
-/** From the lobby: who I am, for the person who decides. `capabilities` is opaque here. */
+/** An applicant's details, for the user who approves it. `capabilities` is opaque here. */
 export interface AdmitReq {
   readonly kind: 'admit-req';
   readonly name: string;
@@ -274,7 +274,7 @@ export interface AdmitStatus {
   readonly reason: string | null;
 }
 
-/** You are a member: the mesh's genesis and the committed record that admits you; both belong to mesh/admission. */
+/** Confirms admission, with the genesis and the committed membership record (mesh/admission). */
 export interface Welcome {
   readonly kind: 'welcome';
   readonly meshId: Uint8Array;
@@ -292,7 +292,7 @@ export interface Sentinel {
 /** Messages that open a connection; their frames are not chained. */
 export type OpeningMessage = Hello | Accept | Reject;
 
-/** Messages inside a session that are read as such; calls and answers are read where they lie. */
+/** The session messages that are decoded to objects. Calls and responses are read in place. */
 export type LinkMessage = Exclude<SessionMessage, Req | Res>;
 
 /** Messages inside a session. */

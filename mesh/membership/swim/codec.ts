@@ -1,6 +1,6 @@
 /**
- * The bytes of what members say to each other about who is there (docs/internals/protocols/membership.md §3): bodies of GOSSIP on the
- * topic PRESENCE, one RMP array by position each, in one spelling. Every count is checked before anything is made of it.
+ * Encodes SWIM messages (docs/internals/protocols/membership.md §3): GOSSIP bodies on the topic PRESENCE, each one canonical RMP array. Counts are checked
+ * before allocation.
  */
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
@@ -14,15 +14,12 @@ const KINDS = ['probe', 'ack', 'ask', 'nack', 'news', 'digest', 'rows'] as const
 const UPDATE_KINDS = ['alive', 'accuse', 'farewell', 'shaky'] as const satisfies readonly Update['kind'][];
 const ROW_STATES = ['here', 'down', 'stopped', 'left'] as const satisfies readonly RowTold['state'][];
 const HASH_BYTES = 4;
-/** The head of a message of rows: more than it ever takes. */
+/** An upper bound for the header of a `rows` message. */
 const ROWS_HEAD_BYTES = 32;
-/** Nothing of them outlives a call; rows are written while a message is. */
+/** Reused by every call. Rows need their own, because they are encoded during a message. */
 const [scratch, rowScratch] = [new RmpWriter(1_024), new RmpWriter(256)];
 
-/**
- * Encode. @param bytesMax what may be sent at once; rows that do not fit are left out (the next comparison begins elsewhere
- * and brings them), all else is shorter than 2 200 bytes
- */
+/** @param bytesMax the frame limit. Rows that do not fit are left for a later comparison; all other messages are under 2,200 bytes. */
 export function encodeSwimMessage(message: SwimMessage, bytesMax: number = LIMITS.messageBytesMax): Uint8Array {
   const writer = scratch.reset();
   const kind = KINDS.indexOf(message.kind);
@@ -64,7 +61,7 @@ export function encodeSwimMessage(message: SwimMessage, bytesMax: number = LIMIT
   return writer.copy();
 }
 
-/** The counterpart of {@link encodeSwimMessage}; undefined for anything that is not exactly one message within its limits. */
+/** Undefined unless the body is exactly one message within its limits. */
 export function decodeSwimMessage(body: Uint8Array): SwimMessage | undefined {
   if (body.length > LIMITS.messageBytesMax) return undefined;
   const reader = new RmpReader(body);

@@ -1,6 +1,6 @@
 /**
- * Who are members, by decision of the log, and who watches whom: five rings, each an order of all members by another hash.
- * All members compute the same rings, so a link is wanted by both of its ends. Immutable; a change makes a new one.
+ * The members according to the log, ordered on five rings by different hashes, which determine who monitors whom. All members compute the same rings, so both
+ * ends want each link. Immutable.
  */
 import { SWIM_LIMITS as LIMITS } from './limits.ts';
 
@@ -16,7 +16,6 @@ export class Directory {
     this.#rings = rings;
   }
 
-  /** The directory of these members. */
   static of(ids: Iterable<string>): Directory {
     const set = new Set(ids);
     const rings = Array.from({ length: LIMITS.rings }, (_, ring) => {
@@ -60,7 +59,7 @@ export class Directory {
     return neighbours.some(isGone) ? [...new Set([...neighbours, ...this.#walk(self, (id) => !isGone(id))])] : neighbours;
   }
 
-  /** Parts into which the table of members is divided for comparison. */
+  /** The number of buckets into which the member table is divided for comparison. */
   get bucketCount(): number {
     let count = 8;
     while (count < this.#ids.size / 32 && count < LIMITS.syncBucketsMax) count *= 2;

@@ -1,10 +1,9 @@
 /**
- * Whether the fault may be ours (Lifeguard §IV-A): a node that is slow, starved or badly connected sees everybody fail, so
- * it probes more slowly and more patiently with each sign that it is so, and less again with each answer that comes in time.
+ * Local health (Lifeguard §IV-A). A slow or badly connected node sees every peer fail, so each sign of that lengthens its probe interval and timeouts, and each
+ * timely answer shortens them.
  */
 import { SWIM_LIMITS as LIMITS } from './limits.ts';
 
-/** Our own condition, 0 (good) to `healthMax`. */
 export class LocalHealth {
   #score = 0;
 
@@ -12,7 +11,7 @@ export class LocalHealth {
     return this.#score;
   }
 
-  /** Everything we wait for takes so many times as long. */
+  /** The factor applied to all timeouts. */
   get multiplier(): number {
     return 1 + this.#score;
   }
@@ -22,7 +21,7 @@ export class LocalHealth {
     this.#score = Math.max(0, this.#score - 1);
   }
 
-  /** A sign that it may be us: nobody at all answered, others had to hear from us that we live, our event loop stood still. */
+  /** Records a sign of a local problem: no helper answered, this node had to refute a suspicion, or its event loop stalled. */
   bad(): void {
     this.#score = Math.min(LIMITS.healthMax, this.#score + 1);
   }

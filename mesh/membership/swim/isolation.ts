@@ -1,6 +1,5 @@
 /**
- * Whether this node is cut off (M-25). Who hears nobody finds everybody silent, and that says nothing about them: were it told, every
- * member would have to contradict it before every other one as soon as the cable is back.
+ * Detects that this node is cut off (M-25). It then withholds its suspicions, because every member would otherwise have to refute them when the link returns.
  */
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { SWIM_LIMITS as LIMITS } from './limits.ts';
@@ -13,23 +12,23 @@ export class Isolation {
     this.#heardAt = now;
   }
 
-  /** Some member has said something. The others get time to be heard again, too. */
+  /** Records a message from any member. After isolation, the others get time to reconnect too. */
   heard(now: Millis): void {
     this.#heardAt = now;
     if (this.#until === NEVER) this.#until = now + LIMITS.returnMs;
   }
 
-  /** Helpers were asked about a silent member, and were as silent. */
+  /** Records an indirect probe that no helper answered. */
   unanswered(now: Millis): void {
     if (now - this.#heardAt >= LIMITS.probePeriodMs) this.#until = NEVER;
   }
 
-  /** Everybody is there again. */
+  /** Ends the isolation. */
   end(): void {
     this.#until = Number.NEGATIVE_INFINITY;
   }
 
-  /** Whether what this node holds against others is kept to itself. */
+  /** Whether this node withholds its suspicions. */
   holds(now: Millis): boolean {
     return now < this.#until;
   }

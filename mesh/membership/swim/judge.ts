@@ -1,7 +1,6 @@
 /**
- * What is believed of each member: words about it are weighed here, suspicions run out here. A member's own word, over its
- * own link, counts above all hearsay; accusations count by the number of members that looked for themselves; and what is
- * said of this node itself is answered, not believed.
+ * Decides each member's state from updates and timeouts. A message on a member's own link outweighs any report about it, accusations are weighted by the number
+ * of members that probed it, and reports about this node are refuted.
  */
 import { type Millis, NEVER } from '#core/time/time.ts';
 import type { LocalHealth } from './health.ts';
@@ -11,7 +10,7 @@ import { type Case, isSuspicious, suspicionMs } from './suspicion.ts';
 import type { MemberState, MemberTable, Row } from './table.ts';
 import { compareVersions, isPlausibleRise, type Version, versionAbove } from './version.ts';
 
-/** A change in what is believed, for the layers above. */
+/** A change of a member's state. */
 export interface MemberChange {
   readonly id: string;
   readonly from: MemberState;
@@ -19,14 +18,14 @@ export interface MemberChange {
   readonly why: string;
 }
 
-/** What follows from a word or from the passing of time. */
+/** The effects of an update or a timeout. */
 export interface Verdicts {
   readonly changes: MemberChange[];
   /** Members that have become unstable (true) or steady again. */
   readonly unstable: { readonly id: string; readonly unstable: boolean }[];
-  /** To be passed on. */
+  /** Updates to gossip. */
   readonly news: Update[];
-  /** Members to be asked at once: somebody else suspects them. */
+  /** Members to probe at once, because another member suspects them. */
   readonly lookInto: string[];
 }
 
@@ -36,7 +35,7 @@ export class Judge {
   readonly #health: LocalHealth;
   /** Under suspicion, or unstable: those with a deadline. */
   readonly #watched = new Set<string>();
-  /** When each member last told us that somebody suspects us, as far as that counted. */
+  /** When each member's last counted accusation of this node arrived. */
   readonly #blamedAt = new Map<string, Millis>();
   #version: Version;
   #members = 1;
@@ -61,13 +60,13 @@ export class Judge {
     this.#setOwn();
   }
 
-  /** No longer a member. */
+  /** Forgets a former member. */
   strike(id: string): void {
     this.#watched.delete(id);
     this.#blamedAt.delete(id);
   }
 
-  /** Take what followed since the last time. */
+  /** Returns and clears the accumulated effects. */
   take(): Verdicts {
     const taken = this.#verdicts;
     const { changes, unstable, news, lookInto } = taken;
@@ -81,21 +80,21 @@ export class Judge {
     return earliest;
   }
 
-  /** Something came from the member itself; at most `heardMs` old knowledge of this protects it from hearsay. */
+  /** Records a message from the member itself, which overrides reports about it for `heardMs`. */
   heard(id: string, now: Millis): void {
     const { heardAt, state, own, accusers } = this.#table.peek(id);
-    // Looked at often: nothing is written while nothing would follow from it.
+    // Called often, so skip the write if nothing would change.
     if (state === 'up' && own === 'nothing' && accusers.length === 0 && now - heardAt < LIMITS.heardMs / 3) return;
     this.#table.change(id, (row) => {
       row.heardAt = now;
       row.own = 'nothing';
-      // What was said before we heard it ourselves is worth nothing any more.
+      // Direct contact cancels earlier accusations.
       row.accusers = [];
       if (row.state === 'suspect' || row.state === 'down') this.#become(id, row, 'up', now, 'heard directly');
     });
   }
 
-  /** A link was authenticated: the member's own word for its incarnation. */
+  /** Records an authenticated link, with the member's incarnation. */
   linked(id: string, incarnation: number, now: Millis): void {
     this.#table.change(id, (row) => {
       row.heardAt = now;
@@ -109,7 +108,10 @@ export class Judge {
     });
   }
 
-  /** It answered none of our questions, or refuses connections. @param witnesses helpers that looked for us and say the same */
+  /**
+   * Records a failed probe or a refused connection.
+   * @param witnesses the helpers whose probes failed too
+   */
   failed(id: string, own: 'silent' | 'refused', witnesses: readonly string[], now: Millis): void {
     const { state } = this.#table.peek(id);
     if (state !== 'up' && state !== 'suspect') return;
@@ -122,7 +124,7 @@ export class Judge {
     });
   }
 
-  /** A word, from whoever is at the other end of a link. Whether it is worth passing on. */
+  /** Applies an update from a linked member. Returns whether to gossip it. */
   onUpdate(update: Update, from: string, now: Millis): boolean {
     if (update.id === this.#self) return this.#aboutUs(update, from, now);
     const row = this.#table.peek(update.id);
@@ -140,7 +142,7 @@ export class Judge {
     }
   }
 
-  /** A row of another's table. Whether it told us something. */
+  /** Applies a row of another member's table. Returns whether it was new. */
   onRow(row: RowTold, from: string, now: Millis): boolean {
     const { id, version } = row;
     switch (row.state) {
@@ -150,7 +152,7 @@ export class Judge {
       case 'left':
         return this.onUpdate({ kind: 'farewell', id, version, forGood: row.state === 'left' }, from, now);
       case 'down': {
-        // A judgement is not believed, its reasons are weighed; what its owner saw itself is one of them.
+        // Treat another node's verdict as accusations, from its listed accusers and from itself.
         const reasons = new Set([...row.accusers, from]);
         return [...reasons].map((by) => this.onUpdate({ kind: 'accuse', id, version, by }, from, now)).includes(true);
       }
@@ -172,7 +174,7 @@ export class Judge {
     }
   }
 
-  /** Our own event loop stood still: nobody else is to blame for that. */
+  /** Extends suspicions by the length of a local event-loop stall. */
   stalled(lagMs: Millis, now: Millis): void {
     for (const id of this.#watched)
       this.#table.change(id, (row) => {
@@ -182,7 +184,7 @@ export class Judge {
 
   #runOut(id: string, row: Row, now: Millis): void {
     const seconds = ((now - row.suspectAt) / 1_000).toFixed(1);
-    // What we hear ourselves outweighs what others say; the member will contradict them itself.
+    // Direct contact outweighs reports. The member refutes them itself.
     if (row.own === 'nothing' && now - row.heardAt < LIMITS.heardMs) return this.#become(id, row, 'up', now, 'heard directly, whatever others say');
     if (row.own !== 'nothing') row.accusers = [...new Set([...row.accusers, this.#self])];
     this.#become(id, row, 'down', now, `suspect for ${seconds} s, by ${row.accusers.length} members, without an answer`);
@@ -196,7 +198,7 @@ export class Judge {
       const sameRun = row.version.incarnation === version.incarnation;
       this.#renew(row, version);
       if (direct) row.heardAt = now;
-      // Nobody raises its counter unless it was accused, whether we saw that or not.
+      // A member raises its counter only to refute an accusation, even one that this node missed.
       if (sameRun) this.#countRefutation(id, row, now);
       this.#become(id, row, 'up', now, contradicted && sameRun ? 'it refuted the suspicion' : 'heard of');
     });
@@ -206,7 +208,7 @@ export class Judge {
   #onAccusation({ id, version, by }: Extract<Update, { kind: 'accuse' }>, now: Millis): boolean {
     const known = this.#table.peek(id);
     const order = compareVersions(version, known.version);
-    // Nobody accuses itself; those who are gone accuse nobody; and what we say ourselves we know.
+    // Ignore stale accusations, self-accusations, this node's own, and those by absent members.
     if (order < 0 || by === id || by === this.#self || !this.#isHere(by)) return false;
     if (order === 0 && (known.state === 'down' || known.state === 'stopped' || known.state === 'left' || known.accusers.includes(by))) return false;
     if (order === 0 && known.accusers.length > LIMITS.confirmationsMax) return false;
@@ -218,7 +220,7 @@ export class Judge {
       row.accusers = [...row.accusers, by];
       this.#verdicts.lookInto.push(id);
       if (row.own === 'nothing' && now - row.heardAt < LIMITS.heardMs && isSuspicious({ others: row.accusers.length, own: row.own })) {
-        // We have just heard it; if it stays silent, the suspicion is ours as well.
+        // It was heard recently. Watch it, and suspect it if it stays silent.
         this.#watched.add(id);
         return;
       }
@@ -237,7 +239,7 @@ export class Judge {
       const by = [...new Set([...(row.farewell?.by ?? []), from])];
       news = order > 0 || row.farewell === null;
       row.farewell = { forGood, by };
-      // Hearsay from one end alone is no more than an accusation; it grows, or it runs out.
+      // A farewell reported by one third party counts only as an accusation, until it is confirmed or expires.
       if (direct || by.length >= LIMITS.accusersMin || row.state === 'down' || this.#members <= 2)
         this.#become(id, row, forGood ? 'left' : 'stopped', now, forGood ? 'left the mesh' : 'shut down cleanly');
       else {
@@ -249,7 +251,7 @@ export class Judge {
     return news;
   }
 
-  /** Our own row, which others compare with theirs. */
+  /** Updates this node's own row. */
   #setOwn(): void {
     this.#table.change(this.#self, (row) => {
       row.version = this.#version;
@@ -257,13 +259,13 @@ export class Judge {
     });
   }
 
-  /** We find its answers late ourselves. */
+  /** Records that this node finds the member's answers late. */
   shaky(id: string, now: Millis): void {
     const update = { kind: 'shaky', id, version: this.#table.version(id), by: this.#self } as const;
     if (this.#onShaky(update, now)) this.#verdicts.news.push(update);
   }
 
-  /** Two that say so are enough to be told apart from a bad line of their own; of two members it takes one. */
+  /** Two reporters rule out a bad link on the reporter's side. In a mesh of two, one is enough. */
   #onShaky({ id, version, by }: Extract<Update, { kind: 'shaky' }>, now: Millis): boolean {
     const known = this.#table.peek(id);
     const recent = known.shakyBy.filter(({ at }) => now - at < LIMITS.unstableMs);
@@ -276,16 +278,16 @@ export class Judge {
     return true;
   }
 
-  /** Whatever is said of us that is not ours is contradicted. */
+  /** Refutes any update about this node that it did not make. */
   #aboutUs(update: Update, from: string, now: Millis): boolean {
-    // Of our own line others know more than we.
+    // Others can judge this node's link quality better.
     if (update.kind === 'shaky') return false;
     const order = compareVersions(update.version, this.#version);
-    // What nobody can go above is nothing that anybody says (M-14, M-20).
+    // Ignore stale updates, and those with a counter too high to refute (M-14, M-20).
     if (order < 0 || (update.kind === 'alive' && order === 0) || update.version.counter >= LIMITS.counterMax) return false;
     this.#version = versionAbove(update.version);
     this.#setOwn();
-    // Who says so again and again says nothing new; a liar could make everybody slow to notice a death.
+    // Count repeated accusations from one member once, or it could slow every node's failure detection.
     if (update.kind === 'accuse' && now - (this.#blamedAt.get(from) ?? Number.NEGATIVE_INFINITY) >= LIMITS.unstableMs) {
       this.#blamedAt.set(from, now);
       this.#health.bad();
@@ -317,7 +319,7 @@ export class Judge {
     row.state = to;
     if (to === 'suspect' || row.unstableUntil > now) this.#watched.add(id);
     else this.#watched.delete(id);
-    // Of an unstable member it is known that it comes and goes; only what lasts is worth a word.
+    // For an unstable member, report only changes that last.
     const passing = row.unstableUntil > now && (to === 'suspect' || from === 'suspect') && to !== 'down';
     if (from !== to && !passing) this.#verdicts.changes.push({ id, from, to, why });
   }

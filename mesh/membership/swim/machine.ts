@@ -1,7 +1,6 @@
 /**
- * Who is there: SWIM with Lifeguard over authenticated links. Pure: links that open and break, messages and the present go
- * in; messages, changes, and the links this node wants come out. It decides nothing that lasts: who is a member, and who is
- * forgotten, is decided by the log and comes in as a directory.
+ * The failure detector: SWIM with Lifeguard, over authenticated links. Its inputs are link events, messages and the time; its outputs are messages, state
+ * changes and the links it wants. The log decides membership, which arrives as a directory.
  */
 import type { Rng } from '#core/random/random.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
@@ -25,29 +24,27 @@ export interface SwimOptions {
   readonly incarnation: number;
   readonly rng: Rng;
   readonly directory: Directory;
-  /** What is believed of members of whom nothing was heard; `UNHEARD` unless it is known better. */
+  /** The assumed state of members that have not been heard; `UNHEARD` by default. */
   readonly assumed?: Assumption;
   /** Whether a member keeps a link to every other one, as voters do. */
   readonly isHub?: (id: string) => boolean;
 }
 
-/** What can happen to it. */
 export type SwimInput =
   | { readonly kind: 'tick' }
   | { readonly kind: 'receive'; readonly from: string; readonly message: SwimMessage }
-  /** Something else came from this member, over its own link. */
+  /** Any other frame arrived from this member. */
   | { readonly kind: 'heard'; readonly from: string }
   | { readonly kind: 'linked'; readonly id: string; readonly incarnation: number }
-  /** A link ended: broken without a word, closed by either side on purpose, or with a farewell of the member. */
+  /** A link ended: broken, closed deliberately by either side, or with the member's farewell. */
   | { readonly kind: 'unlinked'; readonly id: string; readonly how: 'broken' | 'closed' | 'stopped' | 'left' }
-  /** A dial came to nothing; `refused`: its host answered that nobody listens there. */
+  /** A dial failed. `refused`: the host is up, but nothing listens. */
   | { readonly kind: 'dial-failed'; readonly id: string; readonly refused: boolean }
   | { readonly kind: 'members'; readonly directory: Directory }
   | { readonly kind: 'stalled'; readonly lagMs: Millis }
   /** This node stops, or leaves the mesh. */
   | { readonly kind: 'leave'; readonly forGood: boolean };
 
-/** What has to be done. */
 export interface SwimOutput {
   readonly send: { readonly to: string; readonly message: SwimMessage }[];
   readonly changes: MemberChange[];
@@ -71,7 +68,7 @@ export class Swim {
   readonly #news = new News();
   readonly #sync: Sync;
   readonly #links = new Set<string>();
-  /** Links that ended, and when: a new one is on its way. */
+  /** Recently ended links, which are probably being redialled. */
   readonly #endedAt = new Map<string, { readonly at: Millis; readonly inOrder: boolean }>();
   #directory: Directory;
   #view: readonly string[] = [];
@@ -100,12 +97,12 @@ export class Swim {
     return this.#table.state(id);
   }
 
-  /** How new the newest word about a member is. */
+  /** The latest known version of a member. */
   version(id: string): Version {
     return this.#table.version(id);
   }
 
-  /** Whether it has had to contradict its death too often lately. */
+  /** Whether the member has refuted its failure too often recently. */
   isUnstable(id: string, now: Millis): boolean {
     return this.#table.peek(id).unstableUntil > now;
   }
@@ -120,7 +117,7 @@ export class Swim {
     return this.#health.score;
   }
 
-  /** Members of whom more is known than is assumed, and news waiting: what memory is spent on. */
+  /** The rows and queued updates held in memory. */
   get held(): { readonly rows: number; readonly news: number } {
     return { rows: this.#table.rowCount, news: this.#news.size };
   }
@@ -175,7 +172,7 @@ export class Swim {
     }
   }
 
-  /** What time alone brings, and what follows from what was handled. */
+  /** Runs the timers, and processes the effects of the last input. */
   #advance(now: Millis): void {
     this.#judge.tick(now);
     this.#settle(now);
@@ -189,7 +186,7 @@ export class Swim {
     if (!this.#news.isEmpty) this.#tellNews(now);
   }
 
-  /** Verdicts become news, changes and further questions. */
+  /** Turns the judge's effects into gossip, state changes and probes. */
   #settle(now: Millis): void {
     const { changes, unstable, news, lookInto } = this.#judge.take();
     for (const update of news) if (update.kind !== 'accuse' || !this.#isolation.holds(now)) this.#news.add(update, null);
@@ -232,7 +229,7 @@ export class Swim {
           const buckets = message.buckets.slice(0, LIMITS.syncBucketsPerTime);
           this.#tellRows(from, { kind: 'rows', buckets, rows: this.#sync.rowsOf(buckets, this.#directory), answer: false }, now);
         }
-        // Where nothing was to be learnt the two may know different members, and only the log can mend that.
+        // If nothing was learned, the two nodes may have different member lists, which only the log can reconcile.
         if (learnt) this.#sync.found(from, now);
         return;
       }
@@ -240,10 +237,10 @@ export class Swim {
   }
 
   #onUpdate(update: Update, from: string, now: Millis): void {
-    // Strangers, and those whom the log has forgotten, are nobody's business.
+    // Ignore updates about or by non-members.
     if (!this.#directory.has(update.id) || ('by' in update && !this.#directory.has(update.by))) return;
     const isNews = this.#judge.onUpdate(update, from, now);
-    // Whoever accuses us has missed what we said last, or is about to spread it: it is told again.
+    // The accuser has missed this node's latest refutation, so send it again.
     if (update.id === this.#self && update.kind !== 'alive' && update.kind !== 'shaky') return this.#say(from, { kind: 'news', updates: [this.#judge.own] });
     if (isNews) this.#news.add(update, from);
     else this.#news.knows(update, from);
@@ -285,7 +282,7 @@ export class Swim {
   #onDialFailed(id: string, refused: boolean, now: Millis): void {
     if (!refused || this.#links.has(id) || !this.#directory.has(id)) return;
     for (const { asker, number } of this.#relays.refused(id)) this.#say(asker, { kind: 'nack', number, updates: [] });
-    // Once is enough: what follows from it is under way.
+    // Handle only the first refusal.
     if (!this.#isHere(id) || this.#table.peek(id).own === 'refused') return;
     this.#prober.begin(id, now);
     this.#prober.refused(id, now);
@@ -312,7 +309,7 @@ export class Swim {
     const able = shuffled([...this.#links], this.#rng).filter((id) => id !== target && this.#table.state(id) === 'up');
     const hubs = this.#directory.isFull || this.#isHub(target) ? [] : able.filter(this.#isHub);
     const close = new Set(this.#directory.isFull ? [] : [...hubs, ...this.#directory.neighbours(target)]);
-    // Who watches it, too, need not dial first.
+    // Prefer helpers that monitor the target, because they already have a link.
     able.sort((a, b) => Number(close.has(b)) - Number(close.has(a)));
     for (const helper of able.filter((id) => hubs.length === 0 || close.has(id)).slice(0, LIMITS.helpersMax)) {
       this.#prober.asked(target, helper);
@@ -322,21 +319,21 @@ export class Swim {
   }
 
   #onFailure({ target, wasIndirect, witnesses, refused, isSlow }: ProbeFailure, now: Millis): void {
-    // A handshake over a slow line takes its time, where the link was just closed in order, or broke and nobody else has missed it yet.
+    // Allow time for a handshake on a slow link, if the link was just closed gracefully, or broke and no other member has missed the target.
     const ended = this.#endedAt.get(target);
     if (!refused && ended !== undefined && now - ended.at < LIMITS.heardMs && (ended.inOrder || isSlow || witnesses.length === 0))
       return this.#prober.begin(target, now);
-    // A single helper that says "nor me" shows that we are not the problem; when all are silent, it may be us.
+    // Any nack shows that this node's network works. If all helpers are silent, the fault may be local.
     if (wasIndirect && witnesses.length === 0) {
       this.#health.bad();
       if (!refused) this.#isolation.unanswered(now);
     }
-    // "Nor me" after a moment of silence is no judgement; after a refused connection it is.
+    // A helper's nack confirms a refused connection, but not a short silence.
     this.#judge.failed(target, refused ? 'refused' : 'silent', refused ? witnesses : [], now);
     if (refused) return;
-    // Until the suspicion runs out it is told of it, and asked, without a pause.
+    // Keep probing, and telling it of the suspicion, until that expires.
     if (this.#isHere(target)) this.#prober.begin(target, now, true);
-    // Where one is silent others may be, too: a switch is off, or the network is in two.
+    // One silent member may mean a failed switch or a partition, so probe the other quiet ones too.
     for (const id of this.#view) {
       const heardAt = this.#heardAt(id);
       if (heardAt !== undefined && now - heardAt > LIMITS.probePeriodMs) this.#prober.begin(id, now);
@@ -351,14 +348,14 @@ export class Swim {
     else this.#out.dial.push(target);
   }
 
-  /** What this member has to contradict: it is told whenever we meet. */
+  /** The updates that this member must refute, sent with every message to it. */
   #against(id: string, now: Millis): readonly Update[] {
     const { state, version, accusers } = this.#table.peek(id);
     const held = (state !== 'up' || accusers.length > 0) && !this.#isolation.holds(now);
     return held && version.incarnation > 0 ? [{ kind: 'accuse', id, version, by: accusers[0] ?? this.#self }] : [];
   }
 
-  /** News goes along with everything that is said anyway. */
+  /** Sends a message, with queued updates piggybacked. */
   #say(to: string, message: Extract<SwimMessage, { updates: readonly Update[] }>): void {
     if (!this.#links.has(to)) return;
     const news = this.#news.take(to, this.#repeatsMax);
@@ -372,7 +369,7 @@ export class Swim {
   }
 
   #tellNews(now: Millis): void {
-    // A contradiction runs against the time of a suspicion: it goes to all, and does not wait its turn.
+    // A refutation races the suspicion's timeout, so it goes to all links at once.
     const urgent = now >= this.#contradictionsAt ? this.#due(true) : [];
     if (urgent.length > 0) {
       this.#contradictionsAt = now + LIMITS.contradictionPeriodMs;
@@ -388,7 +385,7 @@ export class Swim {
     for (const to of shuffled(due, this.#rng).slice(0, LIMITS.newsFanout)) this.#say(to, { kind: 'news', updates: [] });
   }
 
-  /** Links over which something has not been told yet. */
+  /** The links that have unsent updates. */
   #due(urgent: boolean): readonly string[] {
     return this.#news.isEmpty || (urgent && !this.#news.hasContradiction) ? [] : [...this.#links].filter((id) => this.#news.hasFor(id, urgent));
   }
@@ -401,13 +398,13 @@ export class Swim {
     return !isGone(this.#table.state(id));
   }
 
-  /** When it last said something to us; undefined for who is gone. */
+  /** When the member was last heard directly; undefined if it is gone. */
   #heardAt(id: string): Millis | undefined {
     const { state, heardAt } = this.#table.peek(id);
     return isGone(state) ? undefined : heardAt;
   }
 
-  /** Whether it is on us to look for ourselves when somebody suspects this member. */
+  /** Whether this node probes the member itself when another suspects it. */
   #watches(id: string): boolean {
     return this.#isHere(id) && (this.#directory.size <= LIMITS.allVerifyMembersMax || this.#view.includes(id));
   }
@@ -415,7 +412,7 @@ export class Swim {
   #reviewLinks(now: Millis): void {
     const view = this.#directory.view(this.#self, (id) => !this.#isHere(id));
     if (view.length === this.#view.length && view.every((id, index) => this.#view[index] === id)) return;
-    // In the place of one that died comes one that may have died with it: it is asked at once.
+    // A replacement neighbour may have failed together with its predecessor, so probe it at once.
     for (const id of view) if (!this.#view.includes(id) && !this.#links.has(id) && this.#isHere(id)) this.#prober.begin(id, now);
     this.#view = view;
     this.#prober.viewChanged(view);

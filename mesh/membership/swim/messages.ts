@@ -1,10 +1,7 @@
-/**
- * What members say to each other about who is there. Typed and within limits: bytes were checked before (`codec.ts`).
- * A message comes over an authenticated link, so who speaks is known; whom it speaks about is hearsay.
- */
+/** SWIM messages, already validated (`codec.ts`). The link authenticates the sender; what it says about others is unverified. */
 import type { Version } from './version.ts';
 
-/** A word about one member. `by` is who accuses, as told: hearsay when it is not the speaker. */
+/** An update about one member. `by` is the accuser, and is unverified unless it is the sender. */
 export type Update =
   | { readonly kind: 'alive'; readonly id: string; readonly version: Version }
   | { readonly kind: 'accuse'; readonly id: string; readonly version: Version; readonly by: string }
@@ -12,7 +9,7 @@ export type Update =
   /** Its answers keep coming late. */
   | { readonly kind: 'shaky'; readonly id: string; readonly version: Version; readonly by: string };
 
-/** One line of the table of members, as two members compare it. */
+/** A row of the member table, as exchanged. */
 export interface RowTold {
   readonly id: string;
   readonly version: Version;
@@ -21,17 +18,17 @@ export interface RowTold {
   readonly accusers: readonly string[];
 }
 
-/** Everything that is said. All but `digest` and `rows` carry news along. */
+/** All messages. Except for `digest` and `rows`, they carry piggybacked updates. */
 export type SwimMessage =
   | { readonly kind: 'probe'; readonly number: number; readonly updates: readonly Update[] }
-  /** The answer to a `probe`, or the good news of a helper. */
+  /** The response to a `probe`, or a helper's report of success. */
   | { readonly kind: 'ack'; readonly number: number; readonly updates: readonly Update[] }
-  /** "Probe this one for me." */
+  /** Requests an indirect probe. */
   | { readonly kind: 'ask'; readonly number: number; readonly target: string; readonly updates: readonly Update[] }
-  /** "I am here, but it has not answered me either." */
+  /** The helper is alive, but got no answer from the target. */
   | { readonly kind: 'nack'; readonly number: number; readonly updates: readonly Update[] }
   | { readonly kind: 'news'; readonly updates: readonly Update[] }
-  /** What the speaker knows, by part of the table. */
+  /** The hashes of the sender's table, by bucket. */
   | { readonly kind: 'digest'; readonly members: number; readonly hashes: readonly number[] }
   /** The rows of some parts; `answer` asks for the same rows back. */
   | { readonly kind: 'rows'; readonly buckets: readonly number[]; readonly rows: readonly RowTold[]; readonly answer: boolean };

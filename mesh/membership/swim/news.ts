@@ -1,6 +1,6 @@
 /**
- * What is to be passed on, to whom, and how often still: each word once per link, at most `newsRepeatsPerDoubling` times
- * per doubling of the mesh, the least told first. What supersedes a word takes its place.
+ * The gossip queue. Each update is sent once per link, at most `newsRepeatsPerDoubling` times per doubling of the mesh size, least-sent first. A newer update
+ * replaces an older one.
  */
 import { SWIM_LIMITS as LIMITS } from './limits.ts';
 import type { Update } from './messages.ts';
@@ -8,7 +8,7 @@ import { compareVersions } from './version.ts';
 
 interface Item {
   readonly update: Update;
-  /** Who has it: told by us, or our source. */
+  /** The peers that have it: its source, and those it was sent to. */
   readonly told: Set<string>;
   sent: number;
 }
@@ -24,7 +24,10 @@ export class News {
     return this.#items.size;
   }
 
-  /** Take a word up. @param from who told it, null for our own */
+  /**
+   * Queues an update.
+   * @param from its source; null for this node's own
+   */
   add(update: Update, from: string | null): void {
     for (const [key, { update: known }] of this.#items)
       if (known.id === update.id && compareVersions(known.version, update.version) < 0) this.#items.delete(key);
@@ -38,17 +41,17 @@ export class News {
     if (this.#items.size > LIMITS.newsMax) this.#dropMostTold();
   }
 
-  /** Somebody who already knows. */
+  /** Records that a peer already has an update. */
   knows(update: Update, from: string): void {
     this.#items.get(keyOf(update))?.told.add(from);
   }
 
-  /** Nothing of this member is worth telling any more. */
+  /** Drops all updates about or by a member. */
   forget(id: string): void {
     for (const [key, { update }] of this.#items) if (update.id === id || ('by' in update && update.by === id)) this.#items.delete(key);
   }
 
-  /** Whether some member contradicts a suspicion. */
+  /** Whether a refutation is queued. */
   get hasContradiction(): boolean {
     for (const { update } of this.#items.values()) if (isContradiction(update)) return true;
     return false;
@@ -60,7 +63,7 @@ export class News {
     return false;
   }
 
-  /** What goes to `to` now; counted as told. What concerns itself goes first: who is suspected must be the first to know. */
+  /** Takes the updates for a peer and counts them as sent. Those about the peer itself come first, so that a suspect can refute early. */
   take(to: string, repeatsMax: number): readonly Update[] {
     if (this.#items.size === 0) return [];
     const due = [...this.#items.entries()].filter(([, item]) => !item.told.has(to));
@@ -73,7 +76,7 @@ export class News {
     });
   }
 
-  /** Everybody whom we could tell knows. */
+  /** Drops the updates that all linked peers have. */
   settle(links: Iterable<string>): void {
     const present = [...links];
     for (const [key, { told }] of this.#items) if (present.every((id) => told.has(id))) this.#items.delete(key);
@@ -91,7 +94,7 @@ export class News {
   }
 }
 
-/** One word of each kind that needs a witness, by witness; what a member says of itself has one place. */
+/** Updates with a reporter are keyed by kind and reporter. A member's own updates share one key. */
 function keyOf(update: Update): string {
   return 'by' in update ? `${update.id} ${update.kind} ${update.by}` : update.id;
 }

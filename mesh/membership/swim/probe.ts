@@ -1,8 +1,6 @@
 /**
- * Whom we ask "are you there?", when, and what comes of it: always the one of the view that was neither heard nor asked for
- * the longest, so that nobody waits longer than one round, and who talks anyway is not asked. A probe has four steps:
- * directly, directly, with helpers, with helpers; whoever answers none of them has failed. Broken links and other members'
- * suspicions are looked into at once.
+ * Schedules probes. The target is always the member that was neither heard nor probed for the longest, so none waits more than one round and active members are
+ * skipped. A probe has two direct and two indirect steps, and fails if none is answered. Broken links and others' suspicions trigger a probe at once.
  */
 import type { Rng } from '#core/random/random.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
@@ -10,7 +8,7 @@ import { SWIM_LIMITS as LIMITS } from './limits.ts';
 import { Steadiness } from './steadiness.ts';
 
 const STEPS = 4;
-/** In the place of a number: the last question was answered. */
+/** Replaces the probe number once the last probe was answered. */
 const ANSWERED = 0;
 
 interface Round {
@@ -19,18 +17,18 @@ interface Round {
   steps: number;
   nextAt: Millis;
   readonly helpers: Set<string>;
-  /** Helpers that said that it answers them neither. */
+  /** The helpers that got no answer either. */
   readonly nacks: Set<string>;
   /** When the first helper was asked, and whether the first of those answers took longer than a step. */
   askedAt: Millis;
   isSlow: boolean;
-  /** Somebody else suspects it and has asked helpers: four direct questions, in half the time. */
+  /** It confirms another member's suspicion: four direct steps in half the time. */
   readonly confirms: boolean;
   /** Its connection broke and was refused again: helpers are asked at once, and their nacks suffice. */
   refused: boolean;
 }
 
-/** What a step asks for. */
+/** A probe step to perform. */
 export interface ProbeStep {
   readonly target: string;
   readonly number: number;
@@ -38,7 +36,7 @@ export interface ProbeStep {
   readonly indirect: boolean;
 }
 
-/** What a round came to. */
+/** A failed probe. */
 export interface ProbeFailure {
   readonly target: string;
   /** Whether helpers were asked. */
@@ -46,17 +44,17 @@ export interface ProbeFailure {
   /** Helpers that do not reach it either. */
   readonly witnesses: readonly string[];
   readonly refused: boolean;
-  /** Their word was so long on its way that they cannot have had an answer when they gave it. */
+  /** The helpers' nacks were so slow that they were sent before an answer could have reached them. */
   readonly isSlow: boolean;
 }
 
 export class Prober {
   readonly #rng: Rng;
   readonly #rounds = new Map<string, Round>();
-  /** The last round with each of the view. */
+  /** The last probe of each member in the view. */
   readonly #asked = new Map<string, { readonly number: number; readonly at: Millis }>();
   readonly #steadiness = new Steadiness();
-  /** How long each of the view takes to answer, smoothed. */
+  /** Each member's smoothed round-trip time. */
   readonly #roundTrips = new Map<string, Millis>();
   #nextAt: Millis;
   #number = 0;
@@ -78,10 +76,13 @@ export class Prober {
     return this.#rounds.has(target);
   }
 
-  /** Look into this member now. @param confirms somebody else suspects it and has asked helpers */
+  /**
+   * Starts probing a member now.
+   * @param confirms another member suspects it, and has already asked helpers
+   */
   begin(target: string, now: Millis, confirms = false): void {
     if (this.#rounds.has(target) || this.#rounds.size >= LIMITS.roundsMax) return;
-    // Rounds have even numbers, probes for others odd ones: an answer says which it is for.
+    // This node's probes have even numbers and relayed ones odd, so an answer identifies its kind.
     this.#number += 2;
     this.#rounds.set(target, {
       number: this.#number,
@@ -96,22 +97,22 @@ export class Prober {
     });
   }
 
-  /** No longer of interest. */
+  /** Cancels the probe of a member. */
   drop(target: string): void {
     this.#rounds.delete(target);
   }
 
-  /** Asked on our behalf. */
+  /** Records a helper that was asked. */
   asked(target: string, helper: string): void {
     this.#rounds.get(target)?.helpers.add(helper);
   }
 
-  /** Something came from the target itself; whether it was being probed. */
+  /** Ends the probe of a member that was heard. Returns whether there was one. */
   heard(target: string): boolean {
     return this.#rounds.delete(target);
   }
 
-  /** The target itself answers: over a slow line it is asked again later. Whether its answers are late too often. */
+  /** Records the round-trip time of the target's answer. Returns whether its answers are often late. */
   timed(number: number, from: string, now: Millis): boolean {
     const asked = this.#asked.get(from);
     if (asked?.number !== number) return false;
@@ -150,14 +151,18 @@ export class Prober {
     round.nextAt = now;
   }
 
-  /** All helpers there are have been asked; where there are none, a refusal is the last word. */
+  /** Records that all helpers were asked. If there are none, a refused connection is final. */
   askedAll(target: string, now: Millis): void {
     const round = this.#rounds.get(target);
     if (round !== undefined && round.helpers.size > 0) round.askedAt = Math.min(round.askedAt, now);
     if (round?.refused === true && round.nacks.size >= round.helpers.size) end(round, now);
   }
 
-  /** Due steps and failures. @param view whom to probe @param heardAt when a member was heard; undefined for who is not to be asked @param multiplier of all waiting */
+  /**
+   * Returns the due steps and failures.
+   * @param heardAt when a member was last heard; undefined for one that is not to be probed
+   * @param multiplier the factor for all timeouts
+   */
   tick(
     now: Millis,
     view: readonly string[],
@@ -184,14 +189,14 @@ export class Prober {
       }
       steps.push({ target, number: round.number, indirect: round.steps >= STEPS / 2 && (!round.confirms || round.refused) });
       round.steps += 1;
-      // 1.5 round trips, so that who is far away is not asked twice each time.
+      // Wait 1.5 round trips, so that a distant member is not probed twice each time.
       const wait = Math.max(LIMITS.probeStepMs / (round.confirms ? 2 : 1), 1.5 * (this.#roundTrips.get(target) ?? 0));
       round.nextAt = now + wait * multiplier;
     }
     return { steps, failures };
   }
 
-  /** Whom to keep an eye on has changed. */
+  /** Sets the members to monitor. */
   viewChanged(view: readonly string[]): void {
     const present = new Set(view);
     this.#steadiness.keep(present);
@@ -246,7 +251,7 @@ export class Relays {
     return earliest;
   }
 
-  /** Take a question on; the number of our own probe. Undefined where there are too many. */
+  /** Accepts an indirect probe. Returns its local number, or undefined if there are too many. */
   add(asker: string, number: number, target: string, now: Millis, multiplier: number): number | undefined {
     for (const [own, relay] of this.#relays) if (relay.asker === asker && relay.number === number) return own;
     if (this.#relays.size >= LIMITS.relaysMax) return undefined;
@@ -256,21 +261,21 @@ export class Relays {
     return this.#number;
   }
 
-  /** Whom to bring the good news of `from`, which answered `number` or said anything at all (undefined). */
+  /** The requesters to notify that `from` answered probe `number`, or sent anything (undefined). */
   answered(from: string, number: number | undefined): readonly { readonly asker: string; readonly number: number }[] {
     const found = [...this.#relays].filter(([own, { target }]) => target === from && (number === undefined || own === number));
     for (const [own] of found) this.#relays.delete(own);
     return found.map(([, { asker, number: theirs }]) => ({ asker, number: theirs }));
   }
 
-  /** It cannot be reached from here; whom to tell at once. */
+  /** The requesters to notify at once that the target refused the connection. */
   refused(target: string): readonly { readonly asker: string; readonly number: number }[] {
     const found = [...this.#relays].filter(([, relay]) => relay.target === target);
     for (const [own] of found) this.#relays.delete(own);
     return found.map(([, { asker, number }]) => ({ asker, number }));
   }
 
-  /** Waiting for a link to this member. */
+  /** The relayed probes that wait for a link to this member. */
   numbersFor(target: string): readonly number[] {
     return [...this.#relays].filter(([, relay]) => relay.target === target).map(([own]) => own);
   }

@@ -1,13 +1,12 @@
 /**
- * Whose answers keep coming late: over a connection that loses frames nothing is lost, but everything waits for its
- * repetition. That is a bad cable or poor reception, not a death, and worth telling before it becomes one. Where most are
- * late it is this node's own line, and nobody else is blamed.
+ * Detects members whose answers are often late. TCP turns packet loss into delay, so this indicates a bad cable or poor reception, and is reported before the
+ * member fails. If most members are late, the local link is at fault and none is blamed.
  */
 import type { Millis } from '#core/time/time.ts';
 import { SWIM_LIMITS as LIMITS } from './limits.ts';
 
 interface Answers {
-  /** The quickest so far, slowly forgotten: what this line can do. */
+  /** The fastest round trip, which slowly decays. */
   bestMs: Millis;
   /** The newest last. */
   late: readonly boolean[];
@@ -16,7 +15,7 @@ interface Answers {
 export class Steadiness {
   readonly #answers = new Map<string, Answers>();
 
-  /** An answer took so long; Infinity where it never came. */
+  /** Records a round-trip time; Infinity for no answer. */
   answered(id: string, tookMs: Millis): void {
     const known = this.#answers.get(id) ?? { bestMs: tookMs, late: [] };
     const isLate = tookMs > LIMITS.lateMs + 2 * known.bestMs;
@@ -24,7 +23,7 @@ export class Steadiness {
     this.#answers.set(id, { bestMs, late: [...known.late, isLate].slice(-LIMITS.lateWindow) });
   }
 
-  /** Whether this member, and not we, has a bad line. */
+  /** Whether this member's link, and not the local one, is poor. */
   isShaky(id: string): boolean {
     if (!this.#isOftenLate(id)) return false;
     let shaky = 0;
@@ -32,7 +31,7 @@ export class Steadiness {
     return this.#answers.size <= 2 || shaky <= this.#answers.size / 2;
   }
 
-  /** Only these are asked from now on. */
+  /** Forgets all other members. */
   keep(ids: ReadonlySet<string>): void {
     for (const id of this.#answers.keys()) if (!ids.has(id)) this.#answers.delete(id);
   }

@@ -1,11 +1,8 @@
-/**
- * How long a suspicion lasts before it becomes a judgement: long while one member alone holds it, short once others that
- * looked for themselves say the same (Lifeguard §IV-B).
- */
+/** The duration of a suspicion: long while only one member holds it, and shorter with each independent confirmation (Lifeguard §IV-B). */
 import type { Millis } from '#core/time/time.ts';
 import { SWIM_LIMITS as LIMITS } from './limits.ts';
 
-/** What there is against a member. */
+/** The evidence against a member. */
 export interface Case {
   /** Other members that say so. */
   readonly others: number;
@@ -14,7 +11,7 @@ export interface Case {
   readonly unstable: boolean;
 }
 
-/** log(c + 1) / log(K + 1) for c confirmations of K = 3, in thousandths; no logarithm decides. */
+/** log(c + 1) / log(K + 1) for c confirmations of K = 3, in thousandths. A table keeps it deterministic. */
 const SHORTENED_THOUSANDTHS: readonly number[] = [0, 500, 792, 1_000];
 
 /** Doublings that make a mesh of this size: the bit length. */
@@ -35,7 +32,7 @@ export function suspicionMs(of: Case, members: number): Millis {
   return span * (of.unstable ? LIMITS.unstablePatience : 1);
 }
 
-/** Whether there is reason enough to doubt a member: a lone voice on hearsay is none (M-7). */
+/** Whether the evidence justifies a suspicion. One third-party accusation does not (M-7). */
 export function isSuspicious(of: Pick<Case, 'others' | 'own'>): boolean {
   return of.own !== 'nothing' || of.others >= LIMITS.accusersMin;
 }

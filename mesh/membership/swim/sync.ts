@@ -1,7 +1,6 @@
 /**
- * Anti-entropy: two members compare fingerprints of their tables by parts and exchange the rows of a few parts that differ.
- * What gossip lost is found this way, a newcomer learns the mesh, and halves that were apart come together. How much and
- * how often is bounded; a comparison that finds nothing costs one message.
+ * Anti-entropy: two members compare the bucket hashes of their tables, and exchange the rows of a few buckets that differ. This repairs lost gossip, informs
+ * newcomers and merges healed partitions. Its size and rate are bounded; equal tables cost one message.
  */
 import type { Rng } from '#core/random/random.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
@@ -19,7 +18,7 @@ export class Sync {
   #nextAt: Millis;
   #answeredAt: Millis = Number.NEGATIVE_INFINITY;
   #partner: string | null = null;
-  /** Where the search for differences begins next, so that all parts get their turn. */
+  /** The bucket at which the next search starts, so that all are covered. */
   #from = 0;
 
   constructor(table: MemberTable, rng: Rng, now: Millis) {
@@ -33,7 +32,7 @@ export class Sync {
     return hasLinks ? this.#nextAt : NEVER;
   }
 
-  /** A link has opened: what its other end knows is worth knowing soon. */
+  /** Schedules an early comparison with a newly linked peer. */
   soon(partner: string, now: Millis): void {
     this.#partner = partner;
     this.#nextAt = Math.min(this.#nextAt, now + LIMITS.syncCatchUpMs);
@@ -53,7 +52,7 @@ export class Sync {
   /** Our rows of the first parts that differ; undefined where none does, or where we have just answered. */
   answer(digest: Digest, directory: Directory, now: Millis): Rows | undefined {
     const own = this.#table.hashes;
-    // Other numbers of parts come from another state of the log; that evens out by itself.
+    // A different bucket count means a different log position, which resolves itself.
     if (digest.hashes.length !== own.length || now - this.#answeredAt < LIMITS.syncAnswerMsMin) return undefined;
     const buckets: number[] = [];
     for (let step = 0; step < own.length && buckets.length < LIMITS.syncBucketsPerTime; step += 1) {
@@ -66,7 +65,7 @@ export class Sync {
     return { kind: 'rows', buckets, rows: this.rowsOf(buckets, directory), answer: true };
   }
 
-  /** Somebody's rows came; the next comparison with it follows soon, as there may be more. */
+  /** Schedules another comparison with a peer that sent new rows, because it may have more. */
   found(from: string, now: Millis): void {
     this.soon(from, now);
   }

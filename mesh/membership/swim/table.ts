@@ -1,7 +1,6 @@
 /**
- * What this node knows of each member, and a fingerprint of it by parts, so that two nodes find out cheaply where they
- * differ. Members of whom nothing was heard have no row: they are as `assumed` says. Rows exist for members only, so who
- * was forgotten cannot come back by gossip.
+ * The member table, with bucket hashes for cheap comparison. A member that has not been heard has no row, and has the `assumed` state. Only members have rows,
+ * so gossip cannot bring back a removed one.
  */
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { type Directory, hashOf } from './directory.ts';
@@ -10,10 +9,9 @@ import type { RowTold } from './messages.ts';
 import type { Case } from './suspicion.ts';
 import { type Version, VERSION_NONE } from './version.ts';
 
-/** How a member is seen. `stopped` and `left` are its own words. */
+/** A member's state. `stopped` and `left` are announced by the member itself. */
 export type MemberState = 'up' | 'suspect' | 'down' | 'stopped' | 'left';
 
-/** Mutable; owned by the table. */
 export interface Row {
   version: Version;
   state: MemberState;
@@ -25,17 +23,17 @@ export interface Row {
   suspectAt: Millis;
   /** When it last said something to us directly; −∞ before. */
   heardAt: Millis;
-  /** When it last contradicted a suspicion or a judgement, newest last. */
+  /** When it refuted suspicions, newest last. */
   refutedAt: readonly Millis[];
   /** Who finds its answers late, and when that was said last. */
   shakyBy: readonly { readonly by: string; readonly at: Millis }[];
-  /** Unstable until then; NEVER is not used: 0 for steady ones. */
+  /** It counts as unstable until this time; 0 if it is stable. */
   unstableUntil: Millis;
-  /** Who passed on its farewell, while that is hearsay. */
+  /** Its farewell and who relayed it, until that is confirmed. */
   farewell: { readonly forGood: boolean; readonly by: readonly string[] } | null;
 }
 
-/** What is believed of members of whom nothing was heard in this run. */
+/** The state assumed for members not yet heard in this run. */
 export interface Assumption {
   readonly version: Version;
   readonly state: 'up' | 'down';
@@ -56,11 +54,11 @@ export class MemberTable {
     this.#rehash();
   }
 
-  /** Other members than before; returns those that were struck. */
+  /** Sets the members, and returns those that were removed. */
   setDirectory(directory: Directory): readonly string[] {
     const struck = [...this.#rows.keys()].filter((id) => !directory.has(id));
     for (const id of struck) this.#rows.delete(id);
-    // What is assumed holds for the members of the beginning; of a newcomer nothing is known.
+    // The assumption applies only to the initial members. A new one is unheard.
     if (this.#assumed !== UNHEARD) for (const id of directory.ids()) if (!this.#directory.has(id)) this.#rows.set(id, { ...this.#fresh(), ...UNHEARD });
     this.#directory = directory;
     this.#rehash();
@@ -103,7 +101,7 @@ export class MemberTable {
     return { id, version: row.version, state: hereOr(row.state), accusers: row.state === 'down' ? row.accusers.slice(0, LIMITS.rowAccusersMax) : [] };
   }
 
-  /** Rows that differ from what is assumed; what memory is spent on. */
+  /** The number of rows held in memory. */
   get rowCount(): number {
     return this.#rows.size;
   }
@@ -142,7 +140,7 @@ function hereOr(state: MemberState): RowTold['state'] {
 
 const STATE_SALT: Readonly<Record<RowTold['state'], number>> = { here: 11, down: 12, stopped: 13, left: 14 };
 
-/** Suspicions are passing and not part of it. */
+/** Suspicions are transient, and excluded from the hash. */
 function rowHash(id: string, { version, state }: Pick<Row, 'version' | 'state'>): number {
   const salted = hashOf(id, STATE_SALT[hereOr(state)]);
   return Math.imul(salted ^ Math.imul(version.incarnation, 0x27d4eb2f) ^ Math.imul(version.counter + 1, 0x165667b1), 0x9e3779b1) >>> 0;

@@ -17,7 +17,6 @@ export function encodeAdmitReq(message: AdmitReq): Uint8Array {
   return encodeRmp({ cap: message.capabilities, n: message.name, rl: message.role });
 }
 
-/** Decode the payload of an ADMIT_REQ frame. */
 export function decodeAdmitReq(payload: Uint8Array): Decoded<AdmitReq> {
   return decodeDocument(reqForm, payload);
 }
@@ -27,7 +26,6 @@ export function encodeAdmitStatus(message: AdmitStatus): Uint8Array {
   return encodeRmp({ rm: message.remainingMs ?? undefined, st: message.state, why: message.reason ?? undefined });
 }
 
-/** Decode the payload of an ADMIT_STATUS frame. */
 export function decodeAdmitStatus(payload: Uint8Array): Decoded<AdmitStatus> {
   return decodeDocument(statusForm, payload);
 }
@@ -37,7 +35,6 @@ export function encodeWelcome(message: Welcome): Uint8Array {
   return encodeRmp({ gn: message.genesis, id: message.meshId, rec: message.record, rl: message.role });
 }
 
-/** Decode the payload of a WELCOME frame. */
 export function decodeWelcome(payload: Uint8Array): Decoded<Welcome> {
   return decodeDocument(welcomeForm, payload);
 }

@@ -42,7 +42,7 @@ export class BatchWriter {
   #end = 0;
   /** Size of the newest message: the next one is probably like it, and is then written where it stays. */
   #guess = 0;
-  /** Size of the newest value of a call or an answer. */
+  /** The size of the last call or response body. */
   #bodyGuess = 0;
   #first: { readonly type: number; readonly channel: number; readonly start: number } | undefined;
 
@@ -80,10 +80,7 @@ export class BatchWriter {
     return this.#close(type, channel, start);
   }
 
-  /**
-   * The same for a call of a verb. Calls and answers are most of what is ever sent: their values are written where they are
-   * sealed, and nothing on the way has to tell one kind of message from another.
-   */
+  /** Like {@link add} for a call. Calls and responses are most of the traffic, so their values are encoded directly into the frame. */
   addCall<Request>(id: number, verb: RpcMethod<Request, unknown>, timeoutMs: number, question: Request): boolean {
     const start = this.#open(MESSAGE_TYPE.REQ, CHANNEL.RPC);
     if (start === undefined) return false;
@@ -126,7 +123,7 @@ export class BatchWriter {
       body.raw(ROOM);
       this.#end = HEAD_BYTES;
     }
-    // A message that could not be written has left nothing behind.
+    // Discard any remains of a message that failed to encode.
     else body.reset(this.#end);
     body.arrayHead(3);
     body.int(type);

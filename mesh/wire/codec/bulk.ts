@@ -48,7 +48,6 @@ export function writeBulkChunk(writer: RmpWriter, message: BulkChunk): void {
   writer.bin(message.data);
 }
 
-/** Decode a BULK_CHUNK. */
 export function decodeBulkChunk(payload: Uint8Array): Decoded<BulkChunk> {
   const reader = new RmpReader(payload);
   const id = reader.arrayHead() === 3 ? reader.uint() : undefined;
@@ -66,7 +65,6 @@ export function writeBulkAck(writer: RmpWriter, message: BulkAck): void {
   writer.int(message.next);
 }
 
-/** Decode a BULK_ACK. */
 export function decodeBulkAck(payload: Uint8Array): Decoded<BulkAck> {
   const reader = new RmpReader(payload);
   const id = reader.arrayHead() === 3 ? reader.uint() : undefined;

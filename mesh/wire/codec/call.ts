@@ -1,7 +1,4 @@
-/**
- * Calls and news: REQ, RES, ERR, CANCEL, GOSSIP, and the opaque envelopes RAFT and SENTINEL. By position, bodies as raw
- * `bin` so that a payload is never decoded on the way.
- */
+/** Encodes REQ, RES, ERR, CANCEL, GOSSIP, and the opaque RAFT and SENTINEL, by position. Bodies are raw `bin`, so they are not decoded here. */
 import { type KnownText, RmpReader } from '#core/msgpack/reader.ts';
 import type { RmpWriter } from '#core/msgpack/writer.ts';
 import type { Decoded } from '../decoded.ts';
@@ -23,7 +20,7 @@ export function writeReq(writer: RmpWriter, message: Req): void {
   writer.bin(message.body);
 }
 
-/** The same without a key, up to the body; `method` is spelled as it travels. */
+/** Writes a REQ without a key, up to its body. `method` is already encoded. */
 export function writeReqHead(writer: RmpWriter, id: number, method: Uint8Array, timeoutMs: number): void {
   writer.arrayHead(5);
   writer.int(id);
@@ -32,7 +29,7 @@ export function writeReqHead(writer: RmpWriter, id: number, method: Uint8Array, 
   writer.int(timeoutMs);
 }
 
-/** A REQ where it lies: its body from `start` to `end` of the record. */
+/** A REQ read in place. Its body is the record from `start` to `end`. */
 export interface ReqInPlace {
   readonly id: number;
   readonly key: Uint8Array | null;
@@ -42,7 +39,7 @@ export interface ReqInPlace {
   readonly end: number;
 }
 
-/** Read a REQ; `likely` is the method that it probably names: who calls, calls it again. */
+/** Reads a REQ. `likely` is the caller's previous method, which avoids allocating the name. */
 export function readReq(reader: RmpReader, likely?: KnownText): ReqInPlace | undefined {
   if (reader.arrayHead() !== 5) return undefined;
   const id = reader.uint();
@@ -57,14 +54,13 @@ export function readReq(reader: RmpReader, likely?: KnownText): ReqInPlace | und
   return { id, key, method, timeoutMs, start: end - size, end };
 }
 
-/** Decode a REQ. */
 export function decodeReq(payload: Uint8Array): Decoded<Req> {
   const reader = new RmpReader(payload);
   const req = readReq(reader);
   return complete('REQ', reader, req && reqOf(req, payload));
 }
 
-/** A REQ that stands for itself; its body is a view. */
+/** Converts to a `Req` whose body is a view. */
 export function reqOf({ id, key, method, timeoutMs, start, end }: ReqInPlace, record: Uint8Array): Req {
   return { kind: 'req', id, key, method, timeoutMs, body: record.subarray(start, end) };
 }
@@ -82,7 +78,7 @@ export function writeResHead(writer: RmpWriter, id: number): void {
   writer.int(id);
 }
 
-/** A RES where it lies. */
+/** A RES read in place. */
 export interface ResInPlace {
   readonly id: number;
   readonly start: number;
@@ -98,14 +94,13 @@ export function readRes(reader: RmpReader): ResInPlace | undefined {
   return { id, start: end - size, end };
 }
 
-/** Decode a RES. */
 export function decodeRes(payload: Uint8Array): Decoded<Res> {
   const reader = new RmpReader(payload);
   const res = readRes(reader);
   return complete('RES', reader, res && resOf(res, payload));
 }
 
-/** A RES that stands for itself; its body is a view. */
+/** Converts to a `Res` whose body is a view. */
 export function resOf({ id, start, end }: ResInPlace, record: Uint8Array): Res {
   return { kind: 'res', id, body: record.subarray(start, end) };
 }
@@ -118,7 +113,6 @@ export function writeErr(writer: RmpWriter, message: Err): void {
   writer.str(message.text);
 }
 
-/** Decode an ERR. */
 export function decodeErr(payload: Uint8Array): Decoded<Err> {
   const reader = new RmpReader(payload);
   const id = reader.arrayHead() === 3 ? reader.uint() : undefined;
@@ -133,7 +127,6 @@ export function writeCancel(writer: RmpWriter, message: Cancel): void {
   writer.int(message.id);
 }
 
-/** Decode a CANCEL. */
 export function decodeCancel(payload: Uint8Array): Decoded<Cancel> {
   const reader = new RmpReader(payload);
   const id = reader.arrayHead() === 1 ? reader.uint() : undefined;
@@ -149,7 +142,6 @@ export function writeGossip(writer: RmpWriter, message: Gossip): void {
   writer.bin(message.body);
 }
 
-/** Decode a GOSSIP message. */
 export function decodeGossip(payload: Uint8Array): Decoded<Gossip> {
   const reader = new RmpReader(payload);
   return complete('GOSSIP', reader, readGossip(reader));
@@ -166,19 +158,17 @@ function readGossip(reader: RmpReader): Gossip | undefined {
     : { kind: 'gossip', topic, origin, serial, body };
 }
 
-/** One bin: the body belongs to somebody else. */
+/** Writes an opaque body as one `bin`. */
 export function writeOpaque(writer: RmpWriter, message: Raft | Sentinel): void {
   writer.bin(message.body);
 }
 
-/** Decode a RAFT message. */
 export function decodeRaft(payload: Uint8Array): Decoded<Raft> {
   const reader = new RmpReader(payload);
   const body = reader.bin();
   return complete('RAFT', reader, body && { kind: 'raft', body });
 }
 
-/** Decode a SENTINEL message. */
 export function decodeSentinel(payload: Uint8Array): Decoded<Sentinel> {
   const reader = new RmpReader(payload);
   const body = reader.bin();

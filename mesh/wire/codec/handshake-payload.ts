@@ -1,7 +1,4 @@
-/**
- * The encrypted payload of HS2 and HS3: who I am, since when, signed over this very handshake,
- * and where our shared history stands. Nothing in it is believed until HCTH has verified the signatures.
- */
+/** The encrypted payload of HS2 and HS3: the sender's identity, boot event, signature over this handshake, and resume block. HCTH verifies it. */
 import { binField, binOf, intOf, listField, listOf, mapOf, strField } from '#core/msgpack/fields.ts';
 import { encodeRmp } from '#core/msgpack/encode.ts';
 import type { RmpInput, RmpMap, RmpValue } from '#core/msgpack/value.ts';
@@ -34,7 +31,6 @@ export function encodeHandshakePayload(payload: HandshakePayload): Uint8Array {
   });
 }
 
-/** Decode the plaintext payload of HS2 or HS3. */
 export function decodeHandshakePayload(payload: Uint8Array): Decoded<HandshakePayload> {
   return decodeDocument(form, payload);
 }
@@ -98,7 +94,6 @@ export function resumeInput(resume: ResumeBlock): RmpInput {
   ];
 }
 
-/** The counterpart of {@link resumeInput}. */
 export function resumeOf(value: RmpValue | undefined): ResumeBlock | undefined {
   const list = listOf(value, 4);
   if (list?.length !== 4) return undefined;

@@ -30,7 +30,6 @@ export function encodeHello(hello: Hello): Uint8Array {
   });
 }
 
-/** Decode the payload of a HELLO frame. */
 export function decodeHello(payload: Uint8Array): Decoded<Hello> {
   if (payload.length > HELLO_BYTES_MAX) {
     return refused('FRAME_SIZE', `HELLO of ${String(payload.length)} bytes exceeds the limit of ${String(HELLO_BYTES_MAX)}`);

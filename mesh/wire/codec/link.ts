@@ -23,14 +23,12 @@ export function writeHeartbeat(writer: RmpWriter, message: Ping | Pong): void {
   writer.bin(message.challenge);
 }
 
-/** Decode a PING. */
 export function decodePing(payload: Uint8Array): Decoded<Ping> {
   const reader = new RmpReader(payload);
   const fields = readHeartbeat(reader);
   return complete('PING', reader, fields && { kind: 'ping', id: fields.id, challenge: fields.challenge });
 }
 
-/** Decode a PONG. */
 export function decodePong(payload: Uint8Array): Decoded<Pong> {
   const reader = new RmpReader(payload);
   const fields = readHeartbeat(reader);
@@ -49,7 +47,6 @@ export function writeCkpt(writer: RmpWriter, message: Ckpt): void {
   writeSigned(writer, message.checkpoint);
 }
 
-/** Decode a CKPT. */
 export function decodeCkpt(payload: Uint8Array): Decoded<Ckpt> {
   const reader = new RmpReader(payload);
   const checkpoint = readSigned(reader);
@@ -89,7 +86,6 @@ export function writeEvidence(writer: RmpWriter, message: Evidence): void {
   }
 }
 
-/** Decode an EVIDENCE message. */
 export function decodeEvidence(payload: Uint8Array): Decoded<Evidence> {
   const reader = new RmpReader(payload);
   return complete('EVIDENCE', reader, readEvidence(reader));
@@ -117,7 +113,6 @@ export function writeEstFetch(writer: RmpWriter, message: EstFetch): void {
   writer.int(message.from);
 }
 
-/** Decode an EST_FETCH. */
 export function decodeEstFetch(payload: Uint8Array): Decoded<EstFetch> {
   const reader = new RmpReader(payload);
   const aid = reader.arrayHead() === 2 ? reader.bin(DIGEST_BYTES) : undefined;
@@ -133,7 +128,6 @@ export function writeEst(writer: RmpWriter, message: Est): void {
   writeSignedList(writer, message.events);
 }
 
-/** Decode an EST. */
 export function decodeEst(payload: Uint8Array): Decoded<Est> {
   const reader = new RmpReader(payload);
   const aid = reader.arrayHead() === 3 ? reader.bin(DIGEST_BYTES) : undefined;

@@ -46,7 +46,7 @@ export function typeOf(message: Message): MessageType {
   return types[message.kind];
 }
 
-/** Nothing of it outlives a call. */
+/** Reused by every call. */
 const scratch = new RmpWriter(1_024);
 
 /** The payload of a message in a buffer of its own. */

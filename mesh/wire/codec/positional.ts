@@ -80,7 +80,6 @@ export function complete<T extends Message>(name: string, reader: RmpReader, mes
   return reader.atEnd ? decoded(message) : malformed(name, `bytes behind the end at byte ${String(reader.offset)}`);
 }
 
-/** Not in form. */
 export function malformed(name: string, why: string): ReturnType<typeof refused> {
   return refused('RMP_INVALID', `${name} is malformed: ${why}`);
 }

@@ -1,6 +1,4 @@
-/**
- * ACCEPT, REJECT and BYE: how a connection begins to count, and how it ends. Maps, because they are rare and may grow.
- */
+/** Encodes ACCEPT, REJECT and BYE. They are maps, because they are rare and may gain fields. */
 import { binField, intField, listField, strField } from '#core/msgpack/fields.ts';
 import { encodeRmp } from '#core/msgpack/encode.ts';
 import type { RmpMap } from '#core/msgpack/value.ts';
@@ -28,7 +26,6 @@ export function encodeAccept(accept: Accept): Uint8Array {
   });
 }
 
-/** Decode the payload of an ACCEPT frame. */
 export function decodeAccept(payload: Uint8Array): Decoded<Accept> {
   return decodeDocument(acceptForm, payload);
 }
@@ -42,7 +39,6 @@ export function encodeReject(reject: Reject): Uint8Array {
   });
 }
 
-/** Decode the payload of a REJECT frame. */
 export function decodeReject(payload: Uint8Array): Decoded<Reject> {
   return decodeDocument(rejectForm, payload);
 }
@@ -52,7 +48,6 @@ export function encodeBye(bye: Bye): Uint8Array {
   return encodeRmp({ ck: bye.checkpoint === null ? undefined : [bye.checkpoint.body, bye.checkpoint.sig], code: bye.code });
 }
 
-/** Decode the payload of a BYE frame. */
 export function decodeBye(payload: Uint8Array): Decoded<Bye> {
   return decodeDocument(byeForm, payload);
 }
